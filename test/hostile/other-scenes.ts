@@ -9,6 +9,8 @@ const both: readonly Step[] = [act('start', 'n1'), act('promote', 'n1'), vip('n1
 const program = (file: string): readonly string[] => [
   process.execPath,
   '--no-warnings',
+  // Hundreds of calls load the same TypeScript files.
+  `--import=data:text/javascript,import m from 'node:module'; m.enableCompileCache('/run/compiled')`,
   join(import.meta.dirname, file),
 ];
 
@@ -39,21 +41,29 @@ const ofPair = (name: string, one: string, more: Partial<Scene> = {}): Scene => 
   ...more,
 });
 
+const ofScripts = (name: string, one: string, more: Partial<Scene> = {}): Scene => ({
+  name,
+  parameters: pair('async'),
+  before: [...both, act('stop', 'n1'), act('stop', 'n2')],
+  action: one,
+  node: 'n1',
+  exit: 0,
+  limitMs: 70_000,
+  inCore: 0,
+  program: (side) => [...program('script-acts.ts'), one, dataFolder(side, 'n1'), socketFolder(side, 'n1'), side.rig.programs], // prettier-ignore
+  ...more,
+});
+
+const running = { before: [act('start', 'n1'), act('promote', 'n1')], looksOnly: true } as const;
+
 const otherScenes: readonly Scene[] = [
   ofPair('a look at its server', 'look', { inCore: 4 }),
   ofPair('the files of a standby', 'settle', { before: [...both, act('stop', 'n2')], inCore: 4 }),
   ofPair('a copy of the other site takes the place of the data', 'copy', { before: [...both, act('stop', 'n2')] }),
-  {
-    name: 'bootstrap: programs on a node that has data',
-    parameters: pair('async'),
-    before: [...both, act('stop', 'n1'), act('stop', 'n2')],
-    action: 'bootstrap',
-    node: 'n1',
-    exit: 0,
-    limitMs: 65_000,
-    inCore: 6,
-    program: (side) => [...program('script-acts.ts'), dataFolder(side, 'n1')],
-  },
+  ofScripts('bootstrap: programs on a node that has data', 'settings', { inCore: 3 }),
+  ofScripts('bootstrap: a data directory is adapted, and a new one is made', 'directories'),
+  ofScripts('bootstrap: the look at a running server', 'look', running),
+  ofScripts('verify and report: the look at a running server', 'report', running),
 ];
 
 export const allScenes: readonly Scene[] = [...scenes, ...otherScenes];

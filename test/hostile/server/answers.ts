@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, chmodSync, rmSync } from 'node:fs';
 import { createConnection, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
-import { localReplicationSql } from '../../../operate/status/local-server.ts';
+import { localReplicationSql, readLocalReplication } from '../../../operate/status/local-server.ts';
 import { watchServer } from '../../../health/watch.ts';
 import { UnreadableAnswer } from '../../../lib/host/processes/exec.ts';
 import { spawnExec } from '../../../lib/host/processes/spawn.ts';
@@ -18,6 +18,11 @@ import { postgresPrograms } from '../../differential/programs.ts';
 import { hostileDatabase, type HostileDatabase } from '../role/server.ts';
 import { flood, message } from './asking-server.ts';
 import { expectThat, type Case } from './case.ts';
+import { readServerFigures, serverFiguresSql } from '../../../operate/check/server-figures.ts';
+import { feedSchema } from '../../../feed/file/schema.ts';
+import { withSession } from '../../../feed/look/connections.ts';
+import { buildGlobalLogin, readFeedFacts } from '../../../feed/look/feed-facts.ts';
+import { readStreams } from '../../../feed/look/stream-facts.ts';
 
 const canary = '/var/tmp/hostile-server-canary';
 const huge = 300 * 1024 * 1024;
@@ -155,7 +160,18 @@ const program = (name: string, ask: (other: ServiceClient) => Promise<unknown>):
 const clients: readonly Client[] = [
   session('the agent’s monitor, and the look at the other site', serverStatusSql, readServerStatus),
   session('cfha wal', walServerSql, readWalServer),
-  session('cfha status', localReplicationSql, () => undefined),
+  session('cfha status', localReplicationSql, readLocalReplication),
+  session('cfha check', serverFiguresSql, readServerFigures),
+  {
+    name: 'cfha feed',
+    ask: async ({ folder }) => {
+      const server = { host: folder, database: 'postgres', user: 'postgres' };
+      const spec = feedSchema.parse({ passfile: 'none', global: server, regions: [{ number: 1, ...server }] });
+      const file = { spec, passwords: '' };
+      await readFeedFacts(file, []);
+      return withSession(buildGlobalLogin(file), (global) => readStreams(file, global));
+    },
+  },
   {
     name: 'cfha serve',
     ask: ({ folder, database: { user } }) => {

@@ -18,6 +18,7 @@ import { aGlobalFile } from '../../unit/sites/pretend-sites.ts';
 import { postgresPrograms } from '../../differential/programs.ts';
 import { expectThat, type Case } from './case.ts';
 import { askingServer, manners, type Manner } from './asking-server.ts';
+import { withSession } from '../../../feed/look/connections.ts';
 
 const password = 'geheimes-wort';
 const limitMs = 8000;
@@ -65,6 +66,15 @@ const clients: readonly Client[] = [
     name: 'cfha verify',
     fixed: true,
     connect: async ({ port }) => (await openDrillSession({ host: '127.0.0.1', port, database: 'd', user: 'u', password })).query('select'), // prettier-ignore
+  },
+  {
+    name: 'cfha feed',
+    fixed: true,
+    connect: ({ port }) => {
+      const server = { host: '127.0.0.1', port, database: 'd', user: 'u' };
+      const login = { server, passwords: `*:*:*:*:${password}\n`, label: 'region 1', timeoutMs: 1000 };
+      return withSession(login, (session) => session.query('select'));
+    },
   },
   {
     name: 'cfha global, the other site’s server',
