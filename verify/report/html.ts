@@ -6,7 +6,7 @@ import type { VerificationResult } from '../verification-result.ts';
 import type { RegionFindings } from '../region/verify.ts';
 import { formatVerdictCounts } from './static-text.ts';
 import { hidePassword } from '../../lib/host/log.ts';
-import { formatElement as e, escapeMarkup } from './markup.ts';
+import { formatElement as e, escapeMarkup } from '../../lib/markup.ts';
 import { formatPhases, judgeVerification } from './text.ts';
 import { drawTimeline } from './timeline.ts';
 

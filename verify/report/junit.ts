@@ -3,7 +3,7 @@ import { isFailedCheck } from '../static/checks.ts';
 import type { DrillResult } from '../drills/result.ts';
 import type { JudgedCheck } from '../static/check.ts';
 import type { VerificationResult } from '../verification-result.ts';
-import { formatElement, escapeMarkup } from './markup.ts';
+import { formatElement, escapeMarkup } from '../../lib/markup.ts';
 import { formatDrillResult } from './text.ts';
 
 type TestCase = { readonly xml: string; readonly failed: boolean; readonly skipped: boolean; readonly seconds: number };

@@ -1,6 +1,6 @@
 // Draws the timeline of a drill as SVG: writes per second, the writable servers, the failure and the phases.
 import type { DrillMeasurements } from '../drills/result.ts';
-import { formatElement, escapeMarkup } from './markup.ts';
+import { formatElement, escapeMarkup } from '../../lib/markup.ts';
 
 const svgWidth = 960;
 const marginLeft = 70;

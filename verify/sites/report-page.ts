@@ -1,7 +1,7 @@
 // The title and the configuration section of the HTML report for a pair of sites.
 import type { PairSpec } from '../../sites/config/schema.ts';
 import { formatTable, type ReportPage } from '../report/html.ts';
-import { escapeMarkup } from '../report/markup.ts';
+import { escapeMarkup } from '../../lib/markup.ts';
 import type { PairFacts } from './observation.ts';
 
 type CheckedPair = { readonly facts: PairFacts };

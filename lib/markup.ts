@@ -1,4 +1,4 @@
-// Escapes text for XML and HTML, and hides passwords.
+// Escapes text for XML and HTML.
 const markupEntities: Readonly<Record<string, string>> = {
   '&': '&amp;',
   '<': '&lt;',
