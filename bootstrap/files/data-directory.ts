@@ -92,6 +92,7 @@ export function checkUnchangedArgv(
 
 // The words after the file are LINE:NAME. A line that has another setting by now stays.
 const disableSettingsProgram = `file=$1; shift
+[ -f "$file" ] && [ "$(stat -Lc %s -- "$file")" -le 16777216 ] || { echo "$file is not a regular file of at most 16 MB" >&2; exit 1; }
 cp -p --backup=numbered -- "$file" "$file.before-cfha"
 cp -p -- "$file" "$file.cfha-new"
 lines=" $* " awk '{ name = tolower($1); sub(/[^a-z0-9_.$].*/, "", name) }

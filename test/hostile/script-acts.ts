@@ -11,7 +11,7 @@ import {
 } from '../../bootstrap/files/data-directory.ts';
 import { writeFileArgv } from '../../lib/host/files/transfer.ts';
 import type { Command } from '../../lib/host/processes/exec.ts';
-import { spawnExec } from '../../lib/host/processes/spawn.ts';
+import { localExec } from '../../lib/host/processes/local.ts';
 
 type Call = Pick<Command, 'argv' | 'input'>;
 
@@ -67,7 +67,7 @@ const decodeWords = (text: string): string =>
 const calls = await acts[act]?.();
 if (calls === undefined) throw new Error(`no act ${act}`);
 for (const call of calls) {
-  const { code, stdout, stderr, failure } = await spawnExec()({ ...call, timeoutMs: 120_000 });
+  const { code, stdout, stderr, failure } = await localExec({ ...call, timeoutMs: 120_000 });
   process.stdout.write(`${decodeWords(stdout)}${failure ?? stderr}`);
   if (code === 0) continue;
   process.exitCode = 1;
