@@ -2,8 +2,7 @@
 import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
 import { askToContinue, runReportingErrors, type Terminal } from '../../lib/host/terminal.ts';
 import { getSubscriptionName, type FeedFile } from '../file/feed-file.ts';
-import { withSession } from '../look/connections.ts';
-import { buildGlobalLogin, readFeedFacts, type FeedFacts } from '../look/feed-facts.ts';
+import { readFeedFacts, type FeedFacts } from '../look/feed-facts.ts';
 import { readStreams } from '../look/stream-facts.ts';
 import { planAbandonment, planRemoval, planSwitch } from '../rules/change-steps.ts';
 import { findSubscription } from '../rules/facts.ts';
@@ -25,7 +24,7 @@ export type ChangeOptions = FeedOptions & { readonly yes: boolean };
 /** Disables the subscriptions, and shows how long the regions can retain their WAL. Returns the exit code of `performPlan`. */
 export function feedPauseCommand(options: ChangeOptions, terminal: Terminal): Promise<number> {
   return runChange(options, terminal, async (file) => {
-    const streams = await withSession(buildGlobalLogin(file), (session) => readStreams(file, session));
+    const streams = await readStreams(file);
     for (const feed of streams.map(judgeStream)) terminal.err(`region ${feed.region}: ${formatRetention(feed)}\n`);
     return planSwitches(file, await readFeedFacts(file, []), false);
   });

@@ -11,7 +11,7 @@ import {
   type Candidate,
   type Finding,
 } from '../rules/findings.ts';
-import { planFeed, type Step } from '../rules/init-steps.ts';
+import { planFeed, planFirstRecord, type Step } from '../rules/init-steps.ts';
 import { planTableChanges } from '../rules/table-changes.ts';
 import { followCopies } from './copies.ts';
 import { createReporter, openFeedFile, performSteps, printPlan, type FeedOptions } from './feed-command.ts';
@@ -78,7 +78,9 @@ function judgeFeed({ global, candidates, silent }: FeedFacts, additions: readonl
 function planSteps(file: FeedFile, { global, candidates }: FeedFacts): readonly Step[] {
   return file.spec.regions.flatMap((region) => {
     const candidate = candidates.find(({ number }) => number === region.number);
-    return candidate === undefined ? [] : planFeed(candidate, global, buildSecrets(file, region, global));
+    return candidate === undefined
+      ? []
+      : [...planFeed(candidate, global, buildSecrets(file, region, global)), ...planFirstRecord(candidate, global)];
   });
 }
 

@@ -1,26 +1,54 @@
 // cfha feed status: shows for each region whether its rows arrive, how late, and whether a failover would interrupt that.
+import { resolve } from 'node:path';
+import { timeOfDayMs } from '../../lib/host/clock.ts';
+import { readBoundedText } from '../../lib/host/files/bounded-read.ts';
+import { replaceFile } from '../../lib/host/files/disk.ts';
+import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
 import { runReportingErrors, type Output } from '../../lib/host/terminal.ts';
-import { withSession } from '../look/connections.ts';
-import { buildGlobalLogin } from '../look/feed-facts.ts';
 import { readStreams } from '../look/stream-facts.ts';
-import { judgeStream, selectExitCode } from '../rules/stream.ts';
+import { formatBacklogPage } from '../picture/page.ts';
+import { addSamples, parseSamples } from '../picture/samples.ts';
+import { judgeStream, selectExitCode, type StreamFacts } from '../rules/stream.ts';
 import { formatFeed } from '../rules/stream-text.ts';
 import { openFeedFile, type FeedOptions } from './feed-command.ts';
-import { watchFeeds } from './watch.ts';
+import { createLogFormatter, repeatWork } from './watch.ts';
+
+type StatusOptions = FeedOptions & {
+  /** Seconds between two reports; undefined for one report. */
+  readonly watch: number | undefined;
+  readonly html: string | undefined;
+};
 
 /** Returns the exit code. 0: healthy; 1: the global database cannot be read; 2: the file is invalid; 3, 4: see `selectExitCode`. */
-export async function feedStatusCommand(
-  options: FeedOptions & { readonly watch: number | undefined },
-  terminal: Output,
-): Promise<number> {
-  const file = openFeedFile(options, terminal);
+export async function feedStatusCommand(options: StatusOptions, output: Output): Promise<number> {
+  const file = openFeedFile(options, output);
   if (file === undefined) return 2;
-  const { watch } = options;
-  return runReportingErrors(terminal, async () => {
-    if (watch !== undefined) return watchFeeds(file, watch, terminal);
-    const streams = await withSession(buildGlobalLogin(file), (session) => readStreams(file, session));
+  const { watch, html, json } = options;
+  const format = watch === undefined ? (stream: StreamFacts) => formatFeed(judgeStream(stream)) : createLogFormatter();
+  const report = async (): Promise<number> => {
+    const streams = await readStreams(file);
     const feeds = streams.map(judgeStream);
-    terminal.out(options.json ? `${JSON.stringify({ feeds })}\n` : feeds.map(formatFeed).join(''));
+    output.out(json ? `${JSON.stringify({ feeds })}\n` : streams.map(format).join(''));
+    if (html !== undefined) updatePage(resolve(html), streams);
     return selectExitCode(feeds);
-  });
+  };
+  return watch === undefined ? runReportingErrors(output, report) : repeatWork(report, watch, output);
+}
+
+const maxPageBytes = 16 * 1024 * 1024;
+
+/** Adds the present backlog to the page. Throws `UnreadableAnswer` if the file has other content, or cannot be written. */
+function updatePage(path: string, streams: readonly StreamFacts[]): void {
+  const read = readBoundedText(path, maxPageBytes);
+  const earlier = 'missing' in read ? [] : parseSamples('text' in read ? read.text : '');
+  if (earlier === undefined)
+    throw new UnreadableAnswer(`--html ${path} exists, and is no page of cfha feed status. Name another file`);
+  const page = formatBacklogPage(streams.map(judgeStream), addSamples(earlier, streams, timeOfDayMs()));
+  try {
+    replaceFile(path, page, { uid: -1, gid: -1, mode: 0o644 });
+  } catch (error) {
+    throw new UnreadableAnswer(
+      `--html ${path} cannot be written: ${error instanceof Error ? error.message : String(error)}`,
+    );
+  }
 }

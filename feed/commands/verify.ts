@@ -1,4 +1,6 @@
 // cfha feed verify and repair: compare all rows of the regions with the global database, and copy differing rows again.
+import { setTimeout as sleep } from 'node:timers/promises';
+import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { askToContinue, runReportingErrors, type Terminal } from '../../lib/host/terminal.ts';
 import type { FeedFile } from '../file/feed-file.ts';
@@ -7,6 +9,7 @@ import {
   compareTable,
   comparisonSettingsSql,
   findExtraRows,
+  lockRepair,
   readPublishedParts,
   replaceRows,
   type ComparedFeed,
@@ -14,26 +17,21 @@ import {
 import { withSession } from '../look/connections.ts';
 import { buildGlobalLogin, buildRegionLogin, buildSecrets, readFeedFacts, type FeedFacts } from '../look/feed-facts.ts';
 import { readSubscriptionConninfo } from '../look/global-facts.ts';
-import { planDrop } from '../rules/change-steps.ts';
+import { createFeedRecord, findFeedGap, formatRecordSql } from '../rules/continuity.ts';
 import { listComparableTables } from '../rules/comparison.ts';
 import { findSubscription, type Table } from '../rules/facts.ts';
-import { hasUsableSlot, type Candidate } from '../rules/findings.ts';
-import { planSubscription } from '../rules/init-steps.ts';
-import {
-  createReporter,
-  openFeedFile,
-  performSteps,
-  printSilentRegions,
-  type FeedOptions,
-  type Surroundings,
-} from './feed-command.ts';
+import { formatNames, type Candidate } from '../rules/findings.ts';
+import { getSlotName, planSlotCreation, planSlotRemoval } from '../rules/slot-renewal.ts';
+import { createReporter, openFeedFile, performSteps, type FeedOptions, type Surroundings } from './feed-command.ts';
 
-type VerifyOptions = FeedOptions & {
+export type VerifyOptions = FeedOptions & {
   /** True if differing rows are copied again. */
   readonly repair: boolean;
   readonly yes: boolean;
   /** The tables to compare; none: all. */
   readonly tables: readonly string[];
+  /** The part of the time in which the servers read, in percent. */
+  readonly load: number;
 };
 
 type Totals = { tables: number; differences: number; busyBlocks: number; foreignIds: number };
@@ -46,7 +44,7 @@ type Comparison = {
   readonly surroundings: Surroundings;
 };
 
-const repairConsequences =
+export const repairConsequences =
   'Rows of the global database that differ from their region are replaced. A feed that has lost its slot gets a new one first.';
 
 /** Returns the exit code. 0: the rows are the same now; 1: failed; 2: refused; 3: rows differ; 130: interrupted. */
@@ -54,22 +52,32 @@ export async function feedVerifyCommand(options: VerifyOptions, terminal: Termin
   const file = openFeedFile(options, terminal);
   if (file === undefined) return 2;
   const surroundings = { ...terminal, report: createReporter(options.json, terminal) };
-  return runReportingErrors(terminal, async () => {
+  if (options.repair && !(await askToContinue(options.yes, terminal, repairConsequences))) return 2;
+  return runReportingErrors(terminal, () => compareFeeds(file, options, surroundings));
+}
+
+/** Compares or repairs the regions of the file, and returns the exit code. Throws `UnreadableAnswer` if a server fails. */
+export async function compareFeeds(
+  file: FeedFile,
+  options: VerifyOptions,
+  surroundings: Surroundings,
+): Promise<number> {
+  return withSession(buildGlobalLogin(file), async (holder) => {
+    for (const { number } of options.repair ? file.spec.regions : []) await lockRepair(holder, number);
     const facts = await readFeedFacts(file, []);
-    if (printSilentRegions(facts.silent, terminal)) return 1;
+    const [silent] = Object.values(facts.silent);
+    if (silent !== undefined) throw new UnreadableAnswer(silent);
     const unknown = findUnknownTables(options.tables, facts);
     if (unknown.length > 0) {
-      terminal.err(
-        `cfha: --table ${unknown.join(' ')}: no region publishes a table with this name and a numeric column id\n`,
+      surroundings.err(
+        `cfha: ${unknown.join(', ')}: no region publishes a table with this name and a numeric column id\n`,
       );
       return 2;
     }
-    if (options.repair && !(await askToContinue(options.yes, terminal, repairConsequences))) return 2;
     const totals: Totals = { tables: 0, differences: 0, busyBlocks: 0, foreignIds: 0 };
-    const comparison = { file, facts, options, totals, surroundings };
-    for (const region of file.spec.regions) if (!(await compareRegion(comparison, region))) return 1;
+    for (const region of file.spec.regions) await compareRegion({ file, facts, options, totals, surroundings }, region);
     surroundings.report('done', totals, formatTotals(totals, options.repair));
-    return terminal.stopping() ? 130 : selectExitCode(totals, options.repair);
+    return surroundings.stopping() ? 130 : selectExitCode(totals, options.repair);
   });
 }
 
@@ -93,31 +101,40 @@ function formatTotals({ tables, differences, busyBlocks, foreignIds }: Totals, r
 /** The time limit of a query that reads a whole table. */
 const queryTimeoutMs = 3_600_000;
 
-/** Returns false if the region has no feed to compare. */
-async function compareRegion(comparison: Comparison, region: RegionSpec): Promise<boolean> {
-  const { file, facts, options, surroundings } = comparison;
+async function compareRegion(comparison: Comparison, region: RegionSpec): Promise<void> {
+  const { file, facts, totals, surroundings } = comparison;
   const candidate = facts.candidates.find(({ number }) => number === region.number);
-  if (candidate === undefined) return false;
-  const subscription = findSubscription(facts.global, candidate.name);
-  const isWhole = subscription !== undefined && hasUsableSlot(candidate, subscription);
-  // After a lost slot rows of all tables may be missing.
-  if (!isWhole && (!options.repair || options.tables.length > 0)) {
-    surroundings.err(
-      `cfha: region ${region.number} has no feed, or its slot is lost; compare all tables: cfha feed repair --region ${region.number}\n`,
-    );
-    return false;
-  }
-  const slot = isWhole ? (subscription.slot ?? candidate.name) : candidate.name;
+  if (candidate === undefined || surroundings.stopping()) return;
+  const isLost = needsNewSlot(candidate, comparison);
   const limits = { timeoutMs: queryTimeoutMs };
-  return withSession({ ...buildRegionLogin(file, region), ...limits }, (source) =>
+  await withSession({ ...buildRegionLogin(file, region), ...limits }, (source) =>
     withSession({ ...buildGlobalLogin(file), ...limits }, async (global) => {
       for (const session of [source, global]) await session.query(comparisonSettingsSql);
-      const feed = { region: source, global, slot, number: region.number };
-      if (!isWhole) await renewSubscription(feed, candidate, comparison);
+      const feed = { region: source, global, slot: getSlotName(candidate, facts.global), number: region.number };
+      const { busyBlocks } = totals;
+      if (isLost) await renewSlot(feed, candidate, comparison);
       await compareTables(feed, candidate, comparison);
-      return true;
+      if (repairsAll(comparison.options) && totals.busyBlocks === busyBlocks && !surroundings.stopping())
+        await global.query(formatRecordSql(candidate.name, createFeedRecord(candidate.facts, facts.global)));
     }),
   );
+}
+
+const repairsAll = ({ repair, tables }: VerifyOptions): boolean => repair && tables.length === 0;
+
+/** Throws `UnreadableAnswer` if this command cannot compare the region: a comparison needs a feed that runs. */
+function needsNewSlot({ name, number, facts: region }: Candidate, { facts: { global }, options }: Comparison): boolean {
+  const subscription = findSubscription(global, name);
+  const slot = region.slots.find((one) => one.name === subscription?.slot);
+  const gap = findFeedGap({ record: subscription?.record, region, slot, globalTimeline: global.timeline });
+  if (gap?.state === 'lost') {
+    if (repairsAll(options)) return true;
+    throw new UnreadableAnswer(
+      `region ${number}: ${gap.reason}. Compare all tables: cfha feed repair --region ${number}`,
+    );
+  }
+  if (subscription?.isEnabled === true) return false;
+  throw new UnreadableAnswer(`the feed of region ${number} is paused. Run cfha feed resume --region ${number} first`);
 }
 
 type PublishedTable = { readonly table: Table; readonly filter: string | undefined };
@@ -138,18 +155,16 @@ async function listPublishedTables(
 }
 
 /**
- * Creates the subscription again without a copy, for a feed whose slot is lost. Before that, it deletes rows that the region does not have:
+ * Continues a feed with a new slot, without a copy. Before that, it deletes rows that the region does not have:
  * the region may give their IDs to new rows, which would conflict.
  */
-async function renewSubscription(feed: ComparedFeed, candidate: Candidate, comparison: Comparison): Promise<void> {
+async function renewSlot(feed: ComparedFeed, candidate: Candidate, comparison: Comparison): Promise<void> {
   const { file, facts, surroundings } = comparison;
   const region = file.spec.regions.find(({ number }) => number === feed.number);
   if (region === undefined) return;
   const conninfo =
     (await readSubscriptionConninfo(feed.global, candidate.name)) ?? buildSecrets(file, region, facts.global).conninfo;
-  const subscription = findSubscription(facts.global, candidate.name);
-  if (subscription !== undefined)
-    await performSteps(file, planDrop(feed.number, subscription, candidate.facts), surroundings);
+  if ((await performSteps(file, [planSlotRemoval(candidate, facts.global, conninfo)], surroundings)) !== 0) return;
   for (const { table, filter } of await listPublishedTables(feed, candidate, facts)) {
     const ids = await findExtraRows(feed, table, filter);
     for (const some of splitIds(ids)) await replaceRows(feed, table, { ids: some, filter });
@@ -159,8 +174,7 @@ async function renewSubscription(feed: ComparedFeed, candidate: Candidate, compa
       comparison,
     );
   }
-  const step = planSubscription(candidate, facts.global, { conninfo, copiesRows: false });
-  await performSteps(file, [{ ...step, region: feed.number }], surroundings);
+  await performSteps(file, [planSlotCreation(candidate, facts.global, conninfo)], surroundings);
 }
 
 type DifferentRow = { readonly table: string; readonly id: string; readonly kind: string };
@@ -198,10 +212,21 @@ async function compareTables(feed: ComparedFeed, candidate: Candidate, compariso
   const { facts, options, totals, surroundings } = comparison;
   const published = await listPublishedTables(feed, candidate, facts);
   const tables = published.filter(({ table }) => options.tables.length === 0 || options.tables.includes(table.name));
+  const left = candidate.tables
+    .map(({ name }) => name)
+    .filter((name) => !published.some(({ table }) => table.name === name));
+  if (left.length > 0 && options.tables.length === 0)
+    surroundings.report(
+      'omitted',
+      { region: feed.number, tables: left },
+      `region ${feed.number}: not compared, without a numeric column id on both sides: ${formatNames(left)}`,
+    );
   let reportedAt = monotonicMs();
   for (const [index, { table, filter }] of tables.entries()) {
     if (surroundings.stopping()) return;
+    const beganMs = monotonicMs();
     const { differences, busyBlocks } = await compareTable(feed, table, filter);
+    await sleep((monotonicMs() - beganMs) * (100 / options.load - 1));
     reportRows(differences, feed.number, comparison);
     for (const ids of options.repair ? splitIds(differences.map(({ id }) => id)) : [])
       totals.foreignIds += await replaceRows(feed, table, { ids, filter });

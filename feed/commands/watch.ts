@@ -1,32 +1,33 @@
-// cfha feed status --watch: prints a line for each region at intervals, in the form that CloudForms writes to evm.log.
-import { timeOfDayMs } from '../../lib/host/clock.ts';
-import type { Output } from '../../lib/host/terminal.ts';
-import type { FeedFile } from '../file/feed-file.ts';
-import { withSession } from '../look/connections.ts';
-import { buildGlobalLogin } from '../look/feed-facts.ts';
-import { readStreams } from '../look/stream-facts.ts';
+// The option --watch of `cfha feed status` and `cfha feed repair`: work at intervals, and the lines that CloudForms writes to evm.log.
+import { setTimeout as sleep } from 'node:timers/promises';
+import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
+import { runReportingErrors, type Output } from '../../lib/host/terminal.ts';
 import { judgeStream, type StreamFacts } from '../rules/stream.ts';
-import { formatReplicationStatus, type Sample } from '../rules/stream-text.ts';
+import { formatReplicationStatus, formatTimeLeft, type Sample } from '../rules/stream-text.ts';
 
-/** Runs until a signal ends the process. */
-export async function watchFeeds(file: FeedFile, seconds: number, { out }: Output): Promise<never> {
-  const samples = new Map<number, Sample>();
-  for (;;) {
-    const streams = await withSession(buildGlobalLogin(file), (session) => readStreams(file, session));
-    for (const stream of streams) {
-      const time = new Date(timeOfDayMs()).toISOString();
-      out(`${time} region ${stream.region}: ${formatStream(stream, samples)}\n`);
-    }
-    await new Promise((resolve) => setTimeout(resolve, seconds * 1000));
+/** Repeats the work until a signal ends the process. A server that does not answer is reported once, and ends nothing. */
+export async function repeatWork(work: () => Promise<number>, seconds: number, { err }: Output): Promise<never> {
+  for (let last = ''; ; await sleep(seconds * 1000)) {
+    let problem = '';
+    await runReportingErrors({ err: (text) => (problem = text) }, work);
+    if (problem !== last) err(problem);
+    last = problem;
   }
 }
 
-function formatStream(stream: StreamFacts, samples: Map<number, Sample>): string {
-  const slot = 'silent' in stream.publisher ? undefined : stream.publisher.slot;
-  const { state, reason } = judgeStream(stream);
-  if (slot === undefined) return `${state}: ${reason ?? ''}`;
-  const now = { written: slot.writtenBytes, confirmed: slot.writtenBytes - slot.backlogBytes };
-  const line = formatReplicationStatus(samples.get(stream.region) ?? now, now);
-  samples.set(stream.region, now);
-  return state === 'streaming' ? line : `${line} (${state}: ${reason ?? ''})`;
+/** Returns a function that formats the line of a region, with what has changed since its last line. */
+export function createLogFormatter(): (stream: StreamFacts) => string {
+  const samples = new Map<number, Sample & { readonly atMs: number }>();
+  const describe = (stream: StreamFacts): string => {
+    const slot = 'silent' in stream.publisher ? undefined : stream.publisher.slot;
+    const { state, reason = '' } = judgeStream(stream);
+    if (slot === undefined) return `${state}: ${reason}`;
+    const now = { written: slot.writtenBytes, confirmed: slot.writtenBytes - slot.backlogBytes, atMs: monotonicMs() };
+    const last = samples.get(stream.region) ?? now;
+    samples.set(stream.region, now);
+    const grownBytes = slot.backlogBytes - (last.written - last.confirmed);
+    const left = formatTimeLeft(grownBytes, (now.atMs - last.atMs) / 1000, slot.safeBytes);
+    return `${formatReplicationStatus(last, now)}${state === 'streaming' ? '' : ` (${state}: ${reason}${left})`}`;
+  };
+  return (stream) => `${new Date(timeOfDayMs()).toISOString()} region ${stream.region}: ${describe(stream)}\n`;
 }

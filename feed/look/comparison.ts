@@ -8,6 +8,7 @@ import {
   compareRows,
   confirmDifferences,
   formatBlocksSql,
+  formatIdBlocksSql,
   formatRowsSql,
   listDifferentBlocks,
   type Blocks,
@@ -19,7 +20,17 @@ import { formatIdCondition, isIdOfRegion } from '../rules/region-ids.ts';
 import { optional, readFactsRow } from './table-facts.ts';
 
 /** The same text for the same value on all servers, and one process for each query. */
-export const comparisonSettingsSql = "set timezone = 'UTC'; set max_parallel_workers_per_gather = 0";
+export const comparisonSettingsSql = "set timezone = 'UTC'; set max_parallel_workers_per_gather = 0; set jit = off";
+
+/** The first key of the advisory locks of repairs: "cfha" in ASCII. */
+const repairLockKey = 0x63_66_68_61;
+
+/** Takes the lock for repairs of a region until the session ends. Throws `UnreadableAnswer` if another session has it. */
+export async function lockRepair(global: Session, region: number): Promise<void> {
+  const [row] = await global.query('select pg_try_advisory_lock($1, $2) as locked', [repairLockKey, region]);
+  if (row?.['locked'] !== true)
+    throw new UnreadableAnswer(`another cfha feed repair works on region ${region}. Wait until it has ended`);
+}
 
 /** Which rows and columns of a table a publication has; undefined: all. */
 export type PublishedPart = { readonly filter: string | undefined; readonly columns: readonly string[] | undefined };
@@ -54,9 +65,12 @@ const confirmationLimitMs = 600_000;
 const pollIntervalMs = 100;
 
 /** Waits until the global database has confirmed everything that the region has written so far. */
-async function waitForConfirmation({ region, slot, number }: ComparedFeed): Promise<void> {
+export async function waitForConfirmation(
+  { region, slot, number }: Omit<ComparedFeed, 'global'>,
+  limitMs = confirmationLimitMs,
+): Promise<void> {
   const [mark] = await region.query("select pg_logical_emit_message(true, 'cfha feed', 'comparison')::text as lsn");
-  const deadline = monotonicMs() + confirmationLimitMs;
+  const deadline = monotonicMs() + limitMs;
   const sql = 'select confirmed_flush_lsn >= $2::pg_lsn as done from pg_get_replication_slots() where slot_name = $1';
   while (monotonicMs() < deadline) {
     const [row] = await region.query(sql, [slot, mark?.['lsn']]);
@@ -65,7 +79,7 @@ async function waitForConfirmation({ region, slot, number }: ComparedFeed): Prom
     await new Promise((resolve) => setTimeout(resolve, pollIntervalMs));
   }
   throw new UnreadableAnswer(
-    `the global database has not confirmed a change of region ${number} within 10 minutes: see cfha feed status`,
+    `the global database has not confirmed a change of region ${number} within ${limitMs / 1000} s: see cfha feed status`,
   );
 }
 
@@ -77,9 +91,11 @@ export type TableComparison = {
 
 export async function compareTable(feed: ComparedFeed, table: Table, filter = 'true'): Promise<TableComparison> {
   const conditions = { region: filter, global: formatIdCondition(feed.number) };
-  const region = readBlocks(await feed.region.query(formatBlocksSql(table, conditions.region)));
-  await waitForConfirmation(feed);
-  const global = readBlocks(await feed.global.query(formatBlocksSql(table, conditions.global)));
+  // A block that differs only by changes on their way costs a second reading, and is no difference there.
+  const [region, global] = await Promise.all([
+    feed.region.query(formatBlocksSql(table, conditions.region)).then(readBlocks),
+    feed.global.query(formatBlocksSql(table, conditions.global)).then(readBlocks),
+  ]);
   const differences: Difference[] = [];
   let busyBlocks = 0;
   for (const block of listDifferentBlocks(region, global)) {
@@ -96,8 +112,8 @@ export async function compareTable(feed: ComparedFeed, table: Table, filter = 't
  */
 export async function findExtraRows(feed: ComparedFeed, table: Table, filter = 'true'): Promise<readonly string[]> {
   const inGlobal = formatIdCondition(feed.number);
-  const global = readBlocks(await feed.global.query(formatBlocksSql(table, inGlobal)));
-  const region = readBlocks(await feed.region.query(formatBlocksSql(table, filter)));
+  const global = readBlocks(await feed.global.query(formatIdBlocksSql(table, inGlobal)));
+  const region = readBlocks(await feed.region.query(formatIdBlocksSql(table, filter)));
   const extra: string[] = [];
   for (const block of listDifferentBlocks(region, global)) {
     const there = readRows(await feed.global.query(formatRowsSql(table, inGlobal, block)));
@@ -141,24 +157,30 @@ export async function replaceRows(
 
 type Block = { readonly block: bigint; readonly conditions: { readonly region: string; readonly global: string } };
 
-/** Reads the rows of a block until two readings agree about those that differ. */
+/**
+ * Reads a block until each row that differed has been equal once, or has differed twice in the same way. Of a row that changes in every
+ * reading, as a heartbeat does, only its presence in the global database can be proved.
+ */
 async function compareBlock(feed: ComparedFeed, table: Table, { block, conditions }: Block) {
-  let last = await readAndCompare();
+  const read = async (side: 'region' | 'global'): Promise<Rows> =>
+    readRows(await feed[side].query(formatRowsSql(table, conditions[side], block)));
+  const confirmed = new Map<string, Difference>();
+  let open: readonly string[] | undefined;
+  let earlier: readonly Difference[] = [];
   for (let round = 1; ; round++) {
-    const next = await readAndCompare();
-    const differences = confirmDifferences(last.differences, next.differences);
-    const isSettled = last.isSettled && next.isSettled;
-    if (isSettled || round === maxRounds) return { differences, isSettled };
-    last = next;
-  }
-
-  async function readAndCompare() {
-    const read = async (session: Session, condition: string): Promise<Rows> =>
-      readRows(await session.query(formatRowsSql(table, condition, block)));
-    const before = await read(feed.region, conditions.region);
+    const before = await read('region');
     await waitForConfirmation(feed);
-    const global = await read(feed.global, conditions.global);
-    return compareRows(table.name, { before, global, after: await read(feed.region, conditions.region) });
+    const global = await read('global');
+    const { differences, changing } = compareRows(table.name, { before, global, after: await read('region') }, open);
+    for (const one of confirmDifferences(earlier, differences)) confirmed.set(one.id, one);
+    earlier = [...earlier, ...differences];
+    const unconfirmed = differences.map(({ id }) => id).filter((id) => !confirmed.has(id));
+    open = [...changing, ...unconfirmed];
+    if (open.length > 0 && round < maxRounds) continue;
+    return {
+      differences: [...confirmed.values()],
+      isSettled: unconfirmed.length === 0 && changing.every((id) => global.has(id)),
+    };
   }
 }
 

@@ -42,7 +42,7 @@ async function buildTarget({
   const { host, port, database, ca } = server;
   const local = host.startsWith('/') ? await findUser(user, spawnExec()) : undefined;
   return {
-    ...{ host, port, database, user, timeoutMs, connectMs: connectTimeoutMs },
+    ...{ host, port, database, user, timeoutMs, connectMs: connectTimeoutMs, keepsAlive: true },
     application: 'cfha feed',
     password: findServerPassword(passwords, server, user),
     ca: ca === undefined ? undefined : readCertificate(ca),

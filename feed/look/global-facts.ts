@@ -6,10 +6,11 @@ import { quoteIdentifier, quoteLiteral } from '../../lib/postgres/sql/quoting.ts
 import { withoutRecordsSql } from '../../lib/postgres/sql/secret-statements.ts';
 import type { GlobalFacts } from '../rules/facts.ts';
 import { optional, readFactsRow, tableSchema, tablesSql } from './table-facts.ts';
+import { recordSchema, recordSql, timelineSql } from './continuity-facts.ts';
 
 /** The subscriptions of this database. `to_jsonb` reads `subfailover`, which PostgreSQL has from 17 on, and never the connection string. */
 const subscriptionsSql = `(select coalesce(json_agg(json_build_object('name', subname, 'isEnabled', subenabled, 'slot', subslotname,
-  'publications', to_json(subpublications), 'failover', to_jsonb(s)->'subfailover', 'synchronousCommit', subsynccommit,
+  'publications', to_json(subpublications), 'failover', to_jsonb(s)->'subfailover', 'synchronousCommit', subsynccommit, 'record', ${recordSql},
   'tables', (select coalesce(json_object_agg(c.relname, r.srsubstate), '{}') from pg_subscription_rel r
    join pg_class c on c.oid = r.srrelid where r.srsubid = s.oid)) order by subname), '[]')
  from pg_subscription s where subdbid = (select oid from pg_database where datname = current_database()))`;
@@ -25,7 +26,7 @@ const standbysSql = `case when current_setting('synchronous_standby_names') <> '
  else 'none' end`;
 
 const globalSql = `select json_build_object(
- 'version', current_setting('server_version_num')::int, 'inRecovery', pg_is_in_recovery(),
+ 'version', current_setting('server_version_num')::int, 'inRecovery', pg_is_in_recovery(), 'timeline', ${timelineSql},
  'isSuperuser', (select rolsuper from pg_roles where rolname = current_user),
  'maxWorkers', current_setting('max_logical_replication_workers')::int,
  'maxOrigins', coalesce(current_setting('max_active_replication_origins', true), current_setting('max_replication_slots'))::int,
@@ -38,11 +39,13 @@ const subscriptionSchema = z.object({
   publications: z.array(z.string()),
   failover: optional(z.boolean()),
   synchronousCommit: z.string(),
+  record: recordSchema,
   tables: z.record(z.string(), z.enum(['i', 'd', 'f', 's', 'r'])),
 });
 
 const globalSchema = z.object({
   version: z.number(),
+  timeline: z.int(),
   inRecovery: z.boolean(),
   isSuperuser: z.boolean(),
   maxWorkers: z.number(),

@@ -7,10 +7,11 @@ import type { IdRange, RegionFacts, Table } from '../rules/facts.ts';
 import { creationComment } from '../rules/init-steps.ts';
 import { formatPublicationSql, hasNumericId, selectTables } from '../rules/publication.ts';
 import { optional, readFactsRow, tableSchema, tablesSql } from './table-facts.ts';
+import { isCarriedSql, lineageShape, lineageSql } from './continuity-facts.ts';
 
 // $1: the publication, $2: the role of the global server, $3: the comment on what cfha has created. Before PostgreSQL 16 only a superuser may create a role that replicates. Only a
 // superuser can keep its password verifier out of the server's log, so cfha requires one with every version.
-const regionSql = `select json_build_object(
+const regionSql = `select json_build_object(${lineageSql},
  'version', current_setting('server_version_num')::int, 'inRecovery', pg_is_in_recovery(), 'walLevel', current_setting('wal_level'),
  'walLimitBytes', (select nullif(setting::bigint, -1) * 1048576 from pg_settings where name = 'max_slot_wal_keep_size'),
  'freeSlots', current_setting('max_replication_slots')::int - (select count(*) from pg_get_replication_slots()),
@@ -21,11 +22,12 @@ const regionSql = `select json_build_object(
  'tables', ${tablesSql},
  'publication', (select json_build_object('isOurs', coalesce(obj_description(p.oid, 'pg_publication') = $3, false), 'tables', (select coalesce(json_agg(tablename), '[]') from pg_publication_tables t
   where t.pubname = p.pubname and t.schemaname = 'public')) from pg_publication p where pubname = $1),
- 'slots', (select coalesce(json_agg(json_build_object('name', slot_name, 'isActive', active, 'walStatus', coalesce(wal_status, 'lost'))), '[]')
-  from pg_get_replication_slots() where slot_type = 'logical')
+ 'slots', (select coalesce(json_agg(json_build_object('name', slot_name, 'isActive', active, 'walStatus', coalesce(wal_status, 'lost'), 'isCarried', ${isCarriedSql})), '[]')
+  from pg_get_replication_slots() s where slot_type = 'logical')
 )::text as facts`;
 
 const regionSchema = z.object({
+  ...lineageShape,
   version: z.number(),
   inRecovery: z.boolean(),
   walLevel: z.string(),
@@ -36,7 +38,7 @@ const regionSchema = z.object({
   login: optional(z.object({ canLogin: z.boolean(), canReplicate: z.boolean(), isOurs: z.boolean() })),
   tables: z.array(tableSchema),
   publication: optional(z.object({ tables: z.array(z.string()), isOurs: z.boolean() })),
-  slots: z.array(z.object({ name: z.string(), isActive: z.boolean(), walStatus: z.string() })),
+  slots: z.array(z.object({ name: z.string(), isActive: z.boolean(), walStatus: z.string(), isCarried: z.boolean() })),
 });
 
 export type RegionQuestion = {

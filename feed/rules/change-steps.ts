@@ -3,6 +3,7 @@ import { quoteIdentifier, quoteLiteral } from '../../lib/postgres/sql/quoting.ts
 import { findSubscription, type GlobalFacts, type RegionFacts, type Subscription } from './facts.ts';
 import type { Candidate } from './findings.ts';
 import type { Step } from './init-steps.ts';
+import { formatRecordSql } from './continuity.ts';
 
 /** Returns the steps that disable or enable a subscription; none if it is in that state. */
 export function planSwitch(region: number, subscription: Subscription, enabled: boolean): readonly Step[] {
@@ -21,14 +22,18 @@ export function planSwitch(region: number, subscription: Subscription, enabled: 
  * Returns the steps after which a subscription continues behind a transaction, which ends at `position` in the WAL of the region. All versions
  * of PostgreSQL can do it by the subscription's origin. A worker that has applied the transaction meanwhile keeps its progress.
  */
-export function planSkip(region: number, { name, isEnabled }: Subscription, position: string): readonly Step[] {
+export function planSkip(region: number, { name, isEnabled, record }: Subscription, position: string): readonly Step[] {
   const subscription = quoteIdentifier(name);
   return [
     {
       on: 'global',
       region,
       summary: `skip this transaction of region ${region}; afterwards copy its rows: cfha feed repair --region ${region}`,
-      statements: [`alter subscription ${subscription} disable`, formatSkipSql(name, position)],
+      statements: [
+        ...(record === undefined ? [] : [formatRecordSql(name, { ...record, isCompared: false })]),
+        `alter subscription ${subscription} disable`,
+        formatSkipSql(name, position),
+      ],
       ...(isEnabled ? { lastly: [`alter subscription ${subscription} enable`] } : {}),
     },
   ];
@@ -58,18 +63,23 @@ end $do$`;
 
 /** Returns the steps that drop a subscription without its slot, for a region that does not answer or has lost the slot. */
 export function planAbandonment(region: number, { name }: Subscription): readonly Step[] {
-  const subscription = quoteIdentifier(name);
   return [
     {
       on: 'global',
       region,
       summary: `drop the subscription ${name} in the global database; its rows stay`,
-      statements: [
-        `alter subscription ${subscription} disable`,
-        `alter subscription ${subscription} set (slot_name = none)`,
-        `drop subscription ${subscription}`,
-      ],
+      statements: listAbandonmentSql(name),
     },
+  ];
+}
+
+/** Returns the statements that drop a subscription and leave its slot. */
+export function listAbandonmentSql(name: string): readonly string[] {
+  const subscription = quoteIdentifier(name);
+  return [
+    `alter subscription ${subscription} disable`,
+    `alter subscription ${subscription} set (slot_name = none)`,
+    `drop subscription ${subscription}`,
   ];
 }
 
@@ -84,7 +94,7 @@ export function planRemoval(region: Candidate, global: GlobalFacts): readonly St
 }
 
 /** Drops a subscription and its slot, if the region still has the slot. */
-export function planDrop(region: number, subscription: Subscription, { slots }: RegionFacts): readonly Step[] {
+function planDrop(region: number, subscription: Subscription, { slots }: RegionFacts): readonly Step[] {
   if (!slots.some((slot) => slot.name === subscription.slot)) return planAbandonment(region, subscription);
   return [
     {

@@ -43,6 +43,12 @@ export function formatBlocksSql(table: Table, condition: string): string {
  from public.${quoteIdentifier(table.name)} where ${condition} group by id / ${idsPerBlock}`;
 }
 
+/** Selects the same columns with a checksum of the IDs alone, which is several times faster. */
+export function formatIdBlocksSql({ name }: Table, condition: string): string {
+  return `select (id / ${idsPerBlock})::text as block, count(*) || ' ' || sum(hashint8extended(id, 0)) as checksum
+ from public.${quoteIdentifier(name)} where ${condition} group by id / ${idsPerBlock}`;
+}
+
 /**
  * Selects the columns `id`, `checksum` and `version` of the rows of one block. A block is a number, never a text: each server gets the blocks
  * of the other one.
@@ -59,17 +65,27 @@ export function listDifferentBlocks(region: Blocks, global: Blocks): readonly bi
 
 export type RowReadings = { readonly before: Rows; readonly global: Rows; readonly after: Rows };
 
-/** Returns the differences between unchanged rows, and whether some rows changed meanwhile, so that they have to be read again. */
+export type RowComparison = {
+  readonly differences: readonly Difference[];
+  /** The IDs of rows that differ and have changed meanwhile, so that they have to be read again. */
+  readonly changing: readonly string[];
+};
+
+/** Compares the rows with these IDs; by default all. */
 export function compareRows(
   table: string,
   { before, global, after }: RowReadings,
-): { readonly differences: readonly Difference[]; readonly isSettled: boolean } {
-  const ids = [...new Set([...before.keys(), ...global.keys(), ...after.keys()])];
-  const different = ids.filter((id) => before.get(id)?.checksum !== global.get(id)?.checksum);
-  const unchanged = different.filter((id) => before.get(id)?.version === after.get(id)?.version);
+  ids?: readonly string[],
+): RowComparison {
+  const different = (ids ?? [...new Set([...before.keys(), ...global.keys()])]).filter((id) =>
+    [before, after].every((region) => region.get(id)?.checksum !== global.get(id)?.checksum),
+  );
+  const isUnchanged = (id: string): boolean => before.get(id)?.version === after.get(id)?.version;
   return {
-    differences: unchanged.map((id) => ({ table, id, kind: describeKind(before.has(id), global.has(id)) })),
-    isSettled: unchanged.length === different.length,
+    differences: different
+      .filter(isUnchanged)
+      .map((id) => ({ table, id, kind: describeKind(before.has(id), global.has(id)) })),
+    changing: different.filter((id) => !isUnchanged(id)),
   };
 }
 

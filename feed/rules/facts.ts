@@ -1,4 +1,5 @@
 // What cfha reads from the servers of a feed before it decides anything.
+import type { FeedRecord, Lineage } from './continuity.ts';
 
 export type Table = {
   readonly name: string;
@@ -18,13 +19,15 @@ export type Slot = {
   readonly isActive: boolean;
   /** `lost`: the server has removed WAL that the subscriber needs. */
   readonly walStatus: string;
+  /** True if standbys keep copies of the slot up to date. */
+  readonly isCarried: boolean;
 };
 
 /** The lowest and the highest ID of a table; undefined for an empty one. */
 export type IdRange = readonly [least: number, greatest: number] | undefined;
 
 /** `isOurs`: created by `cfha feed`, which may therefore drop it. */
-export type RegionFacts = {
+export type RegionFacts = Lineage & {
   /** `server_version_num`, such as 150012. */
   readonly version: number;
   readonly inRecovery: boolean;
@@ -58,10 +61,13 @@ export type Subscription = {
   readonly failover: boolean | undefined;
   /** `off` or `local`: the global server confirms a change to the region before its standbys have it. */
   readonly synchronousCommit: string;
+  /** Undefined until `cfha feed init` has seen the subscription. */
+  readonly record: FeedRecord | undefined;
   readonly tables: Readonly<Record<string, TableState>>;
 };
 
 export type GlobalFacts = {
+  readonly timeline: number;
   readonly version: number;
   readonly inRecovery: boolean;
   readonly isSuperuser: boolean;

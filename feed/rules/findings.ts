@@ -194,11 +194,6 @@ function findLoginProblems({ facts, login, hasPassword }: Candidate): readonly J
   ]; // prettier-ignore
 }
 
-/** Returns true if the slot of an existing subscription has all changes that the global database still needs. */
-export function hasUsableSlot(region: Candidate, existing: Subscription): boolean {
-  return findSlotProblems(region, existing).length === 0;
-}
-
 /** Returns what is wrong with the slot of an existing subscription. A new slot would start later, and rows would be missing without a sign. */
 function findSlotProblems({ facts, name, number }: Candidate, existing: Subscription): readonly Judgement[] {
   const slot = facts.slots.find((one) => one.name === existing.slot);

@@ -6,6 +6,7 @@ import { findSubscription, type GlobalFacts, type Subscription } from './facts.t
 import { formatNames, type Candidate } from './findings.ts';
 import { formatPublicationSql } from './publication.ts';
 import { formatIdCondition } from './region-ids.ts';
+import { createFeedRecord, formatRecordSql } from './continuity.ts';
 
 /** Statements for one server, each sent alone. */
 export type Step = {
@@ -35,7 +36,7 @@ export function planFeed(region: Candidate, global: GlobalFacts, secrets: Secret
           ...planReplacement(region),
           ...planLogin(region, secrets),
           ...planPublication(region),
-          planSubscription(region, global, { ...secrets, copiesRows: true }),
+          planSubscription(region, global, secrets),
         ]
       : [...planFailoverSlot(region, existing), ...planConfirmation(existing, global)];
   return steps.map((step) => ({ ...step, region: region.number }));
@@ -101,29 +102,38 @@ function planPublication(region: Candidate): readonly PlannedStep[] {
  */
 const confirmedByStandbys = "synchronous_commit = 'on'";
 
-type SubscriptionOptions = { readonly conninfo: string; readonly copiesRows: boolean };
+type SubscriptionOptions = { readonly conninfo: string; readonly options?: readonly string[] };
 
-/** Creates the subscription and its slot. PostgreSQL creates both or neither, and starts the initial copy. */
-export function planSubscription(
-  { name, publication, facts, number }: Candidate,
+/** Returns the statement that creates a subscription and its slot. PostgreSQL creates both or neither. */
+export function formatSubscriptionSql(
+  { name, publication, facts }: Candidate,
   global: GlobalFacts,
-  { conninfo, copiesRows }: SubscriptionOptions,
-): PlannedStep {
-  const options = [
-    ...(copiesRows ? [] : ['copy_data = false']),
+  { conninfo, options = [] }: SubscriptionOptions,
+): string {
+  const all = [
+    ...options,
     ...(Math.min(facts.version, global.version) >= 170000 ? ['failover = true'] : []),
     ...(global.standbys === 'none' ? [] : [confirmedByStandbys]),
   ];
-  const suffix = options.length === 0 ? '' : ` with (${options.join(', ')})`;
-  const effect = copiesRows ? `which copies all rows of region ${number}` : 'without a copy of the rows';
+  const suffix = all.length === 0 ? '' : ` with (${all.join(', ')})`;
+  return `create subscription ${quoteIdentifier(name)} connection ${quoteLiteral(conninfo)} publication ${quoteIdentifier(publication)}${suffix}`;
+}
+
+function planSubscription(region: Candidate, global: GlobalFacts, secrets: Secrets): PlannedStep {
   return {
     on: 'global',
-    summary: `create the subscription ${name} in the global database, ${effect}`,
-    statements: [
-      withoutRecordsSql,
-      `create subscription ${quoteIdentifier(name)} connection ${quoteLiteral(conninfo)} publication ${quoteIdentifier(publication)}${suffix}`,
-    ],
+    summary: `create the subscription ${region.name} in the global database, which copies all rows of region ${region.number}`,
+    statements: [withoutRecordsSql, formatSubscriptionSql(region, global, secrets)],
   };
+}
+
+/** Returns the step that records where a feed begins; none if its subscription has a record. */
+export function planFirstRecord({ name, number, facts }: Candidate, global: GlobalFacts): readonly Step[] {
+  if (findSubscription(global, name)?.record !== undefined) return [];
+  const summary = `record the timeline of region ${number} in the comment on the subscription ${name}`;
+  return [
+    { on: 'global', region: number, summary, statements: [formatRecordSql(name, createFeedRecord(facts, global))] },
+  ];
 }
 
 /**

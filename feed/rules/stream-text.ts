@@ -30,9 +30,10 @@ const tableStates = {
   r: 'streams',
 };
 
-function formatBacklog({ backlogBytes, backlogSeconds }: RegionFeed): string {
+function formatBacklog({ backlogBytes, backlogSeconds, backlogTransactions = 0 }: RegionFeed): string {
   if (backlogBytes === undefined) return 'not known';
-  return `${formatSize(backlogBytes)}${backlogSeconds === undefined ? '' : `, ${backlogSeconds.toFixed(1)} s`}`;
+  const age = backlogSeconds === undefined ? '' : `, ${backlogSeconds.toFixed(1)} s`;
+  return `${formatSize(backlogBytes)}${age}${backlogTransactions === 0 ? '' : `, at most ${backlogTransactions} transactions`}`;
 }
 
 /** Returns how much WAL the region retains for the global database, and how long that can continue. */
@@ -61,4 +62,10 @@ export type Sample = { readonly written: number; readonly confirmed: number };
 export function formatReplicationStatus(last: Sample, now: Sample): string {
   const count = (bytes: number) => Math.max(0, bytes);
   return `Replication Status: Current Backlog=[${count(now.written - now.confirmed)}], Added=[${count(now.written - last.written)}], Deleted=[${count(now.confirmed - last.confirmed)}]`;
+}
+
+/** Returns when a slot is lost if its backlog goes on growing as between two samples; empty if it has not grown, or has no limit. */
+export function formatTimeLeft(grownBytes: number, seconds: number, safeBytes: number | undefined): string {
+  if (safeBytes === undefined || grownBytes <= 0) return '';
+  return `; at this rate the slot is lost in ${formatDuration(Math.max(0, Math.floor((safeBytes / grownBytes) * seconds)))}`;
 }

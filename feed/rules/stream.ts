@@ -1,21 +1,29 @@
 // Judges the feed of a region: its state, its backlog, and whether it would survive a failover of the region.
 import type { TableState } from './facts.ts';
+import { findFeedGap, type ContinuityFacts, type FeedRecord, type Lineage } from './continuity.ts';
 
 /** The subscription in the global database. */
 export type SubscriberFacts = {
   readonly isEnabled: boolean;
   readonly hasWorker: boolean;
+  readonly slot: string | undefined;
   readonly tables: Readonly<Record<string, TableState>>;
   /** How often a change or a copy has failed; undefined before PostgreSQL 15. */
   readonly errors: number | undefined;
   /** Conflicts by kind, from PostgreSQL 18 on. */
   readonly conflicts: Readonly<Record<string, number>>;
   /** Why the global server cannot receive or apply changes; undefined if it can, or if the reason is not known. */
-  readonly failure: string | undefined;
+  readonly failure: StopCause | undefined;
+  readonly record: FeedRecord | undefined;
+  /** The timeline of the global database. */
+  readonly timeline: number;
 };
 
+/** `schema`: a table of the global database does not fit. `conflict`: the global database rejects a change. */
+export type StopCause = { readonly state: 'stopped' | 'schema' | 'conflict'; readonly reason: string };
+
 /** The slot on the primary of the region. */
-export type PublisherFacts = {
+export type PublisherFacts = Lineage & {
   readonly version: number;
   /** False if the role may not see the standbys and the delay: it needs `pg_monitor`. */
   readonly mayMonitor: boolean;
@@ -29,6 +37,9 @@ export type PublisherFacts = {
 export type PublisherSlot = {
   readonly isActive: boolean;
   readonly walStatus: string;
+  readonly isCarried: boolean;
+  /** An upper bound: PostgreSQL moves the oldest transaction of a slot only every 15 seconds. */
+  readonly backlogTransactions: number | undefined;
   /** The end of the region’s WAL, in bytes since its beginning. */
   readonly writtenBytes: number;
   /** WAL that the global server has not confirmed. */
@@ -57,7 +68,8 @@ export type StandbyFacts = {
     | undefined;
 };
 
-export type FeedState = 'streaming' | 'copying' | 'paused' | 'stopped' | 'lost' | 'absent' | 'unknown';
+export type FeedState =
+  'streaming' | 'copying' | 'paused' | StopCause['state'] | 'lost' | 'incomplete' | 'absent' | 'unknown';
 
 export type RegionFeed = {
   readonly region: number;
@@ -68,6 +80,8 @@ export type RegionFeed = {
   readonly todo: string | undefined;
   readonly backlogBytes: number | undefined;
   readonly backlogSeconds: number | undefined;
+  /** An upper bound. */
+  readonly backlogTransactions: number | undefined;
   readonly retainedBytes: number | undefined;
   readonly walLimitBytes: number | undefined;
   /** When the slot is lost if the global database stays away, at the average rate of WAL. */
@@ -102,11 +116,18 @@ export function judgeStream(facts: StreamFacts): RegionFeed {
 
 type PublisherStatus = Pick<
   RegionFeed,
-  'backlogBytes' | 'backlogSeconds' | 'retainedBytes' | 'walLimitBytes' | 'secondsToLimit' | 'failover'
+  | 'backlogBytes'
+  | 'backlogSeconds'
+  | 'backlogTransactions'
+  | 'retainedBytes'
+  | 'walLimitBytes'
+  | 'secondsToLimit'
+  | 'failover'
 >;
 
 const silentPublisher: PublisherStatus = {
   ...{ backlogBytes: undefined, backlogSeconds: undefined, retainedBytes: undefined, walLimitBytes: undefined },
+  backlogTransactions: undefined,
   secondsToLimit: undefined,
   failover: { isReady: false, reason: 'the region does not answer' },
 };
@@ -114,13 +135,18 @@ const silentPublisher: PublisherStatus = {
 function judgePublisher(publisher: PublisherFacts): PublisherStatus {
   const { slot, walLimitBytes } = publisher;
   return {
-    backlogBytes: slot?.backlogBytes,
-    backlogSeconds: slot?.backlogBytes === 0 ? 0 : slot?.backlogSeconds,
-    retainedBytes: slot?.retainedBytes,
+    ...silentPublisher,
+    ...(slot && measureBacklog(slot)),
     walLimitBytes,
     secondsToLimit: estimateSecondsToLimit(publisher),
     failover: judgeReadiness(publisher),
   };
+}
+
+function measureBacklog({ backlogBytes, backlogSeconds, backlogTransactions, retainedBytes }: PublisherSlot) {
+  const backlog =
+    backlogBytes === 0 ? { backlogSeconds: 0, backlogTransactions: 0 } : { backlogSeconds, backlogTransactions };
+  return { backlogBytes, retainedBytes, ...backlog };
 }
 
 type Verdict = { readonly state: FeedState; readonly reason?: string; readonly todo?: string };
@@ -134,30 +160,34 @@ function judgeState({ region, subscription, subscriber, publisher }: StreamFacts
     };
   if ('silent' in publisher)
     return { state: 'unknown', reason: publisher.silent, todo: 'repair the region: cfha status on one of its nodes' };
-  const loss = findLoss(publisher);
-  if (loss !== undefined)
-    return {
-      state: 'lost',
-      reason: `${loss}: rows may be missing in the global database`,
-      todo: `create the slot again and compare all rows: cfha feed repair --region ${region}`,
-    };
+  const gap = findFeedGap(listContinuityFacts(subscriber, publisher));
+  const repair = gap && {
+    state: gap.state,
+    reason: `${gap.reason}: rows may be missing in the global database`,
+    todo: `compare all rows: cfha feed repair --region ${region}`,
+  };
+  if (repair?.state === 'lost') return repair;
+  return findStop(region, subscriber, publisher) ?? repair ?? judgeCopies(subscriber);
+}
+
+export function listContinuityFacts({ record, timeline }: SubscriberFacts, region: PublisherFacts): ContinuityFacts {
+  return { record, region, slot: region.slot, globalTimeline: timeline };
+}
+
+function findStop(region: number, subscriber: SubscriberFacts, { slot }: PublisherFacts): Verdict | undefined {
   if (!subscriber.isEnabled)
     return { state: 'paused', reason: 'the subscription is disabled', todo: `cfha feed resume --region ${region}` };
-  return judgeEnabled(subscriber, publisher.slot?.isActive === true);
+  if (subscriber.hasWorker && slot?.isActive === true) return undefined;
+  const cause = subscriber.failure ?? { state: 'stopped', reason: 'the global server does not receive' };
+  const remedies = {
+    stopped: 'correct the cause; PostgreSQL tries again by itself, and its log has the details',
+    schema: 'change the table of the global database; cfha feed check-schema lists all differences',
+    conflict: `correct the row in the global database, or skip the transaction: cfha feed skip --region ${region}`,
+  };
+  return { ...cause, todo: remedies[cause.state] };
 }
 
-function findLoss({ slot }: PublisherFacts): string | undefined {
-  if (slot === undefined) return 'the primary of the region has no slot for this feed';
-  return slot.walStatus === 'lost' ? 'the slot has exceeded max_slot_wal_keep_size' : undefined;
-}
-
-function judgeEnabled({ hasWorker, failure, tables }: SubscriberFacts, isRead: boolean): Verdict {
-  if (!hasWorker || !isRead)
-    return {
-      state: 'stopped',
-      reason: failure ?? 'the global server does not receive',
-      todo: 'correct the cause; PostgreSQL tries again by itself, and its log has the details',
-    };
+function judgeCopies({ tables }: SubscriberFacts): Verdict {
   const copying = Object.values(tables).filter((table) => table !== 'r').length;
   if (copying === 0) return { state: 'streaming' };
   return { state: 'copying', reason: `${copying} of ${Object.keys(tables).length} tables are being copied` };

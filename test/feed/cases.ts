@@ -18,7 +18,7 @@ import {
 
 export const unless = (holds: boolean, problem: string): string[] => (holds ? [] : [problem]);
 
-async function readValue(server: Instance, query: string): Promise<unknown> {
+export async function readValue(server: Instance, query: string): Promise<unknown> {
   return Object.values((await sql<Record<string, unknown>>(server, query))[0] ?? {})[0];
 }
 
@@ -114,7 +114,7 @@ async function takeOver(world: World): Promise<readonly string[]> {
   await mustFeed(feed, 'resume', '--yes');
   await untilTrue(global, 'both feeds run', 'select count(pid) = 2 from pg_stat_subscription where relid is null');
   return [
-    ...unless(out.includes('Everything exists already'), out),
+    ...unless(out.includes('record the timeline') && !out.includes('create the'), out),
     ...unless(before === (await readValue(global, identify)), 'the subscriptions are new'),
     ...unless(mark === 'mark of the global database', 'the table was copied again'),
     ...unless(paused.code === 4 && paused.out.includes('paused'), `status of a paused feed: ${paused.code} ${paused.out}`),

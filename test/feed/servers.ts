@@ -126,11 +126,11 @@ export async function createLogins({ regions }: Feed): Promise<void> {
 
 export type Result = { readonly code: number; readonly out: string; readonly err: string };
 
-/** Runs `cfha feed COMMAND FILE` as root. */
+/** Runs `cfha feed COMMAND FILE` as root. `command`: the words before the file. */
 export function runFeed({ file }: Pick<Feed, 'file'>, command: string, ...options: readonly string[]): Promise<Result> {
   const program = ourAgent().replace(/cfpgsql$/, 'cfha');
   return new Promise((resolve) => {
-    execFile(program, ['feed', command, file, ...options], { timeout: 300_000, maxBuffer: 1 << 26 }, (error, out, err) =>
+    execFile(program, ['feed', ...command.split(' '), file, ...options], { timeout: 900_000, maxBuffer: 1 << 26 }, (error, out, err) =>
       resolve({ code: error === null ? 0 : Number(error.code ?? -1), out, err }),
     );
   });

@@ -11,7 +11,7 @@ scripts/test SUITE [--case TEXT] [--core] [--keep] [--seed N]...
 
   (nothing)    every fast part, and the core of every other part that has one: about an hour on two cores
   --fast       the parts that need no testbed: three minutes
-  --only NAME  one part, whole; may be given more than once
+  --only NAME  one part, whole, with the parts NAME-…; may be given more than once
   --full       every part, whole, however long
   --list       the names of the parts
   SUITE        a part that is a suite, with options of its own: scripts/test SUITE --help
@@ -36,7 +36,11 @@ function read(argv: readonly string[]): Choice | string {
   const names = (values.only ?? []).map((name) => formerNames[name] ?? name);
   const unknown = names.find((name) => !parts.some((part) => part.name === name));
   if (unknown !== undefined) throw new Error(`no part ${unknown}; scripts/test --list`);
-  if (names.length > 0) return { chosen: parts.filter((part) => names.includes(part.name)), whole: true };
+  if (names.length > 0)
+    return {
+      chosen: parts.filter((part) => names.some((name) => `${part.name}-`.startsWith(`${name}-`))),
+      whole: true,
+    };
   if (values.fast) return { chosen: parts.filter((part) => part.fast), whole: false };
   const whole = values.full ?? false;
   return { chosen: parts.filter(({ core }) => whole || core !== undefined), whole };

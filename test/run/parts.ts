@@ -152,7 +152,12 @@ export const parts: readonly Part[] = [
   suite('wal', 'the WAL archive with real servers: faults, two primaries, pruning', { minutes: [15, 15] }),
   suite('bring', 'databases of other major versions become those of a region', { minutes: [20, 30] }),
   suite('versions', 'the suites on real servers with PostgreSQL 13 to 18', { minutes: [30, 120] }),
-  suite('feed', 'cfha feed with real servers: two regions, a global database, a failover', { minutes: [20, 20] }),
+  suite('feed', 'cfha feed with real servers: two regions, a global database, a failover', { minutes: [20, 90] }),
+  suite('feed-regions', 'cfha feed on the testbed: nine role changes, cuts, conflicts, the limit of WAL', {
+    minutes: [0, 180],
+    nodes: true,
+    program: ['test/feed/regions/run.ts'],
+  }),
   suite('health', 'cfha serve with real servers and HAProxy: roles, freezes, lag, load', { minutes: [15, 15] }),
   suite('bootstrap', 'cfha bootstrap: from bare servers, interrupted, repeated, refused', {
     minutes: [30, 90],

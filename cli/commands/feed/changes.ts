@@ -4,7 +4,7 @@ import type { CommandContext } from '../../context.ts';
 import { formatExitCodes } from '../../help.ts';
 import { addFeedOptions, yesOption } from './options.ts';
 
-const exitCodes = formatExitCodes({
+export const changeExitCodes = formatExitCodes({
   0: 'done, or nothing to do',
   1: 'failed; the same command continues',
   2: 'refused; nothing was changed',
@@ -19,7 +19,7 @@ export function addPause(feed: Argv, { terminal, exitWith }: CommandContext): Ar
       addFeedOptions(command)
         .option('yes', yesOption)
         .example('$0 feed pause --region 10', 'before an upgrade of the application in region 10')
-        .epilogue(exitCodes),
+        .epilogue(changeExitCodes),
     async ({ file, region, yes, json }) => {
       const { feedPauseCommand } = await import('../../../feed/commands/changes.ts');
       exitWith(await feedPauseCommand({ file, regions: region, yes, json }, terminal()));
@@ -35,7 +35,7 @@ export function addResume(feed: Argv, { terminal, exitWith }: CommandContext): A
       addFeedOptions(command)
         .option('yes', yesOption)
         .example('$0 feed resume', 'after the upgrade of all databases')
-        .epilogue(exitCodes),
+        .epilogue(changeExitCodes),
     async ({ file, region, yes, json }) => {
       const { feedResumeCommand } = await import('../../../feed/commands/changes.ts');
       exitWith(await feedResumeCommand({ file, regions: region, yes, json }, terminal()));
@@ -55,7 +55,7 @@ export function addSkip(feed: Argv, { terminal, exitWith }: CommandContext): Arg
           'a row of the global database is in the way, and its value does not matter',
         )
         .example('$0 feed repair --region 10', 'afterwards: copies the rows of the transaction')
-        .epilogue(exitCodes),
+        .epilogue(changeExitCodes),
     async ({ file, region, yes, json }) => {
       const { feedSkipCommand } = await import('../../../feed/commands/skip.ts');
       exitWith(await feedSkipCommand({ file, regions: region, yes, json }, terminal()));
@@ -76,7 +76,7 @@ export function addRemove(feed: Argv, { terminal, exitWith }: CommandContext): A
         })
         .option('yes', yesOption)
         .example('$0 feed remove --region 10', 'region 10 leaves the global database')
-        .epilogue(exitCodes),
+        .epilogue(changeExitCodes),
     async ({ file, region, abandonSlots, yes, json }) => {
       const { feedRemoveCommand } = await import('../../../feed/commands/changes.ts');
       exitWith(await feedRemoveCommand({ file, regions: region, abandonSlots, yes, json }, terminal()));

@@ -4,11 +4,13 @@ import type { CommandContext } from '../../context.ts';
 import { addPause, addRemove, addResume, addSkip } from './changes.ts';
 import { addInit } from './init.ts';
 import { addStatus } from './status.ts';
-import { addCheckSchema, addRepair, addVerify } from './verify.ts';
+import { addCheckSchema, addRepair, addResync, addVerify } from './verify.ts';
+import { addAddTable, addApplyDdl, addDropTable } from './tables.ts';
 
 const feedCommands = [
   ...[addInit, addStatus, addPause, addResume, addSkip],
-  ...[addCheckSchema, addVerify, addRepair, addRemove],
+  ...[addAddTable, addDropTable, addApplyDdl],
+  ...[addCheckSchema, addVerify, addRepair, addResync, addRemove],
 ];
 
 export function addFeed(program: Argv, context: CommandContext): Argv {

@@ -2,7 +2,7 @@
 import type { Argv } from 'yargs';
 import type { CommandContext } from '../../context.ts';
 import { formatExitCodes } from '../../help.ts';
-import { addFeedOptions, yesOption } from './options.ts';
+import { addFeedOptions, regionsOption, yesOption } from './options.ts';
 
 export function addInit(feed: Argv, { terminal, exitWith }: CommandContext): Argv {
   return feed.command(
@@ -16,11 +16,7 @@ export function addInit(feed: Argv, { terminal, exitWith }: CommandContext): Arg
           describe: 'Check everything, print the steps, change nothing',
         })
         .option('replace-region', {
-          type: 'number',
-          array: true,
-          requiresArg: true,
-          default: [],
-          defaultDescription: 'none',
+          ...regionsOption,
           describe: 'Number of a region whose rows in the global database are deleted and copied again',
         })
         .option('update-tables', {

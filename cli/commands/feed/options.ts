@@ -1,23 +1,43 @@
 // Options that the `cfha feed` commands share.
 import type { Argv } from 'yargs';
 
-/** Adds the feed file, the choice of regions and JSON output to a command. */
-export function addFeedOptions<T>(command: Argv<T>) {
+/** Adds the feed file and JSON output to a command. */
+export function addFileOptions<T>(command: Argv<T>) {
   return command
     .positional('file', {
       type: 'string',
       default: '/etc/cfha/feed.yaml',
       describe: 'File that describes the feed: docs/feed.md',
     })
-    .option('region', {
-      type: 'number',
-      array: true,
-      requiresArg: true,
-      default: [],
-      defaultDescription: 'all',
-      describe: 'Number of the region; may be given more than once',
-    })
     .option('json', { type: 'boolean', default: false, describe: 'Print JSON lines' });
 }
 
+/** Adds the feed file, the choice of regions and JSON output to a command. */
+export function addFeedOptions<T>(command: Argv<T>) {
+  return addFileOptions(command).option('region', {
+    type: 'number',
+    array: true,
+    requiresArg: true,
+    default: [],
+    defaultDescription: 'all',
+    describe: 'Number of the region; may be given more than once',
+  });
+}
+
 export const yesOption = { type: 'boolean', default: false, describe: 'Skip the question before the change' } as const;
+
+/** An option that takes numbers of regions. */
+export const regionsOption = {
+  type: 'number',
+  array: true,
+  requiresArg: true,
+  default: [] as number[],
+  defaultDescription: 'none',
+} as const;
+
+/** Returns what is wrong with the value of --watch; undefined if it is valid or missing. */
+export function findInvalidInterval(watch: number | undefined): string | undefined {
+  return watch === undefined || (watch >= 1 && watch <= 86_400)
+    ? undefined
+    : '--watch must be a number of seconds from 1 to 86400';
+}

@@ -2,7 +2,7 @@
 import type { Argv } from 'yargs';
 import type { CommandContext } from '../../context.ts';
 import { formatExitCodes } from '../../help.ts';
-import { addFeedOptions } from './options.ts';
+import { addFeedOptions, findInvalidInterval } from './options.ts';
 
 export function addStatus(feed: Argv, { output, exitWith }: CommandContext): Argv {
   return feed.command(
@@ -15,6 +15,15 @@ export function addStatus(feed: Argv, { output, exitWith }: CommandContext): Arg
           requiresArg: true,
           describe: 'Print a line for each region at this interval in seconds, in the form of CloudForms’ evm.log',
         })
+        .option('html', {
+          type: 'string',
+          requiresArg: true,
+          describe: 'Write a page with the backlog over time; each call adds to the page',
+        })
+        .example(
+          '$0 feed status --watch 60 --html backlog.html',
+          'a line in the log and a point on the page every minute',
+        )
         .example('$0 feed status', 'backlog, WAL that the region retains, and what to repair')
         .epilogue(
           formatExitCodes({
@@ -25,13 +34,14 @@ export function addStatus(feed: Argv, { output, exitWith }: CommandContext): Arg
             4: 'a region does not stream',
           }),
         ),
-    async ({ file, region, json, watch }) => {
-      if (watch !== undefined && !(watch >= 1)) {
-        output.err('cfha: --watch must be a number of seconds, at least 1. See cfha feed status --help\n');
+    async ({ file, region, json, watch, html }) => {
+      const problem = findInvalidInterval(watch);
+      if (problem !== undefined) {
+        output.err(`cfha: ${problem}. See cfha feed status --help\n`);
         return exitWith(2);
       }
       const { feedStatusCommand } = await import('../../../feed/commands/status.ts');
-      exitWith(await feedStatusCommand({ file, regions: region, json, watch }, output));
+      exitWith(await feedStatusCommand({ file, regions: region, json, watch, html }, output));
     },
   );
 }

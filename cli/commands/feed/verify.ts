@@ -1,8 +1,10 @@
-// cfha feed verify, repair and check-schema
+// cfha feed verify, repair, resync and check-schema
 import type { Argv } from 'yargs';
+import type { VerifyOptions } from '../../../feed/commands/verify.ts';
+import type { Terminal } from '../../../lib/host/terminal.ts';
 import type { CommandContext } from '../../context.ts';
 import { formatExitCodes } from '../../help.ts';
-import { addFeedOptions, yesOption } from './options.ts';
+import { addFeedOptions, findInvalidInterval, yesOption } from './options.ts';
 
 const tableOption = {
   type: 'string',
@@ -13,6 +15,37 @@ const tableOption = {
   describe: 'Name of a table; may be given more than once',
 } as const;
 
+const loadOption = {
+  type: 'number',
+  requiresArg: true,
+  default: 100,
+  describe: 'Percent of the time in which the servers read; the command waits after each table',
+} as const;
+
+const repairExitCodes = formatExitCodes({
+  0: 'the rows are the same now',
+  1: 'failed; the same command continues',
+  2: 'refused; nothing was changed',
+  130: 'interrupted; the same command continues',
+});
+
+async function runComparison(options: VerifyOptions, terminal: Terminal, watch?: number): Promise<number> {
+  const problem = findInvalidOption(options, watch);
+  if (problem !== undefined) {
+    terminal.err(`cfha: ${problem}\n`);
+    return 2;
+  }
+  if (watch === undefined)
+    return (await import('../../../feed/commands/verify.ts')).feedVerifyCommand(options, terminal);
+  return (await import('../../../feed/commands/repair-watch.ts')).feedRepairWatchCommand(options, watch, terminal);
+}
+
+function findInvalidOption({ load, tables }: VerifyOptions, watch: number | undefined): string | undefined {
+  if (!(load >= 1 && load <= 100)) return '--load must be a number from 1 to 100';
+  if (watch !== undefined && tables.length > 0) return '--watch repairs all tables: remove --table';
+  return findInvalidInterval(watch);
+}
+
 export function addVerify(feed: Argv, { terminal, exitWith }: CommandContext): Argv {
   return feed.command(
     'verify [file]',
@@ -20,6 +53,7 @@ export function addVerify(feed: Argv, { terminal, exitWith }: CommandContext): A
     (command) =>
       addFeedOptions(command)
         .option('table', tableOption)
+        .option('load', loadOption)
         .example('$0 feed verify --region 10', 'after a failover without a slot, or before a report counts')
         .epilogue(
           formatExitCodes({
@@ -30,12 +64,8 @@ export function addVerify(feed: Argv, { terminal, exitWith }: CommandContext): A
             130: 'interrupted',
           }),
         ),
-    async ({ file, region, table, json }) => {
-      const { feedVerifyCommand } = await import('../../../feed/commands/verify.ts');
-      exitWith(
-        await feedVerifyCommand({ file, regions: region, json, repair: false, yes: true, tables: table }, terminal()),
-      );
-    },
+    async ({ region: regions, table: tables, ...options }) =>
+      exitWith(await runComparison({ ...options, regions, tables, repair: false, yes: true }, terminal())),
   );
 }
 
@@ -46,21 +76,32 @@ export function addRepair(feed: Argv, { terminal, exitWith }: CommandContext): A
     (command) =>
       addFeedOptions(command)
         .option('table', tableOption)
+        .option('load', loadOption)
+        .option('watch', {
+          type: 'number',
+          requiresArg: true,
+          describe: 'Check the feeds at this interval in seconds, and repair each that is lost or incomplete',
+        })
         .option('yes', yesOption)
         .example('$0 feed repair --region 10', 'after a failover without a slot')
-        .example('$0 feed repair --table vms', 'copies this table again where it differs, while the feed continues')
-        .epilogue(
-          formatExitCodes({
-            0: 'the rows are the same now',
-            1: 'failed; the same command continues',
-            2: 'refused; nothing was changed',
-            130: 'interrupted; the same command continues',
-          }),
-        ),
-    async ({ file, region, table, yes, json }) => {
-      const { feedVerifyCommand } = await import('../../../feed/commands/verify.ts');
-      exitWith(await feedVerifyCommand({ file, regions: region, json, repair: true, yes, tables: table }, terminal()));
-    },
+        .example('$0 feed repair --watch 5 --yes', 'as a service, for regions before PostgreSQL 17')
+        .epilogue(repairExitCodes),
+    async ({ region: regions, table: tables, watch, ...options }) =>
+      exitWith(await runComparison({ ...options, regions, tables, repair: true }, terminal(), watch)),
+  );
+}
+
+export function addResync(feed: Argv, { terminal, exitWith }: CommandContext): Argv {
+  return feed.command(
+    'resync <table> [file]',
+    'Copy one table again where it differs, by ranges of IDs and without TRUNCATE, while the feed continues',
+    (command) =>
+      addFeedOptions(command.positional('table', { type: 'string', demandOption: true, describe: 'Name of the table' }))
+        .option('yes', yesOption)
+        .example('$0 feed resync vms', 'after rows of this table were changed in the global database')
+        .epilogue(repairExitCodes),
+    async ({ region: regions, table, ...options }) =>
+      exitWith(await runComparison({ ...options, regions, tables: [table], repair: true, load: 100 }, terminal())),
   );
 }
 

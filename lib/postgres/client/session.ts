@@ -31,6 +31,8 @@ export type ConnectionTarget = {
   /** The time limit of each query, and of connecting unless `connectMs` is set. */
   readonly timeoutMs: number;
   readonly connectMs?: number;
+  /** True for sessions with long queries: TCP keepalives end a query whose server has lost its power, after 15 seconds. */
+  readonly keepsAlive?: boolean;
   /**
    * Settings that override those of every session; undefined: the server's own value. `'of the server'`: the session has only the server's
    * settings, for an administrator's query.
@@ -141,6 +143,7 @@ async function connectClient(
     password: target.password ?? '',
     application_name: target.application ?? 'cfpgsql',
     connectionTimeoutMillis: target.connectMs ?? target.timeoutMs,
+    ...{ keepAlive: target.keepsAlive === true, keepAliveInitialDelayMillis: 5000 },
     query_timeout: target.timeoutMs,
     options: buildOptions(target),
     types: { getTypeParser: selectColumnReader },

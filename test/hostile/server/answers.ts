@@ -20,8 +20,7 @@ import { flood, message } from './asking-server.ts';
 import { expectThat, type Case } from './case.ts';
 import { readServerFigures, serverFiguresSql } from '../../../operate/check/server-figures.ts';
 import { feedSchema } from '../../../feed/file/schema.ts';
-import { withSession } from '../../../feed/look/connections.ts';
-import { buildGlobalLogin, readFeedFacts } from '../../../feed/look/feed-facts.ts';
+import { readFeedFacts } from '../../../feed/look/feed-facts.ts';
 import { readStreams } from '../../../feed/look/stream-facts.ts';
 
 const canary = '/var/tmp/hostile-server-canary';
@@ -169,7 +168,7 @@ const clients: readonly Client[] = [
       const spec = feedSchema.parse({ passfile: 'none', global: server, regions: [{ number: 1, ...server }] });
       const file = { spec, passwords: '' };
       await readFeedFacts(file, []);
-      return withSession(buildGlobalLogin(file), (global) => readStreams(file, global));
+      return readStreams(file);
     },
   },
   {

@@ -18,23 +18,25 @@ describe('a comparison of rows', () => {
 
   it('finds rows that are different, missing or left over', () => {
     const region = rows('1:a:7', '2:b:7', '3:c:7');
-    const { differences, isSettled } = compare(region, rows('1:a:0', '2:x:0', '4:d:0'), region);
+    const { differences, changing } = compare(region, rows('1:a:0', '2:x:0', '4:d:0'), region);
     expect(differences.map(({ id, kind }) => `${id} ${kind}`)).toEqual([
       '2 different',
       '3 missing in the global database',
       '4 not in the region',
     ]);
-    expect(isSettled).toBe(true);
+    expect(changing).toEqual([]);
   });
 
   it.each([
     ['was updated meanwhile', rows('1:a:7'), rows('1:b:0'), rows('1:b:8')],
-    ['was updated twice, to its old value', rows('1:a:7'), rows('1:b:0'), rows('1:a:9')],
     ['was inserted meanwhile', rows(), rows('1:a:0'), rows('1:a:8')],
     ['was deleted meanwhile', rows('1:a:7'), rows(), rows()],
-  ])('decides nothing about a row that %s', (_, ...readings) =>
-    expect(compare(...readings)).toEqual({ differences: [], isSettled: false }),
+  ])('accepts the later value of a row that %s', (_, ...readings) =>
+    expect(compare(...readings)).toEqual({ differences: [], changing: [] }),
   );
+
+  it('decides nothing about a row that was updated twice, to its old value', () =>
+    expect(compare(rows('1:a:7'), rows('1:b:0'), rows('1:a:9'))).toEqual({ differences: [], changing: ['1'] }));
 
   it('reports only what a second reading confirms', () => {
     const first = compare(rows('1:a:7'), rows(), rows('1:a:7')).differences;

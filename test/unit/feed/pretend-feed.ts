@@ -12,6 +12,8 @@ export const vms: Table = {
 };
 
 const aRegion: RegionFacts = {
+  system: '7001',
+  timeline: 3,
   version: 170004,
   inRecovery: false,
   walLevel: 'logical',
@@ -28,6 +30,7 @@ const aRegion: RegionFacts = {
 };
 
 export const aGlobal: GlobalFacts = {
+  timeline: 1,
   version: 150012,
   inRecovery: false,
   isSuperuser: true,
@@ -46,6 +49,7 @@ export const aSubscription: GlobalFacts['subscriptions'][number] = {
   publications: ['miq'],
   failover: undefined,
   synchronousCommit: 'off',
+  record: undefined,
   tables: { vms: 'r' },
 };
 

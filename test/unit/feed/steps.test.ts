@@ -6,7 +6,7 @@ import { aCandidate, aGlobal, aSubscription } from './pretend-feed.ts';
 
 const secrets = { conninfo: 'host=db password=geheim', verifier: 'SCRAM-SHA-256$…' };
 const existing = { ...aGlobal, subscriptions: [aSubscription] };
-const slots = [{ name: aSubscription.name, isActive: true, walStatus: 'reserved' }];
+const slots = [{ name: aSubscription.name, isActive: true, walStatus: 'reserved', isCarried: false }];
 const statements = (steps: ReturnType<typeof planFeed>): string =>
   steps.flatMap((step) => [...step.statements, ...(step.lastly ?? [])]).join('\n');
 
@@ -89,7 +89,11 @@ describe('cfha feed remove', () => {
   });
 
   it('leaves the publication if another slot may read it', () => {
-    const facts = { slots: [...slots, { name: 'other', isActive: false, walStatus: 'reserved' }], login, publication };
+    const facts = {
+      slots: [...slots, { name: 'other', isActive: false, walStatus: 'reserved', isCarried: false }],
+      login,
+      publication,
+    };
     expect(planRemoval(aCandidate({ facts }), existing)).toHaveLength(1);
   });
 

@@ -4,6 +4,8 @@ import { formatFeed, formatReplicationStatus } from '../../../feed/rules/stream-
 
 const slot = {
   isActive: true,
+  isCarried: true,
+  backlogTransactions: 12,
   walStatus: 'reserved',
   writtenBytes: 5e9,
   backlogBytes: 2048,
@@ -13,6 +15,8 @@ const slot = {
 };
 const synced = { isSynced: true, isTemporary: false, invalidation: undefined };
 const publisher: PublisherFacts = {
+  system: '7001',
+  timeline: 3,
   version: 170000,
   mayMonitor: true,
   slot,
@@ -20,7 +24,7 @@ const publisher: PublisherFacts = {
   walBytesPerSecond: 1e6,
   standbys: [{ name: 'db2', address: '10.1.0.12', slot: synced }],
 };
-const subscriber = { isEnabled: true, hasWorker: true, tables: { vms: 'r' }, errors: 0, conflicts: {}, failure: undefined } as const; // prettier-ignore
+const subscriber = { isEnabled: true, hasWorker: true, tables: { vms: 'r' }, errors: 0, conflicts: {}, failure: undefined, slot: 'region_10_subscription', record: undefined, timeline: 1 } as const; // prettier-ignore
 const facts: StreamFacts = { region: 10, subscription: 'region_10_subscription', subscriber, publisher };
 const withStandby = (standby: object): StreamFacts => {
   return { ...facts, publisher: { ...publisher, standbys: [{ name: 'db2', address: '10.1.0.12', ...standby }] } };
@@ -31,7 +35,21 @@ describe('the state of a feed', () => {
     ['streaming', facts],
     ['copying', { ...facts, subscriber: { ...subscriber, tables: { vms: 'd' } } }],
     ['paused', { ...facts, subscriber: { ...subscriber, isEnabled: false } }],
-    ['stopped', { ...facts, subscriber: { ...subscriber, hasWorker: false, failure: 'no pg_hba.conf entry' } }],
+    [
+      'stopped',
+      {
+        ...facts,
+        subscriber: { ...subscriber, hasWorker: false, failure: { state: 'stopped', reason: 'no pg_hba.conf entry' } },
+      },
+    ],
+    [
+      'schema',
+      { ...facts, subscriber: { ...subscriber, hasWorker: false, failure: { state: 'schema', reason: 'vms' } } },
+    ],
+    [
+      'incomplete',
+      { ...facts, subscriber: { ...subscriber, record: { system: '7001', timeline: 3, isCompared: false } } },
+    ],
     ['stopped', { ...facts, publisher: { ...publisher, slot: { ...slot, isActive: false } } }],
     ['lost', { ...facts, publisher: { ...publisher, slot: undefined } }],
     ['lost', { ...facts, publisher: { ...publisher, slot: { ...slot, walStatus: 'lost' } } }],
@@ -43,7 +61,7 @@ describe('the state of a feed', () => {
 
   it('is printed with backlog, WAL and failover', () =>
     expect(formatFeed(judgeStream(facts))).toBe(`region 10: streaming, 1 tables
-  backlog:   2.0 kB, 0.4 s
+  backlog:   2.0 kB, 0.4 s, at most 12 transactions
   WAL:       the slot retains 1.0 GB; limit 4.0 GB, reached after 50 min without the global database
   failover:  ready: the slot is on db2
 `));

@@ -1,0 +1,132 @@
+// cfha feed apply-ddl: changes tables in each region, then in the global database. A region commits only when the global database has all its
+// rows of the former shape, because they would not fit afterwards. Rows of the new shape wait in the region's WAL.
+import { readSmallFile } from '../../lib/host/files/transfer.ts';
+import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { askToContinue, runReportingErrors, type Terminal } from '../../lib/host/terminal.ts';
+import type { Session } from '../../lib/postgres/client/session.ts';
+import type { FeedFile } from '../file/feed-file.ts';
+import type { RegionSpec } from '../file/schema.ts';
+import { waitForConfirmation } from '../look/comparison.ts';
+import { withSession, type Login } from '../look/connections.ts';
+import { buildGlobalLogin, buildRegionLogin } from '../look/feed-facts.ts';
+import { readStreams } from '../look/stream-facts.ts';
+import { judgeStream, type StreamFacts } from '../rules/stream.ts';
+import type { ChangeOptions } from './changes.ts';
+import { createReporter, openFeedFile, type Surroundings } from './feed-command.ts';
+
+type DdlOptions = Omit<ChangeOptions, 'regions'> & {
+  /** The path of the file with the statements. */
+  readonly sql: string;
+  /** The regions that an earlier call has changed. */
+  readonly done: readonly number[];
+};
+
+/** Returns the exit code. 0: all databases are changed; 1: failed; 2: refused, nothing was changed; 130: interrupted. */
+export async function feedApplyDdlCommand(options: DdlOptions, terminal: Terminal): Promise<number> {
+  const file =
+    openFeedFile({ ...options, regions: options.done }, terminal) &&
+    openFeedFile({ ...options, regions: [] }, terminal);
+  if (file === undefined) return 2;
+  const refuse = (problem: string): 2 => {
+    terminal.err(`cfha: ${problem}. Nothing was changed\n`);
+    return 2;
+  };
+  const read = readSmallFile(options.sql);
+  if ('problem' in read) return refuse(`${options.sql} ${read.problem}`);
+  const surroundings = { ...terminal, report: createReporter(options.json, terminal) };
+  return runReportingErrors(terminal, async () => {
+    const streams = (await readStreams(file)).filter(({ region }) => !options.done.includes(region));
+    const halted = streams.map(judgeStream).find(({ state }) => state !== 'streaming');
+    if (halted !== undefined)
+      return refuse(`the feed of region ${halted.region} is in the state ${halted.state}: see cfha feed status`);
+    const order = [...streams.map(({ region }) => `region ${region}`), 'the global database'].join(', then in ');
+    if (!(await askToContinue(options.yes, terminal, `${options.sql} is executed in ${order}.`))) return 2;
+    const rejection = await tryInGlobal(file, read.text);
+    if (rejection !== undefined) return refuse(`${options.sql}: ${rejection}`);
+    return changeDatabases({ file, sql: read.text, streams }, [...options.done], surroundings);
+  });
+}
+
+type Change = { readonly file: FeedFile; readonly sql: string; readonly streams: readonly StreamFacts[] };
+
+async function changeDatabases(
+  change: Change,
+  done: number[],
+  { report, err, stopping }: Surroundings,
+): Promise<0 | 130> {
+  const { file, sql } = change;
+  let isFinished = false;
+  try {
+    for (const region of file.spec.regions.filter(({ number }) => !done.includes(number))) {
+      if (stopping()) return 130;
+      await changeRegion(change, region);
+      done.push(region.number);
+      report('changed', { on: 'region', region: region.number }, `region ${region.number} is changed`);
+    }
+    await executeStatements(buildGlobalLogin(file), sql, (session) => session.query('commit'));
+    isFinished = true;
+    report('changed', { on: 'global' }, 'the global database is changed; a new table needs cfha feed add-table');
+    return 0;
+  } finally {
+    if (!isFinished && done.length > 0)
+      err(`cfha: the global database is not changed yet. Repeat the command with --done ${done.join(' ')}\n`);
+  }
+}
+
+/** How long a region holds the locks of its changed tables for the global database. */
+const lockedWaitMs = 15_000;
+
+async function changeRegion({ file, sql, streams }: Change, region: RegionSpec): Promise<void> {
+  const login = buildRegionLogin(file, region);
+  const slot = streams.find((one) => one.region === region.number)?.subscriber?.slot ?? '';
+  await withSession(login, async (observer) => {
+    const feed = { region: observer, slot, number: region.number };
+    await waitForConfirmation(feed);
+    await executeStatements(login, sql, async (session) => {
+      await waitForConfirmation(feed, lockedWaitMs);
+      await session.query('commit');
+    });
+  });
+}
+
+/** Returns the error of the statements in a transaction that is rolled back; undefined if the global database accepts them. */
+async function tryInGlobal(file: FeedFile, sql: string): Promise<string | undefined> {
+  try {
+    await executeStatements(buildGlobalLogin(file), sql, async (session) => {
+      const [row] = await session.query(changedRowsSql);
+      if (row?.['changed'] === true)
+        throw new UnreadableAnswer(
+          'the statements change rows, which the feed would change a second time. Run those in the regions alone',
+        );
+      await session.query('rollback');
+    });
+    return undefined;
+  } catch (error) {
+    if (error instanceof UnreadableAnswer) return error.message;
+    throw error;
+  }
+}
+
+// A rewrite of a table counts its rows for a temporary table, which has another OID.
+const changedRowsSql = `select exists (select from pg_stat_xact_user_tables
+ where n_tup_ins + n_tup_upd + n_tup_del > 0 and relid in (select srrelid from pg_subscription_rel)) as changed`;
+
+// A superuser acts as the owner of the database, so that new tables belong to the application. EXECUTE refuses COMMIT among the statements.
+const executionSql = `do $do$ declare statements text := current_setting('cfha.ddl'); begin
+ perform set_config('role', pg_get_userbyid(datdba), true) from pg_database where datname = current_database() and current_setting('is_superuser') = 'on';
+ set local lock_timeout = '10s';
+ set local search_path = public;
+ execute statements;
+ set local search_path = '';
+ reset role;
+end $do$`;
+
+/** Executes the statements in one transaction, which `end` commits or rolls back. */
+function executeStatements(login: Login, sql: string, end: (session: Session) => Promise<unknown>): Promise<unknown> {
+  return withSession({ ...login, timeoutMs: 3_600_000 }, async (session) => {
+    await session.query('begin');
+    await session.query("select from set_config('cfha.ddl', $1, true)", [sql]);
+    await session.query(executionSql);
+    return end(session);
+  });
+}

@@ -1,0 +1,40 @@
+// cfha feed repair --watch: repairs each feed that may lack rows, as after a failover of a region before PostgreSQL 17.
+import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { askToContinue, type Terminal } from '../../lib/host/terminal.ts';
+import type { FeedFile } from '../file/feed-file.ts';
+import { readStreams } from '../look/stream-facts.ts';
+import { findRepairObstacle } from '../rules/continuity.ts';
+import { judgeStream, listContinuityFacts } from '../rules/stream.ts';
+import { createReporter, openFeedFile, type Surroundings } from './feed-command.ts';
+import { compareFeeds, repairConsequences, type VerifyOptions } from './verify.ts';
+import { repeatWork } from './watch.ts';
+
+/** Runs until a signal ends the process; the next call continues an interrupted repair. Returns 2 if the call is refused. */
+export async function feedRepairWatchCommand(options: VerifyOptions, seconds: number, terminal: Terminal): Promise<2> {
+  const file = openFeedFile(options, terminal);
+  if (file === undefined || !(await askToContinue(options.yes, terminal, repairConsequences))) return 2;
+  const surroundings = { err: terminal.err, stopping: () => false, report: createReporter(options.json, terminal) };
+  const regions = file.spec.regions.map(({ number }) => number);
+  surroundings.report('watch', { regions }, `checking the feeds of regions ${regions.join(', ')} every ${seconds} s`);
+  // A long repair of one region does not delay that of another.
+  const files = file.spec.regions.map((region) => ({ ...file, spec: { ...file.spec, regions: [region] } }));
+  return Promise.race(files.map((one) => repeatWork(() => repairGap(one, options, surroundings), seconds, terminal)));
+}
+
+/** `file` has one region. */
+async function repairGap(file: FeedFile, options: VerifyOptions, surroundings: Surroundings): Promise<number> {
+  const [stream] = await readStreams(file);
+  if (stream?.subscriber === undefined || 'silent' in stream.publisher) return 0;
+  const { region, state, reason = '' } = judgeStream(stream);
+  if (state !== 'lost' && state !== 'incomplete') return 0;
+  const obstacle = findRepairObstacle(
+    listContinuityFacts(stream.subscriber, stream.publisher),
+    stream.subscriber.isEnabled,
+  );
+  if (obstacle !== undefined)
+    throw new UnreadableAnswer(
+      `region ${region} is not repaired automatically, because ${obstacle}. Check it, then run cfha feed repair --region ${region}`,
+    );
+  surroundings.report('gap', { region, state, reason }, `region ${region}: ${reason}`);
+  return compareFeeds(file, options, surroundings);
+}

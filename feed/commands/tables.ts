@@ -1,0 +1,75 @@
+// cfha feed add-table and drop-table: change one table of running feeds, and leave all other differences from the feed file.
+import { runReportingErrors, type Terminal } from '../../lib/host/terminal.ts';
+import type { FeedFile } from '../file/feed-file.ts';
+import { describeAddition, readFeedFacts, type FeedFacts } from '../look/feed-facts.ts';
+import { findSubscription } from '../rules/facts.ts';
+import { findAdditionProblems, formatFinding, type Candidate } from '../rules/findings.ts';
+import { planTableChanges } from '../rules/table-changes.ts';
+import { runChange, type ChangeOptions, type Plan } from './changes.ts';
+import { followCopies } from './copies.ts';
+import { createReporter, openFeedFile } from './feed-command.ts';
+
+type TableOptions = ChangeOptions & { readonly table: string };
+type AddOptions = TableOptions & {
+  /** The regions whose rows in this table of the global database may be deleted. */
+  readonly replaceRegions: readonly number[];
+};
+
+/** Publishes a table in each region whose feed file does not exclude it, and follows its copy. Returns the exit code of `runChange`. */
+export async function feedAddTableCommand(options: AddOptions, terminal: Terminal): Promise<number> {
+  const code = await runChange(options, terminal, (file) => planAddition(file, options));
+  const file = code === 0 ? openFeedFile(options, terminal) : undefined;
+  if (file === undefined) return code;
+  const surroundings = { ...terminal, report: createReporter(options.json, terminal) };
+  return runReportingErrors(terminal, async () => followCopies(file, await readFeedFacts(file, []), surroundings));
+}
+
+async function planAddition(file: FeedFile, { table, replaceRegions }: AddOptions): Promise<Plan> {
+  const facts = await readFeedFacts(file, replaceRegions);
+  const refused = findRefusal(facts, table);
+  if (refused !== undefined) return { refused };
+  const isChosen = ({ name }: { readonly name: string }): boolean => name === table;
+  if (!facts.candidates.some(({ tables, changes }) => [...tables, ...changes.added].some(isChosen)))
+    return { refused: `the feed file excludes the table ${table}. Change exclude_tables or exclude_presets first` };
+  const additions = await Promise.all(
+    facts.candidates.map((one) =>
+      describeAddition(file, facts, { ...one, changes: { added: one.changes.added.filter(isChosen), removed: [] } }),
+    ),
+  );
+  const errors = additions
+    .flatMap((one) => findAdditionProblems(one, facts.global))
+    .filter(({ level }) => level === 'error');
+  if (errors.length > 0) return { refused: errors.map(formatFinding).join('\n') };
+  return additions.flatMap((one) => planChange(facts, one, []));
+}
+
+/** Removes a table from the publications. The rows in the global database stay. Returns the exit code of `runChange`. */
+export function feedDropTableCommand({ table, ...options }: TableOptions, terminal: Terminal): Promise<number> {
+  return runChange(options, terminal, async (file) => {
+    const facts = await readFeedFacts(file, []);
+    const refused = findRefusal(facts, table);
+    if (refused !== undefined) return { refused };
+    const isPublished = ({ tables }: Candidate): boolean => tables.some(({ name }) => name === table);
+    if (facts.candidates.some((one) => isPublished(one) && !one.changes.removed.includes(table)))
+      terminal.err(
+        `Add ${table} to exclude_tables of the feed file, or cfha feed init --update-tables publishes it again.\n`,
+      );
+    return facts.candidates.flatMap((one) =>
+      planChange(facts, { ...one, tables: [] }, isPublished(one) ? [table] : []),
+    );
+  });
+}
+
+function findRefusal({ silent, candidates, global }: FeedFacts, table: string): string | undefined {
+  const [problem] = Object.values(silent);
+  if (problem !== undefined) return problem;
+  const halted = candidates.find(({ name }) => findSubscription(global, name)?.isEnabled !== true);
+  if (halted !== undefined) return `the feed of region ${halted.number} does not run: see cfha feed status`;
+  const exists = candidates.some(({ facts }) => facts.tables.some(({ name }) => name === table));
+  return exists ? undefined : `no region has a table ${table} in the schema public`;
+}
+
+function planChange({ global }: FeedFacts, region: Candidate, removed: readonly string[]) {
+  const subscription = findSubscription(global, region.name);
+  return subscription === undefined ? [] : planTableChanges(region, removed, subscription);
+}

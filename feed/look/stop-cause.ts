@@ -1,0 +1,83 @@
+// Finds why the global server applies no changes of a region: its login fails, a table does not fit, or it rejects a change.
+import * as z from 'zod';
+import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { describeSessionFailure } from '../../lib/postgres/client/failure.ts';
+import type { Session } from '../../lib/postgres/client/session.ts';
+import { withoutRecordsSql } from '../../lib/postgres/sql/secret-statements.ts';
+import { findPendingError } from '../rules/apply-error.ts';
+import { findSchemaDifferences } from '../rules/schema-differences.ts';
+import type { StopCause } from '../rules/stream.ts';
+import { withSession, type Login } from './connections.ts';
+import { readAppliedPosition } from './next-transaction.ts';
+import { readFactsRow, tableSchema, tablesSql } from './table-facts.ts';
+
+type StoppedFeed = { readonly subscription: string; readonly publication: string; readonly region: Login };
+
+/** Returns undefined if no cause is found. `global`: the session of a superuser. */
+export async function findStopCause(global: Session, feed: StoppedFeed): Promise<StopCause | undefined> {
+  const login = await findLoginFailure(global, feed.subscription);
+  if (login !== undefined) return { state: 'stopped', reason: login };
+  const schema = await findFatalDifference(global, feed);
+  if (schema !== undefined) return { state: 'schema', reason: schema };
+  const error = await readPendingError(global, feed.subscription);
+  return error === undefined ? undefined : { state: 'conflict', reason: error };
+}
+
+/**
+ * Lets the global server log in at the region once more, by a subscription that is rolled back. Returns the error; undefined if the login
+ * succeeds. The server itself reads the connection string, so its password leaves the server neither for cfha nor for the log.
+ */
+async function findLoginFailure(session: Session, name: string): Promise<string | undefined> {
+  try {
+    await session.query('begin');
+    // A time limit is no exception that the block below catches, and the server would log its context.
+    await session.query(withoutRecordsSql);
+    await session.query("select set_config('cfha.subscription', $1, true)", [name]);
+    // An error inside EXECUTE has the statement in its context, which the server would log. So only its message is raised again.
+    await session.query(`do $do$ begin execute (select format('create subscription cfha_feed_trial connection %L publication %I '
+ 'with (slot_name = none, create_slot = false, enabled = false, copy_data = false)', subconninfo, subpublications[1])
+ from pg_subscription where subname = current_setting('cfha.subscription'));
+ exception when others then raise exception '%', sqlerrm; end $do$`);
+    return undefined;
+  } catch (error) {
+    return describeSessionFailure(error).message;
+  } finally {
+    await session.query('rollback');
+  }
+}
+
+const readTables = async (session: Session) =>
+  readFactsRow(await session.query(`select ${tablesSql}::text as facts`), z.array(tableSchema));
+
+async function readPublishedTables(region: Session, publication: string) {
+  const rows = await region.query('select tablename::text from pg_publication_tables where pubname = $1', [
+    publication,
+  ]);
+  return (await readTables(region)).filter(({ name }) => rows.some(({ tablename }) => tablename === name));
+}
+
+async function findFatalDifference(global: Session, { region, publication }: StoppedFeed): Promise<string | undefined> {
+  try {
+    const published = await withSession(region, (session) => readPublishedTables(session, publication));
+    const found = findSchemaDifferences(published, await readTables(global)).find(({ isFatal }) => isFatal);
+    return found && `${found.table}: ${found.text}`;
+  } catch (error) {
+    if (error instanceof UnreadableAnswer) return undefined;
+    throw error;
+  }
+}
+
+const logEndBytes = 262_144;
+
+// The bytes may begin inside a character, so they are no text for the server. Without logging_collector there is no row.
+const logEndSql = `select 'pg_' || s.oid as origin,
+ encode(pg_read_binary_file(file, greatest((pg_stat_file(file, true)).size - ${logEndBytes}, 0), ${logEndBytes}, true), 'base64') as log
+ from pg_subscription s, pg_current_logfile('stderr') file
+ where file is not null and subname = $1 and subdbid = (select oid from pg_database where datname = current_database())`;
+
+async function readPendingError(global: Session, subscription: string): Promise<string | undefined> {
+  const [{ log, origin } = {}] = await global.query(logEndSql, [subscription]);
+  if (typeof log !== 'string') return undefined;
+  const applied = await readAppliedPosition(global, subscription);
+  return findPendingError(Buffer.from(log, 'base64').toString(), { origin: String(origin), applied });
+}

@@ -1,0 +1,98 @@
+// The page of `cfha feed status --html`: for each region its status, and its backlog over time with promotions marked. Pure.
+import { formatSize } from '../../lib/host/size-text.ts';
+import { escapeMarkup, formatElement } from '../../lib/markup.ts';
+import { formatFeed } from '../rules/stream-text.ts';
+import type { RegionFeed } from '../rules/stream.ts';
+import { formatSamplesElement, type BacklogSample } from './samples.ts';
+
+const plot = { left: 70, top: 34, width: 860, height: 160 } as const;
+const bottom = plot.top + plot.height;
+
+const style = `body{font:15px system-ui,sans-serif;max-width:960px;margin:2em auto;padding:0 1em;color:#1b1f24}
+pre{white-space:pre-wrap;background:#f4f5f7;padding:.8em}text{font-size:12px;fill:#444}
+.grid{stroke:#ddd}.backlog{fill:none;stroke:#1558b0;stroke-width:2;stroke-linecap:round;stroke-linejoin:round}
+.halt{fill:#fbe3c4;shape-rendering:crispEdges}.region,.global{stroke:#b3261e;stroke-dasharray:4 3}.global{stroke:#6a3fb5}`;
+
+/** Returns a page that loads nothing else. */
+export function formatBacklogPage(feeds: readonly RegionFeed[], samples: readonly BacklogSample[]): string {
+  const sections = feeds.map((feed) => {
+    const chart = formatChart(samples.filter(({ region }) => region === feed.region));
+    return `<h2>Region ${feed.region}</h2>\n<pre>${escapeMarkup(formatFeed(feed))}</pre>\n${chart}\n`;
+  });
+  return `<!doctype html>
+<html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width"><title>cfha feed: backlog</title>
+<style>${style}</style>
+<h1>Backlog of the global database</h1>
+<p>The line is the WAL that the global database has not confirmed. Shaded: the feed did not stream.
+Dashed: a failover or switchover of the region or of the global database. Times are in UTC.</p>
+${sections.join('')}${formatSamplesElement(samples)}
+</html>
+`;
+}
+
+type Scales = { readonly x: (atMs: number) => number; readonly y: (bytes: number) => number };
+
+function formatChart(samples: readonly BacklogSample[]): string {
+  const [fromMs, untilMs] = [samples[0]?.atMs ?? 0, samples.at(-1)?.atMs ?? 0];
+  // The axis is logarithmic: a backlog of kilobytes and one of gigabytes must both be visible.
+  const thousands = Math.ceil(Math.log10(Math.max(1e6, ...samples.map(({ bytes = 0 }) => bytes))) / 3);
+  const scales: Scales = {
+    x: (atMs) => Math.round(plot.left + (plot.width * (atMs - fromMs)) / Math.max(1, untilMs - fromMs)),
+    y: (bytes) => Math.round(bottom - (plot.height * Math.log10(bytes + 1)) / (3 * thousands)),
+  };
+  const grid = Array.from({ length: thousands + 1 }, (_, n) => formatGridLine(n === 0 ? 0 : 1000 ** n, scales));
+  return formatElement(
+    'svg',
+    { viewBox: `0 0 ${plot.left + plot.width + 30} ${bottom + 26}`, role: 'img', 'aria-label': 'backlog over time' },
+    ...listHalts(samples, scales),
+    ...grid,
+    formatElement('path', { class: 'backlog', d: formatLine(samples, scales) }),
+    ...listPromotions(samples, 'region', scales),
+    ...listPromotions(samples, 'global', scales),
+    formatElement('text', { x: plot.left, y: bottom + 18 }, formatTime(fromMs)),
+    formatElement('text', { x: plot.left + plot.width, y: bottom + 18, 'text-anchor': 'end' }, formatTime(untilMs)),
+  );
+}
+
+const formatTime = (ms: number): string => new Date(ms).toISOString().slice(0, 19).replace('T', ' ');
+
+function formatGridLine(bytes: number, { y }: Scales): string {
+  const line = formatElement('path', { class: 'grid', d: `M${plot.left} ${y(bytes)}h${plot.width}` });
+  return line + formatElement('text', { x: plot.left - 6, y: y(bytes) + 4, 'text-anchor': 'end' }, formatSize(bytes));
+}
+
+/** The line has a gap where the backlog is unknown. */
+function formatLine(samples: readonly BacklogSample[], { x, y }: Scales): string {
+  const parts = samples.map(({ atMs, bytes }, n) => {
+    if (bytes === undefined) return '';
+    return samples[n - 1]?.bytes === undefined ? `M${x(atMs)} ${y(bytes)}h0` : `L${x(atMs)} ${y(bytes)}`;
+  });
+  return parts.join('');
+}
+
+function listHalts(samples: readonly BacklogSample[], { x }: Scales): readonly string[] {
+  const changes = samples.filter(({ state }, n) => state !== samples[n - 1]?.state);
+  return changes.flatMap(({ atMs, state }, n) => {
+    if (state === 'streaming') return [];
+    const width = Math.max(2, x((changes[n + 1] ?? samples.at(-1))?.atMs ?? atMs) - x(atMs));
+    const title = formatElement('title', {}, `${formatTime(atMs)}: ${state}`);
+    return [formatElement('rect', { class: 'halt', x: x(atMs), y: plot.top, width, height: plot.height }, title)];
+  });
+}
+
+function listPromotions(
+  samples: readonly BacklogSample[],
+  side: 'region' | 'global',
+  { x }: Scales,
+): readonly string[] {
+  const [key, top] =
+    side === 'region' ? (['timeline', plot.top - 4] as const) : (['globalTimeline', plot.top - 18] as const);
+  const known = samples.filter((sample) => (sample[key] ?? 0) > 0);
+  return known
+    .filter((sample, n) => n > 0 && sample[key] !== known[n - 1]?.[key])
+    .map(
+      ({ atMs }) =>
+        formatElement('path', { class: side, d: `M${x(atMs)} ${top}V${bottom}` }) +
+        formatElement('text', { x: x(atMs), y: top - 3, 'text-anchor': 'middle' }, side),
+    );
+}

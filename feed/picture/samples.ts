@@ -1,0 +1,45 @@
+// The samples of the backlog that a page of `cfha feed status --html` shows. The page itself stores them, so each call adds to the last one.
+import * as z from 'zod';
+import { parseJson } from '../../lib/json.ts';
+import { judgeStream, type StreamFacts } from '../rules/stream.ts';
+
+const sampleSchema = z.object({
+  atMs: z.number().min(0).max(8e15),
+  region: z.int(),
+  state: z.string().regex(/^[a-z]+$/),
+  /** The backlog; missing if it is unknown. */
+  bytes: z.number().min(0).optional(),
+  /** The timelines of the region and of the global database. A new one shows a promotion. */
+  timeline: z.int().optional(),
+  globalTimeline: z.int().optional(),
+});
+
+export type BacklogSample = z.infer<typeof sampleSchema>;
+
+/** A week of one sample per minute for two regions. */
+const maxSamples = 20_160;
+
+/** Returns the samples with one more for each feed, without the oldest beyond the limit. */
+export function addSamples(
+  earlier: readonly BacklogSample[],
+  streams: readonly StreamFacts[],
+  atMs: number,
+): readonly BacklogSample[] {
+  const added = streams.map((stream) => {
+    const { region, state, backlogBytes: bytes } = judgeStream(stream);
+    const timeline = 'silent' in stream.publisher ? undefined : stream.publisher.timeline;
+    return { atMs, region, state, bytes, timeline, globalTimeline: stream.subscriber?.timeline };
+  });
+  return [...earlier, ...added].slice(-maxSamples);
+}
+
+const opening = '<script type="application/json" id="cfha-feed-samples">';
+
+export function formatSamplesElement(samples: readonly BacklogSample[]): string {
+  return `${opening}${JSON.stringify(samples)}</script>`;
+}
+
+/** Returns the samples of a page; undefined if the text is no such page. */
+export function parseSamples(page: string): readonly BacklogSample[] | undefined {
+  return z.array(sampleSchema).safeParse(parseJson(page.split(opening)[1]?.split('</script>')[0])).data;
+}

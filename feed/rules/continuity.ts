@@ -1,0 +1,78 @@
+// Decides whether the global database has received every change of a region. PostgreSQL continues a subscription with any slot of the right
+// name, and reports nothing if changes are missing. So the comment on the subscription records where its slot began. docs/decisions/0026.
+import { parseJson } from '../../lib/json.ts';
+import { quoteIdentifier, quoteLiteral } from '../../lib/postgres/sql/quoting.ts';
+
+/** The system identifier of a primary, and its timeline, which rises with each promotion. */
+export type Lineage = { readonly system: string; readonly timeline: number };
+
+/** The region's lineage when the slot was created. Timeline 0: a repair is replacing the slot. */
+export type FeedRecord = Lineage & {
+  /** The timeline of the global database; missing if its standbys are synchronous, so that its failover loses nothing. */
+  readonly globalTimeline?: number | undefined;
+  /** False from a skipped transaction or a new slot until a repair of all tables has ended. */
+  readonly isCompared: boolean;
+};
+
+const recordPrefix = 'cfha feed: ';
+
+/** Returns the record in the comment on a subscription; undefined for any other comment. */
+export function parseFeedRecord(comment: string | null): FeedRecord | undefined {
+  if (comment?.startsWith(recordPrefix) !== true) return undefined;
+  const record = parseJson(comment.slice(recordPrefix.length)) as Partial<FeedRecord> | null | undefined;
+  return typeof record?.system === 'string' && typeof record.timeline === 'number' ? (record as FeedRecord) : undefined;
+}
+
+export function formatRecordSql(subscription: string, record: FeedRecord): string {
+  return `comment on subscription ${quoteIdentifier(subscription)} is ${quoteLiteral(recordPrefix + JSON.stringify(record))}`;
+}
+
+/** Returns the record of a feed that is complete now. */
+export function createFeedRecord(
+  region: Lineage,
+  global: Readonly<{ timeline: number; standbys: string }>,
+): FeedRecord {
+  const globalTimeline = global.standbys === 'synchronous' ? undefined : global.timeline;
+  return { system: region.system, timeline: region.timeline, globalTimeline, isCompared: true };
+}
+
+export type ContinuityFacts = {
+  readonly record: FeedRecord | undefined;
+  readonly region: Lineage;
+  /** `isCarried`: standbys keep copies of the slot up to date, so it is valid after a promotion. */
+  readonly slot: { readonly walStatus: string; readonly isCarried: boolean } | undefined;
+  readonly globalTimeline: number;
+};
+
+/** `lost`: the feed needs a new slot and a comparison. `incomplete`: the slot is valid, and the rows need a comparison. */
+export type FeedGap = { readonly state: 'lost' | 'incomplete'; readonly reason: string };
+
+/** Returns why rows may be missing in the global database; undefined if no reason is known. */
+export function findFeedGap(facts: ContinuityFacts): FeedGap | undefined {
+  const lost = findSlotLoss(facts);
+  if (lost !== undefined) return { state: 'lost', reason: lost };
+  const { record, globalTimeline } = facts;
+  if (record === undefined) return undefined;
+  if (!record.isCompared)
+    return { state: 'incomplete', reason: 'a transaction was skipped, or a repair has not ended' };
+  if ((record.globalTimeline ?? globalTimeline) === globalTimeline) return undefined;
+  return { state: 'incomplete', reason: 'the global database was promoted without synchronous standbys' };
+}
+
+function findSlotLoss({ record, region, slot }: ContinuityFacts): string | undefined {
+  if (slot === undefined) return 'the primary of the region has no slot for this feed';
+  if (slot.walStatus === 'lost') return 'the slot has exceeded max_slot_wal_keep_size';
+  if (record === undefined) return undefined;
+  if (record.timeline === 0) return 'a repair has not finished replacing the slot';
+  if (record.system !== region.system) return 'the region has another database system than before';
+  if (record.timeline === region.timeline || slot.isCarried) return undefined;
+  return `the slot is from timeline ${record.timeline}, and the region was promoted since then`;
+}
+
+/** Returns why only an administrator may start the repair; undefined if `cfha feed repair --watch` may. A repair deletes rows. */
+export function findRepairObstacle({ record, region }: ContinuityFacts, isEnabled: boolean): string | undefined {
+  if (record === undefined) return 'the subscription has no record of its region';
+  if (record.system !== region.system) return 'the region has another database system than before';
+  if (region.timeline < record.timeline) return 'the region is on an earlier timeline than before';
+  return isEnabled || record.timeline === 0 ? undefined : 'the feed is paused';
+}

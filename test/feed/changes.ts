@@ -1,0 +1,104 @@
+// Changes of a running feed on real servers: tables, their columns, and gaps that PostgreSQL itself does not report.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { cfha } from '../health/site.ts';
+import { promote, sql, start, stop, type Instance } from '../rejoin/instance.ts';
+import { expect, waitUntil } from '../scenarios/waiting.ts';
+import type { Case } from '../suite/case.ts';
+import { readValue } from './cases.ts';
+import { createLogins, mustFeed, runFeed, startFeed, untilTrue, type Feed, type World } from './servers.ts';
+
+async function startStreaming(world: World): Promise<Feed & { readonly first: Instance; readonly second: Instance }> {
+  const feed = await startFeed(world, 15);
+  const [first, second] = feed.regions as [Instance, Instance];
+  await createLogins(feed);
+  await mustFeed(feed, 'init', '--yes');
+  return { ...feed, first, second };
+}
+
+const readStatus = async (feed: Feed): Promise<string> => (await runFeed(feed, 'status', '--region', '10')).out;
+const untilStatus = (feed: Feed, text: RegExp): Promise<boolean> =>
+  waitUntil(`status has ${text.source}`, async () => text.test(await readStatus(feed)), 120);
+
+async function expectExit(running: ReturnType<typeof runFeed>, code: number, text: string): Promise<void> {
+  const found = await running;
+  expect(
+    found.code === code && (found.out + found.err).includes(text),
+    `expected ${code}, ${text}: ${JSON.stringify(found)}`,
+  );
+}
+
+async function applyStatements(world: World): Promise<void> {
+  const feed = await startStreaming(world);
+  const file = join(world.root, 'change.sql');
+  const apply = (text: string, ...options: readonly string[]) => {
+    writeFileSync(file, text);
+    return runFeed(feed, `apply-ddl ${file}`, '--yes', ...options);
+  };
+  await expectExit(apply('alter table t1 add size int; commit'), 2, 'Nothing was changed');
+  await expectExit(apply("update t1 set name = 'twice'"), 2, 'change rows');
+  const state = { isWriting: true };
+  const writing = (async () => {
+    while (state.isWriting) await sql(feed.first, 'insert into t1 (id) select max(id) + 1 from t1');
+  })();
+  const change =
+    'alter table t1 drop name, add size int, alter ems_id type numeric; create table disks (id bigint primary key)';
+  try {
+    await sql(feed.second, 'create table disks ()');
+    await expectExit(apply(change), 1, '--done 10');
+    await untilStatus(feed, /schema, .* t1: the global table lacks the columns size/);
+    await sql(feed.second, 'drop table disks');
+    await expectExit(apply(change, '--done', '10'), 0, 'the global database is changed');
+  } finally {
+    state.isWriting = false;
+    await writing;
+  }
+  await sql(feed.first, 'insert into disks values (10000000000001)');
+  await expectExit(runFeed(feed, 'add-table sessions', '--yes'), 2, 'excludes');
+  await expectExit(runFeed(feed, 'drop-table t12', '--yes'), 0, 'remove t12');
+  await expectExit(runFeed(feed, 'add-table disks', '--yes'), 0, 'copied 24 of 24');
+  await sql(feed.global, 'delete from t2');
+  await expectExit(runFeed(feed, 'resync t2', '--yes'), 0, '40 rows repaired');
+  await expectExit(runFeed(feed, 'verify', '--load', '50'), 0, '24 tables compared, 0 rows differ');
+}
+
+/** The same server becomes the primary again, as a former primary does, and still has the slot. */
+async function promoteAgain(server: Instance): Promise<void> {
+  await stop(server, 'fast');
+  writeFileSync(join(server.data, 'standby.signal'), '');
+  expect((await start(server)) && (await promote(server)), 'the server was not promoted');
+}
+
+async function killRepairs(world: World): Promise<void> {
+  const feed = await startStreaming(world);
+  await sql(feed.global, "insert into t3 values (10000000700000, 'ahead'); delete from t9 where id = 10000000000001");
+  await promoteAgain(feed.first);
+  await untilStatus(feed, /lost, .* the region was promoted/);
+  for (const step of ['stop the feed', 'not in the region', 'with a new slot']) {
+    const repair = spawn(cfha(), ['feed', 'repair', feed.file, '--region', '10', '--load', '5', '--yes']);
+    repair.stdout.on('data', (text: Buffer) => text.includes(step) && setTimeout(() => repair.kill('SIGKILL'), 30));
+    await once(repair, 'exit');
+    const status = await readStatus(feed);
+    expect(!status.includes('streaming'), `killed at "${step}": ${status}`);
+  }
+  const watch = spawn(cfha(), ['feed', 'repair', feed.file, '--watch', '1', '--yes'], { stdio: 'inherit' });
+  await untilStatus(feed, /streaming/).finally(() => watch.kill());
+  await expectExit(runFeed(feed, 'verify'), 0, ' 0 rows differ');
+  await untilTrue(feed.first, 'one slot remains', 'select count(*) = 1 from pg_replication_slots');
+  expect((await readValue(feed.global, 'select count(*) from pg_subscription')) === '2', 'a subscription is left over');
+}
+
+export const changeCases: readonly Case<World>[] = [
+  {
+    core: true,
+    name: 'apply-ddl changes columns under writes; a table is added, dropped and resynchronised',
+    play: applyStatements,
+  },
+  {
+    core: true,
+    name: 'an old slot after a promotion and a killed repair are reported, and repair --watch ends both',
+    play: killRepairs,
+  },
+];

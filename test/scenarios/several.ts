@@ -1,0 +1,23 @@
+// Several regions on one testbed, each with two of its nodes and a virtual IP of its own.
+import { vipAddress } from '../testbed/layout.ts';
+import type { Kind } from './region-file.ts';
+import { stageOn, withRegionFile, type Stage } from './stage.ts';
+
+export type OwnRegion = Stage & Readonly<{ name: string; vip: string }>;
+
+type Wanted = Kind & Readonly<{ name: string; change?: (text: string) => string }>;
+
+/** Returns the stage of region `n`, counted from 0, and writes its file. */
+export function stageOfRegion({ testbed, say }: Stage, n: number, { name, change, ...kind }: Wanted): OwnRegion {
+  const nodes = testbed.nodes().slice(2 * n, 2 * n + 2);
+  const vip = vipAddress.replace(/0$/, String(n));
+  const stage = stageOn({ ...testbed, nodes: () => nodes }, say, kind);
+  const text = stage.region.text.replace('region: dc1', `region: ${name}`).replace(vipAddress, vip);
+  return { ...withRegionFile(stage, `${name}.yaml`, change?.(text) ?? text), name, vip };
+}
+
+/** Runs SQL as the superuser on a node, and returns its output. */
+export async function sqlOn(stage: Stage, node: string, sql: string): Promise<string> {
+  const argv = ['runuser', '-u', 'postgres', '--', 'psql', '-XAtq', '-v', 'ON_ERROR_STOP=1', 'vmdb_production'];
+  return (await stage.must(node, ['env', '-C', '/', ...argv], { input: sql })).trim();
+}
