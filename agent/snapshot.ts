@@ -1,7 +1,7 @@
 // Defines what the agent finds out about its node before it decides, and the state of the server that follows from it.
 import type { Lsn } from '../lib/postgres/wal/lsn.ts';
 import type { PostmasterStatus } from '../lib/postgres/server/pidfile.ts';
-import type { ServerStatus } from '../lib/postgres/client/queries.ts';
+import type { ServerStatus } from '../lib/postgres/server/queries.ts';
 import type { SessionFailure } from '../lib/postgres/client/failure.ts';
 import type { Settings } from '../lib/postgres/settings/config-files.ts';
 import type { StandbyLimits } from '../lib/postgres/settings/standby-limits.ts';

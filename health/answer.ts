@@ -3,7 +3,7 @@ import { selectRegion, type StatusRecord } from '../lib/pacemaker/status-record.
 import { describeCluster, type EndpointAddress } from './cluster.ts';
 import { describePatroniServer, findOwnNode } from './patroni.ts';
 import type { HealthAnswer, HealthQuestion, MaximumLag, RoleQuestion, StandbyCondition } from './paths.ts';
-import type { HealthState } from './state.ts';
+import type { HealthState } from '../lib/postgres/server/health-state.ts';
 
 /** The result of one check of the server. */
 export type HealthFinding = {

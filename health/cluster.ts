@@ -3,7 +3,7 @@
 import { urlHost } from '../lib/host/network/address.ts';
 import { isSameNode } from '../lib/pacemaker/node-name.ts';
 import { selectRegion, type NodeRecord, type RegionRecord, type StatusRecord } from '../lib/pacemaker/status-record.ts';
-import type { HealthState } from './state.ts';
+import type { HealthState } from '../lib/postgres/server/health-state.ts';
 
 export type ClusterFacts = {
   readonly state: HealthState | undefined;

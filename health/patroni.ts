@@ -4,7 +4,7 @@ import { programVersion } from '../meta/program-version.ts';
 import { isSameNode } from '../lib/pacemaker/node-name.ts';
 import { selectRegion, type NodeRecord, type RegionRecord } from '../lib/pacemaker/status-record.ts';
 import type { ClusterFacts } from './cluster.ts';
-import type { ConnectedStandby, HealthState, WalPositions } from './state.ts';
+import type { ConnectedStandby, HealthState, WalPositions } from '../lib/postgres/server/health-state.ts';
 
 /** Patroni's names for the states of a server that does not answer. */
 const failureStates: Readonly<Record<string, string>> = { ABSENT: 'stopped', STARTING: 'starting' };

@@ -1,13 +1,18 @@
 // Checks the PostgreSQL server by one persistent session, a test of the postmaster, and the state of the site's gate. Simultaneous requests
 // share one check.
 import { createPersistentSession, type PersistentSession } from '../lib/postgres/client/persistent-session.ts';
-import { probeServer } from '../lib/postgres/client/ssl-probe.ts';
+import { probeServer } from '../lib/postgres/server/ssl-probe.ts';
 import type { SessionFailure } from '../lib/postgres/client/failure.ts';
 import type { ConnectionTarget } from '../lib/postgres/client/session.ts';
 import type { StatusRecord } from '../lib/pacemaker/status-record.ts';
 import { cacheResult, shareRun, type TimedResult } from './shared-answer.ts';
 import type { HealthFailure, HealthFinding } from './answer.ts';
-import { selectTestWriteSql, readHealthState, healthStateSql, type HealthState } from './state.ts';
+import {
+  selectTestWriteSql,
+  readHealthState,
+  healthStateSql,
+  type HealthState,
+} from '../lib/postgres/server/health-state.ts';
 
 export type ServerWatch = { readonly find: () => Promise<HealthFinding>; readonly end: () => void };
 

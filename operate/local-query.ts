@@ -9,7 +9,7 @@ import { findUser } from '../lib/host/identity.ts';
 import { query, type Row } from '../lib/postgres/client/session.ts';
 import type { View } from '../lib/pacemaker/cib/region-view.ts';
 import { readRegion } from './command-run.ts';
-import { readShutdownBlockers, shutdownBlockersSql, listKnownReceivers } from './status/shutdown-blockers.ts';
+import { readShutdownBlockers, shutdownBlockersSql, listKnownReceivers } from './switchover/shutdown-blockers.ts';
 
 /** Returns the first row of the result; undefined if no PostgreSQL server answers on this node. */
 export async function queryLocalServer(sql: string, view: View, exec: Exec): Promise<Row | undefined> {

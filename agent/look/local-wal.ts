@@ -6,7 +6,7 @@ import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { buildHistoryName, parseHistoryFile, type TimelineHistory } from '../../lib/postgres/wal/timeline-history.ts';
 import { selectLaterLsn } from '../../lib/postgres/wal/lsn.ts';
-import type { ServerStatus } from '../../lib/postgres/client/queries.ts';
+import type { ServerStatus } from '../../lib/postgres/server/queries.ts';
 import { findNewestWalTimeline } from '../../lib/postgres/wal/wal-files.ts';
 import { calculateChecksumBefore } from '../../lib/postgres/wal/wal-checksum.ts';
 import { isReplicated, type AgentCall } from '../invocation.ts';

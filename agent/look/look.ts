@@ -14,7 +14,7 @@ import {
   slotStatusSql,
   readServerStatus,
   type ServerStatus,
-} from '../../lib/postgres/client/queries.ts';
+} from '../../lib/postgres/server/queries.ts';
 import { query, type QueryResult, type ConnectionTarget } from '../../lib/postgres/client/session.ts';
 import { findNewestWalTimeline } from '../../lib/postgres/wal/wal-files.ts';
 import { parameters as declared } from '../../meta/parameters.ts';

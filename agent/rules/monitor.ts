@@ -1,5 +1,5 @@
 // Decides what a monitor reports and records. If the server is healthy and its records are correct, there are no steps.
-import type { ServerStatus } from '../../lib/postgres/client/queries.ts';
+import type { ServerStatus } from '../../lib/postgres/server/queries.ts';
 import { parameters } from '../../meta/parameters.ts';
 import { isReplicated, type AgentCall } from '../invocation.ts';
 import { exit, exitAfter, lookAgainAfter, waitOrFail, type RuleArguments, type Decision } from '../decision.ts';

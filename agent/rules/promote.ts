@@ -1,5 +1,5 @@
 // Decides how a standby is promoted: the proofs and records that come first, the promotion, and the records after it.
-import type { ServerStatus } from '../../lib/postgres/client/queries.ts';
+import type { ServerStatus } from '../../lib/postgres/server/queries.ts';
 import { listPeers, type AgentCall } from '../invocation.ts';
 import { exit, exitAfter, lookAgainAfter, waitOrFail, type RuleArguments, type Decision } from '../decision.ts';
 import type { Reason } from '../reasons.ts';

@@ -28,7 +28,7 @@ export function addMigrate(program: Argv, { terminal, exitWith }: CommandContext
           }),
         ),
     async ({ resource, back, plan, yes, configuration }) => {
-      const { migrateCommand } = await import('../../operate/migrate.ts');
+      const { migrateCommand } = await import('../../operate/migration/command.ts');
       exitWith(await migrateCommand({ resource, back, plan, yes, configuration }, terminal()));
     },
   );

@@ -42,7 +42,7 @@ export function addStatus(program: Argv, { terminal, output, exitWith }: Command
         ),
     async ({ name = [], json, record, watch }) => {
       if (!record) return exitWith(await showStatus(name, { json, watch }, terminal()));
-      const { recordStatusCommand } = await import('../../operate/status-record.ts');
+      const { recordStatusCommand } = await import('../../operate/recorder/command.ts');
       exitWith(await recordStatusCommand(name[0], output));
     },
   );

@@ -31,17 +31,17 @@ export function addSwitchover(program: Argv, { terminal, environment, exitWith }
         .example('$0 switchover --to db2 --yes', 'promote db2 without a question'),
     async ({ to, force, at, cancel, scheduled, ...options }) => {
       if (scheduled !== undefined) {
-        const { runScheduledSwitchover } = await import('../../operate/scheduled-switchover.ts');
+        const { runScheduledSwitchover } = await import('../../operate/switchover/scheduled-run.ts');
         return exitWith(await runScheduledSwitchover(options.resource, scheduled, terminal()));
       }
       if (at !== undefined || cancel === true) {
-        const { scheduleSwitchoverCommand } = await import('../../operate/switchover-schedule-command.ts');
+        const { scheduleSwitchoverCommand } = await import('../../operate/switchover/schedule-command.ts');
         const sudoUser = environment['SUDO_USER'];
         return exitWith(await scheduleSwitchoverCommand({ ...options, at, to, sudoUser }, terminal()));
       }
       const { findShutdownBlockers } = await import('../../operate/local-query.ts');
       const { calculateConstraintEnd, performRegionCommand } = await import('../../operate/command-run.ts');
-      const { exchangeRoles } = await import('../../operate/switchover.ts');
+      const { exchangeRoles } = await import('../../operate/switchover/switchover.ts');
       const blockers = force === true ? undefined : await findShutdownBlockers(options.resource);
       exitWith(await performRegionCommand(exchangeRoles(to, calculateConstraintEnd(), blockers), options, terminal()));
     },

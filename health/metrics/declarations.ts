@@ -4,7 +4,7 @@ import { statusProblems } from '../../meta/status-problems.ts';
 import { programVersion } from '../../meta/program-version.ts';
 import { selectRegion, type RegionRecord } from '../../lib/pacemaker/status-record.ts';
 import { isWritable, type HealthFinding } from '../answer.ts';
-import type { HealthState } from '../state.ts';
+import type { HealthState } from '../../lib/postgres/server/health-state.ts';
 
 export type Sample = { readonly value: number; readonly labels?: Readonly<Record<string, string>> };
 

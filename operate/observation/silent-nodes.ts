@@ -1,7 +1,7 @@
 // Finds nodes and servers that do not answer now, although Pacemaker still has them as running: it learns that only from its next monitor,
 // or when Corosync's token is lost.
 import type { Exec } from '../../lib/host/processes/exec.ts';
-import { probeServer } from '../../lib/postgres/client/ssl-probe.ts';
+import { probeServer } from '../../lib/postgres/server/ssl-probe.ts';
 import { corosyncLinksArgv, readUnreachableNodes } from '../../lib/pacemaker/corosync-links.ts';
 import { primaryOf, type View } from '../../lib/pacemaker/cib/region-view.ts';
 

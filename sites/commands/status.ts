@@ -5,7 +5,7 @@ import { lookAtSite, lookAtOwnServer } from '../site/site-facts.ts';
 import { probeFromWitnesses } from '../lease/lease.ts';
 import { calculateLagBytes, summarizePairStatus, type PairStatus } from '../rules/pair-status.ts';
 import { getOtherHost, type Site } from '../config/site.ts';
-import type { ServerStatus } from '../../lib/postgres/client/queries.ts';
+import type { ServerStatus } from '../../lib/postgres/server/queries.ts';
 import { query } from '../../lib/postgres/client/session.ts';
 import { findLocalTarget, findPostmaster } from '../site/local-server.ts';
 

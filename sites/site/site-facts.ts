@@ -4,7 +4,7 @@ import { exists, readText } from '../../lib/host/files/disk.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { findPassword } from '../../lib/postgres/client/passfile.ts';
 import type { PidFile } from '../../lib/postgres/server/pidfile.ts';
-import { serverStatusSql, readServerStatus, type ServerStatus } from '../../lib/postgres/client/queries.ts';
+import { serverStatusSql, readServerStatus, type ServerStatus } from '../../lib/postgres/server/queries.ts';
 import { query, type QueryResult, type ConnectionTarget } from '../../lib/postgres/client/session.ts';
 import { checkPassfilePrivacy } from '../config/passfile.ts';
 import { readGateState } from '../gate/gate.ts';

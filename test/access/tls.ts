@@ -8,10 +8,10 @@ import { desiredConfiguration } from '../../bootstrap/plan/cib/desired-configura
 import type { Goal } from '../../bootstrap/plan/goal.ts';
 import { accessWritten } from '../../bootstrap/plan/goals/access.ts';
 import { certificatesInstalled } from '../../bootstrap/plan/goals/nodes.ts';
-import { instanceInitialised } from '../../bootstrap/plan/goals/first-instance.ts';
-import { runAsServiceUser, standbysCloned, startServerArgv } from '../../bootstrap/plan/goals/standby-data.ts';
+import { instanceInitialised } from '../../bootstrap/plan/goals/data/first-instance.ts';
+import { runAsServiceUser, standbysCloned, startServerArgv } from '../../bootstrap/plan/goals/data/standby-data.ts';
 import { settingsWritten } from '../../bootstrap/plan/goals/server.ts';
-import { probeSession } from '../../lib/postgres/client/ssl-probe.ts';
+import { probeSession } from '../../lib/postgres/server/ssl-probe.ts';
 import { waitForSocketEvent, upgradeToTls } from '../../lib/postgres/client/tls-upgrade.ts';
 import { openDrillSession } from '../../verify/client/session.ts';
 import type { Case } from '../suite/case.ts';

@@ -1,6 +1,6 @@
 // All endings: planned changes, failures, divergence, the standby's data and full disks.
 import { median } from '../bench/figures.ts';
-import { losslessProof } from '../../operate/switchover.ts';
+import { losslessProof } from '../../operate/switchover/switchover.ts';
 import { primaryOf } from '../scenarios/seen.ts';
 import type { Stage } from '../scenarios/stage.ts';
 import { untilMoreRows } from '../scenarios/survived.ts';

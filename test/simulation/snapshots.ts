@@ -1,6 +1,6 @@
 // What the agent finds when it looks: the simulated world as one of its snapshots.
 import type { Cluster } from '../../lib/pacemaker/cib/state.ts';
-import type { ServerStatus, StandbySender as SenderRow } from '../../lib/postgres/client/queries.ts';
+import type { ServerStatus, StandbySender as SenderRow } from '../../lib/postgres/server/queries.ts';
 import type { AgentCall } from '../../agent/invocation.ts';
 import type { Action } from '../../agent/decide.ts';
 import { readPublishedHistories, needsWalComparison } from '../../agent/rules/election/wal-completeness.ts';

@@ -2,7 +2,7 @@
 // https://www.postgresql.org/docs/17/logical-replication-failover.html
 import { buildSlotName } from '../../agent/rules/settings/primary-conninfo.ts';
 import { synchronisesSlots } from '../../agent/rules/sync/logical-wait.ts';
-import type { ServerStatus } from '../../lib/postgres/client/queries.ts';
+import type { ServerStatus } from '../../lib/postgres/server/queries.ts';
 import { rules } from './invariants.ts';
 import { connected } from './replication.ts';
 import { broken, isLive, later, nodeAt, tell, type Node, type Server, type World } from './world.ts';

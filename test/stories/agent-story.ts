@@ -7,7 +7,7 @@ import { formatReason } from '../../agent/reasons.ts';
 import { classifyServer, type Snapshot, type ServerState } from '../../agent/snapshot.ts';
 import { describeStep, type Step } from '../../agent/steps.ts';
 import type { ClusterNode } from '../../lib/pacemaker/cib/state.ts';
-import type { ServerStatus } from '../../lib/postgres/client/queries.ts';
+import type { ServerStatus } from '../../lib/postgres/server/queries.ts';
 import { attributes, type AttributeKey } from '../../meta/attributes.ts';
 import { aCall, aNode, aPrimary, anAnswer, aSnapshotOfEachState, PretendRegion } from '../unit/agent/pretend-region.ts';
 

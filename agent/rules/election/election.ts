@@ -1,6 +1,6 @@
 // The election of a node without a primary. Each standby publishes its end of WAL. When several rounds have found the same positions, the
 // node with the latest one gets the score 1000. Rounds and files are those of pgsql, so that nodes with either agent can take part.
-import type { ServerStatus } from '../../../lib/postgres/client/queries.ts';
+import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import { listPeers, type AgentCall } from '../../invocation.ts';
 import { exit, exitAfter, type RuleArguments, type Decision } from '../../decision.ts';
 import type { Reason } from '../../reasons.ts';

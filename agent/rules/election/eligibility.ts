@@ -1,7 +1,7 @@
 // Decides whether this node may be promoted: are its data complete, by record or by comparison? No other file decides that. Whether another
 // node may be promoted at the same time is decided in sync/record-proof.ts.
 import { formatLsnDigits } from '../../../lib/postgres/wal/lsn.ts';
-import type { ServerStatus } from '../../../lib/postgres/client/queries.ts';
+import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import { isSynchronousStatus } from '../../../meta/attributes.ts';
 import { listPeers } from '../../invocation.ts';
 import type { RuleArguments } from '../../decision.ts';

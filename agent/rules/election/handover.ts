@@ -1,6 +1,6 @@
 // A switchover loses no commit: a demoted primary publishes its end of WAL, and the next primary must have all of that WAL.
 import { formatLsnDigits } from '../../../lib/postgres/wal/lsn.ts';
-import type { ServerStatus } from '../../../lib/postgres/client/queries.ts';
+import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import type { AgentCall } from '../../invocation.ts';
 import { exitAfter, lookAgainAfter, type Decision } from '../../decision.ts';
 import type { Snapshot } from '../../snapshot.ts';

@@ -1,7 +1,7 @@
 // Limits what a failover with asynchronous replication may lose: compares maximum_lag_on_failover with the last end of WAL that the primary
 // has recorded.
 import { selectLaterLsn, formatLsnDigits } from '../../../lib/postgres/wal/lsn.ts';
-import type { ServerStatus } from '../../../lib/postgres/client/queries.ts';
+import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import { listPeers, type AgentCall } from '../../invocation.ts';
 import type { Reason } from '../../reasons.ts';
 import type { Snapshot } from '../../snapshot.ts';

@@ -1,6 +1,6 @@
 // Restores the attributes that a failed promotion has changed. Before a promotion, the agent records the other nodes as out of date, and
 // first saves their old records. If the data are then still on the old timeline, the promotion did not happen. docs/decisions/0013.
-import type { ServerStatus } from '../../../lib/postgres/client/queries.ts';
+import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import { listPeers } from '../../invocation.ts';
 import type { RuleArguments } from '../../decision.ts';
 import type { Reason } from '../../reasons.ts';

@@ -1,6 +1,6 @@
 // Publishes the end of WAL of each standby while there is no primary, and reads those of the other nodes.
 import { formatLsnDigits, selectLaterLsn } from '../../../lib/postgres/wal/lsn.ts';
-import type { ServerStatus } from '../../../lib/postgres/client/queries.ts';
+import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import type { AgentCall } from '../../invocation.ts';
 import type { RuleArguments } from '../../decision.ts';
 import type { Snapshot } from '../../snapshot.ts';

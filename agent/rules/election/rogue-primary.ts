@@ -1,6 +1,6 @@
 // Decides whether a server that runs as a primary is the region's primary. A server is one only if the cluster has recorded its promotion.
 // docs/decisions/0013.
-import type { ServerStatus } from '../../../lib/postgres/client/queries.ts';
+import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import { listPeers } from '../../invocation.ts';
 import type { RuleArguments } from '../../decision.ts';
 import type { Reason } from '../../reasons.ts';

@@ -1,5 +1,5 @@
 // Records and compares the promotions of all nodes: the timeline, which every promotion raises, and the system identifier of the data.
-import type { ServerStatus } from '../../../lib/postgres/client/queries.ts';
+import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import type { RuleArguments } from '../../decision.ts';
 import type { Reason } from '../../reasons.ts';
 import type { Snapshot } from '../../snapshot.ts';

@@ -1,6 +1,6 @@
 // Decides which standbys logical replication waits for: all that a record allows to be promoted, so that no subscriber has rows that the
 // next primary lacks. A standby that is lost leaves with the proof that it cannot be promoted. docs/decisions/0024 has the orders.
-import type { ServerStatus, StandbySender } from '../../../lib/postgres/client/queries.ts';
+import type { ServerStatus, StandbySender } from '../../../lib/postgres/server/queries.ts';
 import { listPeers } from '../../invocation.ts';
 import type { RuleArguments } from '../../decision.ts';
 import type { Reason } from '../../reasons.ts';

@@ -1,7 +1,7 @@
 // The standbys that logical replication waits for: their slots are in synchronized_standby_slots, a setting of PostgreSQL 17. The setting
 // is in logical_wait.conf, which the configuration file includes. docs/decisions/0024.
 // https://www.postgresql.org/docs/17/runtime-config-replication.html#GUC-SYNCHRONIZED-STANDBY-SLOTS
-import type { ServerStatus } from '../../../lib/postgres/client/queries.ts';
+import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import { listPeers, type AgentCall } from '../../invocation.ts';
 import type { RuleArguments } from '../../decision.ts';
 import type { Snapshot } from '../../snapshot.ts';

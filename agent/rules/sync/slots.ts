@@ -1,6 +1,6 @@
 // Creates the replication slots of the other nodes on the primary, and drops leftover ones on a standby. docs/decisions/0010, "Slots", and
 // 0018.
-import type { ServerStatus } from '../../../lib/postgres/client/queries.ts';
+import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import { listPeers, type AgentCall } from '../../invocation.ts';
 import type { RuleArguments } from '../../decision.ts';
 import type { Reason } from '../../reasons.ts';

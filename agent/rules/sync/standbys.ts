@@ -25,7 +25,7 @@
 //
 // The agent may be killed between any two of these steps. docs/safety.md has the argument for each.
 import type { ExitName } from '../../../meta/exit-codes.ts';
-import type { ServerStatus, StandbySender } from '../../../lib/postgres/client/queries.ts';
+import type { ServerStatus, StandbySender } from '../../../lib/postgres/server/queries.ts';
 import { listPeers, type AgentCall } from '../../invocation.ts';
 import { exitAfter, lookAgainAfter, type RuleArguments, type Decision } from '../../decision.ts';
 import type { Reason } from '../../reasons.ts';

@@ -1,6 +1,6 @@
 // Reads and writes synchronous_standby_names. The setting is in rep_mode.conf, which the configuration file includes in synchronous mode.
 // https://www.postgresql.org/docs/current/runtime-config-replication.html#GUC-SYNCHRONOUS-STANDBY-NAMES
-import type { ServerStatus, StandbySender } from '../../../lib/postgres/client/queries.ts';
+import type { ServerStatus, StandbySender } from '../../../lib/postgres/server/queries.ts';
 import type { AgentCall } from '../../invocation.ts';
 import type { RuleArguments } from '../../decision.ts';
 import type { Snapshot } from '../../snapshot.ts';

@@ -1,6 +1,6 @@
 // The sync-point of a standby: the end of WAL when a wait for it came into force. What was sent or acknowledged without the wait ends there.
 import { formatLsnDigits, type Lsn } from '../../../lib/postgres/wal/lsn.ts';
-import type { ServerStatus } from '../../../lib/postgres/client/queries.ts';
+import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import type { RuleArguments } from '../../decision.ts';
 import type { Step } from '../../steps.ts';
 import { readAttribute, setAttribute } from '../attributes.ts';

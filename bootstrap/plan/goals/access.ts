@@ -8,7 +8,7 @@ import { hashText } from '../../../lib/host/files/transfer.ts';
 import { getHostFacts, type HostFacts } from '../../look/facts.ts';
 import type { Command, Goal } from '../goal.ts';
 import { listMissingOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
-import { runAsServiceUser } from './standby-data.ts';
+import { runAsServiceUser } from './data/standby-data.ts';
 
 /** Returns the new content of a host's pg_hba.conf, with the added, removed and remaining lines. */
 export function mergeHostAccess({ spec, removeForeign = false }: RegionContext, host: HostFacts): AccessMerge {

@@ -18,9 +18,9 @@ import {
 } from '../cib/configuration-differences.ts';
 import { desiredConfiguration, postgresAgent } from '../cib/desired-configuration.ts';
 import type { Command, Goal } from '../goal.ts';
-import { databasesPresent } from './databases.ts';
+import { databasesPresent } from './data/databases.ts';
 import { listMissingOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
-import { runAsServiceUser } from './standby-data.ts';
+import { runAsServiceUser } from './data/standby-data.ts';
 
 /** The roles get SCRAM verifiers before pg_hba.conf demands SCRAM. The roles' passwords stay, because the preflight has compared them. */
 export function rolesAdopted(context: RegionContext): Goal[] {

@@ -6,7 +6,7 @@ import { getHostFacts, type Facts, type HostFacts, type PendingSetting, type Ser
 import type { Command, Goal } from '../goal.ts';
 import { regionMark } from '../../files/server-settings.ts';
 import { isFileUpToDate, listMissingOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
-import { runAsServiceUser, isManagedByPacemaker } from './standby-data.ts';
+import { runAsServiceUser, isManagedByPacemaker } from './data/standby-data.ts';
 import { limitNames, readInteger } from '../../../lib/postgres/settings/standby-limits.ts';
 import { disableSettingsArgv } from '../../files/data-directory.ts';
 import { listRemovedSettings } from '../foreign-settings.ts';

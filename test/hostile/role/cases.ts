@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { formatServerFactsSql } from '../../../bootstrap/look/look-script.ts';
 import { rolesSql } from '../../../bootstrap/files/roles.ts';
-import { shutdownBlockersSql } from '../../../operate/status/shutdown-blockers.ts';
+import { shutdownBlockersSql } from '../../../operate/switchover/shutdown-blockers.ts';
 import { localReplicationSql } from '../../../operate/status/local-server.ts';
 import { primaryTimelineSql } from '../../../operate/status/timeline-records.ts';
 import { retentionSql } from '../../../sites/wal-retention/policy.ts';
@@ -13,7 +13,7 @@ import { withServiceClient } from '../../../lib/postgres/client/service-file.ts'
 import { sourceSizeArgv } from '../../../lib/postgres/data/base-backup.ts';
 import { healthRole, healthRoleSql } from '../../../lib/postgres/server/health-role.ts';
 import { waitForCheckpoint } from '../../../lib/postgres/server/promotion-checkpoint.ts';
-import { serverStatusSql } from '../../../lib/postgres/client/queries.ts';
+import { serverStatusSql } from '../../../lib/postgres/server/queries.ts';
 import { endConflictsSql } from '../../../lib/postgres/server/replay-conflicts.ts';
 import { buildPgOptions } from '../../../lib/postgres/client/session-settings.ts';
 import { query } from '../../../lib/postgres/client/session.ts';

@@ -10,7 +10,7 @@ import { withServiceClient, type ServiceClient } from '../../../lib/postgres/cli
 import { readSourceSize, sourceSizeArgv } from '../../../lib/postgres/data/base-backup.ts';
 import { healthRoleSql } from '../../../lib/postgres/server/health-role.ts';
 import { waitForCheckpoint } from '../../../lib/postgres/server/promotion-checkpoint.ts';
-import { serverStatusSql, readServerStatus } from '../../../lib/postgres/client/queries.ts';
+import { serverStatusSql, readServerStatus } from '../../../lib/postgres/server/queries.ts';
 import { query } from '../../../lib/postgres/client/session.ts';
 import { queryTimelineHistory } from '../../../lib/postgres/wal/walsender.ts';
 import { readWalServer, walServerSql } from '../../../wal/required-wal.ts';

@@ -10,7 +10,7 @@ import type { NodeInterface } from '../../../agent/loop.ts';
 import type { ServerSession, Snapshot, ServerState } from '../../../agent/snapshot.ts';
 import { describeStep as inWords, type Step } from '../../../agent/steps.ts';
 import type { ClusterNode } from '../../../lib/pacemaker/cib/state.ts';
-import type { ServerStatus } from '../../../lib/postgres/client/queries.ts';
+import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import type { SessionFailure } from '../../../lib/postgres/client/failure.ts';
 import { attributes, type AttributeKey } from '../../../meta/attributes.ts';
 

@@ -2,7 +2,7 @@ import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
 import { buildAnswer, type HealthFinding } from '../../../health/answer.ts';
 import { parseQuestion, type HealthQuestion } from '../../../health/paths.ts';
-import { readHealthState } from '../../../health/state.ts';
+import { readHealthState } from '../../../lib/postgres/server/health-state.ts';
 import { findingWith, primaryState, standbyState } from './states.ts';
 
 const question = (url: string): HealthQuestion => {

@@ -1,6 +1,6 @@
 // States of a server, as cfha serve reads them.
 import type { HealthFinding } from '../../../health/answer.ts';
-import type { HealthState } from '../../../health/state.ts';
+import type { HealthState } from '../../../lib/postgres/server/health-state.ts';
 import type { RegionRecord } from '../../../lib/pacemaker/status-record.ts';
 
 const server = {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import type { ResourceState } from '../../../lib/pacemaker/cib/migration.ts';
-import { describeNewBehaviour } from '../../../operate/migration-notes.ts';
+import { describeNewBehaviour } from '../../../operate/migration/notes.ts';
 
 const running = (parameters: ResourceState['parameters']): ResourceState => ({
   agent: { provider: 'heartbeat', type: 'pgsql' },

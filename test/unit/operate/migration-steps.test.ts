@@ -7,7 +7,7 @@ import {
   type MigrationStep,
   type MigrationProgress,
   type TargetAgent,
-} from '../../../operate/migration-steps.ts';
+} from '../../../operate/migration/steps.ts';
 import { readResourceState, setPropertyArgv, type ResourceState } from '../../../lib/pacemaker/cib/migration.ts';
 
 /** A simulated running cluster. `lacking`: nodes on which the new agent is not installed. */

@@ -7,7 +7,7 @@ import { readRegionView } from '../../../lib/pacemaker/cib/region-view.ts';
 import { pauseRegion, resumeRegion } from '../../../operate/pause.ts';
 import type { ServerStates } from '../../../operate/status/pause-end.ts';
 import { judgeRegion } from '../../../operate/status/region-status.ts';
-import { exchangeRoles } from '../../../operate/switchover.ts';
+import { exchangeRoles } from '../../../operate/switchover/switchover.ts';
 import { formatCaller } from '../../../lib/host/identity.ts';
 import { isValidReason, parsePauseDuration } from '../../../operate/time-input.ts';
 import { aNodeView, aView, play, primary, standby } from './pretend-view.ts';

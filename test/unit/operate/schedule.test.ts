@@ -8,10 +8,10 @@ import {
   cancelScheduledSwitchover,
   findDueSchedule,
   scheduleSwitchover,
-} from '../../../operate/switchover-schedule.ts';
+} from '../../../operate/switchover/schedule.ts';
 import { describeScheduledSwitchover } from '../../../operate/status/pause-text.ts';
 import { parseStartTime } from '../../../operate/time-input.ts';
-import { findHealthObstacle, captureLastMessage } from '../../../operate/scheduled-switchover.ts';
+import { findHealthObstacle, captureLastMessage } from '../../../operate/switchover/scheduled-run.ts';
 import { aView, play, primary, standby } from './pretend-view.ts';
 
 const at = Date.UTC(2026, 11, 19, 2);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import { exchangeRoles } from '../../../operate/switchover.ts';
+import { exchangeRoles } from '../../../operate/switchover/switchover.ts';
 import type { View } from '../../../lib/pacemaker/cib/region-view.ts';
 import { aView, play, primary, standby, withNode } from './pretend-view.ts';
 

@@ -1,6 +1,6 @@
 // Drills without a failure: replication, WAL archiving, and planned changes of the primary.
 import { quoted } from '../../../lib/host/processes/shell.ts';
-import { losslessProof } from '../../../operate/switchover.ts';
+import { losslessProof } from '../../../operate/switchover/switchover.ts';
 import type { RegionDrill, RegionSituation, RegionStep } from '../drill.ts';
 import { buildPgOptions } from '../../../lib/postgres/client/session-settings.ts';
 import { findAgreedPrimary } from '../observation.ts';

@@ -4,7 +4,7 @@ import type { Decision } from '../../../../agent/decision.ts';
 import { monitorPrimary, monitorStandby } from '../../../../agent/rules/monitor.ts';
 import { getServerStatus, type Snapshot } from '../../../../agent/snapshot.ts';
 import { describeStep as inWords } from '../../../../agent/steps.ts';
-import type { ServerStatus } from '../../../../lib/postgres/client/queries.ts';
+import type { ServerStatus } from '../../../../lib/postgres/server/queries.ts';
 import { aCall, aNode, aSnapshotOfEachState, history } from '../pretend-region.ts';
 
 const { primary, standby } = aSnapshotOfEachState;

@@ -10,8 +10,8 @@ const known: Readonly<Record<string, string>> = {
   'lib/postgres/wal/walsender.ts': 'its service has them (service-file.ts)',
   'lib/postgres/data/base-backup.ts': 'its service has them (service-file.ts)',
   'lib/postgres/server/promotion-checkpoint.ts': 'its service has them (service-file.ts)',
-  'bootstrap/plan/goals/databases.ts': 'asOwner() has them',
-  'bootstrap/plan/goals/first-instance.ts': 'asOwner() has them',
+  'bootstrap/plan/goals/data/databases.ts': 'asOwner() has them',
+  'bootstrap/plan/goals/data/first-instance.ts': 'asOwner() has them',
   'bootstrap/files/source-dump.ts': 'here(), there() and role() have them',
   'bootstrap/files/source-upgrade.ts': 'template() has them, for a private server',
   'bootstrap/look/probe.ts':

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { UnreadableAnswer } from '../../../../lib/host/processes/exec.ts';
 import { selectLaterLsn, formatLsnDigits, parseLsn } from '../../../../lib/postgres/wal/lsn.ts';
 import { readPidFile } from '../../../../lib/postgres/server/pidfile.ts';
-import { readServerStatus } from '../../../../lib/postgres/client/queries.ts';
+import { readServerStatus } from '../../../../lib/postgres/server/queries.ts';
 
 const whole = '4711\n/var/lib/pgsql/data\n1790000000\n5432\n/var/run/postgresql\n*\n  1056777         4\nready   \n';
 

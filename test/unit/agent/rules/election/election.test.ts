@@ -3,7 +3,7 @@ import { describe, expect, it } from '@jest/globals';
 import { holdElection } from '../../../../../agent/rules/election/election.ts';
 import { describeStep as inWords } from '../../../../../agent/steps.ts';
 import type { ClusterNode } from '../../../../../lib/pacemaker/cib/state.ts';
-import type { ServerStatus } from '../../../../../lib/postgres/client/queries.ts';
+import type { ServerStatus } from '../../../../../lib/postgres/server/queries.ts';
 import { aCall, aNode, anAnswer, aSnapshot, history } from '../../pretend-region.ts';
 
 const own = '0000000003000000';

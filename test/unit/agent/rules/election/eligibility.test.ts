@@ -9,7 +9,7 @@ import {
 import { formatPublishedHistory } from '../../../../../agent/rules/election/wal-completeness.ts';
 import type { Snapshot } from '../../../../../agent/snapshot.ts';
 import type { ClusterNode } from '../../../../../lib/pacemaker/cib/state.ts';
-import type { ServerStatus } from '../../../../../lib/postgres/client/queries.ts';
+import type { ServerStatus } from '../../../../../lib/postgres/server/queries.ts';
 import { aCall, aNode, anAnswer, aSnapshot, history } from '../../pretend-region.ts';
 
 const three = { rep_mode: 'sync', node_list: 'db1 db2 db3' };

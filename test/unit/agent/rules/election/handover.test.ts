@@ -4,7 +4,7 @@ import { runAction } from '../../../../../agent/loop.ts';
 import { awaitHandover, publishHandover } from '../../../../../agent/rules/election/handover.ts';
 import type { Snapshot } from '../../../../../agent/snapshot.ts';
 import type { AgentCall } from '../../../../../agent/invocation.ts';
-import type { ServerStatus } from '../../../../../lib/postgres/client/queries.ts';
+import type { ServerStatus } from '../../../../../lib/postgres/server/queries.ts';
 import type { ClusterNode } from '../../../../../lib/pacemaker/cib/state.ts';
 import { aCall, aNode, anAnswer, aSnapshot, aSnapshotOfEachState, PretendRegion } from '../../pretend-region.ts';
 

@@ -8,7 +8,7 @@ import {
 } from '../../../../../agent/rules/election/wal-completeness.ts';
 import type { HistoryComparison, Snapshot } from '../../../../../agent/snapshot.ts';
 import type { ClusterNode } from '../../../../../lib/pacemaker/cib/state.ts';
-import type { ServerStatus } from '../../../../../lib/postgres/client/queries.ts';
+import type { ServerStatus } from '../../../../../lib/postgres/server/queries.ts';
 import type { EarlierTimeline } from '../../../../../lib/postgres/wal/timeline-history.ts';
 import { aCall, aNode, anAnswer, aSnapshotOfEachState, PretendRegion } from '../../pretend-region.ts';
 

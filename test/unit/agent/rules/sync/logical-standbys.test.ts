@@ -4,7 +4,7 @@ import { runAction } from '../../../../../agent/loop.ts';
 import type { Action } from '../../../../../agent/decide.ts';
 import type { Snapshot } from '../../../../../agent/snapshot.ts';
 import type { ClusterNode } from '../../../../../lib/pacemaker/cib/state.ts';
-import type { LogicalSlotStatus, ServerStatus } from '../../../../../lib/postgres/client/queries.ts';
+import type { LogicalSlotStatus, ServerStatus } from '../../../../../lib/postgres/server/queries.ts';
 import {
   aCall,
   aNode,

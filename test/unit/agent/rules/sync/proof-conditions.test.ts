@@ -20,7 +20,7 @@ import {
 } from '../../../../../agent/rules/sync/record-proof.ts';
 import type { Snapshot } from '../../../../../agent/snapshot.ts';
 import type { Cluster, ClusterNode } from '../../../../../lib/pacemaker/cib/state.ts';
-import type { ServerStatus } from '../../../../../lib/postgres/client/queries.ts';
+import type { ServerStatus } from '../../../../../lib/postgres/server/queries.ts';
 import { aCall, aNode, anAnswer, aPrimary, aSnapshot, streaming } from '../../pretend-region.ts';
 
 type World = {

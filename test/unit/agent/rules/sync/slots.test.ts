@@ -7,7 +7,7 @@ import {
   findSlotNameProblem,
   repairSlots,
 } from '../../../../../agent/rules/sync/slots.ts';
-import type { ServerStatus } from '../../../../../lib/postgres/client/queries.ts';
+import type { ServerStatus } from '../../../../../lib/postgres/server/queries.ts';
 import type { Snapshot } from '../../../../../agent/snapshot.ts';
 import {
   aCall,

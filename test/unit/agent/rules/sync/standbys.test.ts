@@ -9,7 +9,7 @@ import {
 import { parseRepModeConf, formatRepModeConf } from '../../../../../agent/rules/sync/sync-names.ts';
 import { describeStep as inWords, type Step } from '../../../../../agent/steps.ts';
 import type { Cluster, ClusterNode } from '../../../../../lib/pacemaker/cib/state.ts';
-import type { ServerStatus, StandbySender } from '../../../../../lib/postgres/client/queries.ts';
+import type { ServerStatus, StandbySender } from '../../../../../lib/postgres/server/queries.ts';
 import { aCall, aNode, aPrimary, aSnapshot } from '../../pretend-region.ts';
 
 const end = 0x3000000n;

@@ -3,7 +3,7 @@ import { createServer, type Server, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from '@jest/globals';
-import { probeSession, probeServer } from '../../../../../lib/postgres/client/ssl-probe.ts';
+import { probeSession, probeServer } from '../../../../../lib/postgres/server/ssl-probe.ts';
 
 let folder: string;
 let server: Server | undefined;

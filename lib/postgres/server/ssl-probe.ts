@@ -1,7 +1,7 @@
 // Tests whether a postmaster accepts connections. A listening socket is no proof, because the kernel accepts for a stopped process.
 // https://www.postgresql.org/docs/current/protocol-message-formats.html
 import { createConnection, type Socket } from 'node:net';
-import { sslRequest, upgradeToTls } from './tls-upgrade.ts';
+import { sslRequest, upgradeToTls } from '../client/tls-upgrade.ts';
 
 type ServerAddress = { readonly host: string; readonly port: number };
 

@@ -1,19 +1,19 @@
 // The switchover that systemd begins at the scheduled time. The command changes nothing in a region that is not healthy, and records the
 // reason.
 import { setTimeout } from 'node:timers/promises';
-import { monotonicMs, timeOfDayMs } from '../lib/host/clock.ts';
-import { cleanLine } from '../lib/host/foreign-text.ts';
-import { UnreadableAnswer, type Exec } from '../lib/host/processes/exec.ts';
-import { spawnExec } from '../lib/host/processes/spawn.ts';
-import type { Terminal } from '../lib/host/terminal.ts';
-import { readLocalName } from '../lib/pacemaker/attributes.ts';
-import { recordResultArgv, type ScheduledSwitchover } from '../lib/pacemaker/cib/schedule.ts';
-import type { View } from '../lib/pacemaker/cib/region-view.ts';
-import { findShutdownBlockers } from './local-query.ts';
-import { calculateConstraintEnd, performRegionCommand, readRegion } from './command-run.ts';
-import { findDueSchedule, removeTimerArgv } from './switchover-schedule.ts';
-import { readRegionStatus } from './status.ts';
-import type { RegionStatus } from './status/region-status.ts';
+import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
+import { cleanLine } from '../../lib/host/foreign-text.ts';
+import { UnreadableAnswer, type Exec } from '../../lib/host/processes/exec.ts';
+import { spawnExec } from '../../lib/host/processes/spawn.ts';
+import type { Terminal } from '../../lib/host/terminal.ts';
+import { readLocalName } from '../../lib/pacemaker/attributes.ts';
+import { recordResultArgv, type ScheduledSwitchover } from '../../lib/pacemaker/cib/schedule.ts';
+import type { View } from '../../lib/pacemaker/cib/region-view.ts';
+import { findShutdownBlockers } from '../local-query.ts';
+import { calculateConstraintEnd, performRegionCommand, readRegion } from '../command-run.ts';
+import { findDueSchedule, removeTimerArgv } from './schedule.ts';
+import { readRegionStatus } from '../status.ts';
+import type { RegionStatus } from '../status/region-status.ts';
 import { exchangeRoles } from './switchover.ts';
 
 /** A switchover that would begin later than this after its time is cancelled. */

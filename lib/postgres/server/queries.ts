@@ -3,7 +3,7 @@ import { UnreadableAnswer } from '../../host/processes/exec.ts';
 import { parseJson } from '../../json.ts';
 import { limitNames, readLimits, type StandbyLimits } from '../settings/standby-limits.ts';
 import { parseLsn, type Lsn } from '../wal/lsn.ts';
-import { requireRow, readBoolean, readList, readOptionalLsn, readText, refuseColumn, type Row } from './row.ts';
+import { requireRow, readBoolean, readList, readOptionalLsn, readText, refuseColumn, type Row } from '../client/row.ts';
 
 /** One standby in pg_stat_replication. `state` is undefined if monitor_user may not read it (without the role pg_monitor). */
 export type StandbySender = {

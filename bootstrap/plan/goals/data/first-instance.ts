@@ -1,11 +1,11 @@
 // The goal that the first node has a PostgreSQL instance: created by initdb, unpacked from a tar file, cloned from a running server, or
 // taken over in place.
-import type { RegionContext } from '../../context.ts';
-import { includeSettingsArgv, adaptForeignDataArgv } from '../../files/data-directory.ts';
-import { getHostFacts as getHostFacts } from '../../look/facts.ts';
-import type { Command, Goal } from '../goal.ts';
-import { formatConnectionString } from '../../look/probe.ts';
-import { writeFileCommand } from './nodes.ts';
+import type { RegionContext } from '../../../context.ts';
+import { includeSettingsArgv, adaptForeignDataArgv } from '../../../files/data-directory.ts';
+import { getHostFacts as getHostFacts } from '../../../look/facts.ts';
+import type { Command, Goal } from '../../goal.ts';
+import { formatConnectionString } from '../../../look/probe.ts';
+import { writeFileCommand } from '../nodes.ts';
 import {
   runSqlAsServiceUser,
   runAsServiceUser,
@@ -14,11 +14,11 @@ import {
   startServerArgv,
   stopServerArgv,
 } from './standby-data.ts';
-import { rolesSql } from '../../files/roles.ts';
-import { findSourcePlace } from '../../region-file/schema.ts';
-import { analyzeArgv, listDumpPrograms, restoreFileArgv } from '../../files/source-dump.ts';
-import { unpackTarArgv } from '../../files/source-tar.ts';
-import { upgradeArgv } from '../../files/source-upgrade.ts';
+import { rolesSql } from '../../../files/roles.ts';
+import { findSourcePlace } from '../../../region-file/schema.ts';
+import { analyzeArgv, listDumpPrograms, restoreFileArgv } from '../../../files/source-dump.ts';
+import { unpackTarArgv } from '../../../files/source-tar.ts';
+import { upgradeArgv } from '../../../files/source-upgrade.ts';
 
 // Reads a password from standard input and passes it to pg_basebackup as PGPASSWORD, so that no command line contains it.
 const passwordFromInputScript = `IFS= read -r PGPASSWORD; PGREQUIREAUTH='!password'; export PGPASSWORD PGREQUIREAUTH; exec "$@"`;

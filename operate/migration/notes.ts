@@ -1,7 +1,7 @@
 // What an administrator has to know before `cfha migrate` replaces the agent pgsql by cfpgsql.
-import { formatBox } from '../lib/host/text-box.ts';
-import type { ResourceState } from '../lib/pacemaker/cib/migration.ts';
-import { parameterTypes } from '../meta/parameter-types.ts';
+import { formatBox } from '../../lib/host/text-box.ts';
+import type { ResourceState } from '../../lib/pacemaker/cib/migration.ts';
+import { parameterTypes } from '../../meta/parameter-types.ts';
 
 /** Returns the text that is printed before cfpgsql replaces pgsql; empty if the resource behaves as before, or if its agent is not pgsql. */
 export function describeNewBehaviour({ agent, parameters }: ResourceState, resource: string): string {

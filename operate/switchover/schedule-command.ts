@@ -1,17 +1,17 @@
 // cfha switchover --at and --cancel: reads the time, and the name of the administrator who schedules the switchover.
 import { hostname, userInfo } from 'node:os';
-import { timeOfDayMs } from '../lib/host/clock.ts';
-import { UnreadableAnswer } from '../lib/host/processes/exec.ts';
-import { spawnExec } from '../lib/host/processes/spawn.ts';
-import { getInvokedPath } from '../lib/host/processes/own-executable.ts';
-import type { Terminal } from '../lib/host/terminal.ts';
-import { readLocalName } from '../lib/pacemaker/attributes.ts';
-import { performRegionCommand, readRegion, type RegionCommandOptions } from './command-run.ts';
-import { cancelScheduledSwitchover, scheduleSwitchover } from './switchover-schedule.ts';
-import { findHealthObstacle } from './scheduled-switchover.ts';
-import { readRegionStatus } from './status.ts';
-import { formatCaller } from '../lib/host/identity.ts';
-import { parseStartTime } from './time-input.ts';
+import { timeOfDayMs } from '../../lib/host/clock.ts';
+import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { spawnExec } from '../../lib/host/processes/spawn.ts';
+import { getInvokedPath } from '../../lib/host/processes/own-executable.ts';
+import type { Terminal } from '../../lib/host/terminal.ts';
+import { readLocalName } from '../../lib/pacemaker/attributes.ts';
+import { performRegionCommand, readRegion, type RegionCommandOptions } from '../command-run.ts';
+import { cancelScheduledSwitchover, scheduleSwitchover } from './schedule.ts';
+import { findHealthObstacle } from './scheduled-run.ts';
+import { readRegionStatus } from '../status.ts';
+import { formatCaller } from '../../lib/host/identity.ts';
+import { parseStartTime } from '../time-input.ts';
 
 type ScheduleRequest = RegionCommandOptions & {
   /** When the switchover begins, as text; undefined: the scheduled switchover is cancelled. */

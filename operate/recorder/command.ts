@@ -1,16 +1,16 @@
 // cfha status --record: writes the status of the region to a file every few seconds, for the health endpoint.
-import { monotonicMs } from '../lib/host/clock.ts';
-import { readText, replaceFile } from '../lib/host/files/disk.ts';
-import { UnreadableAnswer, type Exec } from '../lib/host/processes/exec.ts';
-import { waitForStopSignal } from '../lib/host/processes/signals.ts';
-import { spawnExec } from '../lib/host/processes/spawn.ts';
-import type { Output } from '../lib/host/terminal.ts';
-import { readLocalName } from '../lib/pacemaker/attributes.ts';
-import { readCorosyncConf } from '../lib/pacemaker/corosync-conf.ts';
-import { formatStatusRecord, statusRecordFile, type StatusRecord } from '../lib/pacemaker/status-record.ts';
-import { readRegion } from './command-run.ts';
-import { collectStatusFacts } from './status.ts';
-import { buildRegionRecord } from './status/region-record.ts';
+import { monotonicMs } from '../../lib/host/clock.ts';
+import { readText, replaceFile } from '../../lib/host/files/disk.ts';
+import { UnreadableAnswer, type Exec } from '../../lib/host/processes/exec.ts';
+import { waitForStopSignal } from '../../lib/host/processes/signals.ts';
+import { spawnExec } from '../../lib/host/processes/spawn.ts';
+import type { Output } from '../../lib/host/terminal.ts';
+import { readLocalName } from '../../lib/pacemaker/attributes.ts';
+import { readCorosyncConf } from '../../lib/pacemaker/corosync-conf.ts';
+import { formatStatusRecord, statusRecordFile, type StatusRecord } from '../../lib/pacemaker/status-record.ts';
+import { readRegion } from '../command-run.ts';
+import { collectStatusFacts } from '../status.ts';
+import { buildRegionRecord } from './region-record.ts';
 
 const corosyncConfFile = '/etc/corosync/corosync.conf';
 

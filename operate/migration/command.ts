@@ -7,16 +7,16 @@ import {
   type MigrationStep,
   type MigrationProgress,
   type TargetAgent,
-} from './migration-steps.ts';
-import { describeNewBehaviour } from './migration-notes.ts';
-import { monotonicMs, timeOfDayMs } from '../lib/host/clock.ts';
-import { UnreadableAnswer, type Argv, type Exec } from '../lib/host/processes/exec.ts';
-import { spawnExec } from '../lib/host/processes/spawn.ts';
-import { queryCibArgv } from '../lib/pacemaker/cib/state.ts';
-import { queryLocalServer } from './local-query.ts';
-import { primaryTimelineSql, readPrimaryTimeline, findStalePromotions } from './status/timeline-records.ts';
-import { readRegionView } from '../lib/pacemaker/cib/region-view.ts';
-import { pushCibArgv } from '../lib/pacemaker/pcs.ts';
+} from './steps.ts';
+import { describeNewBehaviour } from './notes.ts';
+import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
+import { UnreadableAnswer, type Argv, type Exec } from '../../lib/host/processes/exec.ts';
+import { spawnExec } from '../../lib/host/processes/spawn.ts';
+import { queryCibArgv } from '../../lib/pacemaker/cib/state.ts';
+import { queryLocalServer } from '../local-query.ts';
+import { primaryTimelineSql, readPrimaryTimeline, findStalePromotions } from '../status/timeline-records.ts';
+import { readRegionView } from '../../lib/pacemaker/cib/region-view.ts';
+import { pushCibArgv } from '../../lib/pacemaker/pcs.ts';
 import {
   deletePropertyArgv,
   listCibPair,
@@ -26,8 +26,8 @@ import {
   setPropertyArgv,
   type CibPair,
   type ResourceState,
-} from '../lib/pacemaker/cib/migration.ts';
-import type { Output, Terminal } from '../lib/host/terminal.ts';
+} from '../../lib/pacemaker/cib/migration.ts';
+import type { Output, Terminal } from '../../lib/host/terminal.ts';
 
 type MigrateOptions = {
   readonly resource: string;

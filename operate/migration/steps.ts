@@ -1,7 +1,7 @@
 // The steps of `cfha migrate`. In maintenance mode, the new agent probes PostgreSQL on all nodes. If it finds the same roles as the old
 // agent, maintenance mode ends. If the roles differ, the old agent is restored first.
-import type { AgentName, ResourceState } from '../lib/pacemaker/cib/migration.ts';
-import { parametersUnknownToPgsql } from '../meta/parameters.ts';
+import type { AgentName, ResourceState } from '../../lib/pacemaker/cib/migration.ts';
+import { parametersUnknownToPgsql } from '../../meta/parameters.ts';
 
 export const agentNames = {
   pgsql: { provider: 'heartbeat', type: 'pgsql' },

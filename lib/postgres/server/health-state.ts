@@ -1,14 +1,6 @@
 // Queries the state of the PostgreSQL server on this host, as one row.
-import {
-  requireRow,
-  readBoolean,
-  readCount,
-  readList,
-  readOptionalNumber,
-  readText,
-  type Row,
-} from '../lib/postgres/client/row.ts';
-import { healthRole, proveWriteFunction } from '../lib/postgres/server/health-role.ts';
+import { requireRow, readBoolean, readCount, readList, readOptionalNumber, readText, type Row } from '../client/row.ts';
+import { healthRole, proveWriteFunction } from './health-role.ts';
 
 export type HealthState = {
   readonly inRecovery: boolean;

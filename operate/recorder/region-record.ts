@@ -4,9 +4,9 @@ import type { NodeRecord, RegionRecord } from '../../lib/pacemaker/status-record
 import { valueOfNode } from '../../lib/pacemaker/node-name.ts';
 import { isSynchronousStatus } from '../../meta/attributes.ts';
 import { isStreaming, primaryOf, valueOf, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
-import { readAgentParameters } from './agent-parameters.ts';
-import type { StandbyLag } from './local-server.ts';
-import { judgeRegion, type FactsOutsideCib } from './region-status.ts';
+import { readAgentParameters } from '../status/agent-parameters.ts';
+import type { StandbyLag } from '../status/local-server.ts';
+import { judgeRegion, type FactsOutsideCib } from '../status/region-status.ts';
 
 /** What the record has besides the status. `node`: the name of this node. `corosync`: undefined if its file cannot be read. */
 type RecordSource = { readonly node: string; readonly corosync: CorosyncConf | undefined };

@@ -1,8 +1,8 @@
 // cfha switchover: Pacemaker promotes the standby and demotes the primary, without data loss. A temporary constraint
 // forbids the promotion of the old primary. The constraint expires by itself if this process is killed.
-import { findMaintenanceObjection } from './status/pause-text.ts';
-import type { Argv } from '../lib/host/processes/exec.ts';
-import { readPromotionObstacle } from './status/standby-obstacle.ts';
+import { findMaintenanceObjection } from '../status/pause-text.ts';
+import type { Argv } from '../../lib/host/processes/exec.ts';
+import { readPromotionObstacle } from '../status/standby-obstacle.ts';
 import {
   endCommand,
   firstDefined,
@@ -13,7 +13,7 @@ import {
   type RegionCommand,
   refuseIf,
   runStep,
-} from './region-command.ts';
+} from '../region-command.ts';
 import {
   isPrimary,
   nameOf,
@@ -23,7 +23,7 @@ import {
   valueOf,
   type NodeView,
   type View,
-} from '../lib/pacemaker/cib/region-view.ts';
+} from '../../lib/pacemaker/cib/region-view.ts';
 
 const constraintId = 'cfha-switchover';
 const limitSeconds = { promotion: 120, cancelled: 90, standby: 60 } as const;

@@ -1,14 +1,14 @@
 // The goals that each standby has a base backup of the first node, and that only the cluster runs PostgreSQL.
-import type { Argv } from '../../../lib/host/processes/exec.ts';
-import { formatCommandLine } from '../../../lib/host/processes/shell.ts';
-import { buildPgOptions } from '../../../lib/postgres/client/session-settings.ts';
-import type { RegionContext } from '../../context.ts';
-import { renameCompleteDirectoryArgv, prepareDirectoryArgv, serviceUser } from '../../files/data-directory.ts';
-import { formatTlsConninfo } from '../../files/tls.ts';
-import { findClusterFacts, getHostFacts, type Facts, type HostFacts } from '../../look/facts.ts';
-import { hasPostgresResource } from '../cib/desired-configuration.ts';
-import type { Command, Goal } from '../goal.ts';
-import { listMissingOnNodes, listNodeNames } from './nodes.ts';
+import type { Argv } from '../../../../lib/host/processes/exec.ts';
+import { formatCommandLine } from '../../../../lib/host/processes/shell.ts';
+import { buildPgOptions } from '../../../../lib/postgres/client/session-settings.ts';
+import type { RegionContext } from '../../../context.ts';
+import { renameCompleteDirectoryArgv, prepareDirectoryArgv, serviceUser } from '../../../files/data-directory.ts';
+import { formatTlsConninfo } from '../../../files/tls.ts';
+import { findClusterFacts, getHostFacts, type Facts, type HostFacts } from '../../../look/facts.ts';
+import { hasPostgresResource } from '../../cib/desired-configuration.ts';
+import type { Command, Goal } from '../../goal.ts';
+import { listMissingOnNodes, listNodeNames } from '../nodes.ts';
 
 /** Returns the command that runs a program as the user postgres, in the directory /. */
 export function runAsServiceUser(...argv: Argv): Argv {

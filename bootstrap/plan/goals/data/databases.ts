@@ -1,12 +1,12 @@
 // The goal that the primary has the roles, databases and extensions of the region file.
-import { healthRole } from '../../../lib/postgres/server/health-role.ts';
-import type { RegionContext } from '../../context.ts';
-import { listDatabases, findRoleDifferences, listRolePasswords, listRoles, rolesSql } from '../../files/roles.ts';
-import { matchesVerifier } from '../../../lib/postgres/sql/password-verifier.ts';
-import { getHostFacts, type Facts, type HostFacts, type ServerFacts } from '../../look/facts.ts';
-import { listAgentParameters } from '../../region-file/schema.ts';
-import type { Goal } from '../goal.ts';
-import { listNodeNames } from './nodes.ts';
+import { healthRole } from '../../../../lib/postgres/server/health-role.ts';
+import type { RegionContext } from '../../../context.ts';
+import { listDatabases, findRoleDifferences, listRolePasswords, listRoles, rolesSql } from '../../../files/roles.ts';
+import { matchesVerifier } from '../../../../lib/postgres/sql/password-verifier.ts';
+import { getHostFacts, type Facts, type HostFacts, type ServerFacts } from '../../../look/facts.ts';
+import { listAgentParameters } from '../../../region-file/schema.ts';
+import type { Goal } from '../../goal.ts';
+import { listNodeNames } from '../nodes.ts';
 import { runSqlAsServiceUser } from './standby-data.ts';
 
 type PrimaryFacts = Extract<ServerFacts, { state: 'primary' }>;

@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals';
-import { buildRegionRecord } from '../../../../operate/status/region-record.ts';
+import { buildRegionRecord } from '../../../../operate/recorder/region-record.ts';
 import type { StandbyLag } from '../../../../operate/status/local-server.ts';
 import type { View } from '../../../../lib/pacemaker/cib/region-view.ts';
 import { aNodeView, aView, primary, standby } from '../pretend-view.ts';

@@ -1,10 +1,10 @@
 // cfha switchover --at and --cancel. A systemd timer on this node begins the switchover, and a record in the CIB shows it on all nodes.
-import type { Argv } from '../lib/host/processes/exec.ts';
-import { formatExecStart } from '../lib/host/processes/shell.ts';
-import { deleteScheduleArgv, scheduleArgv, type ScheduledSwitchover } from '../lib/pacemaker/cib/schedule.ts';
-import { formatCibTime } from '../lib/pacemaker/cib/pause.ts';
-import { nameOf, primaryOf, type View } from '../lib/pacemaker/cib/region-view.ts';
-import { formatLocalTime } from './status/pause-text.ts';
+import type { Argv } from '../../lib/host/processes/exec.ts';
+import { formatExecStart } from '../../lib/host/processes/shell.ts';
+import { deleteScheduleArgv, scheduleArgv, type ScheduledSwitchover } from '../../lib/pacemaker/cib/schedule.ts';
+import { formatCibTime } from '../../lib/pacemaker/cib/pause.ts';
+import { nameOf, primaryOf, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import { formatLocalTime } from '../status/pause-text.ts';
 import { findTarget } from './switchover.ts';
 import {
   endCommand,
@@ -14,7 +14,7 @@ import {
   type CommandPlan,
   type CommandProgress,
   type RegionCommand,
-} from './region-command.ts';
+} from '../region-command.ts';
 
 const unitName = 'cfha-switchover';
 const unitFolder = '/etc/systemd/system';
