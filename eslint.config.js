@@ -63,7 +63,15 @@ const oneFamily = [
   message: 'this fits IPv4 only: lib/host/network/address.ts reads and prints both families',
 }));
 
+/** On a nearly full disk a write of a text returns a smaller count, and throws nothing. */
+const shortWrite = {
+  selector:
+    'ExpressionStatement > CallExpression:matches([callee.name="writeSync"], [callee.property.name="writeSync"])[arguments.1.type="Identifier"]',
+  message: 'writeSync() may write a part only: use its count, or writeFileSync()',
+};
+
 const inPrograms = [
+  shortWrite,
   ...names.map((n) => ({ selector: `ImportDeclaration[source.value=/\\/${n}\\.ts$/]`, message: `no "${n}"` })),
   ...[...sessions, ...exits, ...open].map(([selector, message]) => ({ selector, message })),
 ];

@@ -143,7 +143,8 @@ export function syncDirectory(disk: FileSystem, directory: string): void {
 export function replaceTextFile(disk: FileSystem, path: string, text: string): void {
   const part = `${path}${unfinishedSuffix}`;
   withOpenFile(disk, [part, 'w'], (handle) => {
-    disk.writeSync(handle, text);
+    const bytes = Buffer.from(text);
+    for (let done = 0; done < bytes.length;) done += disk.writeSync(handle, bytes, done, bytes.length - done, null);
     disk.fsyncSync(handle);
   });
   disk.renameSync(part, path);

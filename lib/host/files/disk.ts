@@ -17,6 +17,7 @@ import {
   renameSync,
   rmSync,
   statSync,
+  writeFileSync,
   writeSync,
 } from 'node:fs';
 import { dirname } from 'node:path';
@@ -53,7 +54,7 @@ function replaceAtomically(file: string, { uid, gid }: FileOwner, fill: (handle:
 /** Replaces a file atomically. After a crash the file has either the old text or the new one. */
 export function replaceFile(file: string, content: string, as: FileOwner & { readonly mode: number }): void {
   replaceAtomically(file, as, (handle) => {
-    writeSync(handle, content);
+    writeFileSync(handle, content);
     return as.mode;
   });
 }

@@ -1,6 +1,6 @@
 // Opens files once and uses them by their handle, because the name may lead to another file later.
 import { createHash } from 'node:crypto';
-import { closeSync, constants, createReadStream, fstatSync, lchownSync, openSync, writeSync } from 'node:fs';
+import { closeSync, constants, createReadStream, fstatSync, lchownSync, openSync, writeFileSync } from 'node:fs';
 
 /** Opens a regular file for reading. Throws for any other type. The function does not wait for a named pipe. */
 export function openRegularFile(file: string): number {
@@ -31,7 +31,7 @@ export function appendToLog(file: string, text: string, mode = 0o640): void {
   try {
     const found = fstatSync(handle);
     if (!found.isFile() || found.nlink !== 1) throw new Error(`${file} is not a regular file`);
-    writeSync(handle, text);
+    writeFileSync(handle, text);
   } finally {
     closeSync(handle);
   }

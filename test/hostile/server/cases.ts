@@ -7,6 +7,7 @@ import { cases as answers } from './answers.ts';
 import { cases as encrypted } from './encrypted.ts';
 import { cases as units } from '../units.ts';
 import { cases as passwords } from './passwords.ts';
+import { fullDiskCase } from '../full-disk.ts';
 
 export const cases: readonly Case[] = [
   ...passwords,
@@ -16,4 +17,5 @@ export const cases: readonly Case[] = [
   ...roles,
   ...healthRole,
   ...units,
+  fullDiskCase,
 ];
