@@ -24,6 +24,7 @@ import { listLogrotateFiles, formatServerSettings } from './files/server-setting
 import { listTlsFiles } from './files/tls.ts';
 import type { Certificates } from './certificates/certificate.ts';
 import { usesTls, type RegionSpec } from './region-file/schema.ts';
+import { listMonitoringFiles } from './files/monitoring.ts';
 
 export type WantedFile = FileDestination & {
   readonly content: string;
@@ -71,6 +72,8 @@ export type RegionContext = {
   readonly adoption?: Adoption | undefined;
   /** The settings of `cfha wal`, and the systemd service and timer that prune the WAL archive. */
   readonly archiveFiles: readonly WantedFile[];
+  /** The settings of the recorder; none without `monitoring` in the region file. */
+  readonly monitoringFiles: readonly WantedFile[];
 };
 
 type ContextParts = Pick<
@@ -128,6 +131,7 @@ export function buildRegionContext({ certificates = {}, ...given }: ContextParts
     ],
     certificateFiles: listCertificateFiles(given, certificates),
     archiveFiles: listArchiveFiles(spec, layout).map(addHash),
+    monitoringFiles: listMonitoringFiles(spec, given.executable.sha256).map(addHash),
     firewallFiles: listFirewallFiles(spec),
     routeFiles: Object.fromEntries(spec.nodes.map((node) => [node.name, listRouteFiles(node).map(addHash)])),
     logFiles: listLogrotateFiles(spec, layout).map(addHash),

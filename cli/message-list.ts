@@ -9,7 +9,7 @@ import {
   type MessageText,
 } from '../bootstrap/messages/messages.ts';
 import { fillPlaceholders, type DocumentedMessage } from '../operate/messages/documented-message.ts';
-import { statusProblems } from '../meta/status-problems.ts';
+import { statusProblems, statusWarnings } from '../meta/status-problems.ts';
 import { staticChecks } from '../verify/static/checks.ts';
 
 type BootstrapTexts = Readonly<Record<string, (details: never) => MessageText>>;
@@ -33,10 +33,12 @@ const verifyCheckMessages: readonly DocumentedMessage[] = staticChecks.map(({ co
   remedy,
 }));
 
-const statusMessages: readonly DocumentedMessage[] = Object.entries(statusProblems).map(([code, [text, remedy]]) => ({
-  ...{ code, program: 'cfha status', page: 'docs/messages.md' },
-  ...{ text, remedy },
-}));
+const statusMessages: readonly DocumentedMessage[] = Object.entries({ ...statusProblems, ...statusWarnings }).map(
+  ([code, [text, remedy]]) => ({
+    ...{ code, program: 'cfha status', page: 'docs/messages.md' },
+    ...{ text, remedy },
+  }),
+);
 
 export const documentedMessages: readonly DocumentedMessage[] = [
   ...agentMessages,

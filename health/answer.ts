@@ -62,6 +62,9 @@ function findObjection(question: HealthQuestion, finding: HealthFinding): Object
     case 'patroni':
     case 'cluster':
     case 'metrics':
+    case 'status':
+    case 'history':
+    case 'events':
       return undefined;
     case 'liveness':
       return findClusterObjection(finding);

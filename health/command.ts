@@ -4,7 +4,13 @@ import { hostname } from 'node:os';
 import { Server as TlsServer } from 'node:tls';
 import { asServiceUser } from '../lib/host/files/as-owner.ts';
 import { monotonicMs } from '../lib/host/clock.ts';
-import { readStatusRecord } from '../lib/pacemaker/status-record.ts';
+import {
+  deliveryFailureFile,
+  fenceProofFile,
+  monitoringFile,
+  readStatusRecord,
+  statusRecordFile,
+} from '../lib/pacemaker/status-record.ts';
 import { deleteFile, isExecutableFile, isMissing, replaceFile } from '../lib/host/files/disk.ts';
 import type { Argv } from '../lib/host/processes/exec.ts';
 import { becomeUser, findUser, getOwnIdentity } from '../lib/host/identity.ts';
@@ -92,7 +98,7 @@ async function answerUntilStopped(
   const watched = watchServer({
     target,
     gate: () => Promise.resolve(isGateOpen()),
-    record: () => readStatusRecord(monotonicMs()),
+    record: () => readStatusRecord(monotonicMs()) ?? describeMissingRecord(),
     ...checkLimits,
   });
   const server = createHealthServer(watched.find, allow === '' ? undefined : parseAllowedNetworks(allow), tls.identity);
@@ -114,6 +120,13 @@ async function answerUntilStopped(
   server.closeAllConnections();
   watched.end();
   return 0;
+}
+
+/** A host with the unit belongs to a region, and must not look like a site of a pair. */
+function describeMissingRecord() {
+  return isMissing(statusUnitFile)
+    ? undefined
+    : { at: 0, problem: `${statusUnitName} has written no status since the boot` };
 }
 
 type Identity = { readonly uid: number; readonly gid: number };
@@ -217,6 +230,7 @@ export async function serveUninstallCommand(output: Output): Promise<number> {
   const ended = await createSystemctlRun(['disable', '--now', ...units])(output, '');
   deleteFile(unitFile);
   deleteFile(statusUnitFile);
+  if (ended === 0) [monitoringFile, statusRecordFile, fenceProofFile, deliveryFailureFile].forEach(deleteFile);
   return ended === 0 ? createSystemctlRun(['daemon-reload'])(output, `${units.join(' and ')} removed\n`) : ended;
 }
 

@@ -28,7 +28,8 @@ export type RoleQuestion = {
 };
 
 export type HealthQuestion =
-  RoleQuestion | { readonly asks: 'health' | 'liveness' | 'patroni' | 'cluster' | 'metrics' };
+  | RoleQuestion
+  | { readonly asks: 'health' | 'liveness' | 'patroni' | 'cluster' | 'metrics' | 'status' | 'history' | 'events' };
 
 /** An HTTP status, and a body that becomes JSON. */
 export type HealthAnswer = { readonly status: number; readonly body: unknown };
@@ -64,6 +65,9 @@ const pathQuestions: Readonly<Record<string, HealthQuestion>> = {
   '/liveness': { asks: 'liveness' },
   '/patroni': { asks: 'patroni' },
   '/cluster': { asks: 'cluster' },
+  '/history': { asks: 'history' },
+  '/events': { asks: 'events' },
+  '/status': { asks: 'status' },
   '/metrics': { asks: 'metrics' },
 };
 

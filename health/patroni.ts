@@ -6,6 +6,9 @@ import { selectRegion, type NodeRecord, type RegionRecord } from '../lib/pacemak
 import type { ClusterFacts } from './cluster.ts';
 import type { ConnectedStandby, HealthState, WalPositions } from '../lib/postgres/server/health-state.ts';
 
+/** The version of Patroni whose fields these are. For one before 3.0.4, check_patroni takes the state `streaming` for a failure. */
+const interfaceVersion = '4.0.0';
+
 /** Patroni's names for the states of a server that does not answer. */
 const failureStates: Readonly<Record<string, string>> = { ABSENT: 'stopped', STARTING: 'starting' };
 
@@ -16,6 +19,7 @@ export function describePatroniServer({ state, record }: ClusterFacts, failure: 
       ? { state: failureStates[failure ?? ''] ?? 'unknown', role: 'unknown' }
       : describeRunningServer(state)),
     ...describeOwnNode(selectRegion(record)),
+    cfha: { version: programVersion },
   };
 }
 
@@ -37,13 +41,13 @@ export function findOwnNode(region: RegionRecord | undefined): NodeRecord | unde
 }
 
 function describeOwnNode(region: RegionRecord | undefined) {
-  if (region === undefined) return { patroni: { version: programVersion } };
+  if (region === undefined) return { patroni: { version: interfaceVersion } };
   const sync = findOwnNode(region)?.sync;
   return {
     ...(sync === 'sync' && { sync_standby: true }),
     ...(sync === 'quorum' && { quorum_standby: true }),
     ...(region.maintenance && { pause: true }),
-    patroni: { version: programVersion, scope: region.name, name: region.node },
+    patroni: { version: interfaceVersion, scope: region.name, name: region.node },
   };
 }
 

@@ -2,15 +2,17 @@
 // https://nodejs.org/api/http.html
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { createServer as createHttpsServer } from 'node:https';
+import type { Socket } from 'node:net';
 import { hostname } from 'node:os';
 import { TLSSocket } from 'node:tls';
 import { cleanLine } from '../lib/host/foreign-text.ts';
 import { createConnectionBudget, type ConnectionLimits } from './connection-budget.ts';
 import { buildAnswer, type HealthFinding } from './answer.ts';
 import { formatMetrics, metricsContentType } from './metrics/text.ts';
-import { buildBadRequest, parseQuestion, type HealthAnswer } from './paths.ts';
+import { buildBadRequest, parseQuestion, type HealthAnswer, type HealthQuestion } from './paths.ts';
 import { maxHeaderSize, allowedMethods, refuseRequest } from './invalid-request.ts';
 import type { TlsIdentity } from './tls-files.ts';
+import { describeNodeStatus } from './node-status.ts';
 
 // HAProxy sends HTTP/1.1 requests without a Host header, which this server does not need.
 const serverOptions = {
@@ -93,14 +95,31 @@ async function answerRequest(
   const question = parseQuestion(url);
   if ('status' in question) return formatJsonAnswer(question);
   const finding = await find();
-  if (question.asks === 'metrics') return { status: 200, text: formatMetrics(finding), type: metricsContentType };
-  return formatJsonAnswer(
-    buildAnswer(question, finding, {
-      host: hostname(),
-      port: socket.localPort ?? 0,
-      encrypted: socket instanceof TLSSocket,
-    }),
-  );
+  const known = formattedAnswers.get(finding) ?? new Map<string, TextAnswer>();
+  const answer = known.get(url) ?? formatAnswer(question, finding, socket);
+  if (known.size < maxFormattedAnswers) formattedAnswers.set(finding, known.set(url, answer));
+  return answer;
+}
+
+/** The answers to the requests that share a check, by their URL. Formatting /metrics costs more than sending it. */
+const formattedAnswers = new WeakMap<HealthFinding, Map<string, TextAnswer>>();
+const maxFormattedAnswers = 32;
+
+function formatAnswer(question: HealthQuestion, finding: HealthFinding, socket: Socket): TextAnswer {
+  const own = { host: hostname(), port: socket.localPort ?? 0, encrypted: socket instanceof TLSSocket };
+  const { timelines = [], events = [] } = finding.record ?? {};
+  switch (question.asks) {
+    case 'metrics':
+      return { status: 200, text: formatMetrics(finding), type: metricsContentType };
+    case 'status':
+      return formatJsonAnswer({ status: 200, body: describeNodeStatus(finding, own.host) });
+    case 'history':
+      return formatJsonAnswer({ status: 200, body: timelines });
+    case 'events':
+      return formatJsonAnswer({ status: 200, body: events });
+    default:
+      return formatJsonAnswer(buildAnswer(question, finding, own));
+  }
 }
 
 /** Sends the answer. HEAD and OPTIONS have the same status as GET, because most load balancers read only the status. */

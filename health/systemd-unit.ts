@@ -48,6 +48,8 @@ After=pacemaker.service
 ExecStart=${formatExecStart([executable, 'status', '--record'])}
 Restart=always
 RestartSec=5
+SyslogIdentifier=cfha-status
+TimeoutStopSec=10
 ${buildReaderSandbox(basename(statusRecordDirectory))}MemoryMax=256M
 TasksMax=64
 

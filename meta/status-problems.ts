@@ -83,6 +83,10 @@ export const statusProblems = {
     'a fence device does not answer, so a lost node cannot be fenced and nothing is promoted',
     'Find the cause in pacemaker.log and repair it, then run `pcs stonith cleanup DEVICE`.',
   ],
+  FENCE_PROOF_FAILED: [
+    'the daily test of fencing has failed: a fence device does not report a running node as on',
+    'Correct the device, its password or the name of the machine. `systemctl restart cfha-status` repeats the test.',
+  ],
   FENCING_FAILED: [
     'the last fencing has failed',
     'Read `pcs stonith history`, and test the device: `cfha verify --static`.',
@@ -118,3 +122,49 @@ export type Problem = {
   readonly says: string;
   readonly todo: string;
 };
+
+/** What needs an administrator, although clients can write and a failover works. Each makes the exit code 3. */
+export const statusWarnings = {
+  ARCHIVE_FAILING: [
+    'the primary cannot archive WAL, which fills its disk',
+    'Read the error in the log of the server. Free space in the archive, or mount it again.',
+  ],
+  SLOT_LOST: [
+    'WAL that the client of a replication slot needs is removed',
+    'For a feed, run `cfha feed repair`. Drop a slot without a client: `select pg_drop_replication_slot(NAME)`.',
+  ],
+  SLOT_NEARLY_LOST: [
+    'a replication slot is close to `max_slot_wal_keep_size`',
+    'Start the client of the slot, or raise the limit if the disk has room.',
+  ],
+  STANDBY_LAGGING: [
+    'a standby has much WAL to replay, so its promotion takes long',
+    'Look for long queries, a slow disk or a slow line on that standby.',
+  ],
+  FEED_STOPPED: [
+    'no subscriber reads a logical slot of the primary',
+    'Run `cfha feed status`, which names the cause: a cut, a conflict, or a table that does not fit.',
+  ],
+  SETTINGS_DRIFT: [
+    'another file overrides settings of the region file on this node',
+    'Move the values into `postgres.settings`, then run `cfha bootstrap REGION.yaml --remove-foreign`.',
+  ],
+  EVENTS_WAIT: [
+    'the command or the URL of `monitoring.events` does not accept an event, so later events wait',
+    'Repair the receiver; `journalctl -t cfha-status` has its error. `systemctl restart cfha-status` tries again at once.',
+  ],
+  ENDPOINT_SILENT: [
+    'the endpoint of a node does not answer: the node is off, `cfha serve` does not run, or the host was not named',
+    'Run `systemctl status cfha-serve` on that node.',
+  ],
+  CLUSTER_SILENT: [
+    'the endpoint of a node gets no status from Pacemaker',
+    'Run `systemctl status pacemaker cfha-status` on that node.',
+  ],
+} as const satisfies Readonly<Record<string, ProblemText>>;
+
+/** A certificate that no standby verifies is a warning only. */
+export type Warning = Omit<Problem, 'code'> & { readonly code: keyof typeof statusWarnings | 'CERTIFICATE_EXPIRES' };
+
+/** The limits of the warnings and of their alerts, in bytes. */
+export const warningLimits = { lagBytes: 256 * 1024 ** 2, safeBytes: 512 * 1024 ** 2 } as const;

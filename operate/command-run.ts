@@ -29,9 +29,14 @@ export function describeClusterSilence({ failure }: Pick<Result, 'failure'>, uid
 }
 
 export async function readRegion(exec: Exec, resource: string | undefined): Promise<View> {
+  return readRegionView(await queryCib(exec), resource, timeOfDayMs());
+}
+
+/** Returns the output of cibadmin. Throws `UnreadableAnswer` with the reason why the cluster does not answer. */
+export async function queryCib(exec: Exec): Promise<Result> {
   const cib = await exec({ argv: queryCibArgv, timeoutMs: 10_000 });
   if (cib.code !== 0) throw new UnreadableAnswer(describeClusterSilence(cib, getOwnIdentity().uid));
-  return readRegionView(cib, resource, timeOfDayMs());
+  return cib;
 }
 
 /** Lifetime of a temporary constraint. The lifetime is longer than any switchover, so that only a killed cfha leaves one to expire. */
@@ -84,13 +89,11 @@ async function askForConsent(
 }
 
 /** Writes who has confirmed which plan to the journal of this host, for `cfha history`. A failure does not matter. */
-async function recordConsent(
-  [first = '']: readonly string[],
-  { exec, caller }: PerformContext['world'],
-): Promise<void> {
+async function recordConsent(plan: readonly string[], { exec, caller }: PerformContext['world']): Promise<void> {
+  const line = plan.find((one) => one.includes(' is promoted')) ?? plan[0] ?? '';
   if (caller !== undefined)
     await exec({
-      argv: ['logger', '--tag', 'cfha', '--', cleanLine(`confirmed by ${caller}: ${first}`)],
+      argv: ['logger', '--tag', 'cfha', '--', cleanLine(`confirmed by ${caller}: ${line}`)],
       timeoutMs: 2000,
     });
 }

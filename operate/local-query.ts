@@ -6,7 +6,7 @@ import { monotonicMs } from '../lib/host/clock.ts';
 import { UnreadableAnswer, type Exec } from '../lib/host/processes/exec.ts';
 import { spawnExec } from '../lib/host/processes/spawn.ts';
 import { findUser } from '../lib/host/identity.ts';
-import { query, type Row } from '../lib/postgres/client/session.ts';
+import { query, type QueryResult, type Row } from '../lib/postgres/client/session.ts';
 import type { View } from '../lib/pacemaker/cib/region-view.ts';
 import { readRegion } from './command-run.ts';
 import { readShutdownBlockers, shutdownBlockersSql, listKnownReceivers } from './switchover/shutdown-blockers.ts';
@@ -15,10 +15,13 @@ import { readShutdownBlockers, shutdownBlockersSql, listKnownReceivers } from '.
 export async function queryLocalServer(sql: string, view: View, exec: Exec): Promise<Row | undefined> {
   const site = await createMonitorContext(view, exec);
   if (site === undefined) return undefined;
-  const [answer] = await query(buildServerTarget(site, readOwnPidFile(site)), (rows) =>
-    rows.length === 0 ? sql : undefined,
-  );
+  const [answer] = await queryInContext(site, [sql]);
   return answer !== undefined && 'rows' in answer ? answer.rows[0] : undefined;
+}
+
+/** Runs statements in one session, until one fails. */
+export function queryInContext(context: ActionContext, statements: readonly string[]): Promise<readonly QueryResult[]> {
+  return query(buildServerTarget(context, readOwnPidFile(context)), (rows) => statements[rows.length]);
 }
 
 /** Returns the call, the user and the deadline of a monitor on this node; undefined if the service user does not exist. */

@@ -4,16 +4,21 @@ import { UnreadableAnswer, type Exec } from '../lib/host/processes/exec.ts';
 import { spawnExec } from '../lib/host/processes/spawn.ts';
 import { fenceHistoryArgv, readFenceHistory } from '../lib/pacemaker/fence-history.ts';
 import { checkSwapSpace } from '../lib/postgres/data/data-directory.ts';
-import { localReplicationSql, readLocalReplication, type LocalReplication } from './status/local-server.ts';
-import { judgeRegion, formatStatus, type FactsOutsideCib, type RegionStatus } from './status/region-status.ts';
+import { readOwnServer } from './observation/own-server.ts';
+import { readFenceProof } from './recorder/fence-proof.ts';
+import { formatStatus } from './status/status-text.ts';
+import { judgeRegion, selectExitCode, type FactsOutsideCib, type RegionStatus } from './status/region-status.ts';
 import { formatStatusJson } from './status/status-json.ts';
 import { answerLimitMs, findSilentNodes } from './observation/silent-nodes.ts';
 import { measureStandbyLags } from './observation/standby-lags.ts';
-import type { View } from '../lib/pacemaker/cib/region-view.ts';
-import { createMonitorContext, queryLocalServer } from './local-query.ts';
+import { findNode, type View } from '../lib/pacemaker/cib/region-view.ts';
+import { createMonitorContext } from './local-query.ts';
 import type { Terminal } from '../lib/host/terminal.ts';
 import { readServerStates } from './server-states.ts';
 import { readRegion } from './command-run.ts';
+import { exists } from '../lib/host/files/disk.ts';
+import { deliveryFailureFile } from '../lib/pacemaker/status-record.ts';
+import type { Warning } from '../meta/status-problems.ts';
 
 type StatusOptions = { readonly resource: string | undefined; readonly json: boolean };
 
@@ -28,7 +33,7 @@ export async function statusCommand(
     const facts = await collectStatusFacts(view, exec);
     const status = judgeRegion(view, facts);
     out(json ? `${formatStatusJson(view, facts, status)}\n` : formatStatus(status));
-    return status.code;
+    return selectExitCode(status);
   } catch (error) {
     if (!(error instanceof UnreadableAnswer)) throw error;
     err(`cfha: ${error.message}\n`);
@@ -43,19 +48,39 @@ export async function readRegionStatus(view: View, exec: Exec): Promise<RegionSt
 
 /** Reads everything besides the CIB on which the status depends, each within its time limit. */
 export async function collectStatusFacts(view: View, exec: Exec): Promise<FactsOutsideCib> {
-  const [{ local, lags }, history, servers, silent] = await Promise.all([
+  const [own, history, servers, silent] = await Promise.all([
     measureReplication(view, exec),
     exec({ argv: fenceHistoryArgv, timeoutMs: answerLimitMs }),
     view.maintenance ? readServerStates(view, exec) : undefined,
     findSilentNodes(view, exec),
   ]);
   const copyObstacle = findCloneObstacle(view);
-  return { local, lags, servers, silent, fencing: readFenceHistory(history), now: new Date(), copyObstacle };
+  return {
+    ...own,
+    servers,
+    silent: { ...own.silent, ...silent },
+    fenceProof: readFenceProof(),
+    fencing: readFenceHistory(history),
+    now: new Date(),
+    copyObstacle,
+  };
 }
 
-async function measureReplication(view: View, exec: Exec): Promise<Pick<FactsOutsideCib, 'local' | 'lags'>> {
-  const local = await queryLocalReplication(view, exec);
-  return { local, lags: await measureStandbyLags(view, local, await createMonitorContext(view, exec)) };
+async function measureReplication(view: View, exec: Exec): Promise<Omit<FactsOutsideCib, 'fencing' | 'now'>> {
+  const context = await createMonitorContext(view, exec);
+  if (context === undefined) return { local: undefined, lags: [] };
+  const { isHung, ...own } = await readOwnServer(context);
+  const node = findNode(view, context.call.node);
+  const silent = isHung && node?.role !== undefined ? { [node.name]: 'no answer to a query on its node' } : {};
+  const warnings = [...own.warnings, ...findDeliveryWarning(context.call.node)];
+  return { ...own, silent, warnings, lags: await measureStandbyLags(view, own.local, context) };
+}
+
+function findDeliveryWarning(node: string): readonly Warning[] {
+  const says = `the receiver of events does not accept those of ${node}`;
+  return exists(deliveryFailureFile)
+    ? [{ code: 'EVENTS_WAIT', node, says, todo: `journalctl -t cfha-status, on ${node}` }]
+    : [];
 }
 
 /** Returns why this node cannot be cloned; undefined if it can, or if cfha cannot read its data directory. */
@@ -67,16 +92,5 @@ function findCloneObstacle({ parameters }: View): string | undefined {
     return rejoin.includes('clone') ? checkSwapSpace(pgdata).obstacle : undefined;
   } catch {
     return undefined;
-  }
-}
-
-/** Returns undefined if PostgreSQL does not answer on this node. */
-async function queryLocalReplication(view: View, exec: Exec): Promise<LocalReplication | undefined> {
-  try {
-    const row = await queryLocalServer(localReplicationSql, view, exec);
-    return row && readLocalReplication(row);
-  } catch (error) {
-    if (error instanceof UnreadableAnswer) return undefined;
-    throw error;
   }
 }

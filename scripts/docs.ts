@@ -16,7 +16,7 @@ import { exitCodes } from '../meta/exit-codes.ts';
 import { parameters, type ParameterDeclaration } from '../meta/parameters.ts';
 import { parameterTypes } from '../meta/parameter-types.ts';
 import { fillPlaceholders, formatAnchor } from '../operate/messages/documented-message.ts';
-import { statusProblems } from '../meta/status-problems.ts';
+import { statusProblems, statusWarnings } from '../meta/status-problems.ts';
 import { formatDashboard, formatMetricsPage, formatRuleFile } from './docs-metrics.ts';
 import { formatFaultsPage, formatVerifyPage } from './docs-faults.ts';
 import { formatSituationsPage } from './site-situations.ts';
@@ -133,7 +133,11 @@ export function formatMessagesPage(): string {
     escapeCell(fillPlaceholders(text)),
     remedies[code as keyof typeof reasons].replaceAll('|', '\\|'),
   ]);
-  const problems = Object.entries(statusProblems).map(([code, [text, remedy]]) => [formatAnchor(code), text, remedy]);
+  const problems = Object.entries({ ...statusProblems, ...statusWarnings }).map(([code, [text, remedy]]) => [
+    formatAnchor(code),
+    text,
+    remedy,
+  ]);
   return `${generatedMark}
 # Messages of the agent
 

@@ -12,7 +12,7 @@ export type PortOpening = {
 
 /** Returns the ports of pcs, Corosync and PostgreSQL, each with the addresses that may connect. */
 export function listPortOpenings(spec: RegionSpec): readonly PortOpening[] {
-  const { nodes, postgres, firewall } = spec;
+  const { nodes, postgres, firewall, monitoring } = spec;
   // Corosync sends from exactly these addresses.
   const rings = [...nodes.map(({ address }) => address), ...listSecondRing(spec).map(({ address }) => address)];
   const sources = listNodeSources(spec);
@@ -25,6 +25,9 @@ export function listPortOpenings(spec: RegionSpec): readonly PortOpening[] {
       ports: String(postgres.port),
       from: [...new Set([...sources, ...postgres.clients, ...listClientAddresses(spec)])],
     },
+    ...(monitoring === undefined
+      ? []
+      : [{ protocol: 'tcp', ports: String(monitoring.port), from: monitoring.allow } as const]),
   ];
 }
 

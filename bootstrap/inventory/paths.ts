@@ -3,6 +3,7 @@ import { listCibPair } from '../../lib/pacemaker/cib/migration.ts';
 import { listFenceDevices, fencePasswordPath, fencePasswordScriptPath } from './fence-devices.ts';
 import type { NodeLayout } from './node-layout.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
+import { monitoringFile } from '../../lib/pacemaker/status-record.ts';
 
 export const executablePath = '/usr/sbin/cfha';
 /** The resource agent that Pacemaker calls: a script that starts cfha. */
@@ -40,6 +41,7 @@ export function listComparedFiles(spec: RegionSpec, layout: NodeLayout): string[
     firewallUnitPath,
     ...(spec.nodes.some(({ routes }) => routes.length > 0) ? [routesScriptPath, routesUnitPath] : []),
     ...(spec.postgres.log.rotate === 'logrotate' ? [logrotatePath] : []),
+    ...(spec.monitoring === undefined ? [] : [monitoringFile]),
     layout.passfile,
     adoptionFiles.former,
     authorityFilePath(layout),

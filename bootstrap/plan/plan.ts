@@ -15,6 +15,7 @@ import { secondRingPresent, quorumDevicePresent } from './goals/quorum.ts';
 import * as provision from './goals/storage-and-routes.ts';
 import * as server from './goals/server.ts';
 import { regionHealthy } from './goals/region.ts';
+import { monitoringRunning } from './goals/monitoring.ts';
 
 /** Returns all goals of a region, in the order in which bootstrap reaches them. */
 export function listGoals(context: RegionContext): Goal[] {
@@ -58,6 +59,7 @@ export function listGoals(context: RegionContext): Goal[] {
     regionHealthy,
     ...unlessAdopted(databasesPresent),
     server.settingsInForce,
+    monitoringRunning,
   ];
   return goals.flatMap((goal) => goal(context));
 }

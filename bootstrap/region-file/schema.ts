@@ -10,6 +10,7 @@ import { postgresSchema } from './schema/postgres.ts';
 import { resourcesSchema } from './schema/resources.ts';
 import { routeSchema, storageSchema } from './schema/storage.ts';
 import { nodeTlsSchema, tlsSchema } from './schema/tls.ts';
+import { monitoringSchema } from './schema/monitoring.ts';
 
 const [firstCode = '', ...moreCodes] = Object.keys(preflightWarnings);
 
@@ -158,6 +159,11 @@ export const regionFileSchema = mapping({
     agentSchema.prefault({}),
     'the resource agent that starts, monitors and promotes PostgreSQL',
     'the defaults of its keys',
+  ),
+  monitoring: key(
+    monitoringSchema.optional(),
+    'runs the endpoint, the history of a year, the daily test of fencing and events on all nodes ([monitoring](monitoring.md))',
+    'bootstrap installs none of them',
   ),
   verify: key(
     mapping({

@@ -4,6 +4,7 @@ import type { Output } from '../../lib/host/terminal.ts';
 import type { CommandContext } from '../context.ts';
 import { formatExitCodes, resourceOption } from '../help.ts';
 import { openRegionNodes } from '../region-nodes.ts';
+import { answerFromReport } from '../report-file.ts';
 
 export function addDiagnose(program: Argv, { output, exitWith }: CommandContext): Argv {
   return program.command(
@@ -11,7 +12,10 @@ export function addDiagnose(program: Argv, { output, exitWith }: CommandContext)
     'Find what is wrong with a region, step by step, each with its evidence and one command',
     (command) =>
       command
-        .positional('file', { type: 'string', describe: 'Region file; without a file, only this node is examined' })
+        .positional('file', {
+          type: 'string',
+          describe: 'Region file, or an archive of cfha report; without a file, only this node is examined',
+        })
         .option('resource', resourceOption)
         .option('json', { type: 'boolean', default: false, describe: 'Print one JSON object' })
         .example('$0 diagnose region.yaml', 'from all nodes over ssh; a node that is off is named')
@@ -23,7 +27,8 @@ export function addDiagnose(program: Argv, { output, exitWith }: CommandContext)
             2: 'invalid call or region file',
           }),
         ),
-    async (options) => exitWith(await diagnose(options, output)),
+    async (options) =>
+      exitWith((await answerFromReport('diagnose', options, output)) ?? (await diagnose(options, output))),
   );
 }
 

@@ -4,6 +4,7 @@ import type { Output } from '../../lib/host/terminal.ts';
 import type { CommandContext } from '../context.ts';
 import { formatExitCodes, resourceOption } from '../help.ts';
 import { openRegionNodes } from '../region-nodes.ts';
+import { answerFromReport } from '../report-file.ts';
 
 export function addHistory(program: Argv, { output, exitWith }: CommandContext): Argv {
   return program.command(
@@ -13,7 +14,7 @@ export function addHistory(program: Argv, { output, exitWith }: CommandContext):
       command
         .positional('file', {
           type: 'string',
-          describe: 'Region file; without a file, only the logs of this node are read',
+          describe: 'Region file, or an archive of cfha report; without a file, only the logs of this node are read',
         })
         .option('last', { type: 'boolean', default: false, describe: 'Show the last event only' })
         .option('since', {
@@ -27,7 +28,8 @@ export function addHistory(program: Argv, { output, exitWith }: CommandContext):
         .example('$0 history region.yaml --since 24h', 'from all nodes over ssh; a node that is off is left out')
         .example('$0 history --last', 'on a node, as root')
         .epilogue(formatExitCodes({ 0: 'printed', 1: 'no node could be read', 2: 'invalid call or region file' })),
-    async (options) => exitWith(await showHistory(options, output)),
+    async (options) =>
+      exitWith((await answerFromReport('history', options, output)) ?? (await showHistory(options, output))),
   );
 }
 

@@ -1,5 +1,6 @@
 // cfha lb
 import type { Argv } from 'yargs';
+import type { RegionSpec } from '../../bootstrap/region-file/schema.ts';
 import type { BalancedRegion } from '../../health/balancers/region.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import type { CommandContext } from '../context.ts';
@@ -15,7 +16,12 @@ export function addLb(program: Argv, { output, exitWith }: CommandContext): Argv
       command
         .positional('program', { choices: programs, demandOption: true, describe: 'The balancer or pooler' })
         .positional('file', { type: 'string', demandOption: true, describe: 'Region file' })
-        .option('health-port', { type: 'number', requiresArg: true, default: 8008, describe: 'Port of cfha serve' })
+        .option('health-port', {
+          type: 'number',
+          requiresArg: true,
+          defaultDescription: 'monitoring.port, or 8008',
+          describe: 'Port of cfha serve',
+        })
         .option('appliance', {
           type: 'array',
           string: true,
@@ -47,7 +53,7 @@ export function addLb(program: Argv, { output, exitWith }: CommandContext): Argv
 type BalancerArguments = {
   readonly program: (typeof programs)[number];
   readonly file: string;
-  readonly healthPort: number;
+  readonly healthPort: number | undefined;
   readonly appliance: readonly string[];
   readonly address: string | undefined;
   readonly device: string;
@@ -64,12 +70,23 @@ async function printConfiguration(options: BalancerArguments, output: Output): P
   if (read === undefined) return 2;
   const { region: name, nodes, vip, postgres } = read.spec;
   const region: BalancedRegion = {
-    ...{ name, nodes, vip: vip.address, port: postgres.port, healthPort: options.healthPort },
+    ...{ name, nodes, vip: vip.address, port: postgres.port, ...describeEndpoint(read.spec, options.healthPort) },
     databases: [postgres.database.name, ...postgres.databases.map((database) => database.name)],
     appliances: options.appliance,
   };
   output.out(await formatConfiguration(options, region));
   return 0;
+}
+
+function describeEndpoint(
+  { monitoring }: RegionSpec,
+  port: number | undefined,
+): Pick<BalancedRegion, 'healthPort' | 'healthTls'> {
+  const tls = monitoring?.tls;
+  return {
+    healthPort: port ?? monitoring?.port ?? 8008,
+    healthTls: tls === undefined ? 'none' : tls.client_ca === undefined ? 'server' : 'both',
+  };
 }
 
 async function formatConfiguration(
@@ -93,7 +110,7 @@ async function formatConfiguration(
 /** Returns the first invalid option and its expected value; undefined if all are valid. */
 async function findInvalidOption(options: BalancerArguments): Promise<string | undefined> {
   const { isIP } = await import('node:net');
-  const { healthPort, appliance, device } = options;
+  const { healthPort = 8008, appliance, device } = options;
   const wrong = appliance.find((each) => isIP(each) === 0);
   if (wrong !== undefined) return `--appliance ${wrong} is no address, such as 10.0.0.21`;
   if (!Number.isInteger(healthPort) || healthPort < 1 || healthPort > 65535)

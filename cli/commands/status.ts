@@ -5,6 +5,8 @@ import type { StatusSource } from '../../operate/watch/command.ts';
 import type { CommandContext } from '../context.ts';
 import { formatExitCodes, resourceOption } from '../help.ts';
 import { openRegionNodes, type RegionNodes } from '../region-nodes.ts';
+import { answerFromReport } from '../report-file.ts';
+import type { RemoteRegion } from '../../operate/observation/remote-status.ts';
 
 export function addStatus(program: Argv, { terminal, output, exitWith }: CommandContext): Argv {
   return program.command(
@@ -15,13 +17,25 @@ export function addStatus(program: Argv, { terminal, output, exitWith }: Command
         .positional('name', {
           type: 'string',
           array: true,
-          describe: `Region files (.yaml), whose nodes are queried over ssh; or the ${resourceOption.describe}`,
+          describe: `Region files (.yaml), whose nodes are queried over ssh; an archive of cfha report; or the ${resourceOption.describe}`,
+        })
+        .option('host', {
+          type: 'string',
+          array: true,
+          requiresArg: true,
+          describe: 'All hosts of a region or a pair of sites, whose endpoints are queried; needs neither ssh nor root',
+        })
+        .option('fleet', {
+          type: 'string',
+          requiresArg: true,
+          conflicts: 'host',
+          describe: 'File with the hosts of several regions: docs/monitoring.md',
         })
         .option('json', { type: 'boolean', default: false, describe: 'Print one JSON object for each region' })
         .option('watch', {
           type: 'boolean',
           default: false,
-          describe: 'Redraw the status every second, with the latest changes; q ends it',
+          describe: 'Redraw the status every second, with the latest changes; s sorts, q ends it',
         })
         .option('record', {
           type: 'boolean',
@@ -29,6 +43,7 @@ export function addStatus(program: Argv, { terminal, output, exitWith }: Command
           describe: 'Write the status to a file every few seconds, for cfha serve: the unit cfha-status.service',
         })
         .example('$0 status', 'on any node of the region, as root')
+        .example('$0 status --host db1 db2', 'from any host, as any user')
         .example('$0 status dc1.yaml dc2.yaml', 'from an administrator’s host: one line for each region')
         .example('$0 status region.yaml --watch', 'during a switchover or a repair')
         .epilogue(
@@ -36,14 +51,19 @@ export function addStatus(program: Argv, { terminal, output, exitWith }: Command
             0: 'healthy',
             1: 'the cluster does not answer, or may only be read by root',
             2: 'invalid call or region file',
-            3: 'writable, but a failover would fail or lose data',
+            3: 'writable, but a failover would fail or lose data, or there is a warning',
             4: 'not writable',
           }),
         ),
-    async ({ name = [], json, record, watch }) => {
-      if (!record) return exitWith(await showStatus(name, { json, watch }, terminal()));
-      const { recordStatusCommand } = await import('../../operate/recorder/command.ts');
-      exitWith(await recordStatusCommand(name[0], output));
+    async ({ name = [], record, ...options }) => {
+      if (record)
+        return exitWith(await (await import('../../operate/recorder/command.ts')).recordStatusCommand(name[0], output));
+      if ((options.host ?? options.fleet) !== undefined)
+        return exitWith(await showEndpointStatus(name, options, terminal()));
+      exitWith(
+        (await answerFromReport('status', { file: name[0], json: options.json }, output)) ??
+          (await showStatus(name, options, terminal())),
+      );
     },
   );
 }
@@ -75,18 +95,54 @@ async function showRemoteStatus(
   { json, watch }: StatusOptions,
   output: Output,
 ): Promise<number> {
-  const { remoteStatusCommand } = await import('../../operate/observation/remote-status.ts');
+  const { createSshRegion } = await import('../../operate/observation/remote-status.ts');
   const opened = await Promise.all(files.map((file) => openRegionNodes(file, output)));
   const regions = opened.filter((nodes): nodes is RegionNodes => nodes !== undefined);
   try {
     if (regions.length < files.length) return 2;
-    const remote = regions.map(({ region, names, run }) => ({ name: region, nodes: names, run }));
-    if (!watch) return await remoteStatusCommand(remote, { json }, output);
-    const { createRemoteSource } = await import('../../operate/watch/sources.ts');
-    return await watchStatus(remote.map(createRemoteSource), output);
+    return await showRegions(regions.map(createSshRegion), { json, watch }, output);
   } finally {
     await Promise.all(regions.map(({ close }) => close()));
   }
+}
+
+type EndpointOptions = StatusOptions & {
+  readonly host: readonly string[] | undefined;
+  readonly fleet: string | undefined;
+};
+
+async function showEndpointStatus(
+  names: readonly string[],
+  { host = [], fleet, ...options }: EndpointOptions,
+  output: Output,
+): Promise<number> {
+  const { createEndpointRegion, readFleetFile } = await import('../../operate/observation/fleet.ts');
+  const { UnreadableAnswer } = await import('../../lib/host/processes/exec.ts');
+  try {
+    if (names.length > 0)
+      throw new UnreadableAnswer(`${names.join(', ')}: --host and --fleet take no further file or resource`);
+    const hosts = host.flatMap((list) => list.split(','));
+    return await showRegions(
+      fleet === undefined ? [createEndpointRegion('region', hosts)] : readFleetFile(fleet),
+      options,
+      output,
+    );
+  } catch (error) {
+    if (!(error instanceof UnreadableAnswer)) throw error;
+    output.err(`cfha: ${error.message}\n`);
+    return 2;
+  }
+}
+
+async function showRegions(
+  regions: readonly RemoteRegion[],
+  { json, watch }: StatusOptions,
+  output: Output,
+): Promise<number> {
+  if (!watch)
+    return (await import('../../operate/observation/remote-status.ts')).remoteStatusCommand(regions, { json }, output);
+  const { createRemoteSource } = await import('../../operate/watch/sources.ts');
+  return watchStatus(regions.map(createRemoteSource), output);
 }
 
 async function watchStatus(sources: readonly StatusSource[], output: Output): Promise<number> {

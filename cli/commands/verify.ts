@@ -4,8 +4,9 @@ import type { DrillTerminal } from '../../verify/drills/terminal.ts';
 import type { CommandContext } from '../context.ts';
 import { formatExitCodes, resourceOption } from '../help.ts';
 import { addDrillOptions, parseSeconds, addReportOptions } from '../verify-options.ts';
+import { answerFromReport } from '../report-file.ts';
 
-export function addVerify(program: Argv, { terminal, exitWith }: CommandContext): Argv {
+export function addVerify(program: Argv, { terminal, output, exitWith }: CommandContext): Argv {
   return program.command(
     'verify [file]',
     'Test the failover of a region: by static checks, and by drills that cause failures and undo them',
@@ -13,7 +14,7 @@ export function addVerify(program: Argv, { terminal, exitWith }: CommandContext)
       addDrillOptions(addReportOptions(command))
         .positional('file', {
           type: 'string',
-          describe: 'Region file; without a file, --static checks this node alone',
+          describe: 'Region file, or an archive of cfha report; without a file, --static checks this node alone',
         })
         .option('cib', { type: 'string', requiresArg: true, describe: 'Check this saved CIB, without a cluster' })
         .option('resource', resourceOption)
@@ -29,7 +30,8 @@ export function addVerify(program: Argv, { terminal, exitWith }: CommandContext)
             130: 'interrupted; the drill was undone',
           })}\n\nAll checks and drills: docs/verify.md`,
         ),
-    async (options) => exitWith(await runVerify(options, terminal())),
+    async (options) =>
+      exitWith((await answerFromReport('verify', options, output)) ?? (await runVerify(options, terminal()))),
   );
 }
 

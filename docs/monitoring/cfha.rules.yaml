@@ -8,270 +8,333 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: no server of the region accepts writes"
-          description: "Run cfha status on a node of the region. See CfhaNotWritable in docs/metrics.md."
+          description: "Run cfha status on a node of the region. The remedy: cfha explain PRIMARY_MISSING"
+          runbook: docs/messages.md#primary_missing
       - alert: CfhaTwoPrimaries
         expr: "sum by (region) (cfha_server_writable * cfha_gate_open) > 1"
         for: 5s
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: two servers of the region accept writes"
-          description: "Run cfha status on a node of the region. See CfhaTwoPrimaries in docs/metrics.md."
+          description: "Run cfha status on a node of the region. The remedy: cfha explain PRIMARIES_SEVERAL"
+          runbook: docs/messages.md#primaries_several
       - alert: CfhaEndpointSilent
         expr: "up{job=\"cfha\"} == 0"
         for: 30s
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: cfha serve does not answer"
-          description: "Run cfha status on a node of the region. See CfhaEndpointSilent in docs/metrics.md."
+          description: "Run cfha status on a node of the region. The remedy: cfha explain ENDPOINT_SILENT"
+          runbook: docs/messages.md#endpoint_silent
       - alert: CfhaServerSilent
         expr: "cfha_server_answers == 0"
         for: 30s
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: PostgreSQL does not answer"
-          description: "Run cfha status on a node of the region. See CfhaServerSilent in docs/metrics.md."
+          description: "Run cfha status on a node of the region. The remedy: cfha explain SERVER_SILENT"
+          runbook: docs/messages.md#server_silent
       - alert: CfhaClusterSilent
         expr: "cfha_cluster_answers == 0"
         for: 30s
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: Pacemaker does not answer"
-          description: "Run cfha status on a node of the region. See CfhaClusterSilent in docs/metrics.md."
+          description: "Run cfha status on a node of the region. The remedy: cfha explain CLUSTER_SILENT"
+          runbook: docs/messages.md#cluster_silent
       - alert: CfhaStandbyLagging
-        expr: "cfha_standby_lag_bytes > 256 * 1024 * 1024"
+        expr: "cfha_standby_lag_bytes > 268435456"
         for: 60s
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: a standby has more than 256 MB of WAL to replay"
-          description: "Run cfha status on a node of the region. See CfhaStandbyLagging in docs/metrics.md."
+          description: "Run cfha status on a node of the region. The remedy: cfha explain STANDBY_LAGGING"
+          runbook: docs/messages.md#standby_lagging
       - alert: CfhaStandbyNotStreaming
         expr: "cfha_standby_streams == 0"
         for: 30s
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: a standby does not stream from a primary"
-          description: "Run cfha status on a node of the region. See CfhaStandbyNotStreaming in docs/metrics.md."
+          description: "Run cfha status on a node of the region. The remedy: cfha explain STANDBY_DISCONNECTED"
+          runbook: docs/messages.md#standby_disconnected
       - alert: CfhaSlotLost
         expr: "cfha_slot_lost == 1"
         for: 0s
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: WAL that the client of a replication slot needs is removed"
-          description: "Run cfha status on a node of the region. See CfhaSlotLost in docs/metrics.md."
+          description: "Run cfha status on a node of the region. The remedy: cfha explain SLOT_LOST"
+          runbook: docs/messages.md#slot_lost
       - alert: CfhaSlotNearlyLost
-        expr: "cfha_slot_safe_bytes < 512 * 1024 * 1024"
+        expr: "cfha_slot_safe_bytes < 536870912"
         for: 60s
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: a replication slot is lost after 512 MB more WAL"
-          description: "Run cfha status on a node of the region. See CfhaSlotNearlyLost in docs/metrics.md."
+          description: "Run cfha status on a node of the region. The remedy: cfha explain SLOT_NEARLY_LOST"
+          runbook: docs/messages.md#slot_nearly_lost
       - alert: CfhaArchiveFailing
         expr: "cfha_archive_failing == 1 and on (instance) cfha_server_primary == 1"
         for: 60s
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: WAL is not archived, and fills the disk of the primary"
-          description: "Run cfha status on a node of the region. See CfhaArchiveFailing in docs/metrics.md."
+          description: "Run cfha status on a node of the region. The remedy: cfha explain ARCHIVE_FAILING"
+          runbook: docs/messages.md#archive_failing
+      - alert: CfhaFeedStopped
+        expr: "min_over_time(cfha_feed_connected[20s]) == 0"
+        for: 60s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }} {{ $labels.instance }}: no subscriber reads a logical slot of the primary"
+          description: "Run cfha status on a node of the region. The remedy: cfha explain FEED_STOPPED"
+          runbook: docs/messages.md#feed_stopped
+      - alert: CfhaSettingsDrift
+        expr: "cfha_settings_drift > 0"
+        for: 15s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }} {{ $labels.instance }}: another file overrides settings of the region file"
+          description: "Run cfha status on a node of the region. The remedy: cfha explain SETTINGS_DRIFT"
+          runbook: docs/messages.md#settings_drift
       - alert: CfhaCertificateExpires
         expr: "cfha_certificate_expiry_timestamp_seconds - time() < 30 * 86400"
         for: 0s
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: the TLS certificate of a server expires within 30 days"
-          description: "Run cfha status on a node of the region. See CfhaCertificateExpires in docs/metrics.md."
+          description: "Run cfha status on a node of the region. The remedy: cfha explain CERTIFICATE_EXPIRES"
+          runbook: docs/messages.md#certificate_expires
       - alert: CfhaProblemChangeUnderWay
         expr: "max by (region) (cfha_problem{code=\"CHANGE_UNDER_WAY\"}) > 0"
         for: 300s
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: Pacemaker is answering a failure or a request: a failover, a promotion or a restart is not finished"
-          description: "Run cfha status on a node of the region. See CfhaProblemChangeUnderWay in docs/metrics.md."
+          description: "Run cfha status on a node of the region. The remedy: cfha explain CHANGE_UNDER_WAY"
+          runbook: docs/messages.md#change_under_way
       - alert: CfhaProblemQuorumLost
         expr: "max by (region) (cfha_problem{code=\"QUORUM_LOST\"}) > 0"
         for: 15s
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: the partition of the cluster with this node has no quorum, so Pacemaker promotes and starts nothing"
-          description: "Run cfha status on a node of the region. See CfhaProblemQuorumLost in docs/metrics.md."
+          description: "Run cfha status on a node of the region. The remedy: cfha explain QUORUM_LOST"
+          runbook: docs/messages.md#quorum_lost
       - alert: CfhaProblemPromotedByHand
         expr: "max by (region) (cfha_problem{code=\"PROMOTED_BY_HAND\"}) > 0"
         for: 15s
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: a server runs as a primary that Pacemaker has not promoted; Pacemaker stops it at the end of the pause"
-          description: "Run cfha status on a node of the region. See CfhaProblemPromotedByHand in docs/metrics.md."
+          description: "Run cfha status on a node of the region. The remedy: cfha explain PROMOTED_BY_HAND"
+          runbook: docs/messages.md#promoted_by_hand
       - alert: CfhaProblemMaintenance
         expr: "max by (region) (cfha_problem{code=\"MAINTENANCE\"}) > 0"
         for: 3600s
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: the region is paused or in maintenance mode, so Pacemaker answers no failure"
-          description: "Run cfha status on a node of the region. See CfhaProblemMaintenance in docs/metrics.md."
+          description: "Run cfha status on a node of the region. The remedy: cfha explain MAINTENANCE"
+          runbook: docs/messages.md#maintenance
       - alert: CfhaProblemPrimaryMissing
         expr: "max by (region) (cfha_problem{code=\"PRIMARY_MISSING\"}) > 0"
         for: 60s
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: no node is promoted, so clients cannot write"
-          description: "Run cfha status on a node of the region. See CfhaProblemPrimaryMissing in docs/metrics.md."
+          description: "Run cfha status on a node of the region. The remedy: cfha explain PRIMARY_MISSING"
+          runbook: docs/messages.md#primary_missing
       - alert: CfhaProblemPrimariesSeveral
         expr: "max by (region) (cfha_problem{code=\"PRIMARIES_SEVERAL\"}) > 0"
         for: 15s
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: Pacemaker has more than one node as promoted"
-          description: "Run cfha status on a node of the region. See CfhaProblemPrimariesSeveral in docs/metrics.md."
+          description: "Run cfha status on a node of the region. The remedy: cfha explain PRIMARIES_SEVERAL"
+          runbook: docs/messages.md#primaries_several
       - alert: CfhaProblemPrimaryFailed
         expr: "max by (region) (cfha_problem{code=\"PRIMARY_FAILED\"}) > 0"
         for: 60s
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: the last operation on the primary has failed, although Pacemaker still has the node as promoted"
-          description: "Run cfha status on a node of the region. See CfhaProblemPrimaryFailed in docs/metrics.md."
+          description: "Run cfha status on a node of the region. The remedy: cfha explain PRIMARY_FAILED"
+          runbook: docs/messages.md#primary_failed
       - alert: CfhaProblemPrimaryNotReady
         expr: "max by (region) (cfha_problem{code=\"PRIMARY_NOT_READY\"}) > 0"
         for: 60s
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: the promoted node has not recorded its server as the primary yet"
-          description: "Run cfha status on a node of the region. See CfhaProblemPrimaryNotReady in docs/metrics.md."
+          description: "Run cfha status on a node of the region. The remedy: cfha explain PRIMARY_NOT_READY"
+          runbook: docs/messages.md#primary_not_ready
       - alert: CfhaProblemCommitsWait
         expr: "max by (region) (cfha_problem{code=\"COMMITS_WAIT\"}) > 0"
         for: 30s
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: commits wait for a synchronous standby that does not acknowledge them"
-          description: "Run cfha status on a node of the region. See CfhaProblemCommitsWait in docs/metrics.md."
+          description: "Run cfha status on a node of the region. The remedy: cfha explain COMMITS_WAIT"
+          runbook: docs/messages.md#commits_wait
       - alert: CfhaProblemVipElsewhere
         expr: "max by (region) (cfha_problem{code=\"VIP_ELSEWHERE\"}) > 0"
         for: 30s
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: the virtual IP of the clients is not on the node of the primary"
-          description: "Run cfha status on a node of the region. See CfhaProblemVipElsewhere in docs/metrics.md."
+          description: "Run cfha status on a node of the region. The remedy: cfha explain VIP_ELSEWHERE"
+          runbook: docs/messages.md#vip_elsewhere
       - alert: CfhaProblemServerSilent
         expr: "max by (region) (cfha_problem{code=\"SERVER_SILENT\"}) > 0"
         for: 30s
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: PostgreSQL or the whole node does not answer on its port, although Pacemaker has it as running"
-          description: "Run cfha status on a node of the region. See CfhaProblemServerSilent in docs/metrics.md."
+          description: "Run cfha status on a node of the region. The remedy: cfha explain SERVER_SILENT"
+          runbook: docs/messages.md#server_silent
       - alert: CfhaProblemNodeOffline
         expr: "max by (region) (cfha_problem{code=\"NODE_OFFLINE\"}) > 0"
         for: 60s
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: the node is not in the cluster, so a failover to it is impossible"
-          description: "Run cfha status on a node of the region. See CfhaProblemNodeOffline in docs/metrics.md."
+          description: "Run cfha status on a node of the region. The remedy: cfha explain NODE_OFFLINE"
+          runbook: docs/messages.md#node_offline
       - alert: CfhaProblemNodeInStandby
         expr: "max by (region) (cfha_problem{code=\"NODE_IN_STANDBY\"}) > 0"
         for: 3600s
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: the node is in standby and runs no resources"
-          description: "Run cfha status on a node of the region. See CfhaProblemNodeInStandby in docs/metrics.md."
+          description: "Run cfha status on a node of the region. The remedy: cfha explain NODE_IN_STANDBY"
+          runbook: docs/messages.md#node_in_standby
       - alert: CfhaProblemNodeRejoining
         expr: "max by (region) (cfha_problem{code=\"NODE_REJOINING\"}) > 0"
         for: 3600s
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: the node is being rewound or cloned"
-          description: "Run cfha status on a node of the region. See CfhaProblemNodeRejoining in docs/metrics.md."
+          description: "Run cfha status on a node of the region. The remedy: cfha explain NODE_REJOINING"
+          runbook: docs/messages.md#node_rejoining
       - alert: CfhaProblemFormerPrimaryLocked
         expr: "max by (region) (cfha_problem{code=\"FORMER_PRIMARY_LOCKED\"}) > 0"
         for: 60s
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: the node was the primary, and the agent cannot prove that its data are part of the present primary’s"
-          description: "Run cfha status on a node of the region. See CfhaProblemFormerPrimaryLocked in docs/metrics.md."
+          description: "Run cfha status on a node of the region. The remedy: cfha explain FORMER_PRIMARY_LOCKED"
+          runbook: docs/messages.md#former_primary_locked
       - alert: CfhaProblemServerFailed
         expr: "max by (region) (cfha_problem{code=\"SERVER_FAILED\"}) > 0"
         for: 60s
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: PostgreSQL has failed on the node, and Pacemaker does not run it there now"
-          description: "Run cfha status on a node of the region. See CfhaProblemServerFailed in docs/metrics.md."
+          description: "Run cfha status on a node of the region. The remedy: cfha explain SERVER_FAILED"
+          runbook: docs/messages.md#server_failed
       - alert: CfhaProblemServerStopped
         expr: "max by (region) (cfha_problem{code=\"SERVER_STOPPED\"}) > 0"
         for: 60s
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: PostgreSQL does not run on the node, because the configuration of the cluster prevents it"
-          description: "Run cfha status on a node of the region. See CfhaProblemServerStopped in docs/metrics.md."
+          description: "Run cfha status on a node of the region. The remedy: cfha explain SERVER_STOPPED"
+          runbook: docs/messages.md#server_stopped
       - alert: CfhaProblemStandbyHindered
         expr: "max by (region) (cfha_problem{code=\"STANDBY_HINDERED\"}) > 0"
         for: 60s
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: the standby runs, and cannot be promoted: its replay is paused, or a setting outranks the agent’s"
-          description: "Run cfha status on a node of the region. See CfhaProblemStandbyHindered in docs/metrics.md."
+          description: "Run cfha status on a node of the region. The remedy: cfha explain STANDBY_HINDERED"
+          runbook: docs/messages.md#standby_hindered
       - alert: CfhaProblemStandbyDisconnected
         expr: "max by (region) (cfha_problem{code=\"STANDBY_DISCONNECTED\"}) > 0"
         for: 60s
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: the standby does not stream from the primary, so a failover would lose data"
-          description: "Run cfha status on a node of the region. See CfhaProblemStandbyDisconnected in docs/metrics.md."
+          description: "Run cfha status on a node of the region. The remedy: cfha explain STANDBY_DISCONNECTED"
+          runbook: docs/messages.md#standby_disconnected
       - alert: CfhaProblemFencingOff
         expr: "max by (region) (cfha_problem{code=\"FENCING_OFF\"}) > 0"
         for: 15s
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: fencing is disabled: a failover risks two primaries"
-          description: "Run cfha status on a node of the region. See CfhaProblemFencingOff in docs/metrics.md."
+          description: "Run cfha status on a node of the region. The remedy: cfha explain FENCING_OFF"
+          runbook: docs/messages.md#fencing_off
       - alert: CfhaProblemFenceDeviceMissing
         expr: "max by (region) (cfha_problem{code=\"FENCE_DEVICE_MISSING\"}) > 0"
         for: 15s
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: the cluster has no fence device"
-          description: "Run cfha status on a node of the region. See CfhaProblemFenceDeviceMissing in docs/metrics.md."
+          description: "Run cfha status on a node of the region. The remedy: cfha explain FENCE_DEVICE_MISSING"
+          runbook: docs/messages.md#fence_device_missing
       - alert: CfhaProblemFenceDeviceFailed
         expr: "max by (region) (cfha_problem{code=\"FENCE_DEVICE_FAILED\"}) > 0"
         for: 15s
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: a fence device does not answer, so a lost node cannot be fenced and nothing is promoted"
-          description: "Run cfha status on a node of the region. See CfhaProblemFenceDeviceFailed in docs/metrics.md."
+          description: "Run cfha status on a node of the region. The remedy: cfha explain FENCE_DEVICE_FAILED"
+          runbook: docs/messages.md#fence_device_failed
+      - alert: CfhaProblemFenceProofFailed
+        expr: "max by (region) (cfha_problem{code=\"FENCE_PROOF_FAILED\"}) > 0"
+        for: 15s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }} {{ $labels.instance }}: the daily test of fencing has failed: a fence device does not report a running node as on"
+          description: "Run cfha status on a node of the region. The remedy: cfha explain FENCE_PROOF_FAILED"
+          runbook: docs/messages.md#fence_proof_failed
       - alert: CfhaProblemFencingFailed
         expr: "max by (region) (cfha_problem{code=\"FENCING_FAILED\"}) > 0"
         for: 15s
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: the last fencing has failed"
-          description: "Run cfha status on a node of the region. See CfhaProblemFencingFailed in docs/metrics.md."
+          description: "Run cfha status on a node of the region. The remedy: cfha explain FENCING_FAILED"
+          runbook: docs/messages.md#fencing_failed
       - alert: CfhaProblemCertificateExpires
         expr: "max by (region) (cfha_problem{code=\"CERTIFICATE_EXPIRES\"}) > 0"
         for: 15s
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: the TLS certificate of the server expires within 30 days; after expiry, standbys cannot verify the server"
-          description: "Run cfha status on a node of the region. See CfhaProblemCertificateExpires in docs/metrics.md."
+          description: "Run cfha status on a node of the region. The remedy: cfha explain CERTIFICATE_EXPIRES"
+          runbook: docs/messages.md#certificate_expires
       - alert: CfhaProblemSlotsUnlimited
         expr: "max by (region) (cfha_problem{code=\"SLOTS_UNLIMITED\"}) > 0"
         for: 15s
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: replication slots retain WAL without a limit, so an absent standby can fill the disk of the primary"
-          description: "Run cfha status on a node of the region. See CfhaProblemSlotsUnlimited in docs/metrics.md."
+          description: "Run cfha status on a node of the region. The remedy: cfha explain SLOTS_UNLIMITED"
+          runbook: docs/messages.md#slots_unlimited
       - alert: CfhaProblemSlotsUnused
         expr: "max by (region) (cfha_problem{code=\"SLOTS_UNUSED\"}) > 0"
         for: 3600s
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: logical slots of a former primary retain WAL on a standby"
-          description: "Run cfha status on a node of the region. See CfhaProblemSlotsUnused in docs/metrics.md."
+          description: "Run cfha status on a node of the region. The remedy: cfha explain SLOTS_UNUSED"
+          runbook: docs/messages.md#slots_unused
       - alert: CfhaProblemCloneImpossible
         expr: "max by (region) (cfha_problem{code=\"CLONE_IMPOSSIBLE\"}) > 0"
         for: 15s
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: the node cannot be cloned, although the parameter `rejoin` allows it"
-          description: "Run cfha status on a node of the region. See CfhaProblemCloneImpossible in docs/metrics.md."
+          description: "Run cfha status on a node of the region. The remedy: cfha explain CLONE_IMPOSSIBLE"
+          runbook: docs/messages.md#clone_impossible
       - alert: CfhaProblemConstraintsLeft
         expr: "max by (region) (cfha_problem{code=\"CONSTRAINTS_LEFT\"}) > 0"
         for: 3600s
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: location constraints keep PostgreSQL or its promotion away from a node"
-          description: "Run cfha status on a node of the region. See CfhaProblemConstraintsLeft in docs/metrics.md."
+          description: "Run cfha status on a node of the region. The remedy: cfha explain CONSTRAINTS_LEFT"
+          runbook: docs/messages.md#constraints_left

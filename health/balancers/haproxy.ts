@@ -27,12 +27,15 @@ ${formatServers(region, '/read-only?lag=16MB')}
 ${ui.length === 0 ? '' : formatUserInterface(name, ui)}`;
 }
 
-function formatServers({ nodes, port, healthPort }: BalancedRegion, path: string): string {
+const verified = ' check-ssl verify required ca-file /etc/haproxy/cfha-ca.pem';
+const checkOptions = { none: '', server: verified, both: `${verified} crt /etc/haproxy/cfha-client.pem` } as const;
+
+function formatServers({ nodes, port, healthPort, healthTls = 'none' }: BalancedRegion, path: string): string {
   return [
     `  option httpchk OPTIONS ${path}`,
     '  http-check expect status 200',
     '  timeout check 1s',
-    '  default-server inter 1s fall 2 rise 1 on-marked-down shutdown-sessions',
+    `  default-server inter 500ms fastinter 250ms downinter 200ms fall 3 rise 1 on-marked-down shutdown-sessions${checkOptions[healthTls]}`,
     ...nodes.map(({ name, address }) => `  server ${name} ${formatHost(address)}:${port} check port ${healthPort}`),
   ].join('\n');
 }

@@ -8,6 +8,8 @@ export type BalancedRegion = {
   readonly port: number;
   /** The port of `cfha serve`. */
   readonly healthPort: number;
+  /** Which sides of a check need a certificate. */
+  readonly healthTls?: 'none' | 'server' | 'both';
   readonly databases: readonly string[];
   /** Addresses of the appliances that serve the user interface; empty for none. */
   readonly appliances: readonly string[];

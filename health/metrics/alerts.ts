@@ -1,6 +1,6 @@
 // Every alert: when it fires, and how to provoke it. The rule file of Prometheus and docs/metrics.md are generated from this table.
 // Each region needs a label `region` on its targets, as docs/metrics.md shows. Pure.
-import { statusProblems, type ProblemCode } from '../../meta/status-problems.ts';
+import { statusProblems, warningLimits, type ProblemCode, type Warning } from '../../meta/status-problems.ts';
 
 export type AlertDeclaration = {
   /** `critical`: clients cannot write, or data may be lost now. `warning`: the next failure would do that. */
@@ -10,16 +10,20 @@ export type AlertDeclaration = {
   /** How long the condition must hold, in seconds. */
   readonly seconds: number;
   readonly says: string;
+  /** The code with which `cfha status` reports the same; docs/messages.md has its remedy. */
+  readonly code: ProblemCode | Warning['code'];
   /** How to provoke the alert in a region for tests. */
   readonly drill: string;
 };
 
 const serverAlerts: Readonly<Record<string, AlertDeclaration>> = {
   CfhaNotWritable: {
+    code: 'PRIMARY_MISSING',
     ...{ severity: 'critical', seconds: 15, when: 'sum by (region) (cfha_server_writable) == 0' },
     ...{ says: 'no server of the region accepts writes', drill: 'cut the power of all servers but one standby' },
   },
   CfhaTwoPrimaries: {
+    code: 'PRIMARIES_SEVERAL',
     ...{ severity: 'critical', seconds: 5, when: 'sum by (region) (cfha_server_writable * cfha_gate_open) > 1' },
     ...{
       says: 'two servers of the region accept writes',
@@ -27,29 +31,35 @@ const serverAlerts: Readonly<Record<string, AlertDeclaration>> = {
     },
   },
   CfhaEndpointSilent: {
+    code: 'ENDPOINT_SILENT',
     ...{ severity: 'warning', seconds: 30, when: 'up{job="cfha"} == 0' },
     ...{ says: 'cfha serve does not answer', drill: 'systemctl stop cfha-serve' },
   },
   CfhaServerSilent: {
+    code: 'SERVER_SILENT',
     ...{ severity: 'warning', seconds: 30, when: 'cfha_server_answers == 0' },
     ...{ says: 'PostgreSQL does not answer', drill: 'cfha standby NODE' },
   },
   CfhaClusterSilent: {
+    code: 'CLUSTER_SILENT',
     ...{ severity: 'warning', seconds: 30, when: 'cfha_cluster_answers == 0' },
     ...{ says: 'Pacemaker does not answer', drill: 'pcs cluster stop NODE' },
   },
   CfhaStandbyLagging: {
-    ...{ severity: 'warning', seconds: 60, when: 'cfha_standby_lag_bytes > 256 * 1024 * 1024' },
+    code: 'STANDBY_LAGGING',
+    ...{ severity: 'warning', seconds: 60, when: `cfha_standby_lag_bytes > ${warningLimits.lagBytes}` },
     ...{
       says: 'a standby has more than 256 MB of WAL to replay',
       drill: 'select pg_wal_replay_pause() on the standby, then write 300 MB',
     },
   },
   CfhaStandbyNotStreaming: {
+    code: 'STANDBY_DISCONNECTED',
     ...{ severity: 'warning', seconds: 30, when: 'cfha_standby_streams == 0' },
     ...{ says: 'a standby does not stream from a primary', drill: 'block port 5432 between the servers' },
   },
   CfhaSlotLost: {
+    code: 'SLOT_LOST',
     ...{ severity: 'warning', seconds: 0, when: 'cfha_slot_lost == 1' },
     ...{
       says: 'WAL that the client of a replication slot needs is removed',
@@ -57,13 +67,15 @@ const serverAlerts: Readonly<Record<string, AlertDeclaration>> = {
     },
   },
   CfhaSlotNearlyLost: {
-    ...{ severity: 'warning', seconds: 60, when: 'cfha_slot_safe_bytes < 512 * 1024 * 1024' },
+    code: 'SLOT_NEARLY_LOST',
+    ...{ severity: 'warning', seconds: 60, when: `cfha_slot_safe_bytes < ${warningLimits.safeBytes}` },
     ...{
       says: 'a replication slot is lost after 512 MB more WAL',
       drill: 'stop the standby, then write up to max_slot_wal_keep_size',
     },
   },
   CfhaArchiveFailing: {
+    code: 'ARCHIVE_FAILING',
     ...{
       severity: 'warning',
       seconds: 60,
@@ -74,7 +86,19 @@ const serverAlerts: Readonly<Record<string, AlertDeclaration>> = {
       drill: 'make the archive read-only, then select pg_switch_wal()',
     },
   },
+  CfhaFeedStopped: {
+    code: 'FEED_STOPPED',
+    // A subscriber that rejects a change connects again and again, each time for a moment.
+    ...{ severity: 'warning', seconds: 60, when: 'min_over_time(cfha_feed_connected[20s]) == 0' },
+    ...{ says: 'no subscriber reads a logical slot of the primary', drill: 'cfha feed pause' },
+  },
+  CfhaSettingsDrift: {
+    code: 'SETTINGS_DRIFT',
+    ...{ severity: 'warning', seconds: 15, when: 'cfha_settings_drift > 0' },
+    ...{ says: 'another file overrides settings of the region file', drill: "alter system set wal_keep_size = '2GB'" },
+  },
   CfhaCertificateExpires: {
+    code: 'CERTIFICATE_EXPIRES',
     ...{ severity: 'warning', seconds: 0, when: 'cfha_certificate_expiry_timestamp_seconds - time() < 30 * 86400' },
     ...{
       says: 'the TLS certificate of a server expires within 30 days',
@@ -110,6 +134,7 @@ const problemDrills: Readonly<Record<ProblemCode, readonly [seconds: number, dri
   FENCING_OFF: [15, 'pcs property set stonith-enabled=false'],
   FENCE_DEVICE_MISSING: [15, 'pcs stonith delete each device'],
   FENCE_DEVICE_FAILED: [15, 'block the address of the fence device'],
+  FENCE_PROOF_FAILED: [15, 'write a wrong name of a machine into pcmk_host_map'],
   FENCING_FAILED: [15, 'block the address of the fence device, then cut the power of a node'],
   CERTIFICATE_EXPIRES: [15, 'install a certificate that is valid for 29 days'],
   SLOTS_UNLIMITED: [15, 'alter system set max_slot_wal_keep_size = -1, then reload'],
@@ -135,7 +160,7 @@ const problemAlerts = Object.entries(problemDrills).map(([name, [seconds, drill]
   const code = name as ProblemCode;
   const severity = criticalCodes.includes(code) ? 'critical' : 'warning';
   const when = `max by (region) (cfha_problem{code="${code}"}) > 0`;
-  return [buildAlertName(code), { severity, seconds, when, says: statusProblems[code][0], drill }];
+  return [buildAlertName(code), { code, severity, seconds, when, says: statusProblems[code][0], drill }];
 });
 
 /** The alerts by their names. */

@@ -2,51 +2,12 @@
 // No label changes its value at a failover, so that each series continues. Pure.
 import { statusProblems } from '../../meta/status-problems.ts';
 import { programVersion } from '../../meta/program-version.ts';
-import { selectRegion, type RegionRecord } from '../../lib/pacemaker/status-record.ts';
+import { selectRegion } from '../../lib/pacemaker/status-record.ts';
 import { isWritable, type HealthFinding } from '../answer.ts';
-import type { HealthState } from '../../lib/postgres/server/health-state.ts';
+import { isArchiveFailing } from '../../lib/postgres/server/warnings.ts';
+import { createSample, listSeries, readFromRegion, readFromServer, type MetricDeclaration } from './samples.ts';
 
-export type Sample = { readonly value: number; readonly labels?: Readonly<Record<string, string>> };
-
-export type MetricDeclaration = {
-  readonly type: 'gauge' | 'counter';
-  readonly help: string;
-  /** The name of the label, if the metric has several series. */
-  readonly label?: string;
-  /** Returns the series; none if the value is unknown. */
-  readonly read: (finding: HealthFinding) => readonly Sample[];
-};
-
-const createSample = (value: number | boolean | null | undefined): readonly Sample[] =>
-  value === undefined || value === null ? [] : [{ value: Number(value) }];
-
-type ReadSamples = MetricDeclaration['read'];
-
-/** Reads from the state of the server; no series while the server does not answer. */
-const readFromServer =
-  (read: (state: HealthState) => number | boolean | null | undefined): ReadSamples =>
-  ({ state }) =>
-    createSample(state && read(state));
-
-/** Reads from the record of the region; no series while the cluster does not answer. */
-const readFromRegion =
-  (read: (region: RegionRecord) => number | boolean | null | undefined): ReadSamples =>
-  ({ record }) => {
-    const region = selectRegion(record);
-    return createSample(region && read(region));
-  };
-
-/** Returns a series for each element that has a value. */
-function listSeries<T>(
-  all: readonly T[] | undefined,
-  label: string,
-  read: (element: T) => readonly [string | null, number | boolean | null],
-): readonly Sample[] {
-  return (all ?? []).flatMap((element) => {
-    const [name, value] = read(element);
-    return name === null || value === null ? [] : [{ value: Number(value), labels: { [label]: name } }];
-  });
-}
+const findLastFailover = ({ record }: HealthFinding) => record?.events?.findLast(({ event }) => event === 'failover');
 
 const problemCodes = Object.keys(statusProblems);
 
@@ -169,6 +130,19 @@ export const metrics = {
     label: 'slot',
     read: ({ state }) => listSeries(state?.slots, 'slot', ({ name, safeBytes }) => [name, safeBytes]),
   },
+  cfha_feed_backlog_bytes: {
+    type: 'gauge',
+    help: 'WAL of this primary that the subscriber of a logical slot has not confirmed',
+    label: 'slot',
+    read: ({ state }) => listSeries(state?.slots, 'slot', ({ name, backlogBytes }) => [name, backlogBytes]),
+  },
+  cfha_feed_connected: {
+    type: 'gauge',
+    help: '1 if a subscriber reads the logical slot of this primary',
+    label: 'slot',
+    read: ({ state }) =>
+      listSeries(state?.slots, 'slot', (slot) => [slot.name, slot.backlogBytes === null ? null : slot.active]),
+  },
   cfha_archive_archived_total: {
     type: 'counter',
     help: 'WAL files that are archived',
@@ -187,7 +161,7 @@ export const metrics = {
   cfha_archive_failing: {
     type: 'gauge',
     help: '1 if the last attempt to archive a WAL file has failed',
-    read: readFromServer(({ archive }) => (archive.failedAt ?? 0) > (archive.archivedAt ?? 0)),
+    read: readFromServer(isArchiveFailing),
   },
   cfha_cluster_answers: {
     type: 'gauge',
@@ -252,6 +226,47 @@ export const metrics = {
     type: 'gauge',
     help: 'When the last fencing ended, in seconds since 1970',
     read: readFromRegion(({ fencing }) => fencing.last?.at),
+  },
+  cfha_fencing_last_failed: {
+    type: 'gauge',
+    help: '1 if the last fencing has failed',
+    read: readFromRegion(({ fencing }) => fencing.last?.failed),
+  },
+  cfha_fence_proof_timestamp_seconds: {
+    type: 'gauge',
+    help: 'When this node last queried the power of all nodes at the fence devices, in seconds since 1970',
+    read: readFromRegion(({ fenceProof }) => fenceProof && fenceProof.atMs / 1000),
+  },
+  cfha_fence_proof_duration_seconds: {
+    type: 'gauge',
+    help: 'The longest of these queries',
+    read: readFromRegion(({ fenceProof }) => fenceProof && fenceProof.longestMs / 1000),
+  },
+  cfha_failover_last_timestamp_seconds: {
+    type: 'gauge',
+    help: 'When the last failover in the records of this node began, in seconds since 1970',
+    read: (finding) => createSample(Date.parse(findLastFailover(finding)?.at ?? '') / 1000 || undefined),
+  },
+  cfha_failover_last_phase_seconds: {
+    type: 'gauge',
+    help: 'Duration of each phase of that failover; the phase fenced is the duration of its fencing',
+    label: 'phase',
+    read: (finding) => listSeries(findLastFailover(finding)?.phases, 'phase', (one) => [one.phase, one.took_ms / 1000]),
+  },
+  cfha_rejoin_progress_ratio: {
+    type: 'gauge',
+    help: 'The copied part of a rewind or a clone that is under way, from 0 to 1',
+    label: 'node',
+    read: ({ record }) =>
+      listSeries(selectRegion(record)?.rejoins, 'node', (one) => [
+        one.node,
+        one.totalBytes && one.doneBytes / one.totalBytes,
+      ]),
+  },
+  cfha_settings_drift: {
+    type: 'gauge',
+    help: 'Number of settings of the region file that another file overrides on this node',
+    read: readFromRegion(({ drift }) => drift),
   },
   cfha_node_online: {
     type: 'gauge',

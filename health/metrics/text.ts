@@ -1,6 +1,7 @@
 // Formats the metrics for Prometheus. https://prometheus.io/docs/instrumenting/exposition_formats/#text-based-format Pure.
 import type { HealthFinding } from '../answer.ts';
-import { metrics, type MetricDeclaration, type Sample } from './declarations.ts';
+import { metrics } from './declarations.ts';
+import type { MetricDeclaration, Sample } from './samples.ts';
 
 export const metricsContentType = 'text/plain; version=0.0.4; charset=utf-8';
 

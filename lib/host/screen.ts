@@ -6,6 +6,7 @@ export type Screen = {
   readonly size: () => { readonly columns: number; readonly rows: number };
   /** Replaces the content. Lines that are longer than the terminal is wide are cut. */
   readonly draw: (lines: readonly string[]) => void;
+  readonly onKey: (key: string, react: () => void) => void;
   /** Is fulfilled when an administrator presses `q` or Ctrl-C. */
   readonly quit: Promise<void>;
   /** Returns to the content that the terminal had before. */
@@ -43,6 +44,7 @@ export function openScreen(): Screen | undefined {
       const shown = lines.slice(0, rows).map((line) => `${cleanLine(line, columns)}${escape}K`);
       stdout.write(`${escape}H${shown.join('\r\n')}${escape}J`);
     },
+    onKey: (key, react) => void stdin.on('data', (keys: Buffer) => keys.includes(key) && react()),
     quit: new Promise((resolve) => {
       stdin.on('data', (keys: Buffer) => {
         if (quitKeys.some((key) => keys.includes(key))) resolve();

@@ -56,7 +56,7 @@ export function buildUnprivilegedSandbox({
 }
 
 /**
- * Returns the directives for a service that reads the cluster and its PostgreSQL server as root, and writes only to a directory below /run.
+ * Returns the directives for a service that reads the cluster and its PostgreSQL server as root, and writes only to its directories below /run and /var/lib.
  * The service changes to PostgreSQL's user, reads that user's files, and opens the shared memory of Pacemaker's user.
  */
 export function buildReaderSandbox(runtimeDirectory: string): string {
@@ -65,6 +65,8 @@ export function buildReaderSandbox(runtimeDirectory: string): string {
     'ProtectSystem=strict',
     'ProtectHome=yes',
     `RuntimeDirectory=${runtimeDirectory}`,
+    `StateDirectory=${runtimeDirectory}`,
+    'StateDirectoryMode=0700',
     'RuntimeDirectoryMode=0755',
     // After a stop the file remains, and its age shows that nothing replaces it.
     'RuntimeDirectoryPreserve=yes',

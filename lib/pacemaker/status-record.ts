@@ -1,15 +1,25 @@
 // The file with the status of the region, for the health endpoint: the cluster answers only root, and the endpoint has no such rights.
 // The unit cfha-status.service replaces the file every few seconds. docs/decisions/0025.
-import { readTextWithin } from '../host/files/bounded-read.ts';
+import { readBoundedText } from '../host/files/bounded-read.ts';
 import { parseJson } from '../json.ts';
 import type { Problem } from '../../meta/status-problems.ts';
+import type { FenceProof } from './fence-device.ts';
 
 /** Only root can write to this directory. The directory is gone after a reboot. */
 export const statusRecordDirectory = '/run/cfha-status';
 export const statusRecordFile = `${statusRecordDirectory}/region.json`;
+export const fenceProofFile = `${statusRecordDirectory}/fence-proof.json`;
+/** Exists while the receiver of events does not accept them. */
+export const deliveryFailureFile = `${statusRecordDirectory}/events-wait`;
+
+/** What the recorder saves for longer than a boot: the history, and events that are not delivered yet. */
+export const statusStateDirectory = '/var/lib/cfha-status';
+
+/** Where events go. `cfha bootstrap` writes the file from the key `monitoring`; only root may read it. */
+export const monitoringFile = '/etc/cfha/monitoring.json';
 
 /** Another value belongs to another version of cfha, whose record is not read. */
-export const statusRecordFormat = 1;
+export const statusRecordFormat = 2;
 
 export type NodeRecord = {
   readonly name: string;
@@ -49,17 +59,39 @@ export type RegionRecord = {
   /** The scheduled switchover, if one is waiting. */
   readonly switchover: { readonly at: string; readonly to: string | null } | null;
   readonly nodes: readonly NodeRecord[];
+  readonly rejoins: readonly { readonly node: string; readonly doneBytes: number; readonly totalBytes: number }[];
+  /** The number of settings of the region file that another file overrides on this node; null if it is unknown. */
+  readonly drift: number | null;
+  readonly fenceProof: FenceProof | null;
+  /** The object of `cfha status --json`. */
+  readonly status: unknown;
 };
 
+/** An object of `cfha history --json`, as far as the metrics read it. */
+export type EventRecord = {
+  readonly event: string;
+  readonly at: string;
+  readonly lost_bytes: number | null;
+  readonly phases: readonly { readonly phase: string; readonly took_ms: number }[];
+};
+
+/** The end of a timeline, in the form of Patroni's /history. */
+export type TimelineEnd = readonly [timeline: number, lsn: number, reason: string, time?: string];
+
+/** The last events of this node's history, and the last ends of timelines; the oldest first. */
+export type PastRecord = { readonly events?: readonly EventRecord[]; readonly timelines?: readonly TimelineEnd[] };
+
 /** The content of the file. `at`: when it was written (monotonic clock, ms). `problem`: why the cluster could not be read. */
-export type StatusRecord = { readonly at: number } & ({ readonly region: RegionRecord } | { readonly problem: string });
+export type StatusRecord = PastRecord & { readonly at: number } & (
+    { readonly region: RegionRecord } | { readonly problem: string }
+  );
 
 /** Returns the region of a record; undefined without a record, or if the cluster could not be read. */
 export function selectRegion(record: StatusRecord | undefined): RegionRecord | undefined {
   return record !== undefined && 'region' in record ? record.region : undefined;
 }
 
-/** The size limit of the file. The record of three nodes has 2 kB. */
+/** The size limit of the file. The record of three nodes has 4 kB, and 1 kB for each event. */
 const maxBytes = 256 * 1024;
 
 /** A record that is older was not replaced in time: the cluster or its reader hangs. */
@@ -72,8 +104,11 @@ export function formatStatusRecord(record: StatusRecord): string {
 
 /** Returns the record of this host; undefined if nothing on this host writes one. */
 export function readStatusRecord(nowMs: number, file = statusRecordFile): StatusRecord | undefined {
-  const record = parseJson(readTextWithin(file, maxBytes)) as (StatusRecord & { format?: unknown }) | null | undefined;
-  if (record?.format !== statusRecordFormat) return undefined;
+  const read = readBoundedText(file, maxBytes);
+  if ('missing' in read) return undefined;
+  const record = parseJson('text' in read ? read.text : '') as (StatusRecord & { format?: unknown }) | null | undefined;
+  if (record?.format !== statusRecordFormat)
+    return { at: nowMs, problem: `${file} is no record of this version of cfha: run cfha serve --install` };
   const seconds = Math.round((nowMs - record.at) / 1000);
   return nowMs - record.at <= maxAgeMs
     ? record

@@ -59,6 +59,18 @@ export const services = {
         createFigure('problems', problems.length),
       ),
   },
+  warnings: {
+    says: 'cfha status has no warning about slots, feeds, the archive or settings, on this node',
+    rights: 'root',
+    measure: ({ facts, status: { warnings } }) =>
+      facts.local === undefined
+        ? unknownServer
+        : createMeasurement(
+            warnings.length === 0 ? 'ok' : 'warning',
+            warnings.map(({ says }) => says).join('; ') || 'none',
+            createFigure('warnings', warnings.length),
+          ),
+  },
   lag: {
     says: 'WAL that the standby with the greatest lag does not have',
     warning: '16MB',
@@ -199,6 +211,7 @@ const fencingCodes: readonly string[] = [
   'FENCING_OFF',
   'FENCE_DEVICE_MISSING',
   'FENCE_DEVICE_FAILED',
+  'FENCE_PROOF_FAILED',
   'FENCING_FAILED',
 ];
 

@@ -4,7 +4,7 @@ import { sameHistoryStart } from '../../agent/rules/rejoin/divergence.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import type { LoggedEvent } from './signs.ts';
 
-export type PhaseName = 'noticed' | 'membership' | 'fenced' | 'demoted' | 'promoted' | 'address';
+export type PhaseName = 'last write' | 'noticed' | 'membership' | 'fenced' | 'demoted' | 'promoted' | 'address';
 
 /** `tookMs`: the time since the previous phase; 0 for the first one. */
 export type Phase = { readonly phase: PhaseName; readonly atMs: number; readonly tookMs: number };
@@ -42,7 +42,7 @@ export function findHistoryEntries(signs: readonly LoggedEvent[]): readonly Hist
     const [before, after] = [promotions[n - 1], promotions[n + 1]];
     const during = signs.filter(({ atMs }) => atMs > (before?.atMs ?? -Infinity) && atMs <= promotion.atMs);
     const later = signs.filter(({ atMs }) => atMs > promotion.atMs && atMs <= (after?.atMs ?? Infinity));
-    return describePromotion(promotion, { from: before?.node, during, later });
+    return describePromotion(promotion, { ...findFormerPrimary(before?.node, during), later });
   });
   const others = [...findFencings(signs, changes), ...findMessages(signs)];
   return [...changes, ...others].toSorted((a, b) => a.atMs - b.atMs);
@@ -57,6 +57,15 @@ type PromotionContext = {
   readonly later: readonly LoggedEvent[];
 };
 
+/** The logs of a node lack the promotions during its absence. At its return the node logs which other one is the primary. */
+function findFormerPrimary(from: string | undefined, during: readonly LoggedEvent[]): Omit<PromotionContext, 'later'> {
+  const at = during.findLastIndex(({ kind }) => kind === 'found primary');
+  const found = during[at];
+  return found?.kind === 'found primary' && !isSameNode(found.node, from ?? '')
+    ? { from: found.node, during: during.slice(at) }
+    : { from, during };
+}
+
 function describePromotion(promotion: Promotion, around: PromotionContext): HistoryEntry {
   const { node, atMs } = promotion;
   const address = around.later.find((sign) => sign.kind === 'address' && isSameNode(sign.node, node))?.atMs;
@@ -69,7 +78,7 @@ function describePromotion(promotion: Promotion, around: PromotionContext): Hist
     return { kind: 'start', atMs, node, cause: 'the region was started', by: automaticInitiator, phases };
   }
   const phases = measurePhases([
-    ['noticed', trigger.beganMs],
+    ...findFirstPhases(around, trigger),
     ...findPrimaryPhases(around, trigger),
     ['promoted', atMs],
     ['address', address],
@@ -81,6 +90,19 @@ function describePromotion(promotion: Promotion, around: PromotionContext): Hist
 }
 
 type KnownPhase = readonly [phase: PhaseName, atMs: number | undefined];
+
+/** A frozen primary is noticed within this time. An earlier commit shows only that the database was idle. */
+const unnoticedMs = 180_000;
+
+/** Returns the phases with which the gap of the clients begins. In a planned change clients still write after the request. */
+function findFirstPhases({ during }: PromotionContext, { beganMs, isPlanned }: Trigger): readonly KnownPhase[] {
+  const writtenMs = during.findLast(({ kind }) => kind === 'last write')?.atMs ?? -Infinity;
+  if (writtenMs >= beganMs) return [['last write', writtenMs]];
+  return [
+    ['last write', isPlanned || beganMs - writtenMs > unnoticedMs ? undefined : writtenMs],
+    ['noticed', beganMs],
+  ];
+}
 
 /** Returns when the former primary left the membership, was fenced and was demoted. */
 function findPrimaryPhases({ from, during }: PromotionContext, { beganMs }: Trigger): readonly KnownPhase[] {
@@ -97,10 +119,8 @@ type Trigger = { readonly beganMs: number; readonly isPlanned: boolean; readonly
 
 /** Returns why the previous primary lost its role: an administrator's request, or the first sign of its end. */
 function findTrigger({ from = '', during }: PromotionContext): Trigger | undefined {
-  const own = during.find(
-    (sign) => primaryEndKinds.includes(sign.kind) && 'node' in sign && isSameNode(sign.node, from),
-  );
-  const request = findRequest(during, own);
+  const own = findEnd(during.filter((sign) => 'node' in sign && isSameNode(sign.node, from)));
+  const request = own === undefined || describeEnd(own, from).isPlanned ? findRequest(during, own) : undefined;
   if (request !== undefined) return request;
   if (own === undefined) return undefined;
   const silence = during.find((sign) => sign.kind === 'silence' && own.atMs - sign.atMs < silenceMs);
@@ -108,10 +128,15 @@ function findTrigger({ from = '', during }: PromotionContext): Trigger | undefin
   return { beganMs: isSilent ? silence.atMs : own.atMs, by: automaticInitiator, ...describeEnd(own, from) };
 }
 
+/** The recorded line of the plans of `cfha switchover`, and of `cfha standby` for the primary. */
+const movesPrimary = /becomes the primary|promot/;
+
 /** Returns the last plan that an administrator has confirmed before the end of the previous primary, and shortly before the promotion. */
 function findRequest(during: readonly LoggedEvent[], end: LoggedEvent | undefined): Trigger | undefined {
   const lastMs = during.at(-1)?.atMs ?? 0;
-  const request = during.findLast((sign) => sign.kind === 'requested' && lastMs - sign.atMs < requestMs);
+  const request = during.findLast(
+    (sign) => sign.kind === 'requested' && movesPrimary.test(sign.plan) && lastMs - sign.atMs < requestMs,
+  );
   if (request?.kind !== 'requested' || request.atMs > (end?.atMs ?? Infinity)) return undefined;
   return { beganMs: request.atMs, isPlanned: true, cause: request.plan, by: request.by };
 }
@@ -125,6 +150,16 @@ const primaryEndKinds: readonly LoggedEvent['kind'][] = [
   'demoted',
 ];
 
+/** A sign that is older than the next one by this time was a failure that the primary has survived. */
+const sameEndMs = 3_600_000;
+
+/** Returns the first sign of the last end. A failed primary resigns before Pacemaker logs the failure, so any other sign comes first. */
+function findEnd(signs: readonly LoggedEvent[]): LoggedEvent | undefined {
+  const ends = signs.filter(({ kind }) => primaryEndKinds.includes(kind) || kind === 'resigned');
+  const last = ends.slice(ends.findLastIndex(({ atMs }, n) => atMs - (ends[n - 1]?.atMs ?? -Infinity) > sameEndMs));
+  return last.find(({ kind }) => kind !== 'resigned') ?? last[0];
+}
+
 function describeEnd(sign: LoggedEvent, from: string): Pick<Trigger, 'isPlanned' | 'cause'> {
   switch (sign.kind) {
     case 'failed':
@@ -134,6 +169,7 @@ function describeEnd(sign: LoggedEvent, from: string): Pick<Trigger, 'isPlanned'
     case 'in standby':
       return { isPlanned: true, cause: `${from} was put into standby` };
     case 'demoted':
+    case 'resigned':
       return { isPlanned: true, cause: `${from} was demoted` };
     default:
       return { isPlanned: false, cause: `${from} was lost: it left the cluster without a shutdown` };
@@ -191,8 +227,9 @@ function describeExpectedLoss(text: string | undefined, from: string): Loss | un
 /** Fencings that are not a phase of a failover. */
 function findFencings(signs: readonly LoggedEvent[], changes: readonly HistoryEntry[]): readonly HistoryEntry[] {
   const phases = new Set(changes.flatMap((entry) => entry.phases.map(({ atMs }) => atMs)));
-  return signs.flatMap((sign) => {
-    if (sign.kind !== 'fenced' || phases.has(sign.atMs)) return [];
+  const fencings = signs.filter((sign) => sign.kind === 'fenced');
+  return fencings.flatMap((sign, n) => {
+    if (phases.has(sign.atMs) || isRetry(sign, fencings[n - 1])) return [];
     const { node, atMs, client, by: executor, ok } = sign;
     const reason = signs.findLast((one) => one.kind === 'fencing' && isSameNode(one.node, node) && one.atMs <= atMs);
     const because = reason?.kind === 'fencing' ? reason.because : `requested by ${client}`;
@@ -200,6 +237,13 @@ function findFencings(signs: readonly LoggedEvent[], changes: readonly HistoryEn
     const cause = ok ? because : `failed: ${because}`;
     return [{ kind: 'fencing' as const, atMs, node, cause: `${cause} (by ${executor})`, by, phases: [] }];
   });
+}
+
+type Fencing = Extract<LoggedEvent, { readonly kind: 'fenced' }>;
+
+/** Pacemaker repeats a failed fencing without end. */
+function isRetry({ ok, node, atMs }: Fencing, before: Fencing | undefined): boolean {
+  return !ok && before?.ok === false && isSameNode(before.node, node) && atMs - before.atMs < repetitionMs;
 }
 
 const rejoinCodes = ['REWINDING', 'CLONING', 'UNLOCKED', 'CANNOT_FOLLOW'];
@@ -216,6 +260,10 @@ const refusalCodes = [
   'CLONE_REFUSED',
   'COPY_FAILS',
 ];
+
+/** The messages of the agent that the history reads. */
+export const historyCodes = [...rejoinCodes, ...refusalCodes, 'PROMOTING'];
+
 /** A message that the agent repeats within this time belongs to the same event. */
 const repetitionMs = 600_000;
 

@@ -1,7 +1,13 @@
 // The shell script that prints, on a node, what the history of a region is read from; and the reader of its output.
+import * as z from 'zod';
+import { parseJson } from '../../lib/json.ts';
+import { statusStateDirectory } from '../../lib/pacemaker/status-record.ts';
 import { readFenceHistory } from '../../lib/pacemaker/fence-history.ts';
 import { readClusterLog, type ClusterLogLine } from '../../lib/pacemaker/cluster-log.ts';
 import { loggedEventPatterns, type LoggedEvent } from './signs.ts';
+
+/** The lines that the recorder saves for a year, because logs are rotated sooner. */
+export const savedLinesFile = `${statusStateDirectory}/history.json`;
 
 /** What one node has recorded. The times are those of its own clock. */
 export type NodeRecords = {
@@ -37,6 +43,8 @@ done | grep -E "$words" | tail -n 50000
 echo @journal
 timeout 20 journalctl --quiet --no-pager --output=short-unix --identifier=corosync --identifier=cfha --since='@${sinceSeconds}' _UID=0 2>/dev/null |
   grep -E "$words" | tail -n 20000
+echo @saved
+head -c 16000000 ${savedLinesFile} 2>/dev/null
 echo @end
 `;
 }
@@ -44,16 +52,17 @@ echo @end
 /** Returns the records of a node; undefined if the output is not complete. */
 export function readNodeRecords(output: string): NodeRecords | undefined {
   const sections =
-    /^@clock (\d+\.\d+) ([+-])(\d\d)(\d\d) (\S+)\n@cib\n([^]*?)\n@fencing\n([^]*?)@log\n([^]*?)@journal\n([^]*)@end\n$/.exec(
+    /^@clock (\d+\.\d+) ([+-])(\d\d)(\d\d) (\S+)\n@cib\n([^]*?)\n@fencing\n([^]*?)@log\n([^]*?)@journal\n([^]*?)(?:@saved\n(.*\n)?)?@end\n$/.exec(
       output,
     );
   if (sections === null) return undefined;
-  const [, seconds, sign, hours, minutes, zone = 'UTC', cib = '', fencing = '', log = '', journal = ''] = sections;
+  const [, seconds, sign, hours, minutes, zone = 'UTC', cib = '', fencing = '', log = '', journal = '', saved] =
+    sections;
   const offsetMinutes = (Number(hours) * 60 + Number(minutes)) * (sign === '-' ? -1 : 1);
   const clock = { nowMs: Number(seconds) * 1000, zone, offsetMinutes };
   return {
     cib,
-    lines: [...readClusterLog(log, clock), ...readJournal(journal)],
+    lines: removeRepeatedLines([...readSavedLines(saved), ...readClusterLog(log, clock), ...readJournal(journal)]),
     fencings: readFenceHistory({ code: 0, stdout: fencing }).flatMap(({ target, status, endedMs, client, origin }) =>
       endedMs === undefined
         ? []
@@ -68,4 +77,13 @@ function readJournal(text: string): readonly ClusterLogLine[] {
     const [, seconds, program = '', message] = /^(\d+\.\d+) \S+ ([\w-]+)(?:\[\d+\])?: +(.*)$/.exec(line) ?? [];
     return message === undefined ? [] : [{ atMs: Number(seconds) * 1000, program, text: message }];
   });
+}
+
+const linesSchema = z.array(z.object({ atMs: z.number().min(0).max(8e15), program: z.string(), text: z.string() }));
+
+const readSavedLines = (text: string | undefined): readonly ClusterLogLine[] =>
+  linesSchema.safeParse(parseJson(text)).data ?? [];
+
+export function removeRepeatedLines(lines: readonly ClusterLogLine[]): readonly ClusterLogLine[] {
+  return [...new Map(lines.map((line) => [`${line.atMs} ${line.text}`, line])).values()];
 }

@@ -3,7 +3,7 @@ import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { formatLocalTime } from '../status/pause-text.ts';
 import type { HistoryEntry } from './entries.ts';
 
-const entryNames: Readonly<Record<HistoryEntry['kind'], string>> = {
+export const entryNames: Readonly<Record<HistoryEntry['kind'], string>> = {
   failover: 'failover',
   switchover: 'switchover',
   restart: 'restart of the primary',
@@ -39,14 +39,15 @@ function formatEntry(entry: HistoryEntry): string {
 
 /** Returns the entries as one JSON object per line. Times are in UTC, durations in ms. */
 export function formatHistoryJson(entries: readonly HistoryEntry[]): string {
-  const lines = entries.map((entry) => {
-    const { kind, atMs, node, from = null, cause, code = null, by, phases, loss } = entry;
-    return JSON.stringify({
-      ...{ event: kind, at: new Date(atMs).toISOString(), node, from, code, cause, by },
-      duration_ms: calculateDurationMs(entry) ?? null,
-      phases: phases.map(({ phase, atMs: at, tookMs }) => ({ phase, at: new Date(at).toISOString(), took_ms: tookMs })),
-      lost_bytes: loss?.bytes ?? null,
-    });
-  });
-  return lines.map((line) => `${line}\n`).join('');
+  return entries.map((entry) => `${JSON.stringify(describeEntry(entry))}\n`).join('');
+}
+
+export function describeEntry(entry: HistoryEntry) {
+  const { kind, atMs, node, from = null, cause, code = null, by, phases, loss } = entry;
+  return {
+    ...{ event: kind, at: new Date(atMs).toISOString(), node, from, code, cause, by },
+    duration_ms: calculateDurationMs(entry) ?? null,
+    phases: phases.map(({ phase, atMs: at, tookMs }) => ({ phase, at: new Date(at).toISOString(), took_ms: tookMs })),
+    lost_bytes: loss?.bytes ?? null,
+  };
 }

@@ -3,6 +3,10 @@ import type { ClusterLogLine } from '../../lib/pacemaker/cluster-log.ts';
 
 export type LoggedEvent = { readonly atMs: number } & (
   | { readonly kind: 'promoted' | 'demoted' | 'lost' | 'shut down' | 'in standby' | 'address'; readonly node: string }
+  /** What the other nodes log of a node: it is the primary when they join, or it no longer is. */
+  | { readonly kind: 'found primary' | 'resigned'; readonly node: string }
+  /** The last commit of the former primary that a promoted node has. */
+  | { readonly kind: 'last write' }
   /** An operation of PostgreSQL has failed on the node. */
   | { readonly kind: 'failed'; readonly node: string; readonly operation: string; readonly because: string }
   /** Corosync does not reach another node. */
@@ -59,6 +63,18 @@ const eventReaders: readonly (readonly [RegExp, EventReader])[] = [
     ([name, node = ''], { atMs }, { resource }) => (name === resource ? { kind: 'promoted', node, atMs } : undefined),
   ],
   [
+    /^Setting (\S+)-status\[(\S+)\](?: in \S+)?: (PRI -> \w|\(unset\) -> PRI\b)/,
+    ([name, node = '', change = ''], { atMs }, { resource }) =>
+      name === resource ? { kind: change.startsWith('PRI') ? 'resigned' : 'found primary', node, atMs } : undefined,
+  ],
+  [
+    /^Setting fail-count-(\S+)#([a-z]+)_\d+\[(\S+)\](?: in \S+)?: \S+ -> [1-9I]/,
+    ([name, operation = '', node = ''], { atMs }, { resource }) =>
+      name === resource ? { kind: 'failed', node, operation, because: `see the log of ${node}`, atMs } : undefined,
+  ],
+  [/^the primary is (\S+)$/, ([node = ''], { atMs }) => ({ kind: 'found primary', node, atMs })],
+  [/^last commit of the former primary$/, (_, { atMs }) => ({ kind: 'last write', atMs })],
+  [
     /^Setting (standby|shutdown)\[(\S+)\](?: in \S+)?: .* -> (on|true|[1-9]\d+)\b/,
     ([name, node = ''], { atMs }) => ({ kind: name === 'standby' ? 'in standby' : 'shut down', node, atMs }),
   ],
@@ -78,13 +94,27 @@ const eventReaders: readonly (readonly [RegExp, EventReader])[] = [
   ],
 ];
 
+/** Returns the line by which the recorder saves the time of the last commit before a promotion. */
+export const createLastWriteLine = (atMs: number): ClusterLogLine => ({
+  atMs,
+  program: 'cfha',
+  text: 'last commit of the former primary',
+});
+
+/** Returns the line by which the recorder saves which node is the primary. */
+export const createPrimaryLine = (node: string, atMs: number): ClusterLogLine => ({
+  atMs,
+  program: 'cfha',
+  text: `the primary is ${node}`,
+});
+
 /** The words of which a line has at least one, for `grep -E` on the nodes. */
 export const loggedEventPatterns = [
   'Result of (promote|demote|start|stop|monitor) operation',
   'state is now lost',
   'Actions: Fence ',
   "Operation '(reboot|off)' targeting",
-  'Setting (standby|shutdown|.*-status)\\[',
+  'Setting (standby|shutdown|.*-status|fail-count-.*)\\[',
   'error output \\[ (INFO|WARNING|ERROR): \\[[A-Z]',
   'link: host: .* is down',
   'Token has not been received',
@@ -92,8 +122,8 @@ export const loggedEventPatterns = [
   'confirmed by ',
 ];
 
-/** Results that are no failure and change no role: `promoted` is that of a monitor. */
-const harmlessResults: readonly string[] = ['ok', 'Cancelled', 'promoted', 'pending'];
+/** Results that are no failure and change no role: `promoted` is that of a monitor. Pacemaker 3 writes them with capitals. */
+const harmlessResults: readonly string[] = ['ok', 'cancelled', 'promoted', 'master', 'pending'];
 
 function readResult(
   found: readonly string[],
@@ -101,7 +131,7 @@ function readResult(
   { resource, vip }: RegionResources,
 ): LoggedEvent | undefined {
   const [operation = '', name, node = '', result = ''] = found;
-  const isOk = /^ok\b/.test(result);
+  const isOk = /^ok\b/i.test(result);
   if (name === vip) return operation === 'start' && isOk ? { kind: 'address', node, atMs } : undefined;
   return name === resource ? readServerResult({ operation, node, result, atMs }) : undefined;
 }
@@ -111,9 +141,10 @@ type OperationResult = Readonly<Record<'operation' | 'node' | 'result', string>>
 /** Reads `ok | CIB update 7`, or `error (reason) | CIB update 7`. */
 function readServerResult({ operation, node, result, atMs }: OperationResult): LoggedEvent | undefined {
   const [code = '', because] = /^(.*?)(?: \((.*)\))?(?: \| .*)?$/.exec(result)?.slice(1) ?? [];
-  if (!harmlessResults.includes(code)) return { kind: 'failed', node, operation, because: because ?? code, atMs };
+  if (!harmlessResults.includes(code.toLowerCase()))
+    return { kind: 'failed', node, operation, because: because ?? code, atMs };
   const changes = { promote: 'promoted', demote: 'demoted' } as const;
-  const kind = code === 'ok' ? changes[operation as keyof typeof changes] : undefined;
+  const kind = /^ok$/i.test(code) ? changes[operation as keyof typeof changes] : undefined;
   return kind && { kind, node, atMs };
 }
 

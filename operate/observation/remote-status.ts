@@ -1,12 +1,21 @@
-// cfha status FILE…: the status of one or more regions from any host. The first node that answers reports its region.
+// cfha status FILE…: the status of one or more regions from any host.
+import { setTimeout as sleep } from 'node:timers/promises';
+import { cleanLine } from '../../lib/host/foreign-text.ts';
 import type { Command, Result } from '../../lib/host/processes/exec.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import { parseJson } from '../../lib/json.ts';
+import { describeVerdict } from './status-object.ts';
 
 export type RemoteRegion = {
   /** The name of the region, or its file. */
   readonly name: string;
-  readonly nodes: readonly string[];
+  /** Returns the report of `cfha status`, as JSON or as text. */
+  readonly query: (json: boolean) => Promise<RemoteAnswer>;
+};
+
+type SshNodes = {
+  readonly region: string;
+  readonly names: readonly string[];
   readonly run: (node: string, command: Command) => Promise<Result>;
 };
 
@@ -17,7 +26,7 @@ const answerMs = 6000;
 const reportingCodes: readonly (number | undefined)[] = [0, 3, 4];
 
 type Report = { readonly code: number; readonly node: string; readonly stdout: string };
-type Answer = Report | { readonly problem: string };
+export type RemoteAnswer = Report | { readonly code: 1; readonly problem: string };
 
 /**
  * Prints the whole status of one region, or one line for each of several. Returns the worst exit code of all. 0: healthy; 1: no node of a
@@ -29,14 +38,16 @@ export async function remoteStatusCommand(
   { out, err }: Output,
 ): Promise<number> {
   const isSingle = regions.length === 1;
-  const options = json || !isSingle ? ['--json'] : [];
-  const codes = regions.map(async (region) => {
-    const answer = await queryRegion(region, options);
-    if ('problem' in answer) err(`cfha: ${region.name}: no node answers: ${answer.problem}\n`);
-    else out(isSingle && !json ? answer.stdout : formatReport(region.name, answer, json));
-    return 'problem' in answer ? 1 : answer.code;
-  });
-  return findWorstCode(await Promise.all(codes));
+  const pending = regions.map(({ name, query }) => ({ name, answering: query(json || !isSingle) }));
+  const codes: number[] = [];
+  for (const { name, answering } of pending) {
+    const answer = await answering;
+    if (!isSingle || json) out(json ? formatJsonLine(name, answer) : formatLine(name, answer));
+    else if ('problem' in answer) err(`cfha: ${name}: no node answers: ${answer.problem}\n`);
+    else out(answer.stdout);
+    codes.push(answer.code);
+  }
+  return findWorstCode(codes);
 }
 
 /** A region that cannot be reached may be down: it counts more than one that is known to be writable. */
@@ -44,8 +55,18 @@ export function findWorstCode(codes: readonly number[]): number {
   return [4, 1, 3].find((code) => codes.includes(code)) ?? 0;
 }
 
-/** Queries all nodes at the same time, and returns the first report. */
-export async function queryRegion({ nodes, run }: RemoteRegion, options: readonly string[]): Promise<Answer> {
+export function createSshRegion(nodes: SshNodes): RemoteRegion {
+  return { name: nodes.region, query: (json) => queryNodes(nodes, json ? ['--json'] : []) };
+}
+
+/**
+ * How long the first report waits for the others, in ms, by its exit code. Only the primary has the warnings about its archive and its slots.
+ * A healthy region has no node that is off, so its nodes get their whole time.
+ */
+const waitsMs: Readonly<Record<number, number>> = { 0: answerMs, 3: 700, 4: 0 };
+
+/** Queries all nodes at the same time, and returns the worst report. */
+async function queryNodes({ names, run }: SshNodes, options: readonly string[]): Promise<RemoteAnswer> {
   const problems: string[] = [];
   const ask = async (node: string): Promise<Report> => {
     const { code, stdout, stderr, failure } = await run(node, {
@@ -56,21 +77,29 @@ export async function queryRegion({ nodes, run }: RemoteRegion, options: readonl
     problems.push(`${node}: ${failure ?? stderr.trim().split('\n').at(-1) ?? ''}`);
     throw new Error('no report');
   };
-  return Promise.any(nodes.map(ask)).catch(() => ({ problem: problems.join('; ') }));
+  const reports: Report[] = [];
+  const pending = names.map((node) => ask(node).then((report) => reports.push(report)));
+  await Promise.any(pending).catch(() => undefined);
+  await Promise.race([Promise.allSettled(pending), sleep(waitsMs[reports[0]?.code ?? 4], undefined, { ref: false })]);
+  return reports.toSorted((a, b) => b.code - a.code)[0] ?? { code: 1, problem: problems.join('; ') };
 }
 
-const verdicts: Readonly<Record<number, string>> = { 0: 'healthy', 3: 'no safe failover', 4: 'NOT WRITABLE' };
+function formatJsonLine(region: string, answer: RemoteAnswer): string {
+  const content = 'problem' in answer ? answer : { reported_by: answer.node, ...parseObject(answer.stdout) };
+  return `${JSON.stringify({ region, ...content })}\n`;
+}
 
 /** Returns one line: the region, its verdict, the primary and what to do. */
-function formatReport(name: string, { code, node, stdout }: Report, json: boolean): string {
-  const status = parseJson(stdout);
-  if (json) return `${JSON.stringify({ region: name, reported_by: node, ...(isObject(status) ? status : {}) })}\n`;
-  const { primary, todo } = isObject(status) ? status : {};
+function formatLine(name: string, answer: RemoteAnswer): string {
+  const format = (verdict: string, text: string) => `${name.padEnd(16)} ${verdict.padEnd(16)} ${cleanLine(text)}\n`;
+  if ('problem' in answer) return format('NO ANSWER', answer.problem);
+  const { primary, todo, problems } = parseObject(answer.stdout);
   const at = typeof primary === 'string' ? `primary ${primary}` : 'no primary';
   const next = typeof todo === 'string' && todo !== 'nothing' ? `; ${todo}` : '';
-  return `${name.padEnd(16)} ${(verdicts[code] ?? '').padEnd(16)} ${at}${next}\n`;
+  return format(describeVerdict({ code: answer.code, problems }), at + next);
 }
 
-function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === 'object' && value !== null;
+function parseObject(text: string): Readonly<Record<string, unknown>> {
+  const value = parseJson(text);
+  return typeof value === 'object' ? { ...value } : {};
 }

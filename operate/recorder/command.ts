@@ -1,56 +1,191 @@
-// cfha status --record: writes the status of the region to a file every few seconds, for the health endpoint.
-import { monotonicMs } from '../../lib/host/clock.ts';
-import { readText, replaceFile } from '../../lib/host/files/disk.ts';
+// cfha status --record, the unit cfha-status.service: writes the status for the endpoint, saves the history, tests fencing and sends events.
+// Each task has a loop of its own, so a slow one delays no other. Pacemaker waits for none of them. docs/decisions/0025.
+import { hostname } from 'node:os';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
+import { isDirectory, readText, replaceFile } from '../../lib/host/files/disk.ts';
+import { cleanLine } from '../../lib/host/foreign-text.ts';
+import { getOwnIdentity } from '../../lib/host/identity.ts';
 import { UnreadableAnswer, type Exec } from '../../lib/host/processes/exec.ts';
 import { waitForStopSignal } from '../../lib/host/processes/signals.ts';
 import { spawnExec } from '../../lib/host/processes/spawn.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import { readLocalName } from '../../lib/pacemaker/attributes.ts';
+import { buildRegionView, primaryOf } from '../../lib/pacemaker/cib/region-view.ts';
+import { readCibadminOutput, type Cib } from '../../lib/pacemaker/cib/sections.ts';
 import { readCorosyncConf } from '../../lib/pacemaker/corosync-conf.ts';
-import { formatStatusRecord, statusRecordFile, type StatusRecord } from '../../lib/pacemaker/status-record.ts';
-import { readRegion } from '../command-run.ts';
+import {
+  formatStatusRecord,
+  statusRecordDirectory,
+  statusRecordFile,
+  type RegionRecord,
+  type TimelineEnd,
+} from '../../lib/pacemaker/status-record.ts';
+import type { Warning } from '../../meta/status-problems.ts';
+import { queryCib } from '../command-run.ts';
+import type { HistoryEntry } from '../history/entries.ts';
+import { describeEntry } from '../history/report.ts';
 import { collectStatusFacts } from '../status.ts';
+import type { EventFacts } from './events.ts';
+import { createFenceProver, listPowerQueries } from './fence-proof.ts';
+import { openOutbox } from './outbox.ts';
 import { buildRegionRecord } from './region-record.ts';
+import { readTimelineEnds, readOwnHistory, retentionMs, type HistorySource } from './saved-history.ts';
+import { judgeRegion } from '../status/region-status.ts';
 
-const corosyncConfFile = '/etc/corosync/corosync.conf';
-
-/** The time between two records. A monitor, which updates most of what they contain, runs every three seconds. */
+/** The time between two turns. A monitor, which updates most of what a record contains, runs every three seconds. */
 const intervalMs = 5000;
+/** During a failover the status changes faster. */
+const changeIntervalMs = 1000;
+const hourMs = 3_600_000;
+const maxRecordedEvents = 50;
 
-/** Replaces the record until a signal ends the process. Exit code 0: ended by a signal; 1: the file cannot be written. */
+type Observation = HistorySource & {
+  readonly cib: Cib;
+  readonly region: RegionRecord;
+  readonly warnings: readonly Warning[];
+};
+
+/** What the tasks share. */
+type Findings = {
+  present: Observation | { readonly problem: string };
+  entries: readonly HistoryEntry[];
+  timelines: readonly TimelineEnd[];
+};
+
+/** Works until a signal ends the process. Exit code 0: ended by a signal; 1: it does not run as its unit. */
 export async function recordStatusCommand(resource: string | undefined, { out, err }: Output): Promise<0 | 1> {
-  const exec = spawnExec();
-  const stopped = waitForStopSignal().then(() => 'stopped' as const);
-  let problem = '';
+  if (getOwnIdentity().uid !== 0 || !isDirectory(statusRecordDirectory)) {
+    err(`cfha status: cannot write ${statusRecordFile}; run as root: cfha serve --install\n`);
+    return 1;
+  }
   out(`cfha status: writing the status of the region to ${statusRecordFile} every ${intervalMs / 1000} s\n`);
-  for (;;) {
-    const record = await readStatus(resource, exec);
-    try {
-      replaceFile(statusRecordFile, formatStatusRecord(record), { uid: 0, gid: 0, mode: 0o644 });
-    } catch (error) {
-      err(`cfha status: cannot write ${statusRecordFile}: ${String(error)}; run as root: cfha serve --install\n`);
-      return 1;
-    }
-    const news = 'problem' in record ? record.problem : '';
-    if (news !== problem) err(`cfha status: ${news === '' ? 'the cluster answers again' : news}\n`);
-    problem = news;
-    if ((await Promise.race([stopped, sleep(intervalMs)])) === 'stopped') return 0;
+  const exec = spawnExec();
+  const findings: Findings = { present: { problem: 'not read yet' }, entries: [], timelines: [] };
+  const outbox = openOutbox(exec, out);
+  const recordStatus = async (): Promise<void> => {
+    const at = monotonicMs();
+    findings.present = await observeRegion(resource, exec);
+    writeRecord(findings, at);
+    outbox.collect(listEventFacts(findings), readCorosync()?.name ?? '');
+  };
+  const stopped = new AbortController();
+  const repeat = (task: () => Promise<void>, selectPause = () => intervalMs) =>
+    repeatTask(task, selectPause, { err, signal: stopped.signal });
+  await Promise.all([
+    repeat(recordStatus, () =>
+      'region' in findings.present && !findings.present.region.writable ? changeIntervalMs : intervalMs,
+    ),
+    ...[createHistoryTask(findings, exec), createFenceTask(findings, exec, err), outbox.deliver].map((task) =>
+      repeat(task),
+    ),
+    waitForStopSignal().then(() => stopped.abort()),
+  ]);
+  return 0;
+}
+
+/** An error is logged once and ends no task: a full disk must not stop the event that reports it. */
+async function repeatTask(
+  task: () => Promise<void>,
+  selectPause: () => number,
+  { err, signal }: Pick<Output, 'err'> & { signal: AbortSignal },
+): Promise<void> {
+  for (let last = ''; !signal.aborted;) {
+    const problem = await task().then(
+      () => '',
+      (error: unknown) => (error instanceof Error ? error.message : String(error)),
+    );
+    if (problem !== '' && problem !== last) err(`cfha status: ${cleanLine(problem)}\n`);
+    last = problem;
+    await sleep(selectPause(), undefined, { signal }).catch(() => undefined);
   }
 }
 
-const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
+function readCorosync() {
+  const text = readText('/etc/corosync/corosync.conf');
+  return text === undefined ? undefined : readCorosyncConf(text);
+}
 
-/** Returns the record as of now. */
-async function readStatus(resource: string | undefined, exec: Exec): Promise<StatusRecord> {
-  const at = monotonicMs();
+async function observeRegion(resource: string | undefined, exec: Exec): Promise<Findings['present']> {
   try {
-    const view = await readRegion(exec, resource);
+    const cib = readCibadminOutput(await queryCib(exec));
+    const view = buildRegionView(cib, resource, timeOfDayMs());
     const [facts, node] = await Promise.all([collectStatusFacts(view, exec), readLocalName(exec)]);
-    const text = readText(corosyncConfFile);
-    const corosync = text === undefined ? undefined : readCorosyncConf(text);
-    return { at, region: buildRegionRecord(view, facts, { node, corosync }) };
+    const region = buildRegionRecord(view, facts, { node, corosync: readCorosync() });
+    return { cib, view, node, region, state: facts.state, warnings: judgeRegion(view, facts).warnings };
   } catch (error) {
     if (!(error instanceof UnreadableAnswer)) throw error;
-    return { at, problem: error.message };
+    return { problem: error.message };
   }
+}
+
+function writeRecord({ present, entries, timelines }: Findings, at: number): void {
+  const events = entries.slice(-maxRecordedEvents).map(describeEntry);
+  const record = { at, events, timelines, ...('region' in present ? { region: present.region } : present) };
+  replaceFile(statusRecordFile, formatStatusRecord(record), { uid: 0, gid: 0, mode: 0o644 });
+}
+
+function listEventFacts({ present, entries }: Findings): EventFacts {
+  const common = { entries, nowMs: timeOfDayMs() };
+  if ('problem' in present) {
+    const node = hostname();
+    const problem = {
+      code: 'CLUSTER_SILENT',
+      node,
+      says: `${node}: ${present.problem}`,
+      todo: `pcs cluster start ${node}`,
+    };
+    return { ...common, node, reporter: undefined, problems: [problem] };
+  }
+  const { view, node, region, warnings } = present;
+  const reporter = (primaryOf(view) ?? view.nodes.find(({ online }) => online))?.name ?? node;
+  return {
+    ...common,
+    node,
+    reporter,
+    isServerSilent: present.state === undefined,
+    problems: [...region.problems, ...warnings],
+  };
+}
+
+/** Returns the task that reads the logs: after each change of the nodes, once more for lines that are logged late, and each hour. */
+function createHistoryTask(findings: Findings, exec: Exec): () => Promise<void> {
+  let last = { state: '', readMs: timeOfDayMs() - retentionMs, dueMs: 0 };
+  return async () => {
+    const { present } = findings;
+    if ('problem' in present) return;
+    const state = JSON.stringify([
+      present.region.nodes,
+      present.view.vip,
+      present.region.fencing.last,
+      present.state?.server.timeline,
+    ]);
+    if (state === last.state && monotonicMs() < last.dueMs) return;
+    const readMs = timeOfDayMs();
+    const { entries, save } = await readOwnHistory(present, last.readMs - hourMs, exec);
+    findings.entries = entries;
+    last = { ...last, state, dueMs: monotonicMs() + (state === last.state ? hourMs : 4 * intervalMs) };
+    save();
+    last.readMs = readMs;
+    findings.timelines = (await readTimelineEnds(present, exec)) ?? findings.timelines;
+  };
+}
+
+/** Returns the task that tests fencing. The test waits while a node is absent or no primary serves, because a real fencing may need the device. */
+function createFenceTask(findings: Findings, exec: Exec, log: Output['err']): () => Promise<void> {
+  const findQuiet = ({ present }: Findings): Observation | undefined =>
+    'region' in present && present.region.writable && present.view.nodes.every(({ online }) => online)
+      ? present
+      : undefined;
+  const prove = createFenceProver({ exec, log, mayQuery: () => findQuiet(findings) !== undefined });
+  return async () => {
+    const quiet = findQuiet(findings);
+    if (quiet !== undefined)
+      await prove(
+        listPowerQueries(
+          quiet.cib,
+          quiet.view.nodes.map(({ name }) => name),
+        ),
+      );
+  };
 }

@@ -6,25 +6,36 @@ import { isSynchronousStatus } from '../../meta/attributes.ts';
 import { isStreaming, primaryOf, valueOf, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { readAgentParameters } from '../status/agent-parameters.ts';
 import type { StandbyLag } from '../status/local-server.ts';
-import { judgeRegion, type FactsOutsideCib } from '../status/region-status.ts';
+import { judgeRegion, selectExitCode, type FactsOutsideCib } from '../status/region-status.ts';
+import { formatStatusJson } from '../status/status-json.ts';
+import { parseJson } from '../../lib/json.ts';
 
 /** What the record has besides the status. `node`: the name of this node. `corosync`: undefined if its file cannot be read. */
 type RecordSource = { readonly node: string; readonly corosync: CorosyncConf | undefined };
 
 export function buildRegionRecord(view: View, facts: FactsOutsideCib, { node, corosync }: RecordSource): RegionRecord {
-  const { code, todo, problems, notWritable, write } = judgeRegion(view, facts);
+  const status = judgeRegion(view, facts);
+  const { code, todo, problems, notWritable, write, rejoins } = status;
   const addresses = Object.fromEntries((corosync?.nodes ?? []).map(({ name, address }) => [name, address]));
   return {
     ...{ name: corosync?.name ?? '', node, port: readAgentParameters(view).pgport },
     writable: code !== 4,
     lossBytes: measurePossibleLoss(view, facts.lags),
     problems: notWritable === undefined ? problems : [{ code: notWritable, says: write, todo }, ...problems],
-    todo: code === 0 ? null : todo,
+    todo: selectExitCode(status) === 0 ? null : todo,
+    ...{ rejoins, status: parseJson(formatStatusJson(view, facts, status)), ...describeOwnNode(facts) },
     ...{ quorate: view.quorate, maintenance: view.maintenance },
     fencing: { enabled: view.stonith, devices: view.devices, last: describeFencing(facts) },
-    certificateExpiry: convertToSeconds(facts.local?.certificateExpiry),
     switchover: describeSwitchover(view),
     nodes: view.nodes.map((one) => buildNodeRecord(view, one, valueOfNode(addresses, one.name))),
+  };
+}
+
+function describeOwnNode({ local, drift, fenceProof }: FactsOutsideCib) {
+  return {
+    certificateExpiry: convertToSeconds(local?.certificateExpiry),
+    drift: drift?.length ?? null,
+    fenceProof: fenceProof ?? null,
   };
 }
 

@@ -1,7 +1,7 @@
 // The report of `cfha status`: whether clients can write, what a failure would lose, whether a failover works, what to do.
 import type { FenceEvent } from '../../lib/pacemaker/fence-history.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
-import type { Problem, ProblemCode } from '../../meta/status-problems.ts';
+import type { Problem, ProblemCode, Warning } from '../../meta/status-problems.ts';
 import type { LocalReplication, StandbyLag } from './local-server.ts';
 import { findOngoingChange, type OngoingChange } from './ongoing-change.ts';
 import { formatBytes, listRejoins, type RejoinProgress } from './rejoin-progress.ts';
@@ -17,6 +17,8 @@ import {
 } from '../../lib/pacemaker/cib/region-view.ts';
 import { describeLostPrimary, predictReaction, type ServerStates } from './pause-end.ts';
 import { judgeWritability, type Writability } from './writability.ts';
+import type { FenceProof } from '../../lib/pacemaker/fence-device.ts';
+import type { HealthState } from '../../lib/postgres/server/health-state.ts';
 
 /** Exit code of `cfha status`. 0: healthy; 3: writable, but a failover would fail or lose data; 4: not writable. */
 export type StatusExitCode = 0 | 3 | 4;
@@ -34,11 +36,21 @@ export type FactsOutsideCib = {
   readonly silent?: Readonly<Record<string, string>> | undefined;
   /** The role of PostgreSQL on each node; read in maintenance mode only. */
   readonly servers?: ServerStates | undefined;
+  /** The slots, the archive and the warnings of the server on this node. */
+  readonly state?: HealthState | undefined;
+  readonly warnings?: readonly Warning[] | undefined;
+  /** The settings of the region file that another file overrides on this node. */
+  readonly drift?: readonly string[] | undefined;
+  readonly fenceProof?: FenceProof | undefined;
   readonly now: Date;
 };
 
 export type RegionStatus = {
+  /** Without the warnings, which hold up no switchover. */
   readonly code: StatusExitCode;
+  readonly warnings: readonly Warning[];
+  /** One line for each logical slot, if this node has the primary. */
+  readonly feeds: readonly string[];
   /** The failover, switchover or restart that is under way. */
   readonly change: OngoingChange | undefined;
   /** What prevents clients from writing; undefined if they can write. */
@@ -62,9 +74,13 @@ export function judgeRegion(view: View, facts: FactsOutsideCib): RegionStatus {
   const write = judgeRegionWritability(view, facts);
   const change = findOngoingChange(view, facts);
   const problems = findFailoverProblems(view, facts, change);
+  const warnings = [...(facts.warnings ?? []), ...(verifiesCertificates(view) ? [] : findExpiry(facts))];
   const code = write.yes ? (problems.length === 0 ? 0 : 3) : 4;
   return {
-    ...{ code, change, problems, notWritable: write.code },
+    ...{ code, change, problems, warnings, notWritable: write.code },
+    feeds: (facts.state?.slots ?? []).flatMap(({ name, backlogBytes }) =>
+      backlogBytes === null ? [] : `${name}, backlog ${formatBytes(backlogBytes)}`,
+    ),
     pause: describePause(view, facts.now),
     scheduled: describeScheduledSwitchover(view, facts.now),
     write: write.says,
@@ -72,12 +88,17 @@ export function judgeRegion(view: View, facts: FactsOutsideCib): RegionStatus {
     failover: problems.length === 0 ? [describeReadyFailover(view, facts)] : problems.map(({ says }) => says),
     nodes: view.nodes.map((node) => formatNode(view, node, facts.lags)),
     rejoins: listRejoins(view, facts.now),
-    todo: selectAdvice(problems, code),
+    todo: selectAdvice(code === 4 ? problems : [...problems, ...warnings], code),
   };
 }
 
+/** Returns the exit code of `cfha status`, which is never 0 while an alert would fire. */
+export function selectExitCode({ code, warnings }: RegionStatus): StatusExitCode {
+  return code === 0 && warnings.length > 0 ? 3 : code;
+}
+
 /** Returns the remedy of the worst problem that has one. */
-function selectAdvice(problems: readonly Problem[], code: StatusExitCode): string {
+function selectAdvice(problems: readonly (Problem | Warning)[], code: StatusExitCode): string {
   const worst = problems.find(({ todo }) => todo !== '');
   return worst?.todo ?? (code === 0 ? 'nothing' : 'cfha explain, on the node of the primary');
 }
@@ -208,8 +229,9 @@ function findFailoverProblems(
       says: `no: the fence device ${id} does not answer`,
       todo: `find the cause in pacemaker.log and repair it; then pcs stonith cleanup ${id}`,
     })),
+    ...findProofProblems(facts),
     ...findFencingProblem(facts.fencing),
-    ...findCertificateProblem(view, facts),
+    ...(verifiesCertificates(view) ? findExpiry(facts) : []).map((one) => ({ ...one, says: `unsure: ${one.says}` })),
     ...objectIf(
       hasUnlimitedSlots(view, facts.local),
       'SLOTS_UNLIMITED',
@@ -271,6 +293,16 @@ function listUnusedSlots(local: LocalReplication | undefined): string {
   return local?.role === 'standby' ? local.slots.strays.join(', ') : '';
 }
 
+function findProofProblems({ fenceProof }: FactsOutsideCib): readonly Problem[] {
+  const todo = 'correct the fence device (journalctl -t cfha-status), then on each node: systemctl restart cfha-status';
+  return (fenceProof?.failures ?? []).map(({ node, says }) => ({
+    code: 'FENCE_PROOF_FAILED',
+    node,
+    says: `no: ${says}`,
+    todo,
+  }));
+}
+
 function findFencingProblem(fencing: FactsOutsideCib['fencing']): readonly Problem[] {
   const last = findLastFencing(fencing);
   if (last?.status !== 'failed') return [];
@@ -282,15 +314,17 @@ function findFencingProblem(fencing: FactsOutsideCib['fencing']): readonly Probl
 const certificateWarningMs = 30 * 86_400_000;
 
 /** An expired certificate ends no connection, but standbys that verify it cannot connect again. */
-function findCertificateProblem({ parameters }: View, { local, now }: FactsOutsideCib): readonly Problem[] {
+const verifiesCertificates = ({ parameters }: View): boolean =>
+  /sslmode=verify-(ca|full)/.test(parameters['primary_conninfo_opt'] ?? '');
+
+function findExpiry({ local, now }: FactsOutsideCib): readonly (Problem & Warning)[] {
   const expiry = local?.certificateExpiry;
-  const isVerified = /sslmode=verify-(ca|full)/.test(parameters['primary_conninfo_opt'] ?? '');
-  if (!isVerified || expiry === undefined || expiry.getTime() - now.getTime() > certificateWarningMs) return [];
+  if (expiry === undefined || expiry.getTime() - now.getTime() > certificateWarningMs) return [];
   const date = expiry.toISOString().slice(0, 10);
   return [
     {
       code: 'CERTIFICATE_EXPIRES',
-      says: `unsure: the TLS certificate of this node's server is valid until ${date}; after that, standbys and clients cannot verify it`,
+      says: `the TLS certificate of this node's server is valid until ${date}; after that, standbys and clients cannot verify it`,
       todo: 'renew it: cfha certificates REGION.yaml --renew, then cfha bootstrap REGION.yaml',
     },
   ];
@@ -312,21 +346,4 @@ function formatRole({ online, standby, role }: NodeView): string {
   if (!online) return 'offline';
   if (standby) return 'in standby';
   return role === 'Promoted' ? 'primary' : role === 'Unpromoted' ? 'standby' : 'stopped';
-}
-
-export function formatStatus({ change, pause, scheduled, write, loss, failover, nodes, todo }: RegionStatus): string {
-  const [why = '', ...more] = failover;
-  return [
-    ...(change === undefined ? [] : [`Under way:              ${change.says}`]),
-    ...pause.map((line, n) => `${n === 0 ? 'Paused:                 ' : '                        '}${line}`),
-    ...(scheduled === undefined ? [] : [`Scheduled switchover:   ${scheduled}`]),
-    `Writable:               ${write}`,
-    `Lost on a failure now:  ${loss}`,
-    `Failover works:         ${why}`,
-    ...more.map((line) => `                        ${line}`),
-    `To do:                  ${todo}`,
-    '',
-    ...nodes,
-    '',
-  ].join('\n');
 }

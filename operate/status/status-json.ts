@@ -1,46 +1,13 @@
 // The JSON object of `cfha status --json`: figures and codes, with the sentences for an administrator beside them.
 import { primaryOf, valueOf, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
-import { parseJson } from '../../lib/json.ts';
-import type { FactsOutsideCib, RegionStatus } from './region-status.ts';
-
-/** The object, as far as `cfha status --watch` reads it. */
-export type StatusObject = {
-  readonly code: number;
-  readonly writable: boolean;
-  readonly not_writable: string | null;
-  readonly primary: string | null;
-  readonly address: string | null;
-  readonly loss_bytes: number | null;
-  readonly change: { readonly phase: string; readonly node: string } | null;
-  readonly problems: readonly { readonly code: string; readonly node: string | null; readonly says: string }[];
-  readonly nodes: readonly {
-    readonly name: string;
-    readonly online: boolean;
-    readonly answers: boolean;
-    readonly role: string | null;
-    readonly in_standby: boolean;
-    readonly status: string | null;
-    readonly data_status: string | null;
-    readonly lag_bytes: number | null;
-    readonly failures: number | string;
-  }[];
-  readonly todo: string;
-};
-
-/** Reads the output of `cfha status --json`, perhaps of another version; undefined if it is no report. */
-export function parseStatusJson(text: string): StatusObject | undefined {
-  const value = parseJson(text) as Partial<StatusObject> | null | undefined;
-  return typeof value?.code === 'number' && Array.isArray(value.nodes) && Array.isArray(value.problems)
-    ? (value as StatusObject)
-    : undefined;
-}
+import { selectExitCode, type FactsOutsideCib, type RegionStatus } from './region-status.ts';
 
 /** Returns the object as text. The keys are documented in docs/day-two.md, and remain. A missing value is `null`. */
 export function formatStatusJson(view: View, facts: FactsOutsideCib, status: RegionStatus): string {
-  const { code, change, problems, notWritable, rejoins, todo } = status;
+  const { change, problems, warnings, notWritable, rejoins, todo } = status;
   const object = {
-    code,
+    code: selectExitCode(status),
     writable: notWritable === undefined,
     not_writable: notWritable,
     failover_ready: problems.length === 0,
@@ -54,6 +21,10 @@ export function formatStatusJson(view: View, facts: FactsOutsideCib, status: Reg
       says,
       todo: remedy,
     })),
+    warnings,
+    feeds: facts.state?.slots.flatMap(({ name, active, backlogBytes }) =>
+      backlogBytes === null ? [] : { slot: name, connected: active, backlog_bytes: backlogBytes },
+    ),
     nodes: view.nodes.map((node) => describeNode(view, node, facts)),
     quorate: view.quorate,
     maintenance: view.maintenance,
@@ -62,6 +33,7 @@ export function formatStatusJson(view: View, facts: FactsOutsideCib, status: Reg
       enabled: view.stonith,
       devices: view.devices.map(({ id, failed }) => ({ id, answers: !failed })),
       last: describeLastFencing(facts),
+      tested: formatTime(facts.fenceProof?.atMs),
     },
     rejoins,
     todo,

@@ -1,5 +1,5 @@
 // Finds what has changed between two reports of `cfha status --json`. Pure.
-import type { StatusObject } from '../status/status-json.ts';
+import type { StatusObject } from '../observation/status-object.ts';
 
 /** Returns one sentence for each change; empty for the first report. */
 export function describeChanges(before: StatusObject | undefined, after: StatusObject): readonly string[] {
@@ -29,7 +29,7 @@ function describeStep(before: StatusObject, { change }: StatusObject): readonly 
     : [`${change.phase} of ${change.node} has started`];
 }
 
-function listProblems({ problems }: StatusObject): readonly string[] {
-  const named = problems.map(({ code, node }) => (node === null ? code : `${code}, ${node}`));
+function listProblems({ problems, warnings }: StatusObject): readonly string[] {
+  const named = [...problems, ...warnings].map(({ code, node }) => (node === null ? code : `${code}, ${node}`));
   return [...new Set(named)].filter((problem) => !problem.startsWith('CHANGE_UNDER_WAY'));
 }

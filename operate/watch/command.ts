@@ -1,7 +1,7 @@
 // cfha status --watch: reads the status of each region every second, and redraws it in place.
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import type { Screen } from '../../lib/host/screen.ts';
-import type { StatusObject } from '../status/status-json.ts';
+import type { StatusObject } from '../observation/status-object.ts';
 import { describeChanges } from './changes.ts';
 import { formatScreen, type WatchedRegion, type WatchEvent } from './screen.ts';
 
@@ -17,7 +17,12 @@ const maxEvents = 500;
 export async function watchStatusCommand(sources: readonly StatusSource[], screen: Screen): Promise<0> {
   const regions = sources.map(({ name }): WatchedRegion => ({ name, report: undefined, problem: undefined, atMs: 0 }));
   const events: WatchEvent[] = [];
-  const draw = () => screen.draw(formatScreen(regions, events, { ...screen.size(), nowMs: timeOfDayMs() }));
+  let sortings = 0;
+  const draw = () => screen.draw(formatScreen(regions, events, { ...screen.size(), nowMs: timeOfDayMs(), sortings }));
+  screen.onKey('s', () => {
+    sortings += 1;
+    draw();
+  });
   const reading = sources.map(() => false);
   const update = async ({ name, read }: StatusSource, n: number): Promise<void> => {
     const before = regions[n];

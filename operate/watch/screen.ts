@@ -1,7 +1,7 @@
 // The screen of `cfha status --watch`, as lines for a terminal of any size. Pure.
 import { wrapWords } from '../../lib/host/text-box.ts';
 import { formatBytes } from '../status/rejoin-progress.ts';
-import type { StatusObject } from '../status/status-json.ts';
+import { describeVerdict, type StatusObject } from '../observation/status-object.ts';
 
 export type WatchedRegion = {
   /** Empty for the region of this node. */
@@ -18,22 +18,32 @@ export type WatchEvent = { readonly atMs: number; readonly region: string; reado
 
 export type ScreenSize = { readonly columns: number; readonly rows: number };
 
-const verdicts: Readonly<Record<number, string>> = { 0: 'healthy', 3: 'no safe failover', 4: 'NOT WRITABLE' };
 const labelWidth = 12;
+
+const rankState = ({ problem, report }: WatchedRegion): number => (problem === undefined ? (report?.code ?? 0) : 3.5);
+
+/** Each press of the key `s` selects the next order. */
+const orders = [
+  ['as listed', () => 0],
+  ['worst first', (a: WatchedRegion, b: WatchedRegion) => rankState(b) - rankState(a)],
+  ['by name', (a: WatchedRegion, b: WatchedRegion) => a.name.localeCompare(b.name)],
+] as const;
 
 /** Returns at most `rows` lines: the state of one region, or one line for each of several, and below it the latest events. */
 export function formatScreen(
   regions: readonly WatchedRegion[],
   events: readonly WatchEvent[],
-  { columns, rows, nowMs }: ScreenSize & { readonly nowMs: number },
+  { columns, rows, nowMs, sortings = 0 }: ScreenSize & { readonly nowMs: number; readonly sortings?: number },
 ): readonly string[] {
   const [only] = regions;
+  const [order, compare] = orders[sortings % orders.length] ?? orders[0];
+  const keys = regions.length > 1 ? `s: sort (${order})  q: quit` : 'q: quit';
   const state =
     regions.length === 1 && only !== undefined
       ? formatRegion(only, columns, nowMs)
-      : regions.map((region) => formatRegionLine(region, nowMs));
+      : regions.toSorted(compare).map((region) => formatRegionLine(region, nowMs));
   const head = `cfha status --watch   ${formatTime(nowMs)}`;
-  const top = [`${head}${'q: quit'.padStart(Math.max(8, columns - head.length))}`, '', ...state, ''].slice(0, rows);
+  const top = [`${head}${keys.padStart(Math.max(8, columns - head.length))}`, '', ...state, ''].slice(0, rows);
   const latest = events.slice(-Math.max(0, rows - top.length)).toReversed();
   const recorded = latest.map(({ atMs, region, says }) =>
     [formatTime(atMs), regions.length > 1 ? region : '', says].filter((word) => word !== '').join('  '),
@@ -48,7 +58,7 @@ function formatTime(ms: number): string {
 
 function formatVerdict({ report, problem }: WatchedRegion): string {
   if (problem !== undefined) return 'NO ANSWER';
-  return report === undefined ? 'asking' : (verdicts[report.code] ?? `exit code ${report.code}`);
+  return report === undefined ? 'asking' : describeVerdict(report);
 }
 
 function formatRegionLine(region: WatchedRegion, nowMs: number): string {
@@ -60,10 +70,12 @@ function describeRegion({ report, problem, atMs }: WatchedRegion, nowMs: number)
     return report === undefined ? problem : `${problem} (last answer ${countSeconds(atMs, nowMs)} ago)`;
   if (report === undefined) return '';
   const primary = report.primary === null ? 'no primary' : `primary ${report.primary}`;
+  if (report.change !== null) return `${primary}; ${report.change.phase} of ${report.change.node}`;
   return report.todo === 'nothing' ? primary : `${primary}; ${report.todo}`;
 }
 
-function formatRegion(region: WatchedRegion, columns: number, nowMs: number): readonly string[] {
+/** Returns the lines of one region. */
+export function formatRegion(region: WatchedRegion, columns: number, nowMs: number): readonly string[] {
   const { name, report, problem, atMs } = region;
   const stale = problem === undefined || report === undefined ? '' : `; the rest is ${countSeconds(atMs, nowMs)} old`;
   const rows: readonly Row[] = [
@@ -79,11 +91,12 @@ function formatRegion(region: WatchedRegion, columns: number, nowMs: number): re
 
 type Row = readonly [label: string, text: string];
 
-function listRows({ loss_bytes: loss, problems, todo, ...report }: StatusObject): readonly Row[] {
+function listRows({ loss_bytes: loss, problems, warnings, todo, ...report }: StatusObject): readonly Row[] {
   return [
     ['Writable', describeWritability(report)],
     ['Would lose', loss === null ? 'unknown' : `${formatBytes(loss)} and the writes of the failure itself`],
     ...problems.map(({ code, says }): Row => ['Problem', `${says.replace(/^(no|not yet|unsure): /, '')} (${code})`]),
+    ...warnings.map(({ code, says }): Row => ['Warning', `${says} (${code})`]),
     ['To do', todo],
   ];
 }

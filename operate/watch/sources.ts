@@ -1,12 +1,13 @@
-// Where `cfha status --watch` reads the status of a region: on this node, or over ssh on the first node that answers.
+// Where `cfha status --watch` reads the status of a region: on this node, or from another host.
 import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
 import { spawnExec } from '../../lib/host/processes/spawn.ts';
 import { readRegion } from '../command-run.ts';
-import { queryRegion, type RemoteRegion } from '../observation/remote-status.ts';
+import type { RemoteRegion } from '../observation/remote-status.ts';
 import { collectStatusFacts } from '../status.ts';
 import { judgeRegion } from '../status/region-status.ts';
-import { formatStatusJson, parseStatusJson } from '../status/status-json.ts';
+import { formatStatusJson } from '../status/status-json.ts';
 import type { StatusAnswer, StatusSource } from './command.ts';
+import { parseStatusJson } from '../observation/status-object.ts';
 
 export function createLocalSource(resource: string | undefined): StatusSource {
   const exec = spawnExec();
@@ -25,7 +26,7 @@ export function createLocalSource(resource: string | undefined): StatusSource {
 
 export function createRemoteSource(region: RemoteRegion): StatusSource {
   const read = async () => {
-    const answer = await queryRegion(region, ['--json']);
+    const answer = await region.query(true);
     return 'problem' in answer ? answer : toAnswer(answer.stdout);
   };
   return { name: region.name, read };

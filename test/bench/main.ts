@@ -9,11 +9,13 @@ import { missed, reportTable, type Report } from './figures.ts';
 import { benchBootstrap } from './bootstrap.ts';
 import { benchMonitor } from './monitor.ts';
 import { benchRejoin } from './rejoin.ts';
+import { benchServe } from './serve.ts';
 
 const usage = `scripts/bench NAME [--json] [--rounds 20] [--name bench] [--running] [--keep] [--sizes 1,5,20] [--diverged 1]
 
   bootstrap    from bare servers to a healthy region: seconds, goal by goal (as many rounds as --rounds, 1 if not given)
   monitor      the steady monitor: wall and CPU time on primary and standby, and processes started
+  serve        the endpoint at 1000 requests a second (for as many seconds as --rounds), and while its server hangs
   rejoin       a diverged former primary until it streams: rewound by our agent, cloned by hand (on this machine)
 
   --json       one object: {"bench": …, "figures": [{"name", "unit", "ours", "upstream", "ratio", "n", "goal"?, "met"?}]}
@@ -31,6 +33,7 @@ type Bench = (options: Options) => Promise<Report>;
 const benches: Readonly<Record<string, Bench>> = {
   bootstrap: onBare(benchBootstrap),
   monitor: onStage(benchMonitor),
+  serve: onStage(benchServe),
   rejoin: ({ sizes, diverged }) =>
     benchRejoin({ gigabytes: sizes.split(',').map(Number), megabytes: Number(diverged), say }),
 };

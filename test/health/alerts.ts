@@ -38,6 +38,8 @@ const states: Readonly<Record<string, Findings>> = {
     { ...db1, state: { ...primaryState, archive: { archived: 1, failed: 9, archivedAt: 10, failedAt: 20 } } },
     db2,
   ],
+  CfhaFeedStopped: [{ ...db1, state: { ...primaryState, slots: [{ ...slot, active: false, backlogBytes: 8 }] } }, db2],
+  CfhaSettingsDrift: [{ ...db1, ...inRegion({ drift: 1 }) }, db2],
   // The time of these evaluations starts at 1970.
   CfhaCertificateExpires: [{ ...db1, ...inRegion({ certificateExpiry: 29 * 86_400 }) }, db2],
   ...Object.fromEntries(

@@ -195,6 +195,10 @@ export const parts: readonly Part[] = [
     minutes: [30, 60],
     shared: true,
   }),
+  suite('daytwo', 'status, checks, alerts, history, events and reports in provoked states; balancers and clients', {
+    minutes: [30, 180],
+    shared: true,
+  }),
   suite('ansible', 'the Ansible role cfha, and the role ha_cluster beside it', { minutes: [0, 30], shared: true }),
   suite('reports', 'what broke other tools: every report played, what happened before and what happens now', {
     minutes: [30, 150],

@@ -22,7 +22,7 @@ export type Wanted = Readonly<{
 export async function offerPackages(layout: Layout, node: string, wanted: Wanted): Promise<void> {
   const { root } = nodeFiles(layout, node);
   const folder = join(layout.dir, 'packages', node);
-  await fetched({ ...wanted, folder, status: join(wanted.beside ?? root, 'var/lib/dpkg/status') });
+  await fetchPackages({ ...wanted, folder, status: join(wanted.beside ?? root, 'var/lib/dpkg/status') });
   const debs = readdirSync(folder).filter((name) => name.endsWith('.deb'));
   const index = await Promise.all(debs.map((name) => stanza(join(folder, name))));
   writeFileSync(join(folder, 'Packages'), index.join('\n'));
@@ -37,7 +37,7 @@ export async function offerPackages(layout: Layout, node: string, wanted: Wanted
 type Fetching = Wanted & Readonly<{ folder: string; /** dpkg's, of the node. */ status: string }>;
 
 /** The packages lie in the folder afterwards, and no others. */
-async function fetched({ suite, names, folder, status }: Fetching): Promise<void> {
+export async function fetchPackages({ suite, names, folder, status }: Fetching): Promise<void> {
   const state = `${folder}.apt`;
   rmSync(folder, { recursive: true, force: true });
   for (const dir of ['lists/partial', 'archives/partial']) mkdirSync(join(state, dir), { recursive: true });

@@ -8,7 +8,6 @@ import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
 import { formatSize } from '../../lib/host/size-text.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import { programVersion } from '../../meta/program-version.ts';
-import { formatHistoryJson } from '../../operate/history/report.ts';
 import { readRegionHistory } from '../../operate/history/command.ts';
 import { findDiagnosis } from '../diagnosis/command.ts';
 import { runScript, type ReachableHosts } from '../hosts.ts';
@@ -18,6 +17,7 @@ import { formatFirstPage, selectLogSpans } from './contents.ts';
 import { createBundleScript } from './node-script.ts';
 import { listConfiguredSecrets, readSecretFile, redactSecrets } from './secrets.ts';
 import { formatTar, type BundleFile } from './tar.ts';
+import { answersName, collectAnswers } from './answers.ts';
 
 export type ReportOptions = {
   /** The path of the region file; undefined: only this node was opened. */
@@ -49,20 +49,24 @@ export async function reportCommand(
     selectLogSpans(history.entries, now.getTime()),
   );
   err('cfha: examining the region, and collecting its logs\n');
-  const [diagnosis, ...parts] = await Promise.all([
+  const [{ diagnosis, checks }, ...parts] = await Promise.all([
     findDiagnosis(reached, file, resource),
     ...reached.names.map((node) => collectNodeFiles(reached, node, script)),
   ]);
   const secrets = [...listConfiguredSecrets(history.cib), ...parts.flatMap((part) => part.secrets)];
   const files = parts.flatMap((part) => part.files);
-  const status = files.find(({ name, text }) => name.endsWith('/status.txt') && text.includes('Writable:'))?.text;
+  const answers = collectAnswers({ ...history, now, files, diagnosis, checks });
+  const status = answers.status.parts[0]?.text;
   const page = formatFirstPage({ ...history, region, now, version: programVersion, diagnosis, status });
+  const redact = (text: string): string => cleanLines(redactSecrets(text, secrets));
   const all = [
-    { name: 'README.txt', text: page },
-    { name: 'diagnosis.json', text: `${JSON.stringify(diagnosis)}\n` },
-    { name: 'history.json', text: formatHistoryJson(history.entries) },
-    ...files,
-  ].map(({ name, text }) => ({ name, text: cleanLines(redactSecrets(text, secrets)) }));
+    ...[{ name: 'README.txt', text: page }, ...files].map(({ name, text }) => ({ name, text: redact(text) })),
+    // Each text is redacted alone, so that the file remains JSON.
+    {
+      name: answersName,
+      text: JSON.stringify(answers, (_, value: unknown) => (typeof value === 'string' ? redact(value) : value)),
+    },
+  ];
   const stamp = now.toISOString().slice(0, 16).replaceAll(/[-:]/g, '').replace('T', '-');
   const folder = ['cfha-report', region, stamp].filter((word) => word !== '').join('-');
   const path = resolve(output ?? `${folder}.tar.gz`);

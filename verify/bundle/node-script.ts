@@ -52,6 +52,7 @@ for file in "$passfiles" "$(getent passwd "$user" | cut -d : -f 6)/.pgpass"; do
   [ -z "$file" ] || echo "secret $(as_user "$user" timeout 5 head -c 20000 "$file" 2>/dev/null | base64 -w0)"
 done
 take status.txt timeout 20 cfha status
+take status.json timeout 20 cfha status --json
 take explain.txt timeout 20 cfha explain
 take facts.json timeout 20 cfha explain --facts
 take cluster.txt timeout 10 crm_mon -Afr -1

@@ -3,8 +3,12 @@ import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import type { ReachableHosts } from '../hosts.ts';
 import { collectFacts } from '../static/facts-collection.ts';
-import { diagnoseRegion, type Diagnosis } from './diagnosis.ts';
+import { diagnoseRegion, type Diagnosis, type Observation } from './diagnosis.ts';
 import { formatDiagnosis } from './text.ts';
+import { predictNodeLosses } from './node-loss.ts';
+import { parseStatusJson } from '../../operate/observation/status-object.ts';
+import type { JudgedCheck } from '../static/check.ts';
+import { judgeStaticChecks } from '../static/checks.ts';
 
 export type DiagnoseOptions = {
   /** The path of the region file; undefined: only this node was opened. */
@@ -19,7 +23,7 @@ export async function diagnoseCommand(
   hosts: ReachableHosts,
   { out }: Pick<Output, 'out'>,
 ): Promise<0 | 1> {
-  const diagnosis = await findDiagnosis(hosts, file, resource);
+  const { diagnosis } = await findDiagnosis(hosts, file, resource);
   out(json ? `${JSON.stringify(diagnosis)}\n` : formatDiagnosis(diagnosis));
   return diagnosis.first === undefined ? 0 : 1;
 }
@@ -29,14 +33,38 @@ export async function findDiagnosis(
   hosts: ReachableHosts,
   file: string | undefined,
   resource: string | undefined,
-): Promise<Diagnosis> {
+): Promise<{ readonly diagnosis: Diagnosis; readonly checks: readonly JudgedCheck[] }> {
   try {
-    const facts = await collectFacts(hosts, resource);
-    return diagnoseRegion({ ...facts, drift: undefined }, file, new Date());
+    const facts = { ...(await collectFacts(hosts, resource)), drift: undefined };
+    const reached = { ...hosts, names: facts.nodes.map(({ node }) => node) };
+    const [reported, losses] = await Promise.all([
+      readNodeStatus(reached, facts.cib.view.resource),
+      predictNodeLosses(reached, facts.cib.view),
+    ]);
+    return {
+      diagnosis: { ...diagnoseRegion({ ...facts, reported }, file, new Date()), losses },
+      checks: judgeStaticChecks(facts),
+    };
   } catch (error) {
     if (!(error instanceof UnreadableAnswer)) throw error;
-    return describeStoppedCluster(error.message);
+    return { diagnosis: describeStoppedCluster(error.message), checks: [] };
   }
+}
+
+/** Returns the problems and warnings of `cfha status` on all nodes. Some of them only the node itself finds. */
+async function readNodeStatus({ names, run }: ReachableHosts, resource: string): Promise<readonly Observation[]> {
+  const results = await Promise.all(
+    names.map((name) => run(name, { argv: ['cfha', 'status', '--json', resource], timeoutMs: 20_000 })),
+  );
+  return results
+    .flatMap(({ stdout }) => parseStatusJson(stdout) ?? [])
+    .flatMap(({ problems, warnings }) => [...problems, ...warnings])
+    .map(({ code, says, node, todo }) => ({
+      code,
+      says,
+      node: node ?? undefined,
+      command: todo === '' ? undefined : todo,
+    }));
 }
 
 /** Without a configuration of the cluster, no other step can be judged. */

@@ -21,19 +21,26 @@ export type JudgedStep = Pick<DiagnosisStep, 'section' | 'says'> & {
   readonly command: string | undefined;
 };
 
+/** Pacemaker's reaction to the loss of a node. */
+export type NodeLoss = { readonly node: string; readonly says: string };
+
+/** `reported`: what `cfha status` finds on the nodes themselves. */
+export type DiagnosisFacts = VerifyFacts & { readonly reported?: readonly Observation[] };
+
 export type Diagnosis = {
+  readonly losses?: readonly NodeLoss[];
   readonly steps: readonly JudgedStep[];
   /** The command to begin with; undefined if nothing is wrong. */
   readonly first: string | undefined;
 };
 
 /** `file`: the path of the region file; undefined without one. */
-export function diagnoseRegion(facts: VerifyFacts, file: string | undefined, now: Date): Diagnosis {
+export function diagnoseRegion(facts: DiagnosisFacts, file: string | undefined, now: Date): Diagnosis {
   const checks = judgeStaticChecks(facts);
   const status = judgeStatus(facts, now);
   const names = facts.cib.view.nodes.map(({ name }) => name);
   const observations = [
-    ...listStatusObservations(status),
+    ...listStatusObservations(status, facts.reported),
     ...checks
       .filter(isFailedCheck)
       .flatMap(({ code, evidence }) =>
@@ -68,11 +75,18 @@ function judgeStatus({ cib: { view }, nodes }: VerifyFacts, now: Date): RegionSt
   return judgeRegion(view, { local: undefined, fencing: undefined, silent: because, now });
 }
 
-function listStatusObservations({ notWritable, write, problems }: RegionStatus): readonly Observation[] {
+function listStatusObservations(
+  { notWritable, write, problems }: RegionStatus,
+  reported: readonly Observation[] = [],
+): readonly Observation[] {
   const isReported = notWritable === undefined || problems.some(({ code }) => code === notWritable);
   return [
     ...(isReported ? [] : [{ code: notWritable, says: write, node: undefined, command: undefined }]),
     ...problems.map(({ code, says, node, todo }) => ({ code, says, node, command: todo === '' ? undefined : todo })),
+    ...reported.filter(
+      (one, n) =>
+        ![...problems, ...reported.slice(0, n)].some(({ code, node }) => code === one.code && node === one.node),
+    ),
   ].map((one) => ({ ...one, says: one.says.replace(/^(no|not yet|unsure): /, '') }));
 }
 

@@ -23,13 +23,13 @@ export const diagnosisSteps: readonly DiagnosisStep[] = [
   {
     section: 'C.1',
     says: 'every standby receives and replays the primary’s WAL',
-    codes: ['STANDBYS_STREAM', 'REPLAY', 'APPLY_DELAY', 'HOT_STANDBY', 'WAL_SENDERS', 'STANDBY_DISCONNECTED', 'STANDBY_HINDERED'],
+    codes: ['STANDBYS_STREAM', 'REPLAY', 'APPLY_DELAY', 'HOT_STANDBY', 'WAL_SENDERS', 'STANDBY_DISCONNECTED', 'STANDBY_HINDERED', 'STANDBY_LAGGING'],
     command: 'cfha explain, on NODE',
   },
   {
     section: 'C.1',
     says: 'the WAL that a standby requests exists, in a slot or in the archive',
-    codes: ['ARCHIVE_WORKS', 'ARCHIVE_READABLE', 'SLOTS_ACTIVE', 'SLOTS_LIMITED', 'SLOTS_OF_STANDBYS', 'WAL_KEPT', 'SLOTS_UNLIMITED', 'SLOTS_UNUSED'],
+    codes: ['ARCHIVE_WORKS', 'ARCHIVE_READABLE', 'SLOTS_ACTIVE', 'SLOTS_LIMITED', 'SLOTS_OF_STANDBYS', 'WAL_KEPT', 'SLOTS_UNLIMITED', 'SLOTS_UNUSED', 'ARCHIVE_FAILING', 'SLOT_LOST', 'SLOT_NEARLY_LOST', 'FEED_STOPPED'],
     command: 'cfha check archive, on NODE',
   },
   {
@@ -65,7 +65,7 @@ export const diagnosisSteps: readonly DiagnosisStep[] = [
   {
     section: 'C.3',
     says: 'the nodes have the same settings, and run with them',
-    codes: ['SETTINGS_ALIKE', 'SETTINGS_OUTRANKED', 'SETTINGS_RUNNING'],
+    codes: ['SETTINGS_ALIKE', 'SETTINGS_OUTRANKED', 'SETTINGS_RUNNING', 'SETTINGS_DRIFT'],
     command: 'cfha bootstrap REGION --check',
   },
   {
@@ -83,7 +83,7 @@ export const diagnosisSteps: readonly DiagnosisStep[] = [
   {
     section: 'C.5',
     says: 'the cluster has quorum, and every node can be fenced',
-    codes: ['QUORUM_NOW', 'QUORUM_LOST', 'FENCING_ENABLED', 'FENCING_EVERY_NODE', 'FENCING_DEVICE', 'FENCING_ANSWERS', 'FENCING_OFF', 'FENCE_DEVICE_MISSING', 'FENCE_DEVICE_FAILED', 'FENCING_FAILED'],
+    codes: ['QUORUM_NOW', 'QUORUM_LOST', 'FENCING_ENABLED', 'FENCING_EVERY_NODE', 'FENCING_DEVICE', 'FENCING_ANSWERS', 'FENCING_OFF', 'FENCE_DEVICE_MISSING', 'FENCE_DEVICE_FAILED', 'FENCE_PROOF_FAILED', 'FENCING_FAILED'],
     command: 'pcs stonith status, on NODE',
   },
   {

@@ -7,13 +7,14 @@ const verdictMarks = { held: 'ok  ', broken: 'FAIL', unknown: '?   ' } as const;
 const terminalColumns = 80;
 const lineIndent = ' '.repeat(9);
 
-export function formatDiagnosis({ steps, first }: Diagnosis): string {
+export function formatDiagnosis({ steps, first, losses = [] }: Diagnosis): string {
   const broken = steps.filter(({ verdict }) => verdict === 'broken').length;
   const summary =
     first === undefined
       ? `No step of ${steps.length} found a problem.`
       : `${broken} of ${steps.length} steps found a problem. Begin with:\n  ${first}`;
-  return `${[...steps.flatMap(formatStep), '', summary].join('\n')}\n`;
+  const reactions = losses.map(({ node, says }) => cleanLine(`If ${node} were lost now: ${says}`));
+  return `${[...steps.flatMap(formatStep), '', ...reactions, summary].join('\n')}\n`;
 }
 
 /** Commands are not wrapped, so that they can be copied. */

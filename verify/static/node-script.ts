@@ -6,10 +6,11 @@ import { quoteConninfoValue } from '../../lib/postgres/client/conninfo.ts';
 import { parameters, type ParameterName } from '../../meta/parameters.ts';
 import type { CibFacts } from './facts.ts';
 import { agentSettings, checkedSettings } from './setting-names.ts';
-import { listFenceDevices, findNodeInDevice } from './cib-queries.ts';
+import { listFenceDevices } from './cib-queries.ts';
 import { weakPasswordsQuery } from './passwords-query.ts';
 import { collationQuery, collationScript, platformScript, tablespaceStateScript } from './platform-script.ts';
 import { buildPgOptions } from '../../lib/postgres/client/session-settings.ts';
+import { findNodeInDevice, formatFenceOptions } from '../../lib/pacemaker/fence-device.ts';
 
 export const serverFactsQuery = `SELECT json_build_object(
   'standby', pg_is_in_recovery(),
@@ -153,12 +154,6 @@ export function createScriptVariables(cib: CibFacts): Readonly<Record<string, st
     question: serverFactsQuery,
     collations: collationQuery,
   };
-}
-
-/** Returns the options that a fence agent reads from standard input, without Pacemaker's own. */
-export function formatFenceOptions(device: CibFacts['primitives'][number], plug: string, action: string): string {
-  const own = Object.entries(device.attributes).filter(([name]) => !name.startsWith('pcmk_') && name !== 'action');
-  return [...own, ['action', action], ['plug', plug]].map(([name, value]) => `${name ?? ''}=${value ?? ''}\n`).join('');
 }
 
 /** Returns the script that prints a node's facts. The script also queries each fence device for the power status of every node. */

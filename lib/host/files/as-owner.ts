@@ -96,3 +96,10 @@ export function expectWritableByRootOnly(path: string): void {
   if (process.geteuid?.() !== 0 || isWritableByRootOnly(path)) return;
   throw new Error(`${path} is in a directory that other users than root can change: root writes nothing there`);
 }
+
+/** Returns true for a file that only root can change or replace, so that root may execute it. */
+export function isRootsProgram(path: string): boolean {
+  const target = resolveTarget(path);
+  const file = lstatSync(target, { throwIfNoEntry: false });
+  return file?.uid === 0 && (file.mode & 0o022) === 0 && isWritableByRootOnly(path) && isWritableByRootOnly(target);
+}

@@ -49,3 +49,18 @@ export function stopUnitArgvs(unit: string): readonly Argv[] {
     ['systemctl', 'stop', `${unit}.service`],
   ];
 }
+
+/** Returns the command that runs a program outside the caller's sandbox, with the caller's input and output, and waits for its exit code. */
+export function runInOwnUnitArgv(argv: Argv, seconds: number): Argv {
+  return [
+    'systemd-run',
+    '--pipe',
+    '--wait',
+    '--collect',
+    '--quiet',
+    `--property=RuntimeMaxSec=${seconds}`,
+    '--property=LimitCORE=0',
+    '--',
+    ...argv,
+  ];
+}

@@ -29,6 +29,8 @@ export type SlotState = {
   readonly retainedBytes: number | null;
   /** How much WAL can still be written before the slot is lost, in bytes; null without a limit. */
   readonly safeBytes: number | null;
+  /** WAL that the subscriber of a logical slot has not confirmed, in bytes; null for a physical slot, and on a standby. */
+  readonly backlogBytes: number | null;
 };
 
 /** The counters of pg_stat_archiver. Times are in seconds since 1970; null if it never happened. */
@@ -102,11 +104,14 @@ export const healthStateSql = `with s as (select pg_is_in_recovery() as in_recov
  case when in_recovery then pg_is_wal_replay_paused() else false end as replay_paused,
  (select coalesce(json_agg(json_build_array(usename, application_name, client_addr, state, sync_state, sync_priority,
    greatest(pg_wal_lsn_diff(coalesce(written, received), flush_lsn), 0), greatest(pg_wal_lsn_diff(coalesce(written, received), replay_lsn), 0),
-   extract(epoch from replay_lag)) order by application_name, pid), '[]')::text from pg_stat_replication) as standbys,
+   extract(epoch from replay_lag)) order by application_name, pid), '[]')::text from pg_stat_replication
+   where pid not in (select active_pid from pg_replication_slots where slot_type = 'logical' and active)) as standbys,
  (select coalesce(json_agg(json_build_array(slot_name, active, wal_status is not distinct from 'lost',
-   greatest(pg_wal_lsn_diff(coalesce(written, received), restart_lsn), 0), safe_wal_size) order by slot_name), '[]')::text
+   greatest(pg_wal_lsn_diff(coalesce(written, received), restart_lsn), 0), safe_wal_size,
+   pg_wal_lsn_diff(written, confirmed_flush_lsn)) order by slot_name), '[]')::text
    from pg_replication_slots) as slots,
- (select json_build_array(archived_count, failed_count, extract(epoch from last_archived_time), extract(epoch from last_failed_time))::text
+ (select json_build_array(archived_count, failed_count, extract(epoch from last_archived_time), 
+   case when current_setting('archive_mode') <> 'off' then extract(epoch from last_failed_time) end)::text
    from pg_stat_archiver) as archive
  from s left join r on true`;
 
@@ -166,7 +171,14 @@ function readConnectedStandby(entry: unknown): ConnectedStandby {
 
 function readSlotState(entry: unknown): SlotState {
   const { text, number, flag } = readElements(entry);
-  return { name: text(0) ?? '', active: flag(1), lost: flag(2), retainedBytes: number(3), safeBytes: number(4) };
+  return {
+    name: text(0) ?? '',
+    active: flag(1),
+    lost: flag(2),
+    retainedBytes: number(3),
+    safeBytes: number(4),
+    backlogBytes: number(5),
+  };
 }
 
 function readArchiveState(entry: unknown): ArchiveState {

@@ -37,7 +37,8 @@ export function parseHistoryFile(text: string): readonly EarlierTimeline[] {
     const last = branches.at(-1);
     if (timeline < 1 || until === undefined || (last !== undefined && !isLaterTimeline({ timeline, until }, last)))
       throw new UnreadableAnswer(`a timeline history has the line ${JSON.stringify(line.slice(0, 100))}`);
-    return [...branches, { timeline, until }];
+    branches.push({ timeline, until });
+    return branches;
   }, []);
 }
 

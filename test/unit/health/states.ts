@@ -11,7 +11,7 @@ const server = {
   restartPending: false,
 };
 
-const slot = { name: 'db2', active: true, lost: false, retainedBytes: 0, safeBytes: 4_294_967_296 };
+const slot = { name: 'db2', active: true, lost: false, retainedBytes: 0, safeBytes: 4_294_967_296, backlogBytes: null };
 const archive = { archived: 12, failed: 1, archivedAt: 1_797_622_200, failedAt: 1_797_622_100 };
 
 export const primaryState: HealthState = {
@@ -44,6 +44,7 @@ export function findingWith(state: HealthState | undefined, more: Partial<Health
 export const regionRecord: RegionRecord = {
   ...{ name: 'region1', node: 'db1', port: 5432, writable: true, lossBytes: 0, problems: [], todo: null },
   ...{ quorate: true, maintenance: false, certificateExpiry: null, switchover: null },
+  ...{ rejoins: [], drift: 0, fenceProof: null, status: null },
   fencing: { enabled: true, devices: [{ id: 'fence-db1', failed: false }], last: null },
   nodes: [
     { ...{ name: 'db1', address: '10.0.0.11', online: true, role: 'primary' }, sync: null, failures: 0, rejoining: false },

@@ -1,16 +1,22 @@
 import { describe, expect, it } from '@jest/globals';
 import type { Result } from '../../../lib/host/processes/exec.ts';
-import { findWorstCode, remoteStatusCommand, type RemoteRegion } from '../../../operate/observation/remote-status.ts';
+import {
+  createSshRegion,
+  findWorstCode,
+  remoteStatusCommand,
+  type RemoteRegion,
+} from '../../../operate/observation/remote-status.ts';
 
 const answer = (code: number, stdout: string, stderr = ''): Result => ({ code, stdout, stderr });
 const dark: Result = { code: undefined, stdout: '', stderr: '', failure: 'timed out' };
 
 /** A region whose nodes give these answers. */
-const region = (name: string, answers: Readonly<Record<string, Result>>): RemoteRegion => ({
-  name,
-  nodes: Object.keys(answers),
-  run: (node) => Promise.resolve(answers[node] ?? dark),
-});
+const region = (name: string, answers: Readonly<Record<string, Result>>): RemoteRegion =>
+  createSshRegion({
+    region: name,
+    names: Object.keys(answers),
+    run: (node) => Promise.resolve(answers[node] ?? dark),
+  });
 
 async function show(regions: readonly RemoteRegion[], json = false) {
   const printed = { out: '', err: '' };
@@ -38,6 +44,9 @@ describe('cfha status with region files', () => {
       /^dc1 +healthy +primary db2\ndc2 +NOT WRITABLE +no primary; wait: no action is needed\n$/,
     );
   });
+
+  it('prefers a report with a warning to a healthy one', async () =>
+    expect((await show([region('dc1', { db1: answer(0, ''), db2: answer(3, '') })])).code).toBe(3));
 
   it('names the cause if no node answers', async () => {
     const found = await show([region('dc1', { db1: dark, db2: answer(255, '', 'Connection refused\n') })]);

@@ -4,11 +4,12 @@ import { unitName } from '../../../health/systemd-unit.ts';
 import type { Result } from '../../../lib/host/processes/exec.ts';
 import { listStateDifferences } from '../../../verify/drills/state-differences.ts';
 import { listFenceDevices } from '../../../verify/static/cib-queries.ts';
-import { formatFenceOptions, createNodeScript, createRestoreScript } from '../../../verify/static/node-script.ts';
+import { createNodeScript, createRestoreScript } from '../../../verify/static/node-script.ts';
 import { parseNodeFacts, parseConnectionTest } from '../../../verify/static/node-facts.ts';
 import type { ReachableHosts } from '../../../verify/hosts.ts';
 import { recordUndoScripts, runRecordedUndo } from '../../../verify/drills/undo.ts';
 import { facts } from './pretend-nodes.ts';
+import { formatFenceOptions } from '../../../lib/pacemaker/fence-device.ts';
 
 const { cib } = facts();
 

@@ -2,10 +2,10 @@
 import { readFamily } from '../../../lib/host/network/address.ts';
 import { quoted } from '../../../lib/host/processes/shell.ts';
 import { buildPgOptions } from '../../../lib/postgres/client/session-settings.ts';
-import { listFenceDevices, findNodeInDevice } from '../../static/cib-queries.ts';
-import { formatFenceOptions } from '../../static/node-script.ts';
+import { listFenceDevices } from '../../static/cib-queries.ts';
 import type { RegionSituation, RegionStep } from '../drill.ts';
 import { findAgreedPrimary, hasRebooted } from '../observation.ts';
+import { findNodeInDevice, formatFenceOptions } from '../../../lib/pacemaker/fence-device.ts';
 
 export function waitForFailover({ primary }: RegionSituation, seconds = 120): RegionStep {
   return {

@@ -1,8 +1,9 @@
 // Checks of fencing, which every failover needs.
 import { isTrue, readScore, readSeconds } from '../../../lib/pacemaker/cib/values.ts';
-import { listFenceDevices, readFencingProperty, findNodeInDevice } from '../cib-queries.ts';
+import { listFenceDevices, readFencingProperty } from '../cib-queries.ts';
 import type { CibFacts } from '../facts.ts';
 import { passIf, failIfProblems, createInapplicableJudgement, type Check } from '../check.ts';
+import { findNodeInDevice } from '../../../lib/pacemaker/fence-device.ts';
 
 const redHatPolicies = 'Red Hat, Support Policies for RHEL High Availability Clusters (articles/2881341)';
 

@@ -2,10 +2,11 @@ import { describe, expect, it } from '@jest/globals';
 import type { ChangePhase } from '../../../../operate/status/ongoing-change.ts';
 import { formatStatusJson } from '../../../../operate/status/status-json.ts';
 import { readExitReason } from '../../../../operate/status/exit-reason.ts';
-import { judgeRegion, formatStatus, type FactsOutsideCib } from '../../../../operate/status/region-status.ts';
+import { judgeRegion, type FactsOutsideCib } from '../../../../operate/status/region-status.ts';
 import type { FenceEvent } from '../../../../lib/pacemaker/fence-history.ts';
 import type { View } from '../../../../lib/pacemaker/cib/region-view.ts';
 import { aNodeView, aView, primary, standby } from '../pretend-view.ts';
+import { formatStatus } from '../../../../operate/status/status-text.ts';
 
 const slots = { count: 0, limit: '4GB', strays: [] };
 const now = new Date(1_764_050_012_000);

@@ -1,12 +1,12 @@
 import { describe, expect, it } from '@jest/globals';
-import type { StatusObject } from '../../../../operate/status/status-json.ts';
 import { describeChanges } from '../../../../operate/watch/changes.ts';
 import { formatScreen, type WatchedRegion } from '../../../../operate/watch/screen.ts';
+import type { StatusObject } from '../../../../operate/observation/status-object.ts';
 
 const node = { online: true, answers: true, in_standby: false, failures: 0, lag_bytes: null };
 const healthy: StatusObject = {
   ...{ code: 0, writable: true, not_writable: null, primary: 'db1', address: '10.77.0.100', loss_bytes: 0 },
-  ...{ change: null, problems: [], todo: 'nothing' },
+  ...{ change: null, problems: [], warnings: [], todo: 'nothing' },
   nodes: [
     { ...node, name: 'db1', role: 'primary', status: 'PRI', data_status: 'LATEST' },
     { ...node, name: 'db2', role: 'standby', status: 'HS:async', data_status: 'STREAMING|ASYNC', lag_bytes: 512 },
@@ -21,8 +21,9 @@ const failing: StatusObject = {
       code: 'CHANGE_UNDER_WAY',
       node: 'db1',
       says: 'not yet: db1 has left the cluster and is being fenced. After that, db2 is promoted',
+      todo: '',
     },
-    { code: 'NODE_OFFLINE', node: 'db1', says: 'no: db1 is not in the cluster' },
+    { code: 'NODE_OFFLINE', node: 'db1', says: 'no: db1 is not in the cluster', todo: '' },
   ],
 };
 const nowMs = new Date('2026-12-24T13:00:09').getTime();

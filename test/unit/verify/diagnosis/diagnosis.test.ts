@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import { statusProblems } from '../../../../meta/status-problems.ts';
+import { statusProblems, statusWarnings } from '../../../../meta/status-problems.ts';
 import { diagnoseRegion } from '../../../../verify/diagnosis/diagnosis.ts';
 import { diagnosisSteps } from '../../../../verify/diagnosis/steps.ts';
 import { formatDiagnosis } from '../../../../verify/diagnosis/text.ts';
@@ -22,7 +22,7 @@ function listBrokenSteps(of: VerifyFacts) {
 describe('the steps of a diagnosis', () => {
   it('name codes that exist, and every problem of cfha status', () => {
     const codes = diagnosisSteps.flatMap((step) => step.codes);
-    const known = [...staticChecks.map(({ code }) => code), ...Object.keys(statusProblems)];
+    const known = [...staticChecks.map(({ code }) => code), ...Object.keys({ ...statusProblems, ...statusWarnings })];
     expect(codes.filter((code) => !known.includes(code))).toEqual([]);
     expect(Object.keys(statusProblems).filter((code) => !codes.includes(code))).toEqual([]);
     expect(codes.toSorted()).toEqual([...new Set(codes)].toSorted());

@@ -1,0 +1,31 @@
+// The command that installs the endpoint, and the file from which the recorder reads the receiver of events.
+import type { Argv } from '../../lib/host/processes/exec.ts';
+import { monitoringFile } from '../../lib/pacemaker/status-record.ts';
+import { executablePath } from '../inventory/paths.ts';
+import { listAgentParameters, type RegionSpec } from '../region-file/schema.ts';
+
+export const monitoringUnits = ['cfha-serve.service', 'cfha-status.service'];
+
+export function installEndpointArgv(spec: RegionSpec): Argv {
+  const { port, allow, tls } = spec.monitoring ?? {};
+  const options = {
+    ...{
+      port,
+      allow: allow?.join(),
+      'server-port': spec.postgres.port,
+      socket: listAgentParameters(spec)['socketdir'],
+    },
+    ...(tls && { 'tls-cert': tls.cert, 'tls-key': tls.key, 'tls-client-ca': tls.client_ca }),
+  };
+  const words = Object.entries(options).flatMap(([name, value]) =>
+    value === undefined ? [] : [`--${name}`, String(value)],
+  );
+  return [executablePath, 'serve', '--install', ...words];
+}
+
+/** Returns no file without `monitoring`. The file also has the options and the hash of cfha, so that a change of either restarts the units. */
+export function listMonitoringFiles(spec: RegionSpec, executableHash: string) {
+  if (spec.monitoring === undefined) return [];
+  const content = `${JSON.stringify({ events: spec.monitoring.events, installed: [executableHash, ...installEndpointArgv(spec)] })}\n`;
+  return [{ path: monitoringFile, mode: '0600', owner: 'root', description: 'the settings of monitoring', content }];
+}

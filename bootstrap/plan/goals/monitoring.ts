@@ -1,0 +1,33 @@
+// The goal that the endpoint and the recorder run on each node. The goal needs `monitoring` in the region file.
+import type { RegionContext } from '../../context.ts';
+import { installEndpointArgv, monitoringUnits } from '../../files/monitoring.ts';
+import { getHostFacts, type HostFacts } from '../../look/facts.ts';
+import type { Goal } from '../goal.ts';
+import { isFileUpToDate, listMissingOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
+
+export function monitoringRunning(context: RegionContext): Goal[] {
+  const [file] = context.monitoringFiles;
+  if (file === undefined) return [];
+  const all = listNodeNames(context);
+  const listMissing = (host: HostFacts): readonly string[] => [
+    ...(isFileUpToDate(file, host) ? [] : [`${file.path} is missing or differs`]),
+    ...monitoringUnits
+      .filter((unit) => host.units[unit]?.active !== true || !host.units[unit].enabled)
+      .map((unit) => `${unit} does not run or is not enabled`),
+  ];
+  const goal: Goal = {
+    id: 'nodes/monitoring',
+    title: 'the endpoint and the recorder run on all nodes',
+    lacks: (facts) => listMissingOnNodes(all, facts, listMissing),
+    effects: () => ['the endpoint restarts: a load balancer that checks it may close the connections to that node'],
+    // The file comes last, because it marks the installation as complete.
+    commands: (facts) =>
+      all
+        .filter((name) => listMissing(getHostFacts(facts, name)).length > 0)
+        .flatMap((on) => [
+          { on, summary: `install ${monitoringUnits.join(' and ')}`, run: installEndpointArgv(context.spec) },
+          writeFileCommand(on, file),
+        ]),
+  };
+  return [goal];
+}

@@ -1,0 +1,30 @@
+// Calls of a fence agent with the options of its device. https://github.com/ClusterLabs/fence-agents/blob/main/doc/FenceAgentAPI.md
+import type { Primitive } from './cib/sections.ts';
+import { parseHostMap } from './fence-host-map.ts';
+import { isSameNode, valueOfNode } from './node-name.ts';
+
+type Device = Pick<Primitive, 'attributes'>;
+
+/** The result of querying the power of each node at its fence devices. `atMs`: since 1970. */
+export type FenceProof = {
+  readonly atMs: number;
+  readonly longestMs: number;
+  readonly failures: readonly { readonly node: string; readonly says: string }[];
+};
+
+/** Returns the name by which a fence device identifies the node; undefined if the device does not fence it. */
+export function findNodeInDevice({ attributes }: Device, node: string): string | undefined {
+  const map = attributes['pcmk_host_map'];
+  const list = attributes['pcmk_host_list'];
+  const mapped = valueOfNode(Object.fromEntries(parseHostMap(map ?? '')), node);
+  if (mapped !== undefined) return mapped.split(',')[0];
+  if (list !== undefined) return list.split(/[;,\s]+/).some((name) => isSameNode(name, node)) ? node : undefined;
+  // Without a list, Pacemaker queries the device for its hosts, unless pcmk_host_check is static-list.
+  return map === undefined && attributes['pcmk_host_check'] !== 'static-list' ? node : undefined;
+}
+
+/** Returns the options that a fence agent reads from standard input, without Pacemaker's own. */
+export function formatFenceOptions(device: Device, plug: string, action: string): string {
+  const own = Object.entries(device.attributes).filter(([name]) => !name.startsWith('pcmk_') && name !== 'action');
+  return [...own, ['action', action], ['plug', plug]].map(([name, value]) => `${name ?? ''}=${value ?? ''}\n`).join('');
+}

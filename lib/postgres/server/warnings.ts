@@ -1,0 +1,53 @@
+// Finds the warnings in the state of a server. `cfha status` and the endpoint both use this, with the limits of the alerts. Pure.
+import { warningLimits, type Warning } from '../../../meta/status-problems.ts';
+import { formatSize } from '../../host/size-text.ts';
+import type { HealthState, SlotState } from './health-state.ts';
+
+/** `node`: the name of the server's node. */
+export function findServerWarnings(state: HealthState, node: string): readonly Warning[] {
+  const archive: Warning = {
+    ...{ code: 'ARCHIVE_FAILING', node, says: `${node} cannot archive WAL, which fills its disk` },
+    todo: `read the error in the log of the server on ${node}`,
+  };
+  return [
+    ...(!state.inRecovery && isArchiveFailing(state) ? [archive] : []),
+    ...state.slots.flatMap((slot) => findSlotWarning(slot, node) ?? []),
+    ...[{ name: node, lagBytes: state.lagBytes }, ...state.standbys].flatMap(
+      ({ name, lagBytes }) => findLagWarning(name ?? '', lagBytes ?? 0) ?? [],
+    ),
+  ];
+}
+
+/** Returns true if the last attempt to archive a WAL file has failed. */
+export const isArchiveFailing = ({ archive }: HealthState): boolean =>
+  (archive.failedAt ?? 0) > (archive.archivedAt ?? 0);
+
+function findSlotWarning(
+  { name, lost, active, safeBytes, backlogBytes }: SlotState,
+  node: string,
+): Warning | undefined {
+  const drop = `without a client, on ${node}: select pg_drop_replication_slot('${name}')`;
+  const todo = backlogBytes === null ? `repair the client of the slot; ${drop}` : `cfha feed status; ${drop}`;
+  if (lost)
+    return { code: 'SLOT_LOST', node, says: `the slot ${name} on ${node} has lost WAL that its client needs`, todo };
+  if (safeBytes !== null && safeBytes < warningLimits.safeBytes)
+    return {
+      code: 'SLOT_NEARLY_LOST',
+      node,
+      says: `the slot ${name} on ${node} is lost after ${formatSize(Math.max(0, safeBytes))} more WAL`,
+      todo,
+    };
+  return backlogBytes === null || active
+    ? undefined
+    : { code: 'FEED_STOPPED', node, says: `no subscriber reads the slot ${name}`, todo };
+}
+
+function findLagWarning(node: string, bytes: number): Warning | undefined {
+  if (bytes <= warningLimits.lagBytes) return undefined;
+  return {
+    code: 'STANDBY_LAGGING',
+    node,
+    says: `${node} has ${formatSize(bytes)} of WAL to replay`,
+    todo: `cfha explain, on ${node}`,
+  };
+}

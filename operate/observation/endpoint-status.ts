@@ -1,0 +1,148 @@
+// Combines the answers of all endpoints of a region or a pair of sites to one status. The record of the cluster in an answer may be five seconds
+// old, and the state of the server is current: so the servers can make the status worse, and never better. Pure.
+import * as z from 'zod';
+import { isSameNode } from '../../lib/pacemaker/node-name.ts';
+import { problemSchema, statusSchema, type ReportedProblem, type StatusObject } from './status-object.ts';
+
+/** The answer to /status. */
+export const nodeStatusSchema = z.object({
+  node: z.string(),
+  server: z.object({
+    role: z.enum(['primary', 'standby']).nullable(),
+    /** Why the server does not answer. */
+    failure: z.string().nullable(),
+    /** True for a primary that has just written, and whose gate is open. */
+    writable: z.boolean(),
+    /** Null unless the server is a standby that streams. */
+    lag_bytes: z.number().nullable(),
+    warnings: z.array(problemSchema),
+  }),
+  region: statusSchema.nullable(),
+  cluster_problem: z.string().nullable(),
+});
+
+export type NodeStatus = z.infer<typeof nodeStatusSchema>;
+export type SilentEndpoint = { readonly host: string; readonly problem: string };
+
+/** `answers` has at least one element. */
+export function combineStatus(answers: readonly NodeStatus[], silent: readonly SilentEndpoint[]): StatusObject {
+  const writers = answers.filter(({ server }) => server.writable);
+  const records = [...writers, ...answers].flatMap(({ region }) => region ?? []);
+  const base = records[0] ?? describeWithoutCluster(answers, writers[0]);
+  const outage = base.writable && writers.length === 0 ? describeOutage(base, answers, silent) : {};
+  const problems = removeRepeated([
+    ...findSeveralPrimaries(writers),
+    ...(outage.problems ?? []),
+    ...[base, ...records].flatMap((record) => record.problems),
+    ...answers.flatMap(findServerProblem),
+    ...answers.flatMap(findClusterProblem),
+  ]);
+  const warnings = removeRepeated([
+    ...silent.map(({ host, problem }) =>
+      describeProblem('ENDPOINT_SILENT', host, [
+        `the endpoint on ${host} does not answer (${problem})`,
+        'systemctl status cfha-serve',
+      ]),
+    ),
+    ...(silent.length === 0 ? findOmittedNodes(base, answers) : []),
+    ...answers.flatMap(({ server, region }) => [...server.warnings, ...(region?.warnings ?? [])]),
+  ]);
+  const status = { ...base, ...outage, problems, warnings, failover_ready: problems.length === 0 };
+  return { ...status, ...judgeStatus(status) };
+}
+
+function judgeStatus({ writable, problems, warnings, todo }: StatusObject): Pick<StatusObject, 'code' | 'todo'> {
+  const all = [...problems, ...warnings];
+  return { code: writable ? (all.length === 0 ? 0 : 3) : 4, todo: all.find((one) => one.todo !== '')?.todo ?? todo };
+}
+
+const describeProblem = (code: string, node: string, [says, command]: readonly [string, string]): ReportedProblem => ({
+  ...{ code, node, says },
+  todo: `${command}, on ${node}`,
+});
+
+/** The record has a primary, and no endpoint has a server that writes. A refused connection proves only that the endpoint is stopped. */
+function describeOutage(
+  { primary }: StatusObject,
+  answers: readonly NodeStatus[],
+  silent: readonly SilentEndpoint[],
+): Partial<StatusObject> {
+  const node = primary ?? '';
+  const hasAnswered = answers.some((one) => isSameNode(one.node, node));
+  const isUnreachable = silent.length > 0 && silent.every(({ problem }) => /no answer within|UNREACH/.test(problem));
+  if (!hasAnswered && !isUnreachable) return {};
+  const says = `the primary on ${node} does not answer, or does not write; the cluster has not decided yet`;
+  return {
+    ...{ writable: false, not_writable: 'SERVER_SILENT', change: { phase: 'detection', node } },
+    problems: [{ code: 'SERVER_SILENT', node, says, todo: `wait; if nothing follows: cfha status, on ${node}` }],
+  };
+}
+
+function findOmittedNodes({ nodes }: StatusObject, answers: readonly NodeStatus[]): readonly ReportedProblem[] {
+  return nodes
+    .filter(({ name, online }) => online && !answers.some(({ node }) => isSameNode(node, name)))
+    .map(({ name }) => ({
+      code: 'ENDPOINT_SILENT',
+      node: name,
+      says: `${name} was not queried`,
+      todo: `add ${name} to the hosts`,
+    }));
+}
+
+function findSeveralPrimaries([first, second]: readonly NodeStatus[]): readonly ReportedProblem[] {
+  if (first === undefined || second === undefined || isSameNode(first.node, second.node)) return [];
+  return [
+    describeProblem('PRIMARIES_SEVERAL', first.node, [
+      `${first.node} and ${second.node} both accept writes`,
+      'cfha status',
+    ]),
+  ];
+}
+
+function findServerProblem({ node, server, region, cluster_problem: cluster }: NodeStatus): readonly ReportedProblem[] {
+  const command = region === null && cluster === null ? 'cfha sites status' : 'cfha explain';
+  if (server.failure !== null)
+    return [
+      describeProblem('SERVER_SILENT', node, [`the server on ${node} does not answer (${server.failure})`, command]),
+    ];
+  const isDisconnected = server.role === 'standby' && server.lag_bytes === null;
+  return isDisconnected
+    ? [describeProblem('STANDBY_DISCONNECTED', node, [`${node} does not stream from a primary`, command])]
+    : [];
+}
+
+function findClusterProblem({ node, cluster_problem: problem }: NodeStatus): readonly ReportedProblem[] {
+  return problem === null
+    ? []
+    : [describeProblem('CLUSTER_SILENT', node, [`${node}: ${problem}`, 'systemctl status pacemaker cfha-status'])];
+}
+
+function removeRepeated(problems: readonly ReportedProblem[]): ReportedProblem[] {
+  return problems.filter(
+    (one, n) => problems.findIndex(({ code, node }) => code === one.code && node === one.node) === n,
+  );
+}
+
+/** Returns the status of a pair of sites, or of a region whose cluster is stopped, from the servers alone. */
+function describeWithoutCluster(answers: readonly NodeStatus[], writer: NodeStatus | undefined): StatusObject {
+  const lags = answers.flatMap(({ server }) => server.lag_bytes ?? []);
+  const todo = answers.some((one) => one.cluster_problem !== null)
+    ? 'pcs cluster start --all, on a node'
+    : 'cfha sites status, on a site';
+  const [code, says] =
+    writer === undefined
+      ? ['PRIMARY_MISSING', 'no server accepts writes']
+      : ['STANDBY_DISCONNECTED', 'no standby streams'];
+  return {
+    ...{ code: 0, address: null, change: null, warnings: [], todo: 'nothing' },
+    ...(writer === undefined
+      ? { writable: false, not_writable: code, primary: null }
+      : { writable: true, not_writable: null, primary: writer.node }),
+    loss_bytes: lags.length === 0 ? null : Math.min(...lags),
+    problems: writer !== undefined && lags.length > 0 ? [] : [{ code, node: null, says, todo }],
+    nodes: answers.map(({ node, server }) => ({
+      ...{ name: node, online: true, answers: server.failure === null, role: server.role, lag_bytes: server.lag_bytes },
+      ...{ in_standby: false, status: null, data_status: null, failures: 0 },
+    })),
+  };
+}

@@ -1,0 +1,88 @@
+// Regions and pairs of sites that `cfha status` queries over their endpoints, without ssh and without root: by --host, or from a fleet file.
+import { dirname } from 'node:path';
+import { filePath, mapping, text, valueList, valueMap } from '../../lib/config-file/values.ts';
+import { convertIssue, formatProblem, parseYaml } from '../../lib/config-file/yaml-file.ts';
+import { readSmallFile, resolveConfiguredPath } from '../../lib/host/files/transfer.ts';
+import { isAddress, urlHost } from '../../lib/host/network/address.ts';
+import { sendRequest, type ClientTls } from '../../lib/host/network/http.ts';
+import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { parseJson } from '../../lib/json.ts';
+import { formatRegion } from '../watch/screen.ts';
+import { combineStatus, nodeStatusSchema, type NodeStatus, type SilentEndpoint } from './endpoint-status.ts';
+import type { RemoteRegion } from './remote-status.ts';
+
+const endpointForm = 'a host such as db1, db1:8008 or https://db1:8008';
+
+const fleetSchema = mapping({
+  regions: valueMap(
+    text('a name without blanks', /^\S{1,40}$/),
+    valueList(text(endpointForm, /^\S+$/), 'a list of all its hosts', [1, 10]),
+    'a mapping from the names of regions to their hosts',
+  ),
+  tls: mapping({ ca: filePath, cert: filePath.optional(), key: filePath.optional() }).optional(),
+});
+
+/** Returns the regions of a fleet file. Throws `UnreadableAnswer` with its problems. */
+export function readFleetFile(file: string): readonly RemoteRegion[] {
+  const parsed = parseYaml(readFile(file));
+  if ('problems' in parsed) throw new UnreadableAnswer(`${file}: ${parsed.problems.map(formatProblem).join('\n')}`);
+  const result = fleetSchema.safeParse(parsed.value);
+  if (!result.success) {
+    const problems = parsed.placed(result.error.issues.flatMap((issue) => convertIssue(issue, parsed.value)));
+    throw new UnreadableAnswer(problems.map((problem) => `${file}: ${formatProblem(problem)}`).join('\n'));
+  }
+  const { regions, tls: files } = result.data;
+  if (Object.keys(regions).length === 0)
+    throw new UnreadableAnswer(`${file}: regions is empty. Example: regions: { dc1: [db1, db2] }`);
+  const read = (path: string | undefined) => path && readFile(resolveConfiguredPath(dirname(file), path));
+  const tls = files && { ca: read(files.ca), cert: read(files.cert), key: read(files.key ?? files.cert) };
+  return Object.entries(regions).map(([name, hosts]) => createEndpointRegion(name, hosts, tls));
+}
+
+function readFile(path: string): string {
+  const read = readSmallFile(path);
+  if ('problem' in read) throw new UnreadableAnswer(`${path} ${read.problem}`);
+  return read.text;
+}
+
+/** Throws `UnreadableAnswer` if a host has another form. */
+export function createEndpointRegion(name: string, hosts: readonly string[], tls?: ClientTls): RemoteRegion {
+  const urls = hosts.map((host) => buildStatusUrl(host, tls === undefined ? 'http://' : 'https://'));
+  return {
+    name,
+    query: async (json) => {
+      const all = await Promise.all(urls.map((url) => queryEndpoint(url, tls)));
+      const [answers, silent] = [all.filter((one) => 'node' in one), all.filter((one) => 'problem' in one)];
+      if (answers.length === 0)
+        return { code: 1, problem: silent.map(({ host, problem }) => `${host}: ${problem}`).join('; ') };
+      const report = combineStatus(answers, silent);
+      const stdout = json
+        ? JSON.stringify(report)
+        : `${formatRegion({ name: '', report, problem: undefined, atMs: 0 }, 80, 0).join('\n')}\n`;
+      return { code: report.code, node: answers.map(({ node }) => node).join(), stdout };
+    },
+  };
+}
+
+function buildStatusUrl(endpoint: string, defaultScheme: string): URL {
+  const pattern = /^(https?:\/\/)?([\w.-]+|\[[\da-fA-F:]+\])(:\d+)?\/?$/;
+  const [, scheme = defaultScheme, host, port = ':8008'] =
+    pattern.exec(isAddress(endpoint) ? urlHost(endpoint) : endpoint) ?? [];
+  const url = host === undefined ? null : URL.parse(`${scheme}${host}${port}/status`);
+  if (url === null) throw new UnreadableAnswer(`"${endpoint}" is not ${endpointForm}`);
+  return url;
+}
+
+/** An endpoint answers within 0.7 s, also if its server hangs. */
+const answerMs = 950;
+
+async function queryEndpoint(
+  { href, hostname: host }: URL,
+  tls: ClientTls | undefined,
+): Promise<NodeStatus | SilentEndpoint> {
+  const answer = await sendRequest(href, { timeoutMs: answerMs, tls });
+  if ('problem' in answer) return { host, ...answer };
+  return (
+    nodeStatusSchema.safeParse(parseJson(answer.text)).data ?? { host, problem: 'the answer is no status of cfha' }
+  );
+}

@@ -1,0 +1,62 @@
+// Reads in one session what `cfha status` needs of the server on this node.
+import type { ActionContext } from '../../agent/context.ts';
+import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import type { QueryResult, Row } from '../../lib/postgres/client/session.ts';
+import { healthStateSql, readHealthState, type HealthState } from '../../lib/postgres/server/health-state.ts';
+import { findServerWarnings } from '../../lib/postgres/server/warnings.ts';
+import type { Warning } from '../../meta/status-problems.ts';
+import { queryInContext } from '../local-query.ts';
+import { localReplicationSql, readLocalReplication, type LocalReplication } from '../status/local-server.ts';
+import { cleanLine } from '../../lib/host/foreign-text.ts';
+
+export type OwnServer = {
+  /** Undefined if the server does not answer. */
+  readonly local: LocalReplication | undefined;
+  readonly state: HealthState | undefined;
+  readonly warnings: readonly Warning[];
+  /** The settings of the region file that another file overrides; undefined if the role may not read the files. */
+  readonly drift: readonly string[] | undefined;
+  readonly isHung: boolean;
+};
+
+/** The server decides how many slots and standbys it reports. */
+const maxWarnings = 20;
+
+// The agent's own files override on purpose. Only a superuser may run this, so it is the last statement of the session.
+const driftSql = `with lines as materialized (select lower(name) as name, setting, sourcefile, seqno from pg_file_settings)
+ select coalesce(string_agg(distinct name, ' '), '') as names from lines ours join lines later using (name)
+ where ours.sourcefile like '%/cfha.conf' and later.seqno > ours.seqno and later.setting <> ours.setting
+ and later.sourcefile !~ '/(recovery|rep_mode|logical_wait)[.]conf$'`;
+
+export async function readOwnServer(context: ActionContext): Promise<OwnServer> {
+  const { node, parameters } = context.call;
+  const statements = [localReplicationSql, healthStateSql, ...(parameters.monitor_user === '' ? [driftSql] : [])];
+  const answers = await queryInContext(context, statements);
+  const state = readAnswer(answers[1], readHealthState);
+  const drift = readAnswer(answers[2], (row) => String(row?.['names']).split(' ').filter(Boolean));
+  return {
+    ...{ local: readAnswer(answers[0], readLocalReplication), state, drift },
+    warnings: [...(state === undefined ? [] : findServerWarnings(state, node)), ...describeDrift(node, drift)].slice(
+      0,
+      maxWarnings,
+    ),
+    isHung: answers.some((answer) => 'failure' in answer && answer.failure.kind === 'hung'),
+  };
+}
+
+/** Returns undefined for a failure, and for a row of another form. */
+function readAnswer<T>(answer: QueryResult | undefined, read: (row: Row | undefined) => T): T | undefined {
+  try {
+    return answer !== undefined && 'rows' in answer ? read(answer.rows[0]) : undefined;
+  } catch (error) {
+    if (error instanceof UnreadableAnswer) return undefined;
+    throw error;
+  }
+}
+
+function describeDrift(node: string, names: readonly string[] = []): readonly Warning[] {
+  const says = `on ${node}, another file overrides settings of the region file: ${cleanLine(names.join(', '), 300)}`;
+  return names.length === 0
+    ? []
+    : [{ code: 'SETTINGS_DRIFT', node, says, todo: 'cfha bootstrap REGION.yaml --check, which names each line' }];
+}

@@ -1,0 +1,41 @@
+// The object of `cfha status --json`, as another host has sent it. Keys that this version does not read are passed on.
+import * as z from 'zod';
+import { parseJson } from '../../lib/json.ts';
+
+const text = z.string().nullable();
+
+export const problemSchema = z.object({
+  code: z.string(),
+  node: text.default(null),
+  says: z.string(),
+  todo: z.string(),
+});
+
+const nodeSchema = z.looseObject({
+  ...{ name: z.string(), online: z.boolean(), answers: z.boolean(), role: text, in_standby: z.boolean() },
+  ...{ status: text, data_status: text, lag_bytes: z.number().nullable(), failures: z.number().or(z.string()) },
+});
+
+export const statusSchema = z.looseObject({
+  ...{ code: z.literal([0, 3, 4]), writable: z.boolean(), not_writable: text, primary: text, address: text },
+  loss_bytes: z.number().nullable(),
+  change: z.object({ phase: z.string(), node: z.string() }).nullable(),
+  problems: z.array(problemSchema),
+  warnings: z.array(problemSchema).default([]),
+  nodes: z.array(nodeSchema),
+  todo: z.string(),
+});
+
+export type StatusObject = z.infer<typeof statusSchema>;
+export type ReportedProblem = z.infer<typeof problemSchema>;
+
+/** Returns undefined if the text is no report. */
+export function parseStatusJson(json: string): StatusObject | undefined {
+  return statusSchema.safeParse(parseJson(json)).data;
+}
+
+/** Returns a word or two for the exit code of a report. */
+export function describeVerdict({ code, problems }: Readonly<{ code: number; problems?: unknown }>): string {
+  if (code !== 3) return code === 0 ? 'healthy' : 'NOT WRITABLE';
+  return Array.isArray(problems) && problems.length === 0 ? 'warning' : 'no safe failover';
+}

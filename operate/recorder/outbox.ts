@@ -1,0 +1,90 @@
+// Delivers events to the command or the URL of the region file: at least once, and in their order. An event stays in a file until its
+// receiver has accepted it, so it survives a fencing of this node.
+import { describeProgramExit } from '../../agent/act/outcome.ts';
+import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
+import { deleteFile, readText } from '../../lib/host/files/disk.ts';
+import { cleanLine } from '../../lib/host/foreign-text.ts';
+import { sendRequest } from '../../lib/host/network/http.ts';
+import { UnreadableAnswer, type Exec } from '../../lib/host/processes/exec.ts';
+import { runInOwnUnitArgv } from '../../lib/host/processes/systemd.ts';
+import { deliveryFailureFile, monitoringFile, statusStateDirectory } from '../../lib/pacemaker/status-record.ts';
+import { findEvents, type EventFacts, type EventMemory, type RegionEvent } from './events.ts';
+import { readSaved, writeSaved } from './saved-files.ts';
+import { isRootsProgram } from '../../lib/host/files/as-owner.ts';
+
+const outboxFile = `${statusStateDirectory}/events.json`;
+/** Beyond this number the oldest waiting events are dropped. The journal has all. */
+const maxWaiting = 1000;
+const limitSeconds = 30;
+/** The pause after a failed delivery doubles. */
+const [firstPauseMs, longestPauseMs] = [5000, 600_000];
+
+type Receiver = { readonly command?: string; readonly url?: string; readonly ca?: string };
+type Saved = { readonly memory: EventMemory; readonly waiting: readonly RegionEvent[] };
+
+export type Outbox = {
+  /** Finds the new events, logs them and saves them. `region`: its name. */
+  readonly collect: (facts: EventFacts, region: string) => void;
+  /** Sends the waiting events. Throws `UnreadableAnswer` at the first one that the receiver does not accept. */
+  readonly deliver: () => Promise<void>;
+};
+
+export function openOutbox(exec: Exec, log: (line: string) => void): Outbox {
+  const first: Saved = { memory: { sinceMs: timeOfDayMs(), sent: [], problems: {} }, waiting: [] };
+  let saved = { ...first, ...(readSaved(outboxFile) as Partial<Saved> | undefined) };
+  const retry = { atMs: 0, pauseMs: firstPauseMs };
+  const sendWaiting = async (): Promise<void> => {
+    for (const event of saved.waiting) {
+      const { events: receiver = {} } = (readSaved(monitoringFile) ?? {}) as { events?: Receiver };
+      await sendEvent(`${JSON.stringify(event)}\n`, receiver, exec);
+      saved = { ...saved, waiting: saved.waiting.filter((one) => one !== event) };
+    }
+  };
+  return {
+    collect: (facts, region) => {
+      const { events, memory } = findEvents(saved.memory, facts);
+      const named = events.map((event) => ({
+        ...event,
+        region,
+        reported_by: facts.node,
+        text: cleanLine(`${region}: ${event.text}`, 1000),
+      }));
+      for (const { code, text } of named) log(`[${code}] ${text}\n`);
+      saved = { memory, waiting: [...saved.waiting, ...named].slice(-maxWaiting) };
+      writeSaved(outboxFile, saved);
+    },
+    deliver: async () => {
+      if (monotonicMs() < retry.atMs) return;
+      try {
+        await sendWaiting();
+        retry.pauseMs = firstPauseMs;
+        deleteFile(deliveryFailureFile);
+      } catch (error) {
+        retry.atMs = monotonicMs() + retry.pauseMs;
+        retry.pauseMs = Math.min(2 * retry.pauseMs, longestPauseMs);
+        writeSaved(deliveryFailureFile, true, 0o644);
+        throw error;
+      }
+    },
+  };
+}
+
+async function sendEvent(json: string, { command, url, ca }: Receiver, exec: Exec): Promise<void> {
+  if (url !== undefined) {
+    const answer = await sendRequest(url, { json, timeoutMs: limitSeconds * 1000, tls: { ca: ca && readText(ca) } });
+    if ('problem' in answer)
+      throw new UnreadableAnswer(`events wait, because monitoring.events.url fails: ${answer.problem}`);
+  }
+  if (command === undefined) return;
+  if (!isRootsProgram(command))
+    throw new UnreadableAnswer(
+      `events wait: ${command} is missing, or other users than root can change it. Install it below /usr/local/sbin`,
+    );
+  const result = await exec({
+    argv: runInOwnUnitArgv([command], limitSeconds),
+    input: json,
+    timeoutMs: (limitSeconds + 10) * 1000,
+  });
+  if (result.code !== 0)
+    throw new UnreadableAnswer(`events wait, because ${command} fails: ${describeProgramExit(result)}`);
+}

@@ -1,0 +1,210 @@
+// What a region records of its past: the history, events, and the archive for a colleague.
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { playEnding } from '../endings/ending.ts';
+import { endings } from '../endings/endings.ts';
+import { waitForPrimary } from '../endings/until.ts';
+import { data, shell } from '../endings/words.ts';
+import { sqlOn } from '../scenarios/several.ts';
+import { expect } from '../scenarios/waiting.ts';
+import {
+  eventCommand,
+  getPath,
+  installReceiver,
+  monitoredCase,
+  startPrometheus,
+  untilFits,
+  untilGreen,
+  type Monitored,
+} from './stage.ts';
+
+type Entry = Readonly<{
+  event: string;
+  at: string;
+  cause: string;
+  duration_ms: number;
+  phases: readonly { phase: string; took_ms: number }[];
+}>;
+
+const parseLines = (text: string): readonly Entry[] =>
+  text
+    .split('\n')
+    .filter(Boolean)
+    .map((line) => JSON.parse(line) as Entry);
+const isPromotionSince =
+  (since: string) =>
+  ({ event, at }: Entry) =>
+    at >= since && /over|start/.test(event);
+const cfha = (region: Monitored, ...words: readonly string[]) => region.on('admin', [region.cfha, ...words]);
+
+/** The entry of each ending that promotes once, by the name of the ending. */
+const expectedEntries: Readonly<Record<string, RegExp>> = {
+  'cfha switchover': /^switchover: .* is promoted when/,
+  'the primary’s node is stopped and started': /^switchover: Pacemaker was stopped on/,
+  'pcs cluster stop --all, start --all': /^(restart|switchover): Pacemaker was stopped on/,
+  'the resource is disabled and enabled': /^(restart|switchover): .* was demoted/,
+  'the primary’s node is put into standby and back': /^switchover: .* becomes the primary/,
+  'the primary’s node is banned and cleared': /^switchover: .* was demoted/,
+  'the primary’s postmaster is killed': /^failover: PostgreSQL failed on/,
+  'the primary’s postmaster is frozen': /^failover: PostgreSQL failed on/,
+  'the primary’s plug is pulled': /^failover: .* was lost/,
+  'the primary’s network is cut and healed': /^failover: .* was lost/,
+};
+
+const historyCases = Object.entries(expectedEntries).map(([name, expected]) =>
+  monitoredCase(`history: ${name}`, async (region) => {
+    const ending = endings.find((one) => one.name === name);
+    expect(ending !== undefined, 'there is no such ending');
+    const since = new Date().toISOString();
+    const { client, wrong } = await playEnding(region, ending);
+    expect(client !== undefined, wrong.join('\n'));
+    const primary = (await untilGreen(region))?.primary ?? '';
+    const served = async () =>
+      (JSON.parse(await getPath(region, primary, '/events')) as Entry[]).filter(isPromotionSince(since));
+    const [own] = await untilFits('the endpoint has the entry', served, (all) => all.length === 1);
+    const [entry, ...more] = parseLines((await cfha(region, 'history', region.region.path, '--json')).stdout).filter(
+      isPromotionSince(since),
+    );
+    expect(entry !== undefined && more.length === 0, `not one entry: ${JSON.stringify([entry, ...more])}`);
+    const difference = entry.duration_ms / 1000 - client.longestGap;
+    region.say(
+      `     ${entry.event}: ${entry.cause}\n     ${entry.phases.map((one) => `${one.phase} ${one.took_ms}`).join(', ')}: ${difference.toFixed(2)} s more than the client's gap`,
+    );
+    expect(
+      expected.test(`${entry.event}: ${entry.cause}`) && own?.event === entry.event,
+      `expected ${expected.source}; the endpoint has ${JSON.stringify(own)}`,
+    );
+    // The client tries a new connection once in a second.
+    expect(Math.abs(difference) <= 1.5, 'the phases do not add up to the gap');
+  }),
+);
+
+async function deliverEvents(region: Monitored): Promise<void> {
+  const { primary, standby } = region;
+  const since = new Date().toISOString();
+  for (const node of region.nodes) await shell(region, node, `rm -f ${eventCommand} /root/events`);
+  await shell(region, primary, 'pkill -KILL -x postgres');
+  await waitForPrimary(region, standby);
+  await region.on(standby, ['crm_resource', '--cleanup']);
+  const journal = () =>
+    shell(region, standby, `journalctl -o cat -t cfha-status --since @${Math.floor(Date.parse(since) / 1000)}`);
+  region.say(await untilFits('the journal has the event', journal, (text) => text.includes('[FAILOVER]')));
+  // The receiver was missing so far. The event and the history survive a restart, and the loss of the log.
+  await shell(region, standby, ': >/var/log/pacemaker/pacemaker.log; systemctl restart cfha-status');
+  for (const node of region.nodes) await shell(region, node, installReceiver);
+  await untilGreen(region);
+  const delivered = async () =>
+    parseLines(
+      (await Promise.all(region.nodes.map((node) => shell(region, node, 'cat /root/events')))).join(''),
+    ).filter(isPromotionSince(since));
+  const events = await untilFits('the event is delivered', delivered, (all) => all.length > 0);
+  expect(events.length === 1 && events[0]?.cause.includes(`failed on ${primary}`) === true, JSON.stringify(events));
+  expect(
+    (await shell(region, standby, 'cfha history')).includes(`failover: ${primary} to ${standby}`),
+    'the history went with the log',
+  );
+  await untilFits(
+    '/history',
+    () => getPath(region, standby, '/history'),
+    (text) => /^\[\[1,\d+,"no recovery target/.test(text),
+  );
+  await untilFits(
+    '/metrics',
+    () => getPath(region, standby, '/metrics'),
+    (text) => /cfha_fence_proof_timestamp[^]*phase="promoted"/.test(text),
+  );
+  region.say(
+    await shell(region, standby, `runuser -u nobody -- cfha status --host ${region.nodes.join(' ')} || [ $? != 2 ]`),
+  );
+}
+
+async function queryDashboard(region: Monitored): Promise<void> {
+  const evaluate = await startPrometheus(region);
+  const file = join(import.meta.dirname, '../../docs/monitoring/cfha-dashboard.json');
+  const { panels } = JSON.parse(readFileSync(file, 'utf8')) as { panels: { targets: { expr: string }[] }[] };
+  // A healthy region has no series of problems, feeds and failovers.
+  for (const { expr } of panels.flatMap(({ targets }) => targets))
+    expect(
+      (await evaluate(expr.replace('$region', 'dc1'))).length > 0 || /problem|feed|failover_last|slot/.test(expr),
+      `no series: ${expr}`,
+    );
+  expect((await evaluate('ALERTS')).length === 0, 'a healthy region has an alert');
+  const { stdout } = await cfha(region, 'diagnose', region.region.path);
+  expect(
+    stdout.includes(`If ${region.primary} were lost now: ${region.primary} is fenced; ${region.standby} is promoted`),
+    stdout,
+  );
+  expect((await region.bootstrap('--check')).code === 0, 'bootstrap --check finds a difference');
+}
+
+async function plantSecrets(region: Monitored): Promise<readonly string[]> {
+  const known = Object.values(region.region.passwords).map(({ secret }) => secret);
+  const [vcenter = '', replicator = '', owner = ''] = known;
+  await shell(
+    region,
+    region.primary,
+    `cd ${data}
+echo "# primary_conninfo = 'password=canary01'" >>postgresql.conf
+echo "# archive_command = 'AWS_SECRET_ACCESS_KEY=canary02 upload https://backup:canary03@store'" >>postgresql.conf
+echo '# host all all all ldap ldapbindpasswd="canary04"' >>pg_hba.conf
+echo '*:*:*:reports:canary05' >/root/.pgpass
+crm_attribute --name backup_password --update canary06`,
+  );
+  const logged = [
+    vcenter,
+    replicator,
+    `alter role cloudforms password ''${owner}''`,
+    'canary05',
+    'Authorization: Bearer canary07',
+    'SCRAM-SHA-256$4096:canary08$a:b',
+    '-----BEGIN PRIVATE KEY-----canary09-----END PRIVATE KEY-----',
+  ];
+  await sqlOn(
+    region,
+    region.primary,
+    `do $do$ begin ${logged.map((text) => `raise log 'planted %', '${text}';`).join('')} end $do$; checkpoint`,
+  );
+  return [...known, ...Array.from({ length: 9 }, (_, n) => `canary0${n + 1}`)];
+}
+
+async function makeReports(region: Monitored): Promise<void> {
+  const secrets = await plantSecrets(region);
+  const report = async (name: string): Promise<string> => {
+    const [path, began] = [join(region.region.folder, `${Date.now()}.tar.gz`), performance.now()];
+    await region.must('admin', [region.cfha, 'report', region.region.path, '--output', path]);
+    const seconds = ((performance.now() - began) / 1000).toFixed(1);
+    const content = await region.must('admin', ['tar', '-xzOf', path]);
+    const found = secrets.filter((secret) => content.includes(secret));
+    region.say(`     report ${name}: ${seconds} s, ${found.length} of ${secrets.length} secrets`);
+    expect(found.length === 0 && content.includes('planted ***'), `secrets in the report: ${found.join()}`);
+    return path;
+  };
+  const healthy = await report('of two nodes');
+  for (const [command, text] of Object.entries({
+    status: 'Writable:',
+    history: 'Cause:',
+    diagnose: 'were lost now',
+    verify: 'checks',
+  }))
+    expect((await cfha(region, command, healthy)).stdout.includes(text), `cfha ${command} does not read the archive`);
+  await region.testbed.net('cut', region.standby);
+  const partial = await report('with a dead node').finally(() => region.testbed.net('heal', region.standby));
+  expect((await cfha(region, 'status', partial)).code === 3, 'the status in the archive is not 3');
+}
+
+export const recordCases = [
+  monitoredCase(
+    'health: no alert, each query of the dashboard is valid, and diagnose predicts the failover',
+    queryDashboard,
+  ),
+  monitoredCase(
+    'events: a failover is sent once, also after a restart, and its history outlasts the log',
+    deliverEvents,
+    true,
+  ),
+  monitoredCase(
+    'report: no planted secret is in it, four commands read it, and a dead node does not prevent it',
+    makeReports,
+  ),
+  ...historyCases,
+];

@@ -1,0 +1,66 @@
+import { once } from 'node:events';
+import { createServer, type RequestListener } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { text } from 'node:stream/consumers';
+import { describe, expect, it } from '@jest/globals';
+import type { HealthFinding } from '../../../../health/answer.ts';
+import { describeNodeStatus } from '../../../../health/node-status.ts';
+import { sendRequest } from '../../../../lib/host/network/http.ts';
+import { combineStatus, nodeStatusSchema } from '../../../../operate/observation/endpoint-status.ts';
+import { createEndpointRegion } from '../../../../operate/observation/fleet.ts';
+import { findingWith, primaryState, standbyState } from '../../health/states.ts';
+
+const [primary, standby] = [findingWith(primaryState), findingWith(standbyState)];
+const hung = findingWith(undefined, { failure: { code: 'HUNG', says: 'no answer' } });
+const answer = (finding: HealthFinding, n: number) => nodeStatusSchema.parse(describeNodeStatus(finding, `db${n + 1}`));
+
+describe('the status from endpoints', () => {
+  const failing = findingWith({ ...primaryState, archive: { archived: 0, failed: 1, archivedAt: null, failedAt: 1 } });
+  it.each<[string, readonly HealthFinding[], number]>([
+    ['a primary and a standby', [primary, standby], 0],
+    ['no standby', [primary], 3],
+    ['a standby that hangs', [primary, hung], 3],
+    ['an archive that fails', [failing, standby], 3],
+    ['two primaries', [primary, primary, standby], 3],
+    ['a closed gate', [{ ...primary, gateOpen: false }, standby], 4],
+  ])('of a pair with %s', (_, findings, code) => expect(combineStatus(findings.map(answer), []).code).toBe(code));
+
+  it.each([
+    ['no answer within 0.95 s', 4],
+    ['connect ECONNREFUSED', 3],
+  ])('does not trust a healthy record if the primary’s endpoint has: %s', (problem, code) => {
+    const region = combineStatus([primary, standby].map(answer), []);
+    expect(combineStatus([{ ...answer(standby, 1), region }], [{ host: 'db1', problem }]).code).toBe(code);
+  });
+});
+
+async function withServer<T>(listener: RequestListener, work: (host: string) => Promise<T>): Promise<T> {
+  const server = createServer(listener).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  return work(`127.0.0.1:${(server.address() as AddressInfo).port}`).finally(() =>
+    server.close().closeAllConnections(),
+  );
+}
+
+it.each<[string, RequestListener]>([
+  ['never ends', (_, response) => response.write('{')],
+  ['sends megabytes', (_, response) => response.end(' '.repeat(5e6))],
+  ['redirects', (_, response) => response.writeHead(302, { location: '/' }).end()],
+  ['sends another form', (_, response) => response.end('{"node":1}')],
+])('a hostile endpoint that %s counts as silent', async (_, listener) =>
+  expect(await withServer(listener, (host) => createEndpointRegion('dc1', [host]).query(true))).toMatchObject({
+    code: 1,
+  }),
+);
+
+it('an event is posted as JSON', async () => {
+  const echo: RequestListener = (request, response) =>
+    void text(request).then((body) => response.end([request.method, request.headers['content-type'], body].join()));
+  expect(await withServer(echo, (host) => sendRequest(`http://${host}`, { json: '{}', timeoutMs: 60_000 }))).toEqual({
+    text: 'POST,application/json,{}',
+  });
+});
+
+it.each(['db1/x', 'ftp://db1', 'db1:99999', ''])('the host "%s" is refused', (host) =>
+  expect(() => createEndpointRegion('dc1', [host])).toThrow('is not a host such as'),
+);

@@ -1,0 +1,93 @@
+// The answers of status, history, diagnose and verify in a report: `cfha report` saves them, and each command prints its own from the archive.
+import { resolve } from 'node:path';
+import * as z from 'zod';
+import { spawnExec } from '../../lib/host/processes/spawn.ts';
+import type { Output } from '../../lib/host/terminal.ts';
+import { parseJson } from '../../lib/json.ts';
+import type { HistoryEntry } from '../../operate/history/entries.ts';
+import { describeEntry, formatHistory } from '../../operate/history/report.ts';
+import { parseStatusJson } from '../../operate/observation/status-object.ts';
+import type { Diagnosis } from '../diagnosis/diagnosis.ts';
+import { formatDiagnosis } from '../diagnosis/text.ts';
+import { formatChecks } from '../report/static-text.ts';
+import type { JudgedCheck } from '../static/check.ts';
+import { isFailedCheck } from '../static/checks.ts';
+import type { BundleFile } from './tar.ts';
+
+export const answersName = 'answers.json';
+
+/** The exit code of a command, and its output in both forms. The history has a part for each event. */
+const answerSchema = z.object({
+  code: z.int().min(0).max(4),
+  parts: z.array(z.object({ text: z.string(), json: z.unknown() })),
+});
+const answersSchema = z.object({
+  at: z.string(),
+  status: answerSchema,
+  history: answerSchema,
+  diagnose: answerSchema,
+  verify: answerSchema,
+});
+
+type Answers = z.infer<typeof answersSchema>;
+export type ReportedCommand = Exclude<keyof Answers, 'at'>;
+
+type Findings = {
+  readonly now: Date;
+  readonly files: readonly BundleFile[];
+  readonly entries: readonly HistoryEntry[];
+  readonly diagnosis: Diagnosis;
+  readonly checks: readonly JudgedCheck[];
+};
+
+const noCluster = [{ text: 'no node has a running cluster\n', json: null }];
+
+export function collectAnswers({ now, files, entries, diagnosis, checks }: Findings): Answers {
+  const verified = {
+    code: checks.some(isFailedCheck) ? 1 : 0,
+    parts: [{ text: formatChecks(checks, false), json: { checks } }],
+  };
+  return {
+    at: now.toISOString(),
+    status: selectWorstStatus(files) ?? { code: 1, parts: noCluster },
+    history: { code: 0, parts: entries.map((entry) => ({ text: formatHistory([entry]), json: describeEntry(entry) })) },
+    diagnose: {
+      code: diagnosis.first === undefined ? 0 : 1,
+      parts: [{ text: formatDiagnosis(diagnosis), json: diagnosis }],
+    },
+    verify: checks.length === 0 ? { code: 2, parts: noCluster } : verified,
+  };
+}
+
+function selectWorstStatus(files: readonly BundleFile[]): Answers['status'] | undefined {
+  const all = files.flatMap((file) => {
+    const json = file.name.endsWith('/status.json') ? parseStatusJson(file.text) : undefined;
+    const text = files.find(({ name }) => name === file.name.replace(/json$/, 'txt'))?.text ?? '';
+    return json === undefined ? [] : [{ code: json.code, parts: [{ text, json }] }];
+  });
+  return all.toSorted((a, b) => b.code - a.code)[0];
+}
+
+export type ReadingOptions = { readonly file: string; readonly json: boolean; readonly last?: boolean };
+
+/** Prints a command's answer from a report, and returns its exit code; 2 if the file is no report. Nothing is unpacked to the disk. */
+export async function printReportedAnswer(
+  command: ReportedCommand,
+  { file, json, last }: ReadingOptions,
+  { out, err }: Output,
+): Promise<number> {
+  const argv = ['tar', '--force-local', '-xzOf', resolve(file), '--wildcards', `*/${answersName}`] as const;
+  const { stdout, stderr } = await spawnExec()({ argv, timeoutMs: 60_000, maxOutputChars: 16_000_000 });
+  const answers = answersSchema.safeParse(parseJson(stdout)).data;
+  if (answers === undefined) {
+    err(
+      `cfha: ${file} is no archive of cfha report${stderr === '' ? '' : ` (${stderr.trim().replace(/\n[^]*/, '')})`}\n`,
+    );
+    return 2;
+  }
+  const { code, parts } = answers[command];
+  const shown = last === true ? parts.slice(-1) : parts;
+  err(`cfha: from the report of ${answers.at}\n`);
+  out(json ? shown.map((part) => `${JSON.stringify(part.json)}\n`).join('') : shown.map(({ text }) => text).join('\n'));
+  return code;
+}

@@ -1,0 +1,34 @@
+// What Pacemaker would do if a node were lost now. crm_simulate(8) runs the scheduler on a copy of the CIB, and changes nothing.
+import { primaryOf, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import type { ReachableHosts } from '../hosts.ts';
+import type { NodeLoss } from './diagnosis.ts';
+
+/** Returns the reaction to the loss of each online node; nothing for a node about which no host answers. */
+export async function predictNodeLosses({ names, run }: ReachableHosts, view: View): Promise<readonly NodeLoss[]> {
+  const predict = async (node: string): Promise<readonly NodeLoss[]> => {
+    for (const host of names) {
+      const { code, stdout } = await run(host, {
+        argv: ['crm_simulate', '--live-check', '--run', `--node-fail=${node}`],
+        timeoutMs: 20_000,
+      });
+      if (code === 0) return [{ node, says: describeReaction(stdout, view, node) }];
+    }
+    return [];
+  };
+  return (await Promise.all(view.nodes.filter(({ online }) => online).map(({ name }) => predict(name)))).flat();
+}
+
+/** Reads lines such as `* Promote    postgresql:1   ( Unpromoted -> Promoted db2 )`. */
+function describeReaction(output: string, view: View, lost: string): string {
+  const summary = output.split('Transition Summary:')[1] ?? '';
+  const fencing = summary.includes('* Fence ') ? `${lost} is fenced` : `${lost} is NOT fenced`;
+  const primary = primaryOf(view)?.name ?? lost;
+  if (primary !== lost) return `${fencing}; ${primary} stays the primary`;
+  const promotion = summary
+    .split('\n')
+    .find((line) => /\* Promote +([^\s:]+)/.exec(line)?.[1] === view.resource && !line.includes('blocked'));
+  const heir = /(\S+) +\)/.exec(promotion ?? '')?.[1];
+  if (heir !== undefined) return `${fencing}; ${heir} is promoted`;
+  // Of several standbys none has a promotion score before their election.
+  return `${fencing}; ${view.nodes.length > 2 ? 'a promotion depends on the election of the standbys' : 'NO node is promoted'}`;
+}
