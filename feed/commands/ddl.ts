@@ -4,7 +4,7 @@ import { readSmallFile } from '../../lib/host/files/transfer.ts';
 import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
 import { askToContinue, runReportingErrors, type Terminal } from '../../lib/host/terminal.ts';
 import type { Session } from '../../lib/postgres/client/session.ts';
-import type { FeedFile } from '../file/feed-file.ts';
+import { getSubscriptionName, type FeedFile } from '../file/feed-file.ts';
 import type { RegionSpec } from '../file/schema.ts';
 import { waitForConfirmation } from '../look/comparison.ts';
 import { withSession, type Login } from '../look/connections.ts';
@@ -13,6 +13,9 @@ import { readStreams } from '../look/stream-facts.ts';
 import { judgeStream, type StreamFacts } from '../rules/stream.ts';
 import type { ChangeOptions } from './changes.ts';
 import { createReporter, openFeedFile, type Surroundings } from './feed-command.ts';
+import { timeOfDayMs } from '../../lib/host/clock.ts';
+import { readGlobalFacts } from '../look/global-facts.ts';
+import { formatRecordSql } from '../rules/continuity.ts';
 
 type DdlOptions = Omit<ChangeOptions, 'regions'> & {
   /** The path of the file with the statements. */
@@ -33,6 +36,8 @@ export async function feedApplyDdlCommand(options: DdlOptions, terminal: Termina
   };
   const read = readSmallFile(options.sql);
   if ('problem' in read) return refuse(`${options.sql} ${read.problem}`);
+  if (/\btruncate\b/i.test(read.text))
+    return refuse(`${options.sql} has TRUNCATE. Delete the rows in the regions instead`);
   const surroundings = { ...terminal, report: createReporter(options.json, terminal) };
   return runReportingErrors(terminal, async () => {
     const streams = (await readStreams(file)).filter(({ region }) => !options.done.includes(region));
@@ -63,7 +68,12 @@ async function changeDatabases(
       done.push(region.number);
       report('changed', { on: 'region', region: region.number }, `region ${region.number} is changed`);
     }
-    await executeStatements(buildGlobalLogin(file), sql, (session) => session.query('commit'));
+    await executeStatements(buildGlobalLogin(file), sql, async (session) => {
+      if (computesValues(sql)) await recordComparisonDue(session, file);
+      await session.query('commit');
+    });
+    if (computesValues(sql))
+      err('USING or DEFAULT may have given other values in the global database. Run cfha feed repair\n');
     isFinished = true;
     report('changed', { on: 'global' }, 'the global database is changed; a new table needs cfha feed add-table');
     return 0;
@@ -71,6 +81,16 @@ async function changeDatabases(
     if (!isFinished && done.length > 0)
       err(`cfha: the global database is not changed yet. Repeat the command with --done ${done.join(' ')}\n`);
   }
+}
+
+/** Each database computes such values itself, and the global one also for rows that a region has converted already. */
+const computesValues = (sql: string): boolean => /\b(using|default)\b/i.test(sql);
+
+async function recordComparisonDue(global: Session, { spec }: FeedFile): Promise<void> {
+  const cause = `apply-ddl at ${new Date(timeOfDayMs()).toISOString()}`;
+  for (const { name, record } of (await readGlobalFacts(global)).subscriptions)
+    if (record !== undefined && spec.regions.map(getSubscriptionName).includes(name))
+      await global.query(formatRecordSql(name, { ...record, isCompared: false, cause }));
 }
 
 /** How long a region holds the locks of its changed tables for the global database. */

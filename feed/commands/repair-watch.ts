@@ -18,23 +18,39 @@ export async function feedRepairWatchCommand(options: VerifyOptions, seconds: nu
   surroundings.report('watch', { regions }, `checking the feeds of regions ${regions.join(', ')} every ${seconds} s`);
   // A long repair of one region does not delay that of another.
   const files = file.spec.regions.map((region) => ({ ...file, spec: { ...file.spec, regions: [region] } }));
-  return Promise.race(files.map((one) => repeatWork(() => repairGap(one, options, surroundings), seconds, terminal)));
+  return Promise.race(files.map((one) => repeatWork(createRepair(one, options, surroundings), seconds, terminal)));
 }
 
-/** `file` has one region. */
-async function repairGap(file: FeedFile, options: VerifyOptions, surroundings: Surroundings): Promise<number> {
-  const [stream] = await readStreams(file);
-  if (stream?.subscriber === undefined || 'silent' in stream.publisher) return 0;
-  const { region, state, reason = '' } = judgeStream(stream);
-  if (state !== 'lost' && state !== 'incomplete') return 0;
-  const obstacle = findRepairObstacle(
-    listContinuityFacts(stream.subscriber, stream.publisher),
-    stream.subscriber.isEnabled,
-  );
+/** A failover loses seconds of writes. More rows are missing in a region that was restored from a backup. */
+const maxDeletedRows = 10_000;
+
+/** Returns the function that repairs a feed if it has a gap. `file` has one region. */
+function createRepair(file: FeedFile, options: VerifyOptions, surroundings: Surroundings): () => Promise<number> {
+  let excess: string | undefined;
+  return async () => {
+    const [stream] = await readStreams(file);
+    if (stream?.subscriber === undefined || 'silent' in stream.publisher) return 0;
+    const { region, state, reason } = judgeStream(stream);
+    if (state !== 'lost') excess = undefined;
+    if (!['lost', 'incomplete'].includes(state)) return 0;
+    refuseRepair(
+      region,
+      excess ??
+        findRepairObstacle(listContinuityFacts(stream.subscriber, stream.publisher), stream.subscriber.isEnabled),
+    );
+    surroundings.report('gap', { region, state, reason }, `region ${region}: ${String(reason)}`);
+    const beforeDeletion = (rows: number): void => {
+      if (rows > maxDeletedRows) excess = `the repair would delete ${rows} rows of the global database`;
+      refuseRepair(region, excess);
+    };
+    return compareFeeds(file, { ...options, beforeDeletion }, surroundings);
+  };
+}
+
+/** Throws `UnreadableAnswer` if there is an obstacle. */
+function refuseRepair(region: number, obstacle: string | undefined): void {
   if (obstacle !== undefined)
     throw new UnreadableAnswer(
       `region ${region} is not repaired automatically, because ${obstacle}. Check it, then run cfha feed repair --region ${region}`,
     );
-  surroundings.report('gap', { region, state, reason }, `region ${region}: ${reason}`);
-  return compareFeeds(file, options, surroundings);
 }

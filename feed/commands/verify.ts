@@ -16,13 +16,14 @@ import {
 } from '../look/comparison.ts';
 import { withSession } from '../look/connections.ts';
 import { buildGlobalLogin, buildRegionLogin, buildSecrets, readFeedFacts, type FeedFacts } from '../look/feed-facts.ts';
-import { readSubscriptionConninfo } from '../look/global-facts.ts';
+import { readGlobalFacts, readSubscriptionConninfo } from '../look/global-facts.ts';
 import { createFeedRecord, findFeedGap, formatRecordSql } from '../rules/continuity.ts';
 import { listComparableTables } from '../rules/comparison.ts';
-import { findSubscription, type Table } from '../rules/facts.ts';
+import { findSubscription, type Subscription, type Table } from '../rules/facts.ts';
 import { formatNames, type Candidate } from '../rules/findings.ts';
 import { getSlotName, planSlotCreation, planSlotRemoval } from '../rules/slot-renewal.ts';
 import { createReporter, openFeedFile, performSteps, type FeedOptions, type Surroundings } from './feed-command.ts';
+import type { Session } from '../../lib/postgres/client/session.ts';
 
 export type VerifyOptions = FeedOptions & {
   /** True if differing rows are copied again. */
@@ -32,6 +33,8 @@ export type VerifyOptions = FeedOptions & {
   readonly tables: readonly string[];
   /** The part of the time in which the servers read, in percent. */
   readonly load: number;
+  /** Is called with the number of rows that the renewal of a slot is about to delete, and may throw. */
+  readonly beforeDeletion?: (rows: number) => void;
 };
 
 type Totals = { tables: number; differences: number; busyBlocks: number; foreignIds: number };
@@ -100,27 +103,57 @@ function formatTotals({ tables, differences, busyBlocks, foreignIds }: Totals, r
 
 /** The time limit of a query that reads a whole table. */
 const queryTimeoutMs = 3_600_000;
+/** The largest row that a repair copies, as JSON. */
+const maxRowBytes = 200_000_000;
 
 async function compareRegion(comparison: Comparison, region: RegionSpec): Promise<void> {
-  const { file, facts, totals, surroundings } = comparison;
+  const { file, facts, surroundings } = comparison;
   const candidate = facts.candidates.find(({ number }) => number === region.number);
   if (candidate === undefined || surroundings.stopping()) return;
+  expectPublishedTables(candidate, facts);
   const isLost = needsNewSlot(candidate, comparison);
-  const limits = { timeoutMs: queryTimeoutMs };
+  const limits = { timeoutMs: queryTimeoutMs, maxBytes: maxRowBytes };
   await withSession({ ...buildRegionLogin(file, region), ...limits }, (source) =>
     withSession({ ...buildGlobalLogin(file), ...limits }, async (global) => {
       for (const session of [source, global]) await session.query(comparisonSettingsSql);
       const feed = { region: source, global, slot: getSlotName(candidate, facts.global), number: region.number };
-      const { busyBlocks } = totals;
       if (isLost) await renewSlot(feed, candidate, comparison);
+      const before = findSubscription(await readGlobalFacts(global), candidate.name);
       await compareTables(feed, candidate, comparison);
-      if (repairsAll(comparison.options) && totals.busyBlocks === busyBlocks && !surroundings.stopping())
-        await global.query(formatRecordSql(candidate.name, createFeedRecord(candidate.facts, facts.global)));
+      if (repairsAll(comparison.options) && !surroundings.stopping()) await recordRepair(global, candidate, before);
     }),
   );
 }
 
+/** Records that the feed is complete. Throws `UnreadableAnswer` if a new gap was recorded since `before`. */
+async function recordRepair(
+  session: Session,
+  { name, number, facts }: Candidate,
+  before: Subscription | undefined,
+): Promise<void> {
+  const global = await readGlobalFacts(session);
+  const { record, synchronousCommit = 'off' } = findSubscription(global, name) ?? {};
+  if (record?.cause !== before?.record?.cause)
+    throw new UnreadableAnswer(
+      `region ${number}: skip or apply-ddl has run during the repair. Run the same command again`,
+    );
+  const standbys = ['off', 'local'].includes(synchronousCommit) ? 'asynchronous' : global.standbys;
+  await session.query(formatRecordSql(name, createFeedRecord(facts, { ...global, standbys })));
+}
+
 const repairsAll = ({ repair, tables }: VerifyOptions): boolean => repair && tables.length === 0;
+
+/** A database that is being restored has no publication yet, and its tables are empty. */
+function expectPublishedTables({ number, name, publication, facts }: Candidate, { global }: FeedFacts): void {
+  if (facts.publication === undefined)
+    throw new UnreadableAnswer(
+      `region ${number} has no publication ${publication}. Finish its restore, or run cfha feed init`,
+    );
+  const subscribed = findSubscription(global, name)?.tables;
+  const table = subscribed && facts.publication.tables.find((one) => !Object.hasOwn(subscribed, one));
+  if (table !== undefined)
+    throw new UnreadableAnswer(`region ${number}: ${table} is not subscribed. Run cfha feed add-table ${table} first`);
+}
 
 /** Throws `UnreadableAnswer` if this command cannot compare the region: a comparison needs a feed that runs. */
 function needsNewSlot({ name, number, facts: region }: Candidate, { facts: { global }, options }: Comparison): boolean {
@@ -165,9 +198,12 @@ async function renewSlot(feed: ComparedFeed, candidate: Candidate, comparison: C
   const conninfo =
     (await readSubscriptionConninfo(feed.global, candidate.name)) ?? buildSecrets(file, region, facts.global).conninfo;
   if ((await performSteps(file, [planSlotRemoval(candidate, facts.global, conninfo)], surroundings)) !== 0) return;
-  for (const { table, filter } of await listPublishedTables(feed, candidate, facts)) {
-    const ids = await findExtraRows(feed, table, filter);
-    for (const some of splitIds(ids)) await replaceRows(feed, table, { ids: some, filter });
+  const extras = [];
+  for (const { table, filter } of await listPublishedTables(feed, candidate, facts))
+    extras.push({ table, filter, ids: await findExtraRows(feed, table, filter) });
+  comparison.options.beforeDeletion?.(extras.reduce((sum, { ids }) => sum + ids.length, 0));
+  for (const { table, filter, ids } of extras) {
+    await replaceRows(feed, table, { ids, filter });
     reportRows(
       ids.map((id) => ({ table: table.name, id, kind: 'not in the region' })),
       feed.number,
@@ -199,42 +235,46 @@ function reportRows(
   totals.differences += rows.length;
 }
 
-const idsPerRepair = 1000;
-
-function splitIds(ids: readonly string[]): readonly (readonly string[])[] {
-  const parts = Math.ceil(ids.length / idsPerRepair);
-  return Array.from({ length: parts }, (_, part) => ids.slice(part * idsPerRepair, (part + 1) * idsPerRepair));
-}
-
 const reportIntervalMs = 10_000;
 
 async function compareTables(feed: ComparedFeed, candidate: Candidate, comparison: Comparison): Promise<void> {
   const { facts, options, totals, surroundings } = comparison;
   const published = await listPublishedTables(feed, candidate, facts);
   const tables = published.filter(({ table }) => options.tables.length === 0 || options.tables.includes(table.name));
-  const left = candidate.tables
-    .map(({ name }) => name)
-    .filter((name) => !published.some(({ table }) => table.name === name));
-  if (left.length > 0 && options.tables.length === 0)
-    surroundings.report(
-      'omitted',
-      { region: feed.number, tables: left },
-      `region ${feed.number}: not compared, without a numeric column id on both sides: ${formatNames(left)}`,
-    );
+  if (options.tables.length === 0) reportOmittedTables(candidate, published, surroundings);
   let reportedAt = monotonicMs();
   for (const [index, { table, filter }] of tables.entries()) {
     if (surroundings.stopping()) return;
     const beganMs = monotonicMs();
-    const { differences, busyBlocks } = await compareTable(feed, table, filter);
+    const { differences, busyBlocks, open } = await compareTable(feed, table, filter);
     await sleep((monotonicMs() - beganMs) * (100 / options.load - 1));
     reportRows(differences, feed.number, comparison);
-    for (const ids of options.repair ? splitIds(differences.map(({ id }) => id)) : [])
-      totals.foreignIds += await replaceRows(feed, table, { ids, filter });
+    if (options.repair)
+      totals.foreignIds += await replaceRows(feed, table, {
+        ids: [...differences.map(({ id }) => id), ...open],
+        filter,
+      });
+    else totals.busyBlocks += busyBlocks;
     totals.tables += 1;
-    totals.busyBlocks += busyBlocks;
     if (monotonicMs() - reportedAt < reportIntervalMs) continue;
     reportedAt = monotonicMs();
     const text = `region ${feed.number}: ${index + 1} of ${tables.length} tables compared`;
     surroundings.report('progress', { region: feed.number, tables: index + 1 }, text);
   }
+}
+
+function reportOmittedTables(
+  candidate: Candidate,
+  published: readonly PublishedTable[],
+  surroundings: Surroundings,
+): void {
+  const left = (candidate.facts.publication?.tables ?? []).filter(
+    (name) => !published.some(({ table }) => table.name === name),
+  );
+  if (left.length > 0)
+    surroundings.report(
+      'omitted',
+      { region: candidate.number, tables: left },
+      `region ${candidate.number}: not compared, as partitions or without a numeric column id on both sides: ${formatNames(left)}`,
+    );
 }

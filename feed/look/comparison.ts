@@ -27,6 +27,8 @@ const repairLockKey = 0x63_66_68_61;
 
 /** Takes the lock for repairs of a region until the session ends. Throws `UnreadableAnswer` if another session has it. */
 export async function lockRepair(global: Session, region: number): Promise<void> {
+  // If this host loses its power, the server ends the session and frees the lock within a minute.
+  await global.query('set tcp_keepalives_idle = 20; set tcp_keepalives_interval = 5; set tcp_keepalives_count = 6');
   const [row] = await global.query('select pg_try_advisory_lock($1, $2) as locked', [repairLockKey, region]);
   if (row?.['locked'] !== true)
     throw new UnreadableAnswer(`another cfha feed repair works on region ${region}. Wait until it has ended`);
@@ -87,6 +89,8 @@ export type TableComparison = {
   readonly differences: readonly Difference[];
   /** Blocks whose differing rows changed in every reading, so that nothing is proven about them. */
   readonly busyBlocks: number;
+  /** The IDs of rows that have differed in every reading, without a proof. A repair copies them, too. */
+  readonly open: readonly string[];
 };
 
 export async function compareTable(feed: ComparedFeed, table: Table, filter = 'true'): Promise<TableComparison> {
@@ -97,13 +101,15 @@ export async function compareTable(feed: ComparedFeed, table: Table, filter = 't
     feed.global.query(formatBlocksSql(table, conditions.global)).then(readBlocks),
   ]);
   const differences: Difference[] = [];
+  const open: string[] = [];
   let busyBlocks = 0;
   for (const block of listDifferentBlocks(region, global)) {
     const found = await compareBlock(feed, table, { block, conditions });
     differences.push(...found.differences);
+    open.push(...found.open);
     if (!found.isSettled) busyBlocks += 1;
   }
-  return { differences, busyBlocks };
+  return { differences, busyBlocks, open };
 }
 
 /**
@@ -127,19 +133,38 @@ export async function findExtraRows(feed: ComparedFeed, table: Table, filter = '
  * Replaces rows of the global database by those of the region. The lock stops the feed at this table for a moment: changes that it has not
  * applied yet come afterwards, to the new rows. Returns how many IDs were left out, because they belong to another region.
  */
-export async function replaceRows(
-  feed: ComparedFeed,
-  table: Table,
-  { ids, filter = 'true' }: { ids: readonly string[]; filter?: string | undefined },
-): Promise<number> {
+export async function replaceRows(feed: ComparedFeed, table: Table, { ids, filter }: RowChoice): Promise<number> {
   const own = ids.filter((id) => isIdOfRegion(readWholeNumber(id), feed.number));
+  for (let at = 0; at < own.length; at += maxBatchRows)
+    await replaceInBatches(feed, table, { ids: own.slice(at, at + maxBatchRows), filter });
+  return ids.length - own.length;
+}
+
+type RowChoice = { readonly ids: readonly string[]; readonly filter: string | undefined };
+
+const maxBatchRows = 1000;
+const maxBatchBytes = 8_000_000;
+
+/** Halves the rows until they fit into one answer. */
+async function replaceInBatches(feed: ComparedFeed, table: Table, { ids, filter }: RowChoice): Promise<void> {
+  const sql = `select sum(octet_length(row(t.*)::text)) > ${maxBatchBytes} as large from public.${quoteIdentifier(table.name)} t where id = any ($1::bigint[])`;
+  const [row] = await feed.region.query(sql, [`{${ids.join()}}`]);
+  if (row?.['large'] !== true || ids.length === 1) return replaceBatch(feed, table, { ids, filter });
+  for (const half of [ids.slice(0, ids.length / 2), ids.slice(ids.length / 2)])
+    await replaceInBatches(feed, table, { ids: half, filter });
+}
+
+async function replaceBatch(feed: ComparedFeed, table: Table, { ids, filter = 'true' }: RowChoice): Promise<void> {
   const name = `public.${quoteIdentifier(table.name)}`;
   const columns = Object.keys(table.columns).map(quoteIdentifier).join(', ');
   await feed.global.query('begin');
   try {
-    await feed.global.query('set local session_replication_role = replica');
+    // The feeds of all regions wait for the lock, so neither a silent region nor a lost host may hold it long.
+    await feed.global.query(
+      "set local session_replication_role = replica; set local lock_timeout = '30s'; set local idle_in_transaction_session_timeout = '30s'",
+    );
     await feed.global.query(`lock table ${name} in share row exclusive mode`);
-    const list = `{${own.join()}}`;
+    const list = `{${ids.join()}}`;
     const sql = `select coalesce(json_agg(r), '[]')::text as rows from (select ${columns} from ${name} where id = any ($1::bigint[]) and (${filter})) r`;
     const [row] = await feed.region.query(sql, [list]);
     await feed.global.query(`delete from ${name} where id = any ($1::bigint[])`, [list]);
@@ -148,7 +173,6 @@ export async function replaceRows(
       [row?.['rows'], list],
     );
     await feed.global.query('commit');
-    return ids.length - own.length;
   } catch (error) {
     await feed.global.query('rollback');
     throw error;
@@ -178,6 +202,7 @@ async function compareBlock(feed: ComparedFeed, table: Table, { block, condition
     open = [...changing, ...unconfirmed];
     if (open.length > 0 && round < maxRounds) continue;
     return {
+      open,
       differences: [...confirmed.values()],
       isSettled: unconfirmed.length === 0 && changing.every((id) => global.has(id)),
     };

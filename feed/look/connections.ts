@@ -20,6 +20,8 @@ export type Login = {
   readonly user?: string;
   /** The time limit of each statement. */
   readonly timeoutMs?: number;
+  /** The size limit of one answer in bytes. */
+  readonly maxBytes?: number;
 };
 
 /** Returns a role’s password at a server; undefined if the password file has none. */
@@ -38,11 +40,12 @@ async function buildTarget({
   passwords,
   user = server.user,
   timeoutMs = defaultTimeoutMs,
+  maxBytes,
 }: Login): Promise<ConnectionTarget> {
   const { host, port, database, ca } = server;
   const local = host.startsWith('/') ? await findUser(user, spawnExec()) : undefined;
   return {
-    ...{ host, port, database, user, timeoutMs, connectMs: connectTimeoutMs, keepsAlive: true },
+    ...{ host, port, database, user, timeoutMs, maxBytes, connectMs: connectTimeoutMs, keepsAlive: true },
     application: 'cfha feed',
     password: findServerPassword(passwords, server, user),
     ca: ca === undefined ? undefined : readCertificate(ca),

@@ -20,7 +20,7 @@ const regionSql = `select json_build_object(${lineageSql},
  'login', (select json_build_object('canLogin', rolcanlogin, 'canReplicate', rolreplication or rolsuper,
   'isOurs', coalesce(shobj_description(oid, 'pg_authid') = $3, false)) from pg_roles where rolname = $2),
  'tables', ${tablesSql},
- 'publication', (select json_build_object('isOurs', coalesce(obj_description(p.oid, 'pg_publication') = $3, false), 'tables', (select coalesce(json_agg(tablename), '[]') from pg_publication_tables t
+ 'publication', (select json_build_object('isOurs', coalesce(obj_description(p.oid, 'pg_publication') = $3, false), 'truncates', pubtruncate, 'tables', (select coalesce(json_agg(tablename), '[]') from pg_publication_tables t
   where t.pubname = p.pubname and t.schemaname = 'public')) from pg_publication p where pubname = $1),
  'slots', (select coalesce(json_agg(json_build_object('name', slot_name, 'isActive', active, 'walStatus', coalesce(wal_status, 'lost'), 'isCarried', ${isCarriedSql})), '[]')
   from pg_get_replication_slots() s where slot_type = 'logical')
@@ -37,7 +37,7 @@ const regionSchema = z.object({
   may: z.object({ publish: z.boolean(), createLogin: z.boolean() }),
   login: optional(z.object({ canLogin: z.boolean(), canReplicate: z.boolean(), isOurs: z.boolean() })),
   tables: z.array(tableSchema),
-  publication: optional(z.object({ tables: z.array(z.string()), isOurs: z.boolean() })),
+  publication: optional(z.object({ tables: z.array(z.string()), isOurs: z.boolean(), truncates: z.boolean() })),
   slots: z.array(z.object({ name: z.string(), isActive: z.boolean(), walStatus: z.string(), isCarried: z.boolean() })),
 });
 

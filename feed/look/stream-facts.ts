@@ -48,7 +48,7 @@ async function readSubscriber(session: Session, name: string, version: number): 
   };
 }
 
-// $1: the slot. The delay of a connected subscriber is that of its WAL sender. A standby of this server is a sender without a logical slot.
+// $1: the slot, $2: the publication. The delay of a connected subscriber is that of its WAL sender. A standby of this server is a sender without a logical slot.
 const publisherSql = (version: number): string => `select json_build_object(${lineageSql},
  'version', current_setting('server_version_num')::int, 'mayMonitor', pg_has_role('pg_read_all_stats', 'USAGE'),
  'walLimitBytes', (select nullif(setting::bigint, -1) * 1048576 from pg_settings where name = 'max_slot_wal_keep_size'),
@@ -60,6 +60,7 @@ const publisherSql = (version: number): string => `select json_build_object(${li
    'backlogSeconds', coalesce((select extract(epoch from w.replay_lag) from pg_stat_get_wal_senders() w where w.pid = s.active_pid),
     extract(epoch from now() - (to_jsonb(s)->>'inactive_since')::timestamptz)))
   from pg_get_replication_slots() s where slot_name = $1),
+ 'tables', (select coalesce(json_agg(tablename), '[]') from pg_publication_tables where pubname = $2),
  'standbys', (select coalesce(json_agg(json_build_object('name', a.application_name, 'address', host(a.client_addr))), '[]')
   from pg_stat_get_wal_senders() w, pg_stat_get_activity(w.pid) a where w.state = 'streaming' and a.client_addr is not null
   and a.application_name not in ('pg_receivewal', 'pg_basebackup')
@@ -70,6 +71,7 @@ const publisherSchema = z.object({
   ...lineageShape,
   version: z.number(),
   mayMonitor: z.boolean(),
+  tables: z.array(z.string()),
   walLimitBytes: optional(z.number()),
   walBytesPerSecond: optional(z.number()),
   slot: optional(
@@ -106,7 +108,10 @@ async function readPublisher(file: FeedFile, region: RegionSpec, slot: string): 
     const login = { ...buildRegionLogin(file, region), timeoutMs: 5000 };
     const facts = await withSession(login, async (session) => {
       const [row] = await session.query("select current_setting('server_version_num')::int as version");
-      return readFactsRow(await session.query(publisherSql(Number(row?.['version'])), [slot]), publisherSchema);
+      return readFactsRow(
+        await session.query(publisherSql(Number(row?.['version'])), [slot, file.spec.publication]),
+        publisherSchema,
+      );
     });
     const nodes = region.nodes?.map((address) => ({ name: address, address }));
     const read = await Promise.all((nodes ?? facts.standbys).map((node) => readStandby({ file, region, slot }, node)));

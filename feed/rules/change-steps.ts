@@ -30,7 +30,9 @@ export function planSkip(region: number, { name, isEnabled, record }: Subscripti
       region,
       summary: `skip this transaction of region ${region}; afterwards copy its rows: cfha feed repair --region ${region}`,
       statements: [
-        ...(record === undefined ? [] : [formatRecordSql(name, { ...record, isCompared: false })]),
+        ...(record === undefined
+          ? []
+          : [formatRecordSql(name, { ...record, isCompared: false, cause: `skip to ${position}` })]),
         `alter subscription ${subscription} disable`,
         formatSkipSql(name, position),
       ],

@@ -12,6 +12,8 @@ export type FeedRecord = Lineage & {
   readonly globalTimeline?: number | undefined;
   /** False from a skipped transaction or a new slot until a repair of all tables has ended. */
   readonly isCompared: boolean;
+  /** Differs for each skip and each change of tables. A repair that began before it must not clear the record. */
+  readonly cause?: string | undefined;
 };
 
 const recordPrefix = 'cfha feed: ';
@@ -54,7 +56,10 @@ export function findFeedGap(facts: ContinuityFacts): FeedGap | undefined {
   const { record, globalTimeline } = facts;
   if (record === undefined) return undefined;
   if (!record.isCompared)
-    return { state: 'incomplete', reason: 'a transaction was skipped, or a repair has not ended' };
+    return {
+      state: 'incomplete',
+      reason: 'no repair has ended since a skip, a new slot or a change of values by apply-ddl',
+    };
   if ((record.globalTimeline ?? globalTimeline) === globalTimeline) return undefined;
   return { state: 'incomplete', reason: 'the global database was promoted without synchronous standbys' };
 }

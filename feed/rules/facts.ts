@@ -41,7 +41,8 @@ export type RegionFacts = Lineage & {
   /** The role of the global server; undefined if it does not exist. */
   readonly login: { readonly canLogin: boolean; readonly canReplicate: boolean; readonly isOurs: boolean } | undefined;
   readonly tables: readonly Table[];
-  readonly publication: { readonly tables: readonly string[]; readonly isOurs: boolean } | undefined;
+  readonly publication:
+    { readonly tables: readonly string[]; readonly isOurs: boolean; readonly truncates?: boolean } | undefined;
   readonly slots: readonly Slot[];
   /** The ID ranges of the tables that have a column `id`. */
   readonly ids: Readonly<Record<string, IdRange>>;

@@ -8,7 +8,7 @@ import {
   type Subscription,
   type Table,
 } from './facts.ts';
-import type { TableChanges } from './publication.ts';
+import { withoutTruncate, type TableChanges } from './publication.ts';
 import { findRegionOfId } from './region-ids.ts';
 import { findSchemaDifferences } from './schema-differences.ts';
 
@@ -36,6 +36,7 @@ export type FindingCode =
   | 'LOGIN'
   | 'NO_TABLES'
   | 'TABLES'
+  | 'TRUNCATE'
   | 'IDENTITY'
   | 'IDS'
   | 'SCHEMA'
@@ -232,6 +233,7 @@ function findRisks({ facts, publication, number, changes: { added, removed } }: 
   return [
     ...unless(facts.walLimitBytes !== undefined, 'WAL_LIMIT', 'max_slot_wal_keep_size has no limit: while the global database is away, WAL can fill the disk of the region', 'set max_slot_wal_keep_size, for example to 4GB'),
     ...unless(facts.version >= 170000, 'FAILOVER', 'before PostgreSQL 17 a failover of the region stops the feed, because no standby has the slot; only the extension pg_failover_slots prevents that', `after each failover: cfha feed repair --region ${number}`),
+    ...unless(facts.publication?.truncates !== true, 'TRUNCATE', `the publication ${publication} sends TRUNCATE, which removes the rows of all regions from a global table`, `in the region: alter publication ${publication} set (${withoutTruncate})`),
     ...unless(added.length + removed.length === 0, 'TABLES', `the publication ${publication} differs from the feed file: it lacks ${added.length} tables, and has ${removed.length} that the file excludes`, 'correct exclude_tables, or change the publication: cfha feed init --update-tables'),
   ]; // prettier-ignore
 }

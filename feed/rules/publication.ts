@@ -22,13 +22,16 @@ export function formatPublishedTable(name: string, filters: Readonly<Record<stri
   return `public.${quoteIdentifier(name)}${filter === undefined ? '' : ` where (${filter})`}`;
 }
 
+/** A published TRUNCATE would remove the rows of all regions from the global table. */
+export const withoutTruncate = "publish = 'insert, update, delete'";
+
 export function formatPublicationSql(
   publication: string,
   tables: readonly string[],
   filters: Readonly<Record<string, string>>,
 ): string {
   const list = tables.map((name) => formatPublishedTable(name, filters)).join(', ');
-  return `create publication ${quoteIdentifier(publication)} for table ${list}`;
+  return `create publication ${quoteIdentifier(publication)} for table ${list} with (${withoutTruncate})`;
 }
 
 export type TableChanges = { readonly added: readonly Table[]; readonly removed: readonly string[] };

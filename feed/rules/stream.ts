@@ -27,6 +27,8 @@ export type PublisherFacts = Lineage & {
   readonly version: number;
   /** False if the role may not see the standbys and the delay: it needs `pg_monitor`. */
   readonly mayMonitor: boolean;
+  /** The published tables. */
+  readonly tables: readonly string[];
   readonly slot: PublisherSlot | undefined;
   readonly walLimitBytes: number | undefined;
   /** The average since the statistics were reset; undefined before PostgreSQL 14. */
@@ -167,7 +169,7 @@ function judgeState({ region, subscription, subscriber, publisher }: StreamFacts
     todo: `compare all rows: cfha feed repair --region ${region}`,
   };
   if (repair?.state === 'lost') return repair;
-  return findStop(region, subscriber, publisher) ?? repair ?? judgeCopies(subscriber);
+  return findStop(region, subscriber, publisher) ?? repair ?? judgeTables(subscriber, publisher);
 }
 
 export function listContinuityFacts({ record, timeline }: SubscriberFacts, region: PublisherFacts): ContinuityFacts {
@@ -187,7 +189,14 @@ function findStop(region: number, subscriber: SubscriberFacts, { slot }: Publish
   return { ...cause, todo: remedies[cause.state] };
 }
 
-function judgeCopies({ tables }: SubscriberFacts): Verdict {
+function judgeTables({ tables }: SubscriberFacts, publisher: PublisherFacts): Verdict {
+  const ignored = publisher.tables.find((name) => !Object.hasOwn(tables, name));
+  if (ignored !== undefined)
+    return {
+      state: 'schema',
+      reason: `${ignored} is published and not subscribed`,
+      todo: `cfha feed add-table ${ignored}`,
+    };
   const copying = Object.values(tables).filter((table) => table !== 'r').length;
   if (copying === 0) return { state: 'streaming' };
   return { state: 'copying', reason: `${copying} of ${Object.keys(tables).length} tables are being copied` };

@@ -90,7 +90,31 @@ async function killRepairs(world: World): Promise<void> {
   expect((await readValue(feed.global, 'select count(*) from pg_subscription')) === '2', 'a subscription is left over');
 }
 
+async function protectGlobalRows(world: World): Promise<void> {
+  const feed = await startStreaming(world);
+  await sql(
+    feed.first,
+    "insert into t1 select 10000000100000 + g from generate_series(1, 11000) g; update t2 set name = repeat('x', 1000000)",
+  );
+  await sql(feed.first, 'truncate t1; delete from t3');
+  await untilTrue(feed.global, 'the deletion has arrived', 'select count(*) = 20 from t3');
+  await sql(feed.global, 'update t2 set name = null where id < 2e13');
+  await promoteAgain(feed.first);
+  const watch = spawn(cfha(), ['feed', 'repair', feed.file, '--watch', '1', '--yes'], { timeout: 120_000 });
+  const refusal = String(
+    await Promise.race([once(watch.stderr, 'data'), once(watch, 'exit')]).finally(() => watch.kill()),
+  );
+  expect(refusal.includes('would delete 11020 rows'), refusal);
+  expect((await readValue(feed.global, 'select count(*) from t1')) === '11040', 'rows were deleted');
+  await expectExit(runFeed(feed, 'repair', '--yes'), 0, '11040 rows repaired');
+}
+
 export const changeCases: readonly Case<World>[] = [
+  {
+    core: true,
+    name: 'neither a TRUNCATE nor repair --watch empties a global table; repair copies 20 MB of wide rows',
+    play: protectGlobalRows,
+  },
   {
     core: true,
     name: 'apply-ddl changes columns under writes; a table is added, dropped and resynchronised',

@@ -41,7 +41,7 @@ export type ConnectionTarget = {
   /** True if the user is a superuser, who may set the language of messages. */
   readonly owner?: boolean;
   /** The size limit of one answer in bytes. */
-  readonly maxBytes?: number;
+  readonly maxBytes?: number | undefined;
 };
 
 export type Row = Readonly<Record<string, unknown>>;

@@ -89,12 +89,12 @@ export const asApplication = ({ path }: FeedStage, { vip }: OwnRegion, argv: rea
   `host=${vip} user=cloudforms dbname=vmdb_production passfile=${path('feed.pgpass')} connect_timeout=2 tcp_user_timeout=3000 keepalives_idle=1 keepalives_interval=1`,
 ];
 
-/** Starts 50 transactions a second in both regions, the page of the backlog, and before PostgreSQL 17 the automatic repair. */
+/** Starts 50 writes a second in both regions, ten in a transaction, the page of the backlog, and before PostgreSQL 17 the automatic repair. */
 export function startServices(feed: FeedStage): void {
   const { global, path, running } = feed;
   writeFileSync(
     path('write.sql'),
-    `\\set t random(1, ${tableCount})\ninsert into t:t (id, name) values (nextval('ids'), 'new') \\; update beats set at = clock_timestamp();\n`,
+    `\\set t random(1, ${tableCount})\ninsert into t:t (id, name) select nextval('ids'), 'new' from generate_series(1, 9) \\; update beats set at = clock_timestamp();\n`,
   );
   const start = (argv: readonly string[], output: 'ignore' | 'inherit') =>
     running.push(global.testbed.start('admin', argv, { stdio: ['ignore', output, output], detached: true }));
@@ -103,11 +103,11 @@ export function startServices(feed: FeedStage): void {
     start(
       [
         ...forEver,
-        ...asApplication(feed, region, ['pgbench', '-n', '-R50', '-L1000', '-T9000', '-f', path('write.sql')]),
+        ...asApplication(feed, region, ['pgbench', '-n', '-R5', '-L1000', '-T9000', '-f', path('write.sql')]),
       ],
       'ignore',
     );
-  start([global.cfha, 'feed', 'status', path('feed.yaml'), '--watch', '2', '--html', path('backlog.html')], 'ignore');
+  start([global.cfha, 'feed', 'status', path('feed.yaml'), '--watch', '4', '--html', path('backlog.html')], 'ignore');
   if (!feed.carriesSlots)
     start([global.cfha, 'feed', 'repair', path('feed.yaml'), '--watch', '2', '--yes', '--json'], 'ignore');
 }

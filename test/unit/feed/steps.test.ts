@@ -18,7 +18,9 @@ describe('cfha feed init', () => {
       'region: create the publication miq in region 10 with 1 tables',
       'global: create the subscription region_10_subscription in the global database, which copies all rows of region 10',
     ]);
-    expect(statements(steps)).toContain('create publication "miq" for table public."vms"');
+    expect(statements(steps)).toContain(
+      `create publication "miq" for table public."vms" with (publish = 'insert, update, delete')`,
+    );
     expect(JSON.stringify(steps.map(({ summary }) => summary))).not.toContain('geheim');
   });
 

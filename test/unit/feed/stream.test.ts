@@ -19,6 +19,7 @@ const publisher: PublisherFacts = {
   timeline: 3,
   version: 170000,
   mayMonitor: true,
+  tables: ['vms'],
   slot,
   walLimitBytes: 4e9,
   walBytesPerSecond: 1e6,
@@ -53,6 +54,7 @@ describe('the state of a feed', () => {
     ['stopped', { ...facts, publisher: { ...publisher, slot: { ...slot, isActive: false } } }],
     ['lost', { ...facts, publisher: { ...publisher, slot: undefined } }],
     ['lost', { ...facts, publisher: { ...publisher, slot: { ...slot, walStatus: 'lost' } } }],
+    ['schema', { ...facts, publisher: { ...publisher, tables: ['vms', 'disks'] } }],
     ['absent', { ...facts, subscriber: undefined }],
     ['unknown', { ...facts, publisher: { silent: 'timeout expired' } }],
   ] as const)('is %s', (state, given) => expect(judgeStream(given).state).toBe(state));
