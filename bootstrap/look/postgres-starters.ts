@@ -38,6 +38,9 @@ grep -HsE -D skip '^[^#]*(pg_ctl|postgres|postmaster)' /etc/rc.local /etc/rc.d/r
 
 const starterProgramPattern = /^(postgres|postmaster|pg_ctl|pg_ctlcluster|patroni|repmgrd)$/;
 
+/** `postgres` is also the name of a user and of a database. */
+const nameOptionPattern = /\s(?:--(?:user|username|database|dbname)|-[uUd])\s+postgres(?=\s|$)/g;
+
 /** Reads what `starterScript` has printed. */
 export function readStarters(answer: ScriptOutput): readonly PostgresStarter[] {
   const clusters = answer.all('cluster').map(readDebianCluster);
@@ -67,7 +70,10 @@ function readDebianCluster(line: string): DebianCluster {
 function readUnitStarter(text: string, clusters: readonly DebianCluster[]): readonly PostgresStarter[] {
   const value = (key: string) => new RegExp(`^${key}=(.*)$`, 'm').exec(text)?.[1] ?? '';
   const command = /argv\[\]=(.*?) ; ignore_errors/.exec(value('ExecStart'))?.[1] ?? value('ExecStart');
-  const words = command.split(/[\s'";&|()]+/).filter((word) => word !== '');
+  const words = command
+    .replaceAll(nameOptionPattern, ' ')
+    .split(/[\s'";&|()]+/)
+    .filter((word) => word !== '');
   const starts = words.some(
     (word) => starterProgramPattern.test(word.replace(/^.*\//, '')) || word.startsWith('/etc/init.d/postgresql'),
   );

@@ -129,7 +129,8 @@ async function queryDashboard(region: Monitored): Promise<void> {
       `no series: ${expr}`,
     );
   expect((await evaluate('ALERTS')).length === 0, 'a healthy region has an alert');
-  const { stdout } = await cfha(region, 'diagnose', region.region.path);
+  const { code, stdout } = await cfha(region, 'diagnose', region.region.path);
+  expect(code === 0, stdout);
   expect(
     stdout.includes(`If ${region.primary} were lost now: ${region.primary} is fenced; ${region.standby} is promoted`),
     stdout,

@@ -20,8 +20,11 @@ const secretForms: readonly (readonly [form: RegExp, rest: string])[] = [
   [new RegExp(`(\\bname="${secretName}"\\s+value=)"[^"]*"`, 'gi'), `$1"${mask}"`],
   // password = …, "password": "…", --password=…
   [new RegExp(`(\\b(?!${corosyncToken})${secretName}["']?\\s*[=:]\\s*)${value}`, 'gi'), `$1${mask}`],
-  // ALTER ROLE … PASSWORD '…', E'…' or $tag$…$tag$
-  [/(\bpassword\s+)(?:E'(?:[^'\\]|''|\\.)*'|'(?:[^']|'')*'|(\$\w*\$)[^]{0,1000}?\2)/gi, `$1${mask}`],
+  // ALTER ROLE … PASSWORD '…', E'…' or $tag$…$tag$; inside another text ''…''
+  [
+    /(\bpassword\s+)(?:E?'{2,8}[^'][^\n]{0,1000}|E'(?:[^'\\]|''|\\.)*'|'(?:[^']|'')*'|(\$\w*\$)[^]{0,1000}?\2)/gi,
+    `$1${mask}`,
+  ],
   // --password …
   [new RegExp(String.raw`(--${secretName}\s+)(?:'[^']*'|\S+)`, 'gi'), `$1${mask}`],
 ];

@@ -46,7 +46,13 @@ test('an instance of Debian’s template is found by its cluster’s data, and t
 test.each([
   ['a server on other data', shown('other.service', '/usr/lib/postgresql/15/bin/postgres -D /srv/other')],
   ['an exporter', shown('exporter.service', '/usr/bin/postgres_exporter --web.listen-address=:9187')],
-  ['cfha’s own', shown('cfha-serve.service', '/usr/sbin/cfha serve --socket /var/run/postgresql')],
+  [
+    'cfha’s own',
+    shown(
+      'cfha-serve.service',
+      '/usr/sbin/cfha serve --user postgres --socket /var/run/postgresql --database postgres',
+    ),
+  ],
   ['a pooler', shown('pgbouncer.service', '/usr/sbin/pgbouncer /etc/pgbouncer/pgbouncer.ini')],
   ['nothing', ''],
 ])('%s is none', (_, text) => expect(found(text)).toEqual([]));

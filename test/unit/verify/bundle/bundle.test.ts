@@ -12,6 +12,7 @@ const planted = [
   'password = canary',
   "primary_conninfo = 'host=db1 user=replicator password=canary port=5432'",
   `primary_conninfo = 'host=db1 password=''canary'' port=5432'`,
+  "execute 'alter role app password ''my canary'''",
   "ALTER ROLE app PASSWORD 'canary';",
   "LOG: statement: create role app login password 'it''s canary'",
   '<nvpair id="fencing-attributes-passwd" name="passwd" value="canary &amp; canary"/>',
