@@ -9,6 +9,8 @@ import type { RegionCase } from '../suite/on-testbed.ts';
 import type { Options } from '../suite/options.ts';
 import { addressOf } from '../testbed/layout.ts';
 import { sleep } from '../testbed/processes.ts';
+import { parseJson } from '../../lib/json.ts';
+import { combineStatus, nodeStatusSchema } from '../../operate/observation/endpoint-status.ts';
 
 export const eventCommand = '/usr/local/sbin/cfha-event';
 export const installReceiver = `printf '#!/bin/sh\\ncat >>/root/events\\n' >${eventCommand}; touch /root/events; chmod 755 ${eventCommand}`;
@@ -41,12 +43,33 @@ export async function untilFits<T>(what: string, query: () => Promise<T>, fits: 
   }
 }
 
-export const untilStatus = (stage: Stage, fits: (status: StatusObject) => boolean): Promise<StatusObject | undefined> =>
-  untilFits(
-    'the status',
-    () => readStatus(stage),
-    (status) => status !== undefined && fits(status),
-  );
+/** Combines the answers of the endpoints in this process, which costs less than a start of cfha. */
+async function previewStatus(stage: Stage): Promise<StatusObject | undefined> {
+  const { stdout } = await stage.on('admin', [
+    'curl',
+    '-s',
+    '-m',
+    '5',
+    ...stage.nodes.map((node) => `http://${node}:8008/status`),
+  ]);
+  const answers = stdout.split('\n').flatMap((line) => nodeStatusSchema.safeParse(parseJson(line)).data ?? []);
+  return answers.length === 0 ? undefined : combineStatus(answers, []);
+}
+
+/** Waits until `cfha status --host` prints a status that fits, and returns it. */
+export async function untilStatus(
+  stage: Stage,
+  fits: (status: StatusObject) => boolean,
+): Promise<StatusObject | undefined> {
+  const wait = (read: typeof readStatus) =>
+    untilFits(
+      'the status',
+      () => read(stage),
+      (status) => status !== undefined && fits(status),
+    );
+  await wait(previewStatus);
+  return wait(readStatus);
+}
 
 export const untilGreen = (stage: Stage) =>
   untilStatus(stage, ({ code, nodes }) => code === 0 && nodes.every(({ failures }) => failures === 0));
