@@ -64,7 +64,7 @@ export function formatReplicationStatus(last: Sample, now: Sample): string {
   return `Replication Status: Current Backlog=[${count(now.written - now.confirmed)}], Added=[${count(now.written - last.written)}], Deleted=[${count(now.confirmed - last.confirmed)}]`;
 }
 
-/** Returns when a slot is lost if its backlog goes on growing as between two samples; empty if it has not grown, or has no limit. */
+/** Returns when a slot is lost if its backlog continues to grow as between two samples; empty if it has not grown, or has no limit. */
 export function formatTimeLeft(grownBytes: number, seconds: number, safeBytes: number | undefined): string {
   if (safeBytes === undefined || grownBytes <= 0) return '';
   return `; at this rate the slot is lost in ${formatDuration(Math.max(0, Math.floor((safeBytes / grownBytes) * seconds)))}`;

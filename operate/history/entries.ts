@@ -120,9 +120,9 @@ type Trigger = { readonly beganMs: number; readonly isPlanned: boolean; readonly
 /** Returns why the previous primary lost its role: an administrator's request, or the first sign of its end. */
 function findTrigger({ from = '', during }: PromotionContext): Trigger | undefined {
   const own = findEnd(during.filter((sign) => 'node' in sign && isSameNode(sign.node, from)));
-  const request = own === undefined || describeEnd(own, from).isPlanned ? findRequest(during, own) : undefined;
+  if (own === undefined) return findRequest(during, own);
+  const request = describeEnd(own, from).isPlanned ? findRequest(during, own) : undefined;
   if (request !== undefined) return request;
-  if (own === undefined) return undefined;
   const silence = during.find((sign) => sign.kind === 'silence' && own.atMs - sign.atMs < silenceMs);
   const isSilent = own.kind === 'lost' && silence !== undefined && silence.atMs < own.atMs;
   return { beganMs: isSilent ? silence.atMs : own.atMs, by: automaticInitiator, ...describeEnd(own, from) };

@@ -78,9 +78,7 @@ export function judgeRegion(view: View, facts: FactsOutsideCib): RegionStatus {
   const code = write.yes ? (problems.length === 0 ? 0 : 3) : 4;
   return {
     ...{ code, change, problems, warnings, notWritable: write.code },
-    feeds: (facts.state?.slots ?? []).flatMap(({ name, backlogBytes }) =>
-      backlogBytes === null ? [] : `${name}, backlog ${formatBytes(backlogBytes)}`,
-    ),
+    feeds: listFeeds(facts),
     pause: describePause(view, facts.now),
     scheduled: describeScheduledSwitchover(view, facts.now),
     write: write.says,
@@ -90,6 +88,12 @@ export function judgeRegion(view: View, facts: FactsOutsideCib): RegionStatus {
     rejoins: listRejoins(view, facts.now),
     todo: selectAdvice(code === 4 ? problems : [...problems, ...warnings], code),
   };
+}
+
+function listFeeds({ state }: FactsOutsideCib): readonly string[] {
+  return (state?.slots ?? []).flatMap(({ name, backlogBytes }) =>
+    backlogBytes === null ? [] : `${name}, backlog ${formatBytes(backlogBytes)}`,
+  );
 }
 
 /** Returns the exit code of `cfha status`, which is never 0 while an alert would fire. */

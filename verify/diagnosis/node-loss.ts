@@ -18,17 +18,21 @@ export async function predictNodeLosses({ names, run }: ReachableHosts, view: Vi
   return (await Promise.all(view.nodes.filter(({ online }) => online).map(({ name }) => predict(name)))).flat();
 }
 
-/** Reads lines such as `* Promote    postgresql:1   ( Unpromoted -> Promoted db2 )`. */
 function describeReaction(output: string, view: View, lost: string): string {
   const summary = output.split('Transition Summary:')[1] ?? '';
   const fencing = summary.includes('* Fence ') ? `${lost} is fenced` : `${lost} is NOT fenced`;
   const primary = primaryOf(view)?.name ?? lost;
   if (primary !== lost) return `${fencing}; ${primary} stays the primary`;
-  const promotion = summary
-    .split('\n')
-    .find((line) => /\* Promote +([^\s:]+)/.exec(line)?.[1] === view.resource && !line.includes('blocked'));
-  const heir = /(\S+) +\)/.exec(promotion ?? '')?.[1];
+  const heir = findPromotedNode(summary, view);
   if (heir !== undefined) return `${fencing}; ${heir} is promoted`;
   // Of several standbys none has a promotion score before their election.
   return `${fencing}; ${view.nodes.length > 2 ? 'a promotion depends on the election of the standbys' : 'NO node is promoted'}`;
+}
+
+/** Reads lines such as `* Promote    postgresql:1   ( Unpromoted -> Promoted db2 )`. */
+function findPromotedNode(summary: string, view: View): string | undefined {
+  const promotion = summary
+    .split('\n')
+    .find((line) => /\* Promote +([^\s:]+)/.exec(line)?.[1] === view.resource && !line.includes('blocked'));
+  return /(\S+) +\)/.exec(promotion ?? '')?.[1];
 }
