@@ -157,6 +157,18 @@ async function touchedBy(stage: Stage): Promise<Touched> {
 async function traced(stage: Stage): Promise<readonly string[]> {
   const file = `${stage.side.root}-trace`;
   await restore(stage);
-  await callAgent(stage, ['strace', ...straceArgv(file), '--']);
+  const { exit, output } = await callAgent(withLongLimit(stage), ['strace', ...straceArgv(file), '--']);
+  // An action that ends early has not touched all its paths.
+  if (exit !== stage.scene.exit) throw new Error(`below strace: exit code ${String(exit)}: ${output.trim()}`);
   return readFileSync(file, 'utf8').split('\n');
+}
+
+/** strace makes an action several times slower. An action that fails may wait for its whole limit, which is only doubled. */
+function withLongLimit(stage: Stage): Stage {
+  const limitMs = stage.scene.exit === 0 ? 180_000 : 2 * stage.scene.limitMs;
+  return {
+    ...stage,
+    scene: { ...stage.scene, limitMs },
+    env: { ...stage.env, OCF_RESKEY_CRM_meta_timeout: String(limitMs) },
+  };
 }

@@ -297,7 +297,7 @@ const dying: Scene = {
 const rejoining = (way: 'rewind' | 'clone'): Scene => ({
   ...quick,
   inCore: 0,
-  limitMs: 20_000,
+  limitMs: 30_000,
   name: `start of a diverged former primary: ${way}`,
   parameters: two({ rejoin: way, config: '@node/postgresql.conf' }),
   before: parted,
