@@ -56,14 +56,14 @@ export function buildUnprivilegedSandbox({
 }
 
 /**
- * Returns the directives for a service that reads the cluster and its PostgreSQL server as root, and writes only to its directories below /run and /var/lib.
- * The service changes to PostgreSQL's user, reads that user's files, and opens the shared memory of Pacemaker's user.
+ * Returns the directives for a service that reads the cluster and its PostgreSQL server as root. The service changes to PostgreSQL's user,
+ * and opens the shared memory of Pacemaker's user. To query another node it runs psql, with a file in the agent's tmpdir.
  */
 export function buildReaderSandbox(runtimeDirectory: string): string {
   return joinLines([
-    'CapabilityBoundingSet=CAP_SETUID CAP_SETGID CAP_DAC_OVERRIDE',
-    'ProtectSystem=strict',
-    'ProtectHome=yes',
+    'CapabilityBoundingSet=CAP_SETUID CAP_SETGID CAP_DAC_OVERRIDE CAP_CHOWN CAP_FOWNER CAP_KILL CAP_SYS_PTRACE',
+    // The value is not `strict`, because tmpdir is a parameter in the CIB.
+    'ProtectSystem=full',
     `RuntimeDirectory=${runtimeDirectory}`,
     `StateDirectory=${runtimeDirectory}`,
     'StateDirectoryMode=0700',
