@@ -6,8 +6,8 @@ import type { Owner } from '../differential/base.ts';
 /** Programs that run as the server's user and go through its data: what they touch is the server's own. */
 const serverPrograms = /\/(postgres|pg_rewind|pg_basebackup|find|tar|initdb)$/;
 
-/** -y prints the directory that a path is relative to. */
-export const straceArgv = (file: string): readonly string[] => ['-f', '-qq', '-y', '-s', '4096', '-e', 'signal=none', '-e', 'trace=%file,%process,setuid', '-o', file]; // prettier-ignore
+/** -y prints the directory that a path is relative to. With -D the call ends with the action, although a traced server still runs. */
+export const straceArgv = (file: string): readonly string[] => ['-D', '-f', '-qq', '-y', '-s', '4096', '-e', 'signal=none', '-e', 'trace=%file,%process,setuid', '-o', file]; // prettier-ignore
 
 type Call = { readonly pid: string; readonly name: string; readonly words: string };
 

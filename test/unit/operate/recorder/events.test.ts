@@ -59,7 +59,8 @@ describe('a failover', () => {
   it('is sent without its address after a while', () =>
     expect(playEntries(open, open, open, open, open, ended)).toEqual(['4 failover']));
   it('is left to the promoted node', () => expect(playEntries({ ...ended, node: 'db3' })).toEqual([]));
-  it('is not sent from before the first start', () => expect(playEntries({ ...ended, atMs: -1 })).toEqual([]));
+  it('is not sent from before the first start', () =>
+    expect(playEntries({ ...ended, atMs: -2, phases: [{ phase: 'address', atMs: -1, tookMs: 0 }] })).toEqual([]));
 });
 
 it('the saved history has the signs of one year, each once', () => {
