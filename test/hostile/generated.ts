@@ -12,7 +12,7 @@ import { allScenes } from './other-scenes.ts';
 import type { Scene } from './scenes.ts';
 import { isDirectory, shapes, type Shape } from './shapes.ts';
 import { freeze, restore, type Stage } from './stage.ts';
-import { pathsIn, programsOfRoot, straceArgv, targetsOf } from './touched.ts';
+import { pathsIn, programsOfRoot, straceArgv, targetsOf, thinWalkedTrees } from './touched.ts';
 import { makeVictims, type Victims } from './victims.ts';
 
 export type Extent = {
@@ -151,7 +151,10 @@ async function touchedBy(stage: Stage): Promise<Touched> {
     .filter((path) => second.has(path))
     .flatMap((path) => targetsOf(path, stage.side.rig.owner))
     .filter((path) => path.startsWith(`${stage.side.root}/`));
-  return { paths: [...new Set(targets)].sort(), programs: programsOfRoot(first, stage.side.rig.programs) };
+  return {
+    paths: thinWalkedTrees([...new Set(targets)].sort()),
+    programs: programsOfRoot(first, stage.side.rig.programs),
+  };
 }
 
 async function traced(stage: Stage): Promise<readonly string[]> {

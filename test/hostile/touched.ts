@@ -78,3 +78,13 @@ function isOpenTo(directory: string, user: Owner): boolean {
   if (entry.uid === user.uid) return (entry.mode & 0o200) !== 0;
   return entry.gid === user.gid ? (entry.mode & 0o020) !== 0 : (entry.mode & 0o002) !== 0;
 }
+
+/**
+ * A clone verifies one data directory and removes another, and treats their thousand files alike. Returns the paths with only one directory,
+ * one file and the agent's own files of each such tree.
+ */
+export function thinWalkedTrees(paths: readonly string[]): readonly string[] {
+  const trees = paths.flatMap((path) => /^(.*\.cfp[^/]*\/)base\/1$/.exec(path)?.[1] ?? []);
+  const isExample = (path: string): boolean => /\/(global|pg_control|standby\.signal|[^/]*\.cfpgsql-new)$/.test(path);
+  return paths.filter((path) => isExample(path) || !trees.some((tree) => path.startsWith(tree)));
+}

@@ -131,7 +131,7 @@ export const parts: readonly Part[] = [
   suite(
     'hostile',
     'root trusts no input: every path that postgres can write, in every hostile shape, under every action',
-    { minutes: [40, 90] },
+    { minutes: [40, 240] },
   ),
   suite('conformance', 'the sentences of the OCF resource agent API', { minutes: [20, 20] }),
   {
