@@ -119,7 +119,7 @@ type Trigger = { readonly beganMs: number; readonly isPlanned: boolean; readonly
 
 /** Returns why the previous primary lost its role: an administrator's request, or the first sign of its end. */
 function findTrigger({ from = '', during }: PromotionContext): Trigger | undefined {
-  const own = findEnd(during.filter((sign) => 'node' in sign && isSameNode(sign.node, from)));
+  const own = findEnd(removeSurvivedLosses(during).filter((sign) => 'node' in sign && isSameNode(sign.node, from)));
   if (own === undefined) return findRequest(during, own);
   const request = describeEnd(own, from).isPlanned ? findRequest(during, own) : undefined;
   if (request !== undefined) return request;
@@ -149,6 +149,15 @@ const primaryEndKinds: readonly LoggedEvent['kind'][] = [
   'in standby',
   'demoted',
 ];
+
+/** A standby that is cut off logs the primary as lost. The standby finds that primary again at its return, and has later commits of it. */
+function removeSurvivedLosses(signs: readonly LoggedEvent[]): readonly LoggedEvent[] {
+  const findLastMs = (wanted: LoggedEvent['kind']): number =>
+    signs.findLast(({ kind }) => kind === wanted)?.atMs ?? -Infinity;
+  // If only Corosync's network is cut, commits arrive until the fencing.
+  const aliveMs = Math.max(findLastMs('found primary'), findLastMs('last write') - 2 * silenceMs);
+  return signs.filter(({ kind, atMs }) => kind !== 'lost' || atMs > aliveMs);
+}
 
 /** A sign that is older than the next one by this time was a failure that the primary has survived. */
 const sameEndMs = 3_600_000;
