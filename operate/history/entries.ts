@@ -172,7 +172,10 @@ function findEnd(signs: readonly LoggedEvent[]): LoggedEvent | undefined {
 function describeEnd(sign: LoggedEvent, from: string): Pick<Trigger, 'isPlanned' | 'cause'> {
   switch (sign.kind) {
     case 'failed':
-      return { isPlanned: false, cause: `PostgreSQL failed on ${from} (${sign.operation}): ${sign.because}` };
+      return {
+        isPlanned: false,
+        cause: `PostgreSQL failed on ${from} (${sign.operation}): ${sign.because ?? 'see its log'}`,
+      };
     case 'shut down':
       return { isPlanned: true, cause: `Pacemaker was stopped on ${from}` };
     case 'in standby':

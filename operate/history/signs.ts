@@ -7,8 +7,8 @@ export type LoggedEvent = { readonly atMs: number } & (
   | { readonly kind: 'found primary' | 'resigned'; readonly node: string }
   /** The last commit of the former primary that a promoted node has. */
   | { readonly kind: 'last write' }
-  /** An operation of PostgreSQL has failed on the node. */
-  | { readonly kind: 'failed'; readonly node: string; readonly operation: string; readonly because: string }
+  /** An operation of PostgreSQL has failed on the node. Only that node logs the reason. */
+  | { readonly kind: 'failed'; readonly node: string; readonly operation: string; readonly because?: string }
   /** Corosync does not reach another node. */
   | { readonly kind: 'silence' }
   /** Pacemaker has decided to fence the node. */
@@ -70,7 +70,7 @@ const eventReaders: readonly (readonly [RegExp, EventReader])[] = [
   [
     /^Setting fail-count-(\S+)#([a-z]+)_\d+\[(\S+)\](?: in \S+)?: \S+ -> [1-9I]/,
     ([name, operation = '', node = ''], { atMs }, { resource }) =>
-      name === resource ? { kind: 'failed', node, operation, because: `see the log of ${node}`, atMs } : undefined,
+      name === resource ? { kind: 'failed', node, operation, atMs } : undefined,
   ],
   [/^the primary is (\S+)$/, ([node = ''], { atMs }) => ({ kind: 'found primary', node, atMs })],
   [/^last commit of the former primary$/, (_, { atMs }) => ({ kind: 'last write', atMs })],
@@ -164,7 +164,10 @@ export function readLoggedEvents(
     }
     return [];
   });
-  const sorted = [...others, ...read].toSorted((a, b) => a.atMs - b.atMs);
+  const explained = read.filter((sign) => sign.kind === 'failed' && sign.because !== undefined);
+  const isExplainedElsewhere = (sign: LoggedEvent): boolean =>
+    sign.kind === 'failed' && sign.because === undefined && explained.some((other) => isSameEvent(other, sign));
+  const sorted = [...others, ...read].filter((sign) => !isExplainedElsewhere(sign)).toSorted((a, b) => a.atMs - b.atMs);
   return sorted.filter((sign, n) => !sorted.slice(Math.max(0, n - 20), n).some((other) => isSameEvent(other, sign)));
 }
 
@@ -174,7 +177,7 @@ const samePromotionMs = 20_000;
 
 function isSameEvent(a: LoggedEvent, b: LoggedEvent): boolean {
   const limitMs = a.kind === 'promoted' ? samePromotionMs : sameMs;
-  return b.atMs - a.atMs <= limitMs && formatIdentity(a) === formatIdentity(b);
+  return Math.abs(b.atMs - a.atMs) <= limitMs && formatIdentity(a) === formatIdentity(b);
 }
 
 function formatIdentity(sign: LoggedEvent): string {
