@@ -52,6 +52,11 @@ export function hasFailed(
   return last !== undefined && hasFailureCode(last, successCodes);
 }
 
+/** Returns true if a failed start is on record. The stop that follows it succeeds, so `hasFailed` does not show it. */
+export function hasFailedStart(nodeState: Element, resource: string): boolean {
+  return listOperations(nodeState, resource).some((one) => isFailureCopy(one) && one['operation'] === 'start');
+}
+
 /** Returns the name of the operation that Pacemaker waits for: start, promote, demote or stop. */
 export function findPendingOperation(nodeState: Element | undefined, resource: string): string | undefined {
   const isPending = (one: Values) => readCallId(one) < 0 && hasNoInterval(one) && one['operation'] !== 'monitor';

@@ -6,6 +6,7 @@ import { children, descendants, getElementId, readNvpairs, type Element, type Va
 import {
   sumFailCounts,
   hasFailed,
+  hasFailedStart,
   listHistoryEntries,
   isMonitored,
   isResourceRunning,
@@ -118,10 +119,16 @@ export function buildRegionView(cib: Cib, wanted: string | undefined, now = 0): 
     formerAgent: formerAgent(states, own),
     schedule: readSchedule(options),
     stonith: cluster.fencing,
-    devices: devices.map(({ id }) => ({ id, failed: states.some((state) => hasFailed(state, id)) })),
+    devices: devices.map(({ id }) => ({ id, failed: hasDeviceFailed(states, id) })),
     vip: vip && { ...vip, on: states.find((state) => isResourceRunning(state, vip.id))?.attributes['uname'] },
     bans: listBans(constraints, cloneId),
   };
+}
+
+/** Returns true if the last operation of a fence device has failed, or if the device runs nowhere after a failed start. */
+function hasDeviceFailed(states: readonly Element[], id: string): boolean {
+  const runs = states.some((state) => isResourceRunning(state, id));
+  return states.some((state) => hasFailed(state, id) || (!runs && hasFailedStart(state, id)));
 }
 
 const clockDifferenceMs = 3_600_000;
