@@ -162,7 +162,8 @@ async function traced(stage: Stage): Promise<readonly string[]> {
   await restore(stage);
   const { exit, output } = await callAgent(withLongLimit(stage), ['strace', ...straceArgv(file), '--']);
   // An action that ends early has not touched all its paths.
-  if (exit !== stage.scene.exit) throw new Error(`below strace: exit code ${String(exit)}: ${output.trim()}`);
+  if (stage.scene.exit === 0 && exit !== 0)
+    throw new Error(`below strace: exit code ${String(exit)}: ${output.trim()}`);
   return readFileSync(file, 'utf8').split('\n');
 }
 

@@ -14,10 +14,13 @@ const { values: options } = parseArgs({ options: { case: { type: 'string', multi
 
 const root = join(import.meta.dirname, '../..');
 
+const copies: string[] = [];
+process.once('exit', () => copies.forEach((copy) => rmSync(copy, { recursive: true, force: true })));
+
 /** Copies the sources as they are now, committed or not. */
 function copySources(): string {
   const copy = mkdtempSync('/var/tmp/cfha-reversed-');
-  process.once('exit', () => rmSync(copy, { recursive: true, force: true }));
+  copies.push(copy);
   chmodSync(copy, 0o755);
   const listed = execFileSync('git', ['ls-files', '-z', '--cached', '--others', '--exclude-standard'], { cwd: root, encoding: 'utf8' }); // prettier-ignore
   for (const name of listed.split('\0').filter((one) => one !== '' && one !== 'node_modules'))
