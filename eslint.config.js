@@ -72,6 +72,10 @@ const shortWrite = {
 
 const inPrograms = [
   shortWrite,
+  {
+    selector: 'ImportExpression[source.value=/^node:/]',
+    message: 'import() of a module of Node.js fails in the executable',
+  },
   ...names.map((n) => ({ selector: `ImportDeclaration[source.value=/\\/${n}\\.ts$/]`, message: `no "${n}"` })),
   ...[...sessions, ...exits, ...open].map(([selector, message]) => ({ selector, message })),
 ];

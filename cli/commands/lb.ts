@@ -2,6 +2,7 @@
 import type { Argv } from 'yargs';
 import type { RegionSpec } from '../../bootstrap/region-file/schema.ts';
 import type { BalancedRegion } from '../../health/balancers/region.ts';
+import { isAddress } from '../../lib/host/network/address.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import type { CommandContext } from '../context.ts';
 import { formatExitCodes } from '../help.ts';
@@ -60,7 +61,7 @@ type BalancerArguments = {
 };
 
 async function printConfiguration(options: BalancerArguments, output: Output): Promise<0 | 2> {
-  const problem = await findInvalidOption(options);
+  const problem = findInvalidOption(options);
   if (problem !== undefined) {
     output.err(`cfha: ${problem}\n`);
     return 2;
@@ -108,20 +109,19 @@ async function formatConfiguration(
 }
 
 /** Returns the first invalid option and its expected value; undefined if all are valid. */
-async function findInvalidOption(options: BalancerArguments): Promise<string | undefined> {
-  const { isIP } = await import('node:net');
+function findInvalidOption(options: BalancerArguments): string | undefined {
   const { healthPort = 8008, appliance, device } = options;
-  const wrong = appliance.find((each) => isIP(each) === 0);
+  const wrong = appliance.find((each) => !isAddress(each));
   if (wrong !== undefined) return `--appliance ${wrong} is no address, such as 10.0.0.21`;
   if (!Number.isInteger(healthPort) || healthPort < 1 || healthPort > 65535)
     return '--health-port must be a whole number from 1 to 65535';
   if (!/^[\w.:-]{1,15}$/.test(device)) return `--device ${device} is no name of a network device, such as eth0`;
-  return options.program === 'keepalived' ? findInvalidAddress(options.address, isIP) : undefined;
+  return options.program === 'keepalived' ? findInvalidAddress(options.address) : undefined;
 }
 
-function findInvalidAddress(address = '', isIP: (host: string) => number): string | undefined {
+function findInvalidAddress(address = ''): string | undefined {
   const [host = '', prefix = ''] = address.split('/');
-  return isIP(host) !== 0 && /^\d{1,3}$/.test(prefix)
+  return isAddress(host) && /^\d{1,3}$/.test(prefix)
     ? undefined
     : 'cfha lb keepalived needs --address ADDRESS/PREFIX, such as 10.0.0.50/24: the address that two hosts with HAProxy share';
 }
