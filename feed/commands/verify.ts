@@ -19,7 +19,13 @@ import { buildGlobalLogin, buildRegionLogin, buildSecrets, readFeedFacts, type F
 import { readGlobalFacts, readSubscriptionConninfo } from '../look/global-facts.ts';
 import { createFeedRecord, findFeedGap, formatRecordSql } from '../rules/continuity.ts';
 import { listComparableTables } from '../rules/comparison.ts';
-import { findSubscription, type Subscription, type Table } from '../rules/facts.ts';
+import {
+  confirmsEarly,
+  findSubscription,
+  findUnsubscribedTable,
+  type Subscription,
+  type Table,
+} from '../rules/facts.ts';
 import { formatNames, type Candidate } from '../rules/findings.ts';
 import { getSlotName, planSlotCreation, planSlotRemoval } from '../rules/slot-renewal.ts';
 import { createReporter, openFeedFile, performSteps, type FeedOptions, type Surroundings } from './feed-command.ts';
@@ -137,7 +143,7 @@ async function recordRepair(
     throw new UnreadableAnswer(
       `region ${number}: skip or apply-ddl has run during the repair. Run the same command again`,
     );
-  const standbys = ['off', 'local'].includes(synchronousCommit) ? 'asynchronous' : global.standbys;
+  const standbys = confirmsEarly(synchronousCommit) ? 'asynchronous' : global.standbys;
   await session.query(formatRecordSql(name, createFeedRecord(facts, { ...global, standbys })));
 }
 
@@ -150,7 +156,7 @@ function expectPublishedTables({ number, name, publication, facts }: Candidate, 
       `region ${number} has no publication ${publication}. Finish its restore, or run cfha feed init`,
     );
   const subscribed = findSubscription(global, name)?.tables;
-  const table = subscribed && facts.publication.tables.find((one) => !Object.hasOwn(subscribed, one));
+  const table = subscribed && findUnsubscribedTable(facts.publication.tables, subscribed);
   if (table !== undefined)
     throw new UnreadableAnswer(`region ${number}: ${table} is not subscribed. Run cfha feed add-table ${table} first`);
 }

@@ -87,6 +87,17 @@ export function findSubscription({ subscriptions }: GlobalFacts, name: string): 
   return subscriptions.find((one) => one.name === name);
 }
 
+/** Returns true if a subscription with this `synchronous_commit` confirms a change before the global standbys have it. */
+export const confirmsEarly = (synchronousCommit: string): boolean => ['off', 'local'].includes(synchronousCommit);
+
+/** Returns the first published table whose changes the subscription discards; undefined if it has all. */
+export function findUnsubscribedTable(
+  published: readonly string[],
+  subscribed: Subscription['tables'],
+): string | undefined {
+  return published.find((name) => !Object.hasOwn(subscribed, name));
+}
+
 /** The global database as one region sees it. */
 export type MergeFacts = {
   /** The tables that have rows of the region, by their IDs. */

@@ -2,7 +2,7 @@
 // state that the next look recognises.
 import { quoteIdentifier, quoteLiteral } from '../../lib/postgres/sql/quoting.ts';
 import { withoutRecordsSql } from '../../lib/postgres/sql/secret-statements.ts';
-import { findSubscription, type GlobalFacts, type Subscription } from './facts.ts';
+import { confirmsEarly, findSubscription, type GlobalFacts, type Subscription } from './facts.ts';
 import { formatNames, type Candidate } from './findings.ts';
 import { formatPublicationSql } from './publication.ts';
 import { formatIdCondition } from './region-ids.ts';
@@ -154,7 +154,7 @@ function planFailoverSlot({ facts, number }: Candidate, existing: Subscription):
 }
 
 function planConfirmation({ name, synchronousCommit }: Subscription, global: GlobalFacts): readonly PlannedStep[] {
-  if (global.standbys === 'none' || !['off', 'local'].includes(synchronousCommit)) return [];
+  if (global.standbys === 'none' || !confirmsEarly(synchronousCommit)) return [];
   return [
     {
       on: 'global',

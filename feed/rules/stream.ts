@@ -1,5 +1,5 @@
 // Judges the feed of a region: its state, its backlog, and whether it would survive a failover of the region.
-import type { TableState } from './facts.ts';
+import { findUnsubscribedTable, type TableState } from './facts.ts';
 import { findFeedGap, type ContinuityFacts, type FeedRecord, type Lineage } from './continuity.ts';
 
 /** The subscription in the global database. */
@@ -190,7 +190,7 @@ function findStop(region: number, subscriber: SubscriberFacts, { slot }: Publish
 }
 
 function judgeTables({ tables }: SubscriberFacts, publisher: PublisherFacts): Verdict {
-  const ignored = publisher.tables.find((name) => !Object.hasOwn(tables, name));
+  const ignored = findUnsubscribedTable(publisher.tables, tables);
   if (ignored !== undefined)
     return {
       state: 'schema',
