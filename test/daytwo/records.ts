@@ -113,8 +113,10 @@ async function deliverEvents(region: Monitored): Promise<void> {
     () => getPath(region, standby, '/metrics'),
     (text) => /cfha_fence_proof_timestamp[^]*phase="promoted"/.test(text),
   );
+  const withoutRoot = () =>
+    region.on(standby, ['runuser', '-u', 'daemon', '--', 'cfha', 'status', '--host', ...region.nodes]);
   region.say(
-    await shell(region, standby, `runuser -u nobody -- cfha status --host ${region.nodes.join(' ')} || [ $? != 2 ]`),
+    (await untilFits('an unprivileged user reads a healthy status', withoutRoot, ({ code }) => code === 0)).stdout,
   );
 }
 
