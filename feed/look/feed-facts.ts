@@ -43,6 +43,8 @@ export function buildSecrets({ spec, passwords }: FeedFile, region: RegionSpec, 
     ...(version >= 160_000 ? addRequireAuth({}, 'md5') : {}),
     // After a failover the virtual IP leads to another server, which resets the old connection at the first packet.
     ...{ connect_timeout: '5', keepalives_idle: '2', keepalives_interval: '2', keepalives_count: '5' },
+    // No keepalive is sent while a packet is unacknowledged, and TCP doubles the pause before each repetition.
+    tcp_user_timeout: '8000',
   });
   return { conninfo, verifier: createVerifier(password) };
 }

@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { sql, type Instance } from '../rejoin/instance.ts';
+import { sql, start, stop, type Instance } from '../rejoin/instance.ts';
 import { expect } from '../scenarios/waiting.ts';
 import { say, type Case } from '../suite/case.ts';
 import { addressOf, createLogins, passwords, runFeed, startFeed, tableCount, type World } from './servers.ts';
@@ -28,7 +28,9 @@ const planted = {
 
 async function fillTables(server: Instance): Promise<void> {
   await sql(server, "alter system set max_wal_size = '1GB'");
-  await sql(server, 'select pg_reload_conf()');
+  await sql(server, "alter system set shared_buffers = '128MB'");
+  await stop(server, 'fast');
+  await start(server);
   for (const table of tables)
     await sql(
       server,
@@ -58,7 +60,7 @@ async function verifyTenTimes(world: World): Promise<void> {
     script,
     '-h',
     region.folder,
-    '-U',
+    '--username=postgres',
     'postgres',
   ]);
   try {
