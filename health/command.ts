@@ -47,7 +47,7 @@ export type ServeOptions = TlsFiles & {
 };
 
 /** The time limits of a check in ms. With these limits every request is answered within a second, even if PostgreSQL hangs. */
-const checkLimits = { limitMs: 700, freshMs: 250, proofMs: 5000 };
+const checkLimits = { limitMs: 700, freshMs: 150, proofMs: 5000 };
 
 /** Only members of a cluster have this program. */
 const cibadminFile = '/usr/sbin/cibadmin';
