@@ -41,6 +41,8 @@ const cfha = (region: Monitored, ...words: readonly string[]) => region.on('admi
 const expectedEntries: Readonly<Record<string, RegExp>> = {
   'cfha switchover': /^switchover: .* is promoted when/,
   'the primary’s node is stopped and started': /^switchover: Pacemaker was stopped on/,
+  'both nodes are stopped, the standby first': /^restart: Pacemaker was stopped on/,
+  'both servers are rebooted': /^(restart|switchover): Pacemaker was stopped on/,
   'pcs cluster stop --all, start --all': /^(restart|switchover): Pacemaker was stopped on/,
   'the resource is disabled and enabled': /^(restart|switchover): .* was demoted/,
   'the primary’s node is put into standby and back': /^switchover: .* becomes the primary/,
@@ -74,8 +76,7 @@ const historyCases = Object.entries(expectedEntries).map(([name, expected]) =>
       expected.test(`${entry.event}: ${entry.cause}`) && own?.event === entry.event,
       `expected ${expected.source}; the endpoint has ${JSON.stringify(own)}`,
     );
-    // The client tries a new connection once in a second.
-    expect(Math.abs(difference) <= 1.5, 'the phases do not add up to the gap');
+    expect(Math.abs(difference) <= 0.5, 'the phases do not add up to the gap');
   }),
 );
 

@@ -7,9 +7,10 @@ import { fleetCase } from './fleet.ts';
 import { patroniCase } from './patroni.ts';
 import { stateCases } from './provoked.ts';
 import { recordCases } from './records.ts';
+import { encryptedCase } from './encrypted.ts';
 
 await runSuite({
-  cases: [...recordCases, ...stateCases, patroniCase, ...balancerCases, fleetCase],
+  cases: [encryptedCase, ...recordCases, ...stateCases, patroniCase, ...balancerCases, fleetCase],
   play: (cases, options) => {
     installPackages({ prometheus: '/usr/bin/prometheus', haproxy: '/usr/sbin/haproxy', curl: '/usr/bin/curl' });
     return onTestbed()(cases, options);

@@ -1,5 +1,7 @@
 // The client: inserts a new number about every 20 ms for the given time, whatever happens to the server.
 import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { connect } from 'node:net';
 import { reportOf, type Report } from './gaps.ts';
 import { sleep } from './processes.ts';
 import { watchBeats } from './stalls.ts';
@@ -7,6 +9,7 @@ import { openDrillSession, type Session, type DatabaseTarget } from '../../verif
 
 const everyMs = 20;
 const pauseMs = 100; // between attempts to connect
+const handshakeMs = 100;
 const patienceMs = 60_000; // for reading back, after the run
 
 export type InsertOptions = Readonly<{
@@ -38,6 +41,14 @@ export async function insertNumbers(options: InsertOptions): Promise<Report | un
   return reportOf({ ...inserts, beats, present: present ?? new Set() });
 }
 
+/** Throws unless the address answers at once. TCP repeats a lost first packet only after a second, which would count as part of the gap. */
+async function expectHandshake({ host, port }: DatabaseTarget): Promise<void> {
+  const socket = connect({ host, port });
+  // On a busy machine the timer may fire before the event loop has read the answer.
+  socket.setTimeout(handshakeMs, () => setImmediate(() => socket.destroy(new Error('no answer'))));
+  await once(socket, 'connect').finally(() => socket.destroy());
+}
+
 type Line = ReturnType<typeof openLine>;
 
 /** A connection that is made again when it is needed and gone. */
@@ -48,6 +59,7 @@ function openLine({ target, say }: InsertOptions) {
 
   async function connected(): Promise<Session> {
     if (session) return session;
+    if (everConnected) await expectHandshake(target);
     session = await openDrillSession(target);
     if (!everConnected) {
       await session.query('create table if not exists public.cfha_client (run text, n bigint, primary key (run, n))');
