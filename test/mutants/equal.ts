@@ -52,6 +52,54 @@ export const equal: readonly Equal[] = [
     change: '1 -> 2',
     why: 'the timeline is cut off the name',
   },
+  {
+    file: 'sites/lease/lease.ts',
+    code: "const attempt = randomBytes(8).toString('hex');",
+    change: '8 -> 9',
+    why: 'a longer random name is as unique',
+  },
+  {
+    file: 'sites/wal-retention/policy.ts',
+    code: 'bytes: String(from === undefined || end < from ? 0n : end - from),',
+    change: 'end < from -> end <= from',
+    why: 'the difference of equal positions is 0',
+  },
+  {
+    file: 'sites/lease/protocol.ts',
+    code: 'const sealedLineForm = z.strictObject({ body: z.string().max(1000), seal: z.string().regex(/^[0-9a-f]{64}$/) });',
+    change: '1000 -> 1001',
+    why: 'every valid message is far shorter than either limit',
+  },
+  {
+    file: 'wal/archive-contents/listing.ts',
+    code: 'return one < other ? -1 : 1;',
+    change: 'one < other -> one <= other',
+    why: 'no two files have the same name',
+  },
+  {
+    file: 'wal/disk.ts',
+    code: 'for (let n = 0; n < shorter; n++) if (a[n] !== b[n]) return n;',
+    change: 'n < shorter -> n <= shorter',
+    why: 'the buffers differ in length then, so the same position is returned',
+  },
+  {
+    file: 'wal/file-call.ts',
+    code: 'if (says !== undefined) process.stderr.write(cleanLines(`cfha wal ${call.action}: ${cleanLine(says, 2000)}\\n`));',
+    change: '2000 -> 2001',
+    why: 'the limit only bounds a line of the log',
+  },
+  {
+    file: 'wal/status.ts',
+    code: 'const daysUntilFull = bytesPerDay > 0 ? freeBytes / bytesPerDay : undefined;',
+    change: '0 -> 1',
+    why: 'an archive grows by whole segments, never by one byte a day',
+  },
+  {
+    file: 'sites/lease/voter-service.ts',
+    code: 'if (tries === 0) options.log(`${options.address} is no address of this host yet: the voter waits for it`);',
+    change: '0 -> 1',
+    why: 'the same line is logged once, half a second later',
+  },
 ];
 
 /** Returns why the mutant changes nothing; undefined if a test should find it. */

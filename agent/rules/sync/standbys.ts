@@ -44,7 +44,7 @@ import {
 import { applyAttributeChange, readAttribute } from '../attributes.ts';
 import { setStandbyScore } from '../promotion-score.ts';
 import { admitToLogicalWait, releaseLogicalWait } from './logical-standbys.ts';
-import { parseLogicalWaitConf, synchronisesSlots } from './logical-wait.ts';
+import { synchronisesSlots } from './logical-wait.ts';
 import { checkSyncPoint, deleteSyncPoint } from './sync-point.ts';
 import { isSynchronousNode, recordStandby, countSynchronousWith } from './standby-record.ts';
 import {
@@ -299,8 +299,9 @@ function dismissStandby(peer: string, dataStatus: string, seen: PrimaryContext):
 function applySteps(steps: readonly Step[], { snapshot, call }: RuleArguments): Snapshot {
   return steps.reduce((seen, step) => {
     if (step.do === 'set attribute') return applyAttributeChange(seen, call, step);
-    if (step.do !== 'write file') return seen;
-    if (step.file === 'rep_mode.conf') return { ...seen, syncNames: parseRepModeConf(step.content) };
-    return step.file === 'logical_wait.conf' ? { ...seen, logicalWait: parseLogicalWaitConf(step.content) } : seen;
+    // A change of logical_wait.conf ends the look, so no later step depends on it.
+    return step.do === 'write file' && step.file === 'rep_mode.conf'
+      ? { ...seen, syncNames: parseRepModeConf(step.content) }
+      : seen;
   }, snapshot);
 }

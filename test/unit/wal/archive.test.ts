@@ -137,11 +137,14 @@ describe.each(callsOfAll)('with the file system’s call %i', (n) => {
   });
 });
 
-it('a file system without hard links is refused: without them a file could be overwritten', () => {
-  const disk = { ...nodeFileSystem, linkSync: () => { throw fault('EPERM'); } }; // prettier-ignore
-  expect(archiveFile(request(), disk).says).toMatch(/has no hard links \(EPERM\)/);
-  expect(readdirSync(at.directory)).toEqual(['cfha-archive.json']);
-});
+it.each(['EPERM', 'ENOSYS', 'EOPNOTSUPP', 'ENOTSUP', 'EMLINK'])(
+  'a file system without hard links (%s) is refused: without them a file could be overwritten',
+  (code) => {
+    const disk = { ...nodeFileSystem, linkSync: () => { throw fault(code); } }; // prettier-ignore
+    expect(archiveFile(request(), disk).says).toContain(`has no hard links (${code})`);
+    expect(readdirSync(at.directory)).toEqual(['cfha-archive.json']);
+  },
+);
 
 describe('of two writers at the same time', () => {
   /** The other writer finishes just before this one names its file. */

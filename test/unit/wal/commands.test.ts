@@ -52,6 +52,14 @@ describe('the commands of PostgreSQL', () => {
     expect([runWalFileCall(archive(), standby(configured())), runWalFileCall(restore(), standby(configured()))]).toEqual([1, 1]);
   });
 
+  it('print the cause for the log of the server', () => {
+    const [write, printed] = [process.stderr.write.bind(process.stderr), [] as string[]];
+    process.stderr.write = (text) => printed.push(String(text)) > 0;
+    runWalFileCall(archive(), configured());
+    process.stderr.write = write;
+    expect(printed.join()).toContain('no archive directory is configured');
+  });
+
   (isRoot ? it : it.skip)('are refused to root', () => {
     process.seteuid?.(0);
     expect([runWalFileCall(archive(at.directory), configured()), runWalFileCall(restore(at.directory), configured())]).toEqual([1, 255]);
