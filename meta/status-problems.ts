@@ -74,6 +74,10 @@ export const statusProblems = {
     'the standby does not stream from the primary, so a failover would lose data',
     'Run `cfha explain` on that node.',
   ],
+  DATA_DAMAGED: [
+    '`cfha scan` has found a damaged page, index or WAL file on the node; a failover would serve the damage to clients',
+    'Run `cfha scan` on the primary. If that finds nothing, run `cfha rejoin NODE --clone`, then `cfha scan` on the node. See [Damage](maintenance.md#damage-on-a-standby).',
+  ],
   FENCING_OFF: ['fencing is disabled: a failover risks two primaries', 'Run `pcs property set stonith-enabled=true`.'],
   FENCE_DEVICE_MISSING: [
     'the cluster has no fence device',
@@ -128,6 +132,18 @@ export const statusWarnings = {
   ARCHIVE_FAILING: [
     'the primary cannot archive WAL, which fills its disk',
     'Read the error in the log of the server. Free space in the archive, or mount it again.',
+  ],
+  BACKUP_OLD: [
+    'the last backup has failed, or the newest one is older than 36 hours',
+    'Read `journalctl -u cfha-backup` on each node and repair the cause, then run `cfha backup take`.',
+  ],
+  BACKUP_DAMAGED: [
+    'a backup or its WAL is damaged or missing, so a restore cannot reach all times',
+    'Run `cfha backup take --full` at once. See [A damaged backup](backup.md#a-damaged-backup).',
+  ],
+  RESTORE_UNPROVEN: [
+    'the last restore proof has failed, or is older than nine days',
+    'Run `cfha backup prove` on a standby, and repair what it reports.',
   ],
   SLOT_LOST: [
     'WAL that the client of a replication slot needs is removed',

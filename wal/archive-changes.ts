@@ -18,6 +18,7 @@ import type { WalServer } from './required-wal.ts';
 import { readStandbyNotes, removeNoteFile, writeNoteFile } from './archive-contents/standby-notes.ts';
 import { getErrorCode, ExpectedError } from './outcome.ts';
 import { selectFilesToPrune, type RetentionLimits, type Pruning } from './pruning.ts';
+import { readBackupCatalog } from './archive-contents/backups.ts';
 
 /**
  * The name of this node in the archive. The name is the host name, which may differ from the cluster's name for the node: notes only need
@@ -31,7 +32,8 @@ export function noteRequiredWal(directory: string, { restart, systemId }: WalSer
   writeNoteFile(directory, { node: nodeName, from: restart, at: timeOfDayMs() });
 }
 
-function expectSameSystem(directory: string, systemId: string): void {
+/** Throws unless the directory is the archive of this database cluster. */
+export function expectSameSystem(directory: string, systemId: string): void {
   const mark = readArchiveMark(nodeFileSystem, directory);
   if (mark.systemId !== systemId)
     throw new ExpectedError(
@@ -44,6 +46,7 @@ export function planPruning(directory: string, server: WalServer, limits: Retent
   expectSameSystem(directory, server.systemId);
   const found = {
     listing: listArchive(directory),
+    catalog: readBackupCatalog(directory),
     server,
     notes: readStandbyNotes(directory),
     node: nodeName,

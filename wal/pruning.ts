@@ -5,6 +5,7 @@ import type { Lsn } from '../lib/postgres/wal/lsn.ts';
 import { isSegmentFile, getWalPosition, type ArchiveListing, type WalFile } from './archive-contents/listing.ts';
 import type { WalServer } from './required-wal.ts';
 import type { StandbyNote } from './archive-contents/standby-notes.ts';
+import type { BackupCatalog } from './archive-contents/backups.ts';
 
 /** A reason to retain all WAL from the position `place` on. */
 export type RetentionReason = {
@@ -15,6 +16,7 @@ export type RetentionReason = {
 
 export type PruningFacts = {
   readonly listing: ArchiveListing;
+  readonly catalog: BackupCatalog;
   readonly server: WalServer;
   readonly notes: readonly StandbyNote[];
   /** The name of this node. The node's note is ignored, because it is from its time as a standby. */
@@ -56,9 +58,10 @@ export function selectFilesToPrune(found: PruningFacts, limits: RetentionLimits)
     parts: listing.parts.filter(({ at }) => nowMs - at > maxUnfinishedMs).map(({ name }) => name),
     kept: listing.files.filter((file) => !goes(file)),
     holds,
-    warnings: listing.files.some(({ wal }) => wal.kind === 'backup')
-      ? []
-      : ['the archive records no base backup (NAME.backup): without one, its WAL restores nothing'],
+    warnings:
+      found.catalog.backups.length > 0 || listing.files.some(({ wal }) => wal.kind === 'backup')
+        ? []
+        : ['the archive records no base backup (NAME.backup): without one, its WAL restores nothing'],
   };
 }
 
@@ -70,7 +73,17 @@ function findRetentionReasons(found: PruningFacts, { keepDays, standbyDays }: Re
   const others = notes.filter((note) => note.node !== node && nowMs - note.at < standbyDays * dayMs);
   return [
     ...retainByAge(listing, since, keepDays),
-    ...retainByBackups(listing, since),
+    ...retainByBackups(found, since),
+    ...found.catalog.backups.map(({ id, end }) => ({
+      by: 'backup' as const,
+      why: `base backup ${id}`,
+      place: place(end - 1n),
+    })),
+    ...found.catalog.unreadable.map((folder) => ({
+      by: 'backup' as const,
+      why: `${folder} is unreadable: see cfha backup check`,
+      place: lowestWalPosition,
+    })),
     ...(server.backups > 0
       ? [
           {
@@ -109,10 +122,12 @@ function retainByAge({ files }: ArchiveListing, since: number, keepDays: number)
 
 /**
  * Retains the WAL of the base backups that are younger than the time limit, and of the last one before it. Without that one, no restore
- * could reach a time between the two. If there is none before the limit, the oldest base backup counts.
+ * could reach a time between the two. If there is none before the limit, the oldest base backup counts. A backup from a standby
+ * leaves no NAME.backup, so the catalog may have a later one before the limit.
  */
-function retainByBackups({ files }: ArchiveListing, since: number): RetentionReason[] {
-  const backups = files.filter(({ wal }) => wal.kind === 'backup').sort((a, b) => a.at - b.at);
+function retainByBackups({ listing: { files }, catalog }: PruningFacts, since: number): RetentionReason[] {
+  const replacedMs = catalog.backups.findLast(({ endedMs }) => endedMs < since)?.endedMs ?? -Infinity;
+  const backups = files.filter(({ wal, at }) => wal.kind === 'backup' && at >= replacedMs).sort((a, b) => a.at - b.at);
   const oldest = backups.findLast(({ at }) => at < since) ?? backups[0];
   const needed = backups.filter(({ at }) => oldest !== undefined && at >= oldest.at);
   const first = needed.reduce<WalFile | undefined>(

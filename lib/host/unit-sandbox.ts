@@ -74,6 +74,16 @@ export function buildReaderSandbox(runtimeDirectory: string): string {
   ]);
 }
 
+/** Returns the directives for a job, which reads the cluster as root and then becomes PostgreSQL's user. */
+export function buildJobSandbox(): string {
+  return joinLines([
+    'CapabilityBoundingSet=CAP_SETUID CAP_SETGID CAP_DAC_OVERRIDE',
+    // The value is not `strict`, because pgBackRest and Barman have their directories in their own files.
+    'ProtectSystem=full',
+    ...commonDirectives,
+  ]);
+}
+
 /**
  * The capabilities of the services that run a site. Such a service may change to another user, access that user's files, signal processes
  * and change the packet filter.

@@ -63,6 +63,8 @@ export type RegionRecord = {
   /** The number of settings of the region file that another file overrides on this node; null if it is unknown. */
   readonly drift: number | null;
   readonly fenceProof: FenceProof | null;
+  /** The last success of each job of backups, in seconds since 1970, and whether its last run has failed. */
+  readonly backups?: readonly { readonly job: string; readonly succeeded_at: number; readonly failed: boolean }[];
   /** The object of `cfha status --json`. */
   readonly status: unknown;
 };

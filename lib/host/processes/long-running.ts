@@ -1,21 +1,13 @@
-// Runs a program beside cfha until cfha needs it no more. The program prints the line `held` when it is ready, and ends when its standard
-// input is closed.
+// Runs a program beside cfha until cfha needs it no more. The program ends when its standard input is closed.
 import { execa } from 'execa';
 import { programPath, type Argv } from './exec.ts';
 import { cleanOutputEnd } from '../foreign-text.ts';
 
 export type LongRunningStart = { readonly release: () => Promise<void> } | { readonly refused: string };
 
-/** Starts a program and waits until it is ready. If the program ends before, its output is returned as `refused`. */
-export async function startLongRunning([file, ...args]: Argv): Promise<LongRunningStart> {
-  const child = execa(file, args, {
-    reject: false,
-    detached: true,
-    extendEnv: false,
-    env: { PATH: programPath, LC_ALL: 'C' },
-    cwd: '/',
-    stdin: 'pipe',
-  });
+/** Starts a program and waits until it prints the line `held`. If the program ends before, its output is returned as `refused`. */
+export async function startLongRunning(argv: Argv): Promise<LongRunningStart> {
+  const child = startWithPipe(argv);
   const started = new Promise<'started'>((resolve) => {
     let said = '';
     child.stdout.on('data', (bytes: Buffer) => {
@@ -31,4 +23,25 @@ export async function startLongRunning([file, ...args]: Argv): Promise<LongRunni
       await child;
     },
   };
+}
+
+/** `end` waits for the program, and returns its error; undefined after a success. */
+type LineReader = { readonly write: (line: string) => void; readonly end: () => Promise<string | undefined> };
+
+/** Starts a program that reads lines. The program has the present rights of this process, also after the process has given them up. */
+export function startLineReader(argv: Argv): LineReader {
+  const child = startWithPipe(argv);
+  return {
+    write: (line) => void child.stdin.write(`${line}\n`),
+    end: async () => {
+      child.stdin.end();
+      const { failed, stderr } = await child;
+      return failed ? cleanOutputEnd(stderr) : undefined;
+    },
+  };
+}
+
+function startWithPipe([file, ...args]: Argv) {
+  const env = { PATH: programPath, LC_ALL: 'C' };
+  return execa(file, args, { reject: false, detached: true, extendEnv: false, env, cwd: '/', stdin: 'pipe' });
 }

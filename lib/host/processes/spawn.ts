@@ -1,6 +1,6 @@
 // Runs programs on this host for the agent, with node:child_process alone. Loading execa takes 20 ms, as much as the rest of a monitor
 // (docs/decisions/0003). The other programs use local.ts.
-import { spawn } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { expectNoServerProgram } from './server-programs.ts';
 import { programPath, type Command, type Exec, type Result } from './exec.ts';
 import { cleanOutputEnd } from '../foreign-text.ts';
@@ -13,7 +13,26 @@ export function spawnExec(env: () => Readonly<Record<string, string>> = () => ({
   return (command) => runCommand(command, env());
 }
 
-function runCommand(command: Command, env: Readonly<Record<string, string>>): Promise<Result> {
+/**
+ * Runs long work. The program and its children get SIGINT when `signal` is aborted, when this process dies, and after `hours`.
+ * timeout(1) passes the signal to the whole process group: the child of pg_basebackup would otherwise stream WAL for ever.
+ */
+export function runTied(command: Command, signal: AbortSignal, hours: number): Promise<Result> {
+  expectNoServerProgram(command);
+  signal.throwIfAborted();
+  const tie = ['setpriv', '--pdeathsig=INT', 'timeout', '--signal=INT', '--kill-after=1h', `${hours}h`] as const;
+  return runCommand({ ...command, argv: [...tie, ...command.argv] }, {}, (child) => {
+    const interrupt = () => void child.kill('SIGINT');
+    signal.addEventListener('abort', interrupt);
+    child.on('exit', () => signal.removeEventListener('abort', interrupt));
+  });
+}
+
+function runCommand(
+  command: Command,
+  env: Readonly<Record<string, string>>,
+  started: (child: ChildProcess) => void = () => undefined,
+): Promise<Result> {
   expectNoServerProgram(command);
   const [program, ...args] = command.argv;
   return new Promise((resolve) => {
@@ -47,6 +66,7 @@ function runCommand(command: Command, env: Readonly<Record<string, string>>): Pr
     // A program may end without reading its input. Unread input is no error: the program's exit code counts.
     child.stdin?.on('error', () => undefined);
     child.stdin?.end(command.input);
+    started(child);
     const end = (rest: Pick<Result, 'code' | 'failure'>) => {
       clearTimeout(timer);
       resolve({ stdout: out.stdout, stderr: cleanOutputEnd(out.stderr), ...rest });

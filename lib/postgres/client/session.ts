@@ -35,9 +35,9 @@ export type ConnectionTarget = {
   readonly keepsAlive?: boolean;
   /**
    * Settings that override those of every session; undefined: the server's own value. `'of the server'`: the session has only the server's
-   * settings, for an administrator's query.
+   * settings, for an administrator's query. `'none'`: for the console of PgBouncer, which refuses every setting.
    */
-  readonly settings?: SessionSettings | 'of the server';
+  readonly settings?: SessionSettings | 'of the server' | 'none';
   /** True if the user is a superuser, who may set the language of messages. */
   readonly owner?: boolean;
   /** The size limit of one answer in bytes. */
@@ -95,6 +95,7 @@ function findNextTarget(target: ConnectionTarget, state = ''): ConnectionTarget 
 }
 
 function buildOptions({ settings = {}, owner, timeoutMs }: ConnectionTarget): string {
+  if (settings === 'none') return '';
   const limit = { statement_timeout: `${Math.ceil(timeoutMs)}` };
   if (settings === 'of the server') return formatSessionOptions(limit);
   return formatSessionOptions({ ...fixedSettings, ...limit, ...(owner === true ? messageLanguage : {}), ...settings });

@@ -31,7 +31,15 @@ const server: WalServer = {
 
 function found(files: readonly WalFile[], changes: Partial<PruningFacts> = {}): PruningFacts {
   const sorted = files.toSorted((a, b) => (getWalPosition(a) + a.name < getWalPosition(b) + b.name ? -1 : 1));
-  return { listing: { files: sorted, parts: [] }, server, notes: [], node: 'db1', nowMs: now, ...changes };
+  return {
+    listing: { files: sorted, parts: [] },
+    catalog: { backups: [], unreadable: [] },
+    server,
+    notes: [],
+    node: 'db1',
+    nowMs: now,
+    ...changes,
+  };
 }
 
 function pruned(given: PruningFacts, keepDays = 3) {
@@ -214,3 +222,17 @@ describe('the report of a pruning', () => {
     });
   });
 }); // prettier-ignore
+
+describe('the backups of cfha backup', () => {
+  const own = { id: '20261120T010000Z', endedMs: now - 5 * day, timeline: 1, end: lsn(10, 0), bytes: 1 };
+
+  it('retain their WAL, and release that of an earlier base backup', () => {
+    const { remove, warnings } = pruned(
+      found([...segments, backup(2, 9)], { catalog: { backups: [own], unreadable: [] } }),
+    );
+    expect([remove.at(-1)?.name, warnings]).toEqual([segmentName(8), []]);
+  });
+
+  it('retain all WAL while one of them is unreadable', () =>
+    expect(pruned(found(segments, { catalog: { backups: [own], unreadable: ['/wal/backups/x'] } })).gone).toBe('none'));
+});

@@ -1,0 +1,170 @@
+// cfha backup take, list, check, prove and run. Each returns its exit code, and throws if it cannot do its work.
+import { timeOfDayMs } from '../lib/host/clock.ts';
+import { UnreadableAnswer } from '../lib/host/processes/exec.ts';
+import { formatSize } from '../lib/host/size-text.ts';
+import { describeError, type Job } from '../lib/jobs/job.ts';
+import { queryServerStatus } from '../lib/jobs/server.ts';
+import { isStreaming, primaryOf } from '../lib/pacemaker/cib/region-view.ts';
+import { formatLsn } from '../lib/postgres/wal/lsn.ts';
+import { findNewestJobResult, maxJobAges, type JobName } from '../meta/job-results.ts';
+import type { Backup } from '../wal/archive-contents/backups.ts';
+import { writeMarker } from './markers.ts';
+import { planProof, proveRestore } from './proof.ts';
+import { dayMs, selectParent } from './rules/retention.ts';
+import { findDueWork } from './rules/schedule.ts';
+import { formatTime, isOnLineage, type Lineage } from './rules/target.ts';
+import { getBackupSettings, openStore } from './store.ts';
+
+/** Publishes an error of `work` as the result of a job, and throws the error. An interruption is no result. */
+async function publishFailure<T>(job: Job, name: JobName, work: () => Promise<T>): Promise<T> {
+  try {
+    return await work();
+  } catch (error) {
+    if (!job.signal.aborted) job.publish(name, describeError(error));
+    throw error;
+  }
+}
+
+export async function takeBackup(job: Job, isFull = false): Promise<0> {
+  const { full_days: fullDays } = getBackupSettings(job);
+  await expectCurrentData(job);
+  await publishFailure(job, 'backup', async () => {
+    const { tool, backups, lineage } = await openStore(job);
+    job.progress('taking a base backup');
+    // The last full backup has ended later in the day than this one begins.
+    await tool.take(
+      isFull ? undefined : selectParent(backups, lineage, timeOfDayMs() - (fullDays - 0.5) * dayMs),
+      lineage,
+    );
+    const taken = (await tool.list()).findLast(({ id }) => !backups.some((one) => one.id === id));
+    if (taken === undefined) throw new UnreadableAnswer('the tool lists no new complete backup. Read its log');
+    job.print(formatBackup(taken, lineage), describeBackup(taken, lineage));
+  });
+  job.publish('backup', undefined);
+  await writeMarker(job);
+  return 0;
+}
+
+/** The backup of a disconnected standby or of a rogue primary would count as new, and make good backups expire. */
+async function expectCurrentData({ settings, cluster }: Job): Promise<void> {
+  const server = await queryServerStatus(settings.data);
+  const isPromoted = cluster === undefined || primaryOf(cluster.view) === cluster.node;
+  if (server === undefined || !(server.inRecovery ? server.walReceiver : isPromoted))
+    throw new UnreadableAnswer(
+      'this node has neither the primary nor a standby that streams. Run the command on another node',
+    );
+}
+
+function describeBackup(backup: Backup, lineage: Lineage) {
+  const { id, parent = null, endedMs, timeline, end, bytes } = backup;
+  return {
+    id,
+    parent,
+    ended: new Date(endedMs).toISOString(),
+    timeline,
+    end_lsn: formatLsn(end),
+    bytes,
+    abandoned: !isOnLineage(backup, lineage),
+  };
+}
+
+/** The time is rounded up, so that it is a valid target. */
+const formatEnd = ({ endedMs }: Backup): string => formatTime(Math.ceil(endedMs / 1000) * 1000);
+
+function formatBackup(backup: Backup, lineage: Lineage): string {
+  const { id, parent, timeline, bytes } = backup;
+  const columns = [
+    id,
+    parent === undefined ? 'full       ' : 'incremental',
+    `ended ${formatEnd(backup)}`,
+    formatSize(bytes),
+    `timeline ${timeline}`,
+  ];
+  return `${columns.join('  ')}${isOnLineage(backup, lineage) ? '' : ' (abandoned)'}`;
+}
+
+export async function listBackups(job: Job): Promise<0> {
+  const { backups, lineage } = await openStore(job);
+  const first = backups.find((backup) => isOnLineage(backup, lineage));
+  const summary =
+    first === undefined
+      ? 'No backup leads to the present timeline. Take one: cfha backup take'
+      : `A restore on timeline ${lineage.timeline} can reach times from ${formatEnd(first)} on. To test the files: cfha backup check`;
+  job.print([...backups.map((backup) => formatBackup(backup, lineage)), summary].join('\n'), {
+    timeline: lineage.timeline,
+    backups: backups.map((backup) => describeBackup(backup, lineage)),
+  });
+  return 0;
+}
+
+type Finding = { readonly code: string; readonly says: string };
+const formatFinding = ({ code, says }: Finding): string => `[${code}] ${says}`;
+
+/** Returns 3 if a backup or its WAL is damaged, or if the newest backup is old. */
+export async function checkBackups(job: Job): Promise<0 | 3> {
+  getBackupSettings(job);
+  const { usable, damage } = await publishFailure(job, 'check', async () => {
+    const { tool, backups, lineage } = await openStore(job);
+    const usable = backups.filter((backup) => isOnLineage(backup, lineage));
+    job.progress('reading the backups and their WAL');
+    return {
+      usable,
+      damage: [...(await tool.checkBackups()), ...((usable[0] && (await tool.checkWal?.(usable[0], lineage))) ?? [])],
+    };
+  });
+  const findings = [...damage, ...findOldBackup(usable.at(-1))];
+  job.publish('check', damage[0]?.says);
+  job.print(
+    findings.length === 0
+      ? 'The backups are intact.'
+      : `${findings.map(formatFinding).join('\n')}\nTo do: cfha backup take --full, so that later times do not depend on these files`,
+    { findings },
+  );
+  return findings.length === 0 ? 0 : 3;
+}
+
+function findOldBackup(newest: Backup | undefined): readonly Finding[] {
+  if (newest === undefined) return [{ code: 'BACKUP_OLD', says: 'no backup leads to the present timeline' }];
+  return timeOfDayMs() - newest.endedMs > maxJobAges.backup * 1000
+    ? [{ code: 'BACKUP_OLD', says: `the newest backup is of ${formatEnd(newest)}` }]
+    : [];
+}
+
+/** `isScheduled`: the timer waits for the first backup and its marker without an error. */
+export async function proveBackup(job: Job, isScheduled = false): Promise<0> {
+  getBackupSettings(job);
+  await expectCurrentData(job);
+  const plan = await publishFailure(job, 'proof', () => writeMarker(job).then(() => planProof(job)));
+  if (plan === undefined && isScheduled) return 0;
+  if (plan === undefined)
+    throw new UnreadableAnswer('no backup has a marker after it yet. On the primary: cfha backup take');
+  await publishFailure(job, 'proof', () => proveRestore(job, plan));
+  job.publish('proof', undefined);
+  return 0;
+}
+
+/** Does what is due on this node. A failed step prevents no later one. */
+export async function runDueWork(job: Job): Promise<0> {
+  if (job.cluster === undefined)
+    throw new UnreadableAnswer('the cluster does not answer, so the role of this node is unknown. See cfha status');
+  const { view, node } = job.cluster;
+  const standbys = view.nodes.filter((one) => isStreaming(view, one)).map(({ name }) => name);
+  const results = {
+    backup: findNewestJobResult(view.nodes, 'backup'),
+    proof: findNewestJobResult(view.nodes, 'proof'),
+  };
+  const due = findDueWork(
+    { node: node.name, primary: primaryOf(view)?.name, standbys, ...results, nowMs: timeOfDayMs() },
+    getBackupSettings(job),
+  );
+  const steps = [
+    [due.marker, () => writeMarker(job)],
+    [due.backup, () => takeBackup(job).then(() => checkBackups(job))],
+    [due.proof, () => proveBackup(job, true)],
+  ] as const;
+  const errors: string[] = [];
+  for (const [isDue, step] of steps)
+    if (isDue) await step().catch((error: unknown) => errors.push(describeError(error)));
+  if (errors.length > 0) throw new UnreadableAnswer(errors.join('; '));
+  return 0;
+}

@@ -1,0 +1,61 @@
+// Markers: rows that the primary writes each hour and sends to the archive. A restore that has the newest one has all commits before it.
+import { randomUUID } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { monotonicMs } from '../lib/host/clock.ts';
+import { exists } from '../lib/host/files/disk.ts';
+import { UnreadableAnswer } from '../lib/host/processes/exec.ts';
+import type { Job } from '../lib/jobs/job.ts';
+import { formatCreateTableSql, queryServer, queryServerStatus, readJobTable } from '../lib/jobs/server.ts';
+import { readOptionalLsn, readText, requireRow } from '../lib/postgres/client/row.ts';
+import type { Lsn } from '../lib/postgres/wal/lsn.ts';
+
+/** `archived`: an LSN after the commit of the row, which the archive has. */
+export type Marker = { readonly token: string; readonly at: string; readonly archived: Lsn };
+
+const archiveSeconds = 300;
+
+/** Writes a marker and waits until the archive has it. Does nothing unless this node has the primary. */
+export async function writeMarker({ settings: { data }, signal }: Job): Promise<void> {
+  if ((await queryServerStatus(data))?.inRecovery !== false) return;
+  const token = randomUUID();
+  await queryServer(
+    data,
+    `${formatCreateTableSql('markers (token text primary key, at timestamptz not null, archived pg_lsn)')};
+ delete from cfha_jobs.markers where at < now() - interval '30 days'`,
+  );
+  await queryServer(data, 'insert into cfha_jobs.markers values ($1, now())', [token]);
+  // A recovery reaches an LSN only if a record follows. This update is one.
+  const [written] = await queryServer(
+    data,
+    'update cfha_jobs.markers set at = at from (select pg_current_wal_lsn() as lsn offset 0) now where token = $1 returning lsn',
+    [token],
+  );
+  const [switched] = await queryServer(data, 'select pg_walfile_name(pg_switch_wal()) as name');
+  const name = readText(requireRow(switched), 'name', /^[\dA-F]{24}$/);
+  for (
+    const end = monotonicMs() + archiveSeconds * 1000;
+    exists(`${data}/pg_wal/archive_status/${name}.ready`);
+    await sleep(200, undefined, { signal })
+  )
+    if (monotonicMs() > end)
+      throw new UnreadableAnswer(
+        `the primary has not archived ${name} within ${archiveSeconds} s. Read the error in its log`,
+      );
+  await queryServer(data, 'update cfha_jobs.markers set archived = $2 where token = $1', [
+    token,
+    requireRow(written)['lsn'],
+  ]);
+}
+
+/** Returns the newest marker that the archive has, from the server of this node. */
+export async function findNewestMarker(data: string): Promise<Marker | undefined> {
+  const markers = (await readJobTable(data, 'markers')).flatMap((row) => {
+    const archived = readOptionalLsn(row, 'archived');
+    return archived === undefined ? [] : { token: readText(row, 'token'), at: readText(row, 'at'), archived };
+  });
+  return markers.toSorted((a, b) => Number(a.archived - b.archived)).at(-1);
+}
+
+export async function hasMarker(data: string, { token }: Marker): Promise<boolean> {
+  return (await readJobTable(data, 'markers')).some((row) => row['token'] === token);
+}

@@ -1,0 +1,121 @@
+// Restores a backup into a directory and replays WAL up to a target. The server of that directory is isolated: it has no network, archives
+// nothing, and runs neither subscriptions nor background jobs of extensions. Each of these would act in the name of the real database.
+import { dirname, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { deleteFile, listDirectory } from '../lib/host/files/disk.ts';
+import { UnreadableAnswer } from '../lib/host/processes/exec.ts';
+import { formatCommandLine } from '../lib/host/processes/shell.ts';
+import { runTied } from '../lib/host/processes/spawn.ts';
+import type { Job } from '../lib/jobs/job.ts';
+import { locateProgram, maxProgramHours, tryProgram } from '../lib/jobs/programs.ts';
+import { isServerReady } from '../lib/jobs/server.ts';
+import { controlDataArgv } from '../lib/postgres/data/controldata.ts';
+import { quoteConfigValue } from '../lib/postgres/settings/config-text.ts';
+import { readRecordedLimits } from '../lib/postgres/settings/standby-limits.ts';
+import { buildHistoryName } from '../lib/postgres/wal/timeline-history.ts';
+import type { Backup } from '../wal/archive-contents/backups.ts';
+import { buildTargetSetting, type RestoreTarget } from './rules/target.ts';
+import { fetchHistory, type BackupStore } from './store.ts';
+import { expectRoom, withTemporaryDirectory, writePrivateFile } from './work-directory.ts';
+
+/** `data`: a directory that does not exist yet. */
+export type Recovery = {
+  readonly store: BackupStore;
+  readonly backup: Backup;
+  readonly target: RestoreTarget;
+  readonly data: string;
+};
+
+export const restoredPort = 5439;
+
+/** These settings stay in postgresql.auto.conf, so the server is also isolated if an administrator starts it with the region's files. */
+const isolation = {
+  ...{ listen_addresses: '', port: restoredPort, external_pid_file: '' },
+  ...{ archive_mode: 'off', synchronous_standby_names: '', primary_conninfo: '' },
+  ...{ max_logical_replication_workers: 0, shared_preload_libraries: '', shared_buffers: '128MB' },
+};
+
+type Settings = Readonly<Record<string, string | number>>;
+const formatSettings = (settings: Settings): string =>
+  Object.entries(settings)
+    .map(([name, value]) => `${name} = ${quoteConfigValue(String(value))}\n`)
+    .join('');
+
+/** Calls `use` while the restored server accepts connections, then shuts the server down. Throws with the server's error if recovery fails. */
+export async function withRestoredServer<T>(job: Job, recovery: Recovery, use: () => Promise<T>): Promise<T> {
+  await prepareData(job, recovery);
+  return withTemporaryDirectory(async (folder) => {
+    writePrivateFile(join(folder, 'pg_hba.conf'), 'local all postgres peer\n');
+    writePrivateFile(
+      join(folder, 'postgresql.conf'),
+      formatSettings(await buildRecoverySettings(job, recovery, folder)),
+    );
+    job.progress('replaying WAL');
+    const stop = new AbortController();
+    // Without an archive_command the files of the new timeline wait. The region archives them if these data become its own.
+    const argv = [
+      locateProgram(job, 'postgres'),
+      '-D',
+      recovery.data,
+      `--config-file=${folder}/postgresql.conf`,
+      '--archive-mode=on',
+    ] as const;
+    const running = runTied({ argv, env: { HOME: job.home } }, stop.signal, maxProgramHours);
+    try {
+      while (!isServerReady(recovery.data)) {
+        const ended = await Promise.race([running, sleep(100, undefined, { signal: job.signal })]);
+        if (ended !== undefined) throw new UnreadableAnswer(describeFailedRecovery(ended.stderr));
+      }
+      return await use();
+    } finally {
+      stop.abort();
+      await running;
+    }
+  });
+}
+
+async function prepareData(job: Job, { store: { tool, lineage }, backup, data }: Recovery): Promise<void> {
+  expectRoom(dirname(data), backup.bytes);
+  job.progress(`copying the backup ${backup.id}`);
+  await tool.fetch(backup, data);
+  if (listDirectory(join(data, 'pg_tblspc')).length > 0)
+    throw new UnreadableAnswer(`the backup ${backup.id} has tablespaces. Restore it with the tool that has taken it`);
+  // A backup from a standby has this file, with which the recovery would never end.
+  deleteFile(join(data, 'standby.signal'));
+  writePrivateFile(join(data, 'recovery.signal'), '');
+  writePrivateFile(
+    join(data, 'postgresql.auto.conf'),
+    `# cfha backup restore: this copy must not act as the region.\n${formatSettings(isolation)}`,
+  );
+  const history = lineage.timeline === 1 ? undefined : await fetchHistory(job, tool, lineage.timeline);
+  if (history !== undefined) writePrivateFile(join(data, 'pg_wal', buildHistoryName(lineage.timeline)), history);
+}
+
+async function buildRecoverySettings(job: Job, { store, target, data }: Recovery, folder: string): Promise<Settings> {
+  const limits = readRecordedLimits(await tryProgram(job, controlDataArgv(locateProgram(job, 'pg_ctl'), data)));
+  return {
+    ...{ ...limits, max_replication_slots: 100, wal_log_hints: 'on', autovacuum: 'off', hot_standby: 'off' },
+    ...{
+      unix_socket_directories: folder,
+      hba_file: join(folder, 'pg_hba.conf'),
+      ident_file: '/dev/null',
+      log_line_prefix: '',
+      log_timezone: 'UTC',
+    },
+    // PostgreSQL takes an exit code up to 125 for the end of the archive. Only 1 has that meaning for the tools.
+    restore_command: `${formatCommandLine(store.tool.fetchWalArgv('%f', '%p', data))} || exit $(($? == 1 ? 1 : 255))`,
+    ...{
+      ...buildTargetSetting(target),
+      recovery_target_timeline: store.lineage.timeline,
+      recovery_target_action: 'promote',
+    },
+  };
+}
+
+function describeFailedRecovery(log: string): string {
+  const [, last] = /last completed transaction was at log time (.*)/.exec(log) ?? [];
+  if (log.includes('recovery ended before configured recovery target'))
+    return `the archived WAL ends before the target${last === undefined ? '' : `; its last commit is of ${last}`}. Look for a gap with cfha backup check. For the last hour, run the command on the primary`;
+  const errors = log.split('\n').filter((line) => /^(FATAL|PANIC|cfha wal)|ERROR/.test(line));
+  return `the recovery failed: ${errors.slice(-3).join('; ') || log.slice(-300)}`;
+}

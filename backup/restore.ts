@@ -1,0 +1,97 @@
+// cfha backup restore: into a new directory, or into a server that ends with the command.
+import { once } from 'node:events';
+import { join } from 'node:path';
+import { isMissing, renameFile } from '../lib/host/files/disk.ts';
+import { UnreadableAnswer } from '../lib/host/processes/exec.ts';
+import { describeError, type Job } from '../lib/jobs/job.ts';
+import { locateProgram, tryProgram } from '../lib/jobs/programs.ts';
+import { listConnectionOptions, queryServer } from '../lib/jobs/server.ts';
+import { readText, requireRow } from '../lib/postgres/client/row.ts';
+import { controlDataArgv, wasShutDownCleanly } from '../lib/postgres/data/controldata.ts';
+import { writeMarker } from './markers.ts';
+import { restoredPort, withRestoredServer, type Recovery } from './recovery.ts';
+import { selectBackup, type RestoreTarget } from './rules/target.ts';
+import { getBackupSettings, openStore } from './store.ts';
+import { withWorkDirectory } from './work-directory.ts';
+
+export type RestoreRequest = {
+  readonly target: RestoreTarget;
+  /** The ID of the backup to start from; by default the best one. */
+  readonly from: string | undefined;
+  readonly timeline: number | undefined;
+};
+
+/** The directory gets its name when the recovery has reached the target. */
+export async function restoreIntoDirectory(job: Job, request: RestoreRequest, into: string): Promise<0> {
+  if (!isMissing(into))
+    throw new UnreadableAnswer(
+      `${into} exists, or the user postgres cannot reach it. Name a new directory, such as ${job.home}/restored`,
+    );
+  const pgctl = locateProgram(job, 'pg_ctl');
+  const reached = await withWorkDirectory(`${into}.cfha-unfinished`, async (work) => {
+    const recovery = await planRecovery(job, request, work);
+    const end = await withRestoredServer(job, recovery, () => describeEnd(recovery));
+    if (!wasShutDownCleanly(await tryProgram(job, controlDataArgv(pgctl, recovery.data))))
+      throw new UnreadableAnswer('the restored server did not shut down cleanly. Run the same command again');
+    renameFile(recovery.data, into);
+    return end;
+  });
+  job.print(
+    `${into} has ${reached.says}\nTo read it, as postgres: ${pgctl} -D ${into} start; psql -p ${restoredPort}`,
+    { ...reached, directory: into },
+  );
+  return 0;
+}
+
+/** Runs the restored server until Ctrl-C, then removes its data. */
+export async function restoreTemporarily(job: Job, request: RestoreRequest): Promise<0> {
+  await withWorkDirectory(locateScratch(job, 'cfha-temporary'), async (work) => {
+    const recovery = await planRecovery(job, request, work);
+    await withRestoredServer(job, recovery, async () => {
+      const [reached, options] = [await describeEnd(recovery), listConnectionOptions(recovery.data)];
+      job.print(
+        `A temporary server has ${reached.says}\nTo read it, as postgres: psql ${options.join(' ')}\nCtrl-C removes the server and its data.`,
+        { ...reached, options },
+      );
+      if (!job.signal.aborted) await once(job.signal, 'abort');
+    });
+  });
+  return 0;
+}
+
+export const locateScratch = (job: Job, name: string): string => join(getBackupSettings(job).scratch ?? job.home, name);
+
+async function planRecovery(job: Job, { target, from, timeline }: RestoreRequest, work: string): Promise<Recovery> {
+  // The marker sends the last commits to the archive. A broken primary must not prevent the restore.
+  await writeMarker(job).catch((error: unknown) =>
+    job.progress(`the archive may lack the last commits: ${describeError(error)}`),
+  );
+  const store = await openStore(job, timeline);
+  const backup = selectBackup(
+    store.backups.filter(({ id }) => id === (from ?? id)),
+    store.lineage,
+    target,
+  );
+  if (backup === undefined)
+    throw new UnreadableAnswer(
+      `no backup${from === undefined ? '' : ` ${from}`} leads to that point of timeline ${store.lineage.timeline}. See cfha backup list`,
+    );
+  const [damage] = target.kind === 'latest' ? ((await store.tool.checkWal?.(backup, store.lineage)) ?? []) : [];
+  if (damage !== undefined)
+    throw new UnreadableAnswer(
+      `[${damage.code}] ${damage.says}. The restore would lose all later commits. Name an earlier time or LSN with --to`,
+    );
+  return { store, backup, target, data: join(work, 'data') };
+}
+
+async function describeEnd({ data, backup }: Recovery) {
+  const sql = `select pg_last_wal_replay_lsn()::text as lsn, coalesce(pg_last_xact_replay_timestamp()::text, '') as at`;
+  const row = requireRow((await queryServer(data, sql))[0]);
+  const [lsn, at] = [readText(row, 'lsn'), readText(row, 'at')];
+  return {
+    backup: backup.id,
+    lsn,
+    last_commit: at || null,
+    says: `the data up to LSN ${lsn}; the last commit is ${at === '' ? `in the backup ${backup.id}` : `of ${at}`}`,
+  };
+}

@@ -1,0 +1,81 @@
+// The point to which a restore leads, and the backup from which it starts.
+import { formatLsn, parseLsn, type Lsn } from '../../lib/postgres/wal/lsn.ts';
+import type { TimelineHistory } from '../../lib/postgres/wal/timeline-history.ts';
+import type { Backup } from '../../wal/archive-contents/backups.ts';
+
+export type RestoreTarget =
+  | { readonly kind: 'latest' }
+  | { readonly kind: 'time'; readonly atMs: number }
+  | { readonly kind: 'lsn'; readonly at: Lsn }
+  /** A name of pg_create_restore_point(). */
+  | { readonly kind: 'name'; readonly name: string };
+
+/** A timeline, and the earlier ones from which it comes. */
+export type Lineage = Pick<TimelineHistory, 'timeline' | 'ancestors'>;
+
+export const targetForms =
+  'latest, a time such as "2026-12-19 14:30:05+01", an LSN such as 3/A1000060, or the name of a restore point';
+
+const timePattern = /^(\d{4}-\d\d-\d\d)[ T](\d\d:\d\d(?::\d\d(?:\.\d{1,6})?)?) ?(Z|UTC|[+-]\d\d(?::\d\d)?)?$/;
+
+/** Returns undefined for a text that has none of the `targetForms`. A time without a zone is in that of this host. */
+export function parseTarget(text: string): RestoreTarget | undefined {
+  const at = parseLsn(text);
+  if (at !== undefined) return { kind: 'lsn', at };
+  if (text === 'latest') return { kind: 'latest' };
+  return /^[A-Za-z_][\w.-]{0,62}$/.test(text) ? { kind: 'name', name: text } : parseTime(text);
+}
+
+function parseTime(text: string): RestoreTarget | undefined {
+  const [, day = '', time = '', zone = ''] = timePattern.exec(text) ?? [];
+  const atMs = Date.parse(`${day}T${time}${zone.replace('UTC', 'Z').replace(/^[+-]\d\d$/, '$&:00')}`);
+  // JavaScript reads 30 February as a day of March.
+  return Number.isNaN(atMs) || !new Date(day).toISOString().startsWith(day) ? undefined : { kind: 'time', atMs };
+}
+
+/** Returns a time in UTC, in a form that PostgreSQL and `parseTarget` read. */
+export const formatTime = (ms: number): string =>
+  new Date(ms)
+    .toISOString()
+    .replace('T', ' ')
+    .replace(/(\.000)?Z/, '+00');
+
+/** Returns the setting of PostgreSQL that ends the recovery at the target. */
+export function buildTargetSetting(target: RestoreTarget): Readonly<Record<string, string>> {
+  switch (target.kind) {
+    case 'latest':
+      return {};
+    case 'time':
+      return { recovery_target_time: formatTime(target.atMs) };
+    case 'lsn':
+      // The record that begins at this LSN may be the commit that the restore is to undo.
+      return { recovery_target_lsn: formatLsn(target.at), recovery_target_inclusive: 'off' };
+    case 'name':
+      return { recovery_target_name: target.name };
+  }
+}
+
+/** Returns the text of a target, which has the same meaning in every time zone. */
+export const formatTarget = (target: RestoreTarget): string => Object.values(buildTargetSetting(target))[0] ?? 'latest';
+
+/** Returns false for a backup with WAL that a failover or a restore has abandoned. No recovery leads from there to this timeline. */
+export function isOnLineage(backup: Backup, { timeline, ancestors }: Lineage): boolean {
+  return (
+    backup.timeline === timeline || ancestors.some((one) => one.timeline === backup.timeline && backup.end <= one.until)
+  );
+}
+
+/** Returns the newest backup before the target. For a name the oldest one is returned, because only the WAL has the position of a name. */
+export function selectBackup(backups: readonly Backup[], lineage: Lineage, target: RestoreTarget): Backup | undefined {
+  const usable = backups.filter((backup) => isOnLineage(backup, lineage));
+  switch (target.kind) {
+    case 'latest':
+      return usable.at(-1);
+    case 'time':
+      return usable.findLast(({ endedMs }) => endedMs <= target.atMs);
+    case 'lsn':
+      return usable.findLast(({ end }) => end <= target.at);
+    case 'name':
+      return usable[0];
+  }
+}

@@ -1,0 +1,69 @@
+// Opens the backups of a region: the tool that the region file names, its backups, and the timeline to which they must lead.
+import { join } from 'node:path';
+import { readText } from '../lib/host/files/disk.ts';
+import { UnreadableAnswer } from '../lib/host/processes/exec.ts';
+import type { Job } from '../lib/jobs/job.ts';
+import { readLastLines, tryProgram } from '../lib/jobs/programs.ts';
+import { queryServerStatus } from '../lib/jobs/server.ts';
+import type { BackupSettings } from '../lib/jobs/settings.ts';
+import { buildHistoryName, parseHistoryFile } from '../lib/postgres/wal/timeline-history.ts';
+import type { Backup } from '../wal/archive-contents/backups.ts';
+import type { Lineage } from './rules/target.ts';
+import { openBarman } from './tools/barman.ts';
+import { openPgBasebackup } from './tools/pg-basebackup.ts';
+import { openPgbackrest } from './tools/pgbackrest.ts';
+import type { BackupTool } from './tools/tool.ts';
+import { withTemporaryDirectory } from './work-directory.ts';
+
+export type BackupStore = { readonly tool: BackupTool; readonly backups: readonly Backup[]; readonly lineage: Lineage };
+
+export function getBackupSettings({ settings: { backup } }: Job): BackupSettings {
+  if (backup === undefined)
+    throw new UnreadableAnswer(
+      'the region file has no key backup. Add "backup: {}", then run cfha bootstrap REGION.yaml',
+    );
+  return backup;
+}
+
+/** `timeline`: by default that of the primary, if this node has it or streams from it; otherwise the newest in the archive. */
+export async function openStore(job: Job, timeline?: number): Promise<BackupStore> {
+  const tool = openTool(job);
+  const backups = await tool.list();
+  const wanted = timeline ?? (await findPrimaryTimeline(job)) ?? (await findNewestTimeline(job, { tool, backups }));
+  const history = wanted === 1 ? '' : await fetchHistory(job, tool, wanted);
+  if (history === undefined)
+    throw new UnreadableAnswer(`the archive has no history of timeline ${wanted}. See cfha backup list`);
+  return { tool, backups, lineage: { timeline: wanted, ancestors: parseHistoryFile(history) } };
+}
+
+function openTool(job: Job): BackupTool {
+  const { pgbackrest, barman } = getBackupSettings(job);
+  if (pgbackrest !== undefined) return openPgbackrest(job, pgbackrest);
+  if (barman !== undefined) return openBarman(job, barman);
+  if (job.settings.archive === undefined)
+    throw new UnreadableAnswer('backups need postgres.archive.directory in the region file');
+  return openPgBasebackup(job, job.settings.archive);
+}
+
+async function findPrimaryTimeline({ settings }: Job): Promise<number | undefined> {
+  // A restore must work while the server is broken.
+  const server = await queryServerStatus(settings.data).catch(() => undefined);
+  return server?.inRecovery === false || server?.walReceiver === true ? server.timeline : undefined;
+}
+
+async function findNewestTimeline(job: Job, { tool, backups }: Omit<BackupStore, 'lineage'>): Promise<number> {
+  let newest = Math.max(1, ...backups.map(({ timeline }) => timeline));
+  while ((await fetchHistory(job, tool, newest + 1)) !== undefined) newest += 1;
+  return newest;
+}
+
+/** Returns the text of a history file; undefined if there is none. A timeline that is older than the archive has its file in pg_wal only. */
+export function fetchHistory(job: Job, tool: BackupTool, timeline: number): Promise<string | undefined> {
+  const name = buildHistoryName(timeline);
+  return withTemporaryDirectory(async (folder) => {
+    const result = await tryProgram(job, tool.fetchWalArgv(name, join(folder, name), job.settings.data));
+    if (result.code !== 0 && result.code !== 1)
+      throw new UnreadableAnswer(`the archive cannot be read: ${readLastLines(result)}`);
+    return readText(join(result.code === 0 ? folder : join(job.settings.data, 'pg_wal'), name));
+  });
+}

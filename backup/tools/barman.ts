@@ -1,0 +1,66 @@
+// Backups by Barman on the nodes, whose own configuration has the directory and the retention. https://docs.pgbarman.org/
+import * as z from 'zod';
+import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import type { Job } from '../../lib/jobs/job.ts';
+import { readLastLines, runProgram, tryProgram } from '../../lib/jobs/programs.ts';
+import { parseJson } from '../../lib/json.ts';
+import { lsnSchema, type Backup } from '../../wal/archive-contents/backups.ts';
+import type { BackupTool, Damage } from './tool.ts';
+
+const listSchema = z.array(z.object({ backup_id: z.string().regex(/^\d{8}T\d{6}$/), status: z.string() }));
+const backupSchema = z.object({
+  base_backup_information: z.object({
+    timeline: z.number(),
+    end_lsn: lsnSchema,
+    end_time: z.string().transform(Date.parse).pipe(z.number()),
+    disk_usage_bytes: z.number(),
+  }),
+  // Barman would restore a tablespace into the directory that the running server uses.
+  tablespaces: z.array(z.unknown()).max(0),
+});
+
+export function openBarman(job: Job, server: string): BackupTool {
+  const run = (...words: readonly string[]) => runProgram(job, ['barman', ...words]);
+  const query = async <T>(schema: z.ZodType<T>, command: string, ...words: readonly string[]): Promise<T> => {
+    const json = parseJson(await runProgram(job, ['barman', '--format=json', command, server, ...words]));
+    const answer = z.object({ [server]: schema }).safeParse(json).data?.[server];
+    if (answer === undefined)
+      throw new UnreadableAnswer(`barman ${command} ${server} prints an unknown form, or a backup with tablespaces`);
+    return answer;
+  };
+  const listIds = async () =>
+    (await query(listSchema, 'list-backups'))
+      .filter(({ status }) => status === 'DONE')
+      .map(({ backup_id: id }) => id)
+      .sort();
+  return {
+    list: async () => {
+      // Barman hands out WAL only after it has moved the file from its directory `incoming`.
+      await run('archive-wal', server);
+      const backups: Backup[] = [];
+      for (const id of await listIds()) {
+        const found = (await query(backupSchema, 'show-backup', id)).base_backup_information;
+        backups.push({
+          id,
+          timeline: found.timeline,
+          end: found.end_lsn,
+          endedMs: found.end_time + 1,
+          bytes: found.disk_usage_bytes,
+        });
+      }
+      return backups;
+    },
+    take: () => run('backup', '--immediate-checkpoint', '--wait', '--wait-timeout=3600', server),
+    checkBackups: async () => {
+      const damage: Damage[] = [];
+      for (const id of await listIds()) {
+        const result = await tryProgram(job, ['barman', 'verify-backup', server, id]);
+        if (result.code !== 0)
+          damage.push({ code: 'BACKUP_DAMAGED', says: `the backup ${id} is damaged: ${readLastLines(result)}` });
+      }
+      return damage;
+    },
+    fetch: ({ id }, into) => run('recover', '--get-wal', server, id, into),
+    fetchWalArgv: (name, path) => ['sh', '-c', 'barman get-wal "$0" "$1" >"$2"', server, name, path],
+  };
+}

@@ -1,0 +1,138 @@
+// Stores backups of pg_basebackup in the archive of `cfha wal`. A backup gets its name when it is complete, verified and on disk.
+import { hostname } from 'node:os';
+import { join } from 'node:path';
+import * as z from 'zod';
+import { timeOfDayMs } from '../../lib/host/clock.ts';
+import { readTail } from '../../lib/host/files/bounded-read.ts';
+import { listDirectory, renameFile, syncDirectory } from '../../lib/host/files/disk.ts';
+import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { getInvokedPath } from '../../lib/host/processes/own-executable.ts';
+import { describeError, type Job } from '../../lib/jobs/job.ts';
+import { locateProgram, readLastLines, runProgram, tryProgram } from '../../lib/jobs/programs.ts';
+import { listConnectionOptions, queryServer } from '../../lib/jobs/server.ts';
+import type { JobSettings } from '../../lib/jobs/settings.ts';
+import { parseJson } from '../../lib/json.ts';
+import { readBoolean, readCount, readText, requireRow } from '../../lib/postgres/client/row.ts';
+import { verifyBackupArgv } from '../../lib/postgres/data/base-backup.ts';
+import { expectSameSystem } from '../../wal/archive-changes.ts';
+import {
+  formatBackupDescription,
+  locateBackups,
+  lsnSchema,
+  readBackupCatalog,
+  type Backup,
+} from '../../wal/archive-contents/backups.ts';
+import { readArchiveMark } from '../../wal/archive-contents/mark.ts';
+import { nodeFileSystem } from '../../wal/disk.ts';
+import { dayMs, selectExpiredBackups } from '../rules/retention.ts';
+import { expectRoom, withWorkDirectory, writePrivateFile } from '../work-directory.ts';
+import { checkArchivedWal } from './archive-wal.ts';
+import type { BackupTool, Damage } from './tool.ts';
+
+export function openPgBasebackup(job: Job, { directory, keepDays }: NonNullable<JobSettings['archive']>): BackupTool {
+  readArchiveMark(nodeFileSystem, directory);
+  const list = () => readBackupCatalog(directory).backups;
+  return {
+    list: () => Promise.resolve(list()),
+    take: async (parent, lineage) => {
+      // Expired backups go first: a full archive could otherwise never recover.
+      for (const { id } of selectExpiredBackups(list(), lineage, timeOfDayMs() - keepDays * dayMs))
+        await removeBackup(job, directory, id);
+      await takeBackup(job, directory, parent);
+    },
+    checkBackups: () => checkBackups(job, directory),
+    checkWal: (backup, lineage) => checkArchivedWal(job, { directory, backup, lineage }),
+    fetch: async ({ id, parent }, into) => {
+      const chain = [...(parent === undefined ? [] : [parent]), id].map((one) => locateData(directory, one));
+      for (const data of chain) await runProgram(job, verifyArgv(job, data));
+      await runProgram(
+        job,
+        parent === undefined
+          ? ['cp', '-rT', '--preserve=mode', '--reflink=auto', ...chain, into]
+          : [locateProgram(job, 'pg_combinebackup'), `--output=${into}`, ...chain],
+      );
+    },
+    fetchWalArgv: (name, path) => [getInvokedPath(), 'wal', 'restore', name, path, '--directory', directory],
+  };
+}
+
+const locateData = (archive: string, id: string): string => join(locateBackups(archive), id, 'data');
+/** Each node has a name of its own, and removes what its last run has left. */
+const locateUnfinished = (archive: string): string => join(locateBackups(archive), `unfinished-${hostname()}`);
+const verifyArgv = (job: Job, data: string) => verifyBackupArgv(locateProgram(job, 'pg_ctl'), data, true);
+
+const sourceSql = `select (select sum(pg_database_size(oid)) from pg_database)::float8 as bytes,
+ (select system_identifier::text from pg_control_system()) as system_id,
+ coalesce(current_setting('summarize_wal', true) = 'on', false) as summarizes`;
+
+async function takeBackup(job: Job, archive: string, full: Backup | undefined): Promise<void> {
+  const source = requireRow((await queryServer(job.settings.data, sourceSql))[0]);
+  expectSameSystem(archive, readText(source, 'system_id'));
+  if (listDirectory(join(job.settings.data, 'pg_tblspc')).length > 0)
+    throw new UnreadableAnswer(
+      'the server has tablespaces, which cfha cannot restore beside the original ones. Use pgBackRest or Barman by themselves',
+    );
+  const bytes = readCount(source, 'bytes');
+  if (full !== undefined && readBoolean(source, 'summarizes'))
+    try {
+      await runProgram(job, verifyArgv(job, locateData(archive, full.id)));
+      return await copyData(job, archive, { parent: full.id, bytes });
+    } catch (error) {
+      // After a failover or a clone, the server may lack the WAL summaries since the full backup.
+      job.signal.throwIfAborted();
+      job.progress(`taking a full backup, because an incremental one is impossible: ${describeError(error)}`);
+    }
+  await copyData(job, archive, { parent: undefined, bytes });
+}
+
+function copyData(job: Job, archive: string, { parent, bytes }: Pick<Backup, 'parent' | 'bytes'>): Promise<void> {
+  const id = new Date(timeOfDayMs()).toISOString().replaceAll(/[-:]|\.\d+/g, '');
+  return withWorkDirectory(locateUnfinished(archive), async (work) => {
+    const data = join(work, 'data');
+    expectRoom(archive, parent === undefined ? bytes : 0);
+    await runProgram(job, [
+      locateProgram(job, 'pg_basebackup'),
+      ...listConnectionOptions(job.settings.data),
+      ...[`--pgdata=${data}`, `--label=cfha ${id}`, '--wal-method=stream', '--checkpoint=fast', '--progress'],
+      ...(parent === undefined ? [] : [`--incremental=${locateData(archive, parent)}/backup_manifest`]),
+    ]);
+    const backup = { id, parent, bytes, endedMs: timeOfDayMs(), ...readBackupEnd(data) };
+    await runProgram(job, verifyArgv(job, data));
+    writePrivateFile(join(work, 'backup.json'), formatBackupDescription(backup));
+    renameFile(work, join(locateBackups(archive), id));
+    syncDirectory(locateBackups(archive));
+  });
+}
+
+const walRangesSchema = z.array(z.object({ Timeline: z.number(), 'End-LSN': lsnSchema }));
+
+/** The ranges are at the end of the manifest, which has a line for each file. https://www.postgresql.org/docs/current/backup-manifest-wal-ranges.html */
+function readBackupEnd(data: string): Pick<Backup, 'timeline' | 'end'> {
+  const [, text] = /"WAL-Ranges": (\[[^\]]*\])/.exec(readTail(join(data, 'backup_manifest'), 65_536) ?? '') ?? [];
+  const last = walRangesSchema
+    .safeParse(parseJson(text))
+    .data?.toSorted((a, b) => a.Timeline - b.Timeline)
+    .at(-1);
+  if (last === undefined) throw new UnreadableAnswer(`${data}/backup_manifest has no range of WAL`);
+  return { timeline: last.Timeline, end: last['End-LSN'] };
+}
+
+/** The backup loses its name first, so an interrupted removal leaves no half backup in the catalog. */
+function removeBackup(job: Job, archive: string, id: string): Promise<void> {
+  job.progress(`removing the expired backup ${id}`);
+  return withWorkDirectory(locateUnfinished(archive), (work) =>
+    Promise.resolve(renameFile(join(locateBackups(archive), id), join(work, id))),
+  );
+}
+
+async function checkBackups(job: Job, archive: string): Promise<readonly Damage[]> {
+  const { backups, unreadable } = readBackupCatalog(archive);
+  const problems = unreadable.map((folder) => `${folder}/backup.json is unreadable`);
+  for (const { id, parent } of backups) {
+    const result = await tryProgram(job, verifyArgv(job, locateData(archive, id)));
+    if (result.code !== 0) problems.push(`${locateBackups(archive)}/${id} is damaged: ${readLastLines(result)}`);
+    if (parent !== undefined && !backups.some((one) => one.id === parent))
+      problems.push(`the backup ${id} builds on ${parent}, which is missing`);
+  }
+  return problems.map((says) => ({ code: 'BACKUP_DAMAGED', says }));
+}

@@ -1,0 +1,74 @@
+// Backups by pgBackRest, whose own configuration has the repository and the retention. https://pgbackrest.org/command.html
+import * as z from 'zod';
+import { UnreadableAnswer, type Argv } from '../../lib/host/processes/exec.ts';
+import type { Job } from '../../lib/jobs/job.ts';
+import { runProgram, tryProgram } from '../../lib/jobs/programs.ts';
+import { parseJson } from '../../lib/json.ts';
+import { lsnSchema, type Backup } from '../../wal/archive-contents/backups.ts';
+import type { BackupTool } from './tool.ts';
+
+const infoSchema = z.tuple([
+  z.object({
+    db: z.array(z.object({ id: z.number() })).min(1),
+    backup: z.array(
+      z.object({
+        label: z.string().regex(/^\d[\w-]+$/),
+        prior: z.string().nullable(),
+        database: z.object({ id: z.number() }),
+        archive: z.object({ stop: z.string().regex(/^[\dA-F]{24}$/) }),
+        lsn: z.object({ stop: lsnSchema }),
+        timestamp: z.object({ stop: z.number() }),
+        info: z.object({ size: z.number() }),
+      }),
+    ),
+  }),
+]);
+
+export function openPgbackrest(job: Job, stanza: string): BackupTool {
+  const argv = (...words: readonly string[]): Argv => ['pgbackrest', `--stanza=${stanza}`, ...words];
+  return {
+    list: async () => readInfo(await runProgram(job, argv('info', '--output=json')), stanza),
+    take: (parent) =>
+      runProgram(job, argv('backup', '--start-fast', `--type=${parent === undefined ? 'full' : 'diff'}`)),
+    checkBackups: async () => {
+      // The command ends with 0 also if it has found damage.
+      const { code, stdout, stderr } = await tryProgram(
+        job,
+        argv('verify', '--output=text', '--log-level-console=warn'),
+      );
+      const says = `pgbackrest verify: ${`${stdout} ${stderr}`.replaceAll(/\s+/g, ' ').trim()}`;
+      return code === 0 && !stdout.includes('status: error') ? [] : [{ code: 'BACKUP_DAMAGED', says }];
+    },
+    // Neither command may use the spool of the running server: a restore empties it.
+    fetch: ({ id }, into) =>
+      runProgram(
+        job,
+        argv(
+          'restore',
+          `--set=${id}`,
+          `--pg1-path=${into}`,
+          `--spool-path=${into}-spool`,
+          '--no-delta',
+          '--no-link-all',
+          `--tablespace-map-all=${into}/tablespaces`,
+        ),
+      ),
+    fetchWalArgv: (name, path, directory) =>
+      argv('archive-get', '--no-archive-async', `--pg1-path=${directory}`, name, path),
+  };
+}
+
+function readInfo(json: string, stanza: string): readonly Backup[] {
+  const [info] = infoSchema.safeParse(parseJson(json)).data ?? [];
+  if (info === undefined)
+    throw new UnreadableAnswer(
+      `pgBackRest reports no stanza ${stanza}. On the primary, as postgres: pgbackrest --stanza=${stanza} stanza-create`,
+    );
+  return info.backup
+    .filter(({ database }) => database.id === info.db.at(-1)?.id)
+    .map(({ label, prior, archive, lsn, timestamp, info: { size } }) => ({
+      ...{ id: label, parent: prior ?? undefined, bytes: size, end: lsn.stop },
+      timeline: parseInt(archive.stop.slice(0, 8), 16),
+      endedMs: (timestamp.stop + 1) * 1000, // the time is rounded down
+    }));
+}

@@ -1,0 +1,22 @@
+// What `cfha backup` needs of a program that stores backups. Schedule, recovery and proof are the same for all of them.
+import type { Argv } from '../../lib/host/processes/exec.ts';
+import type { Backup } from '../../wal/archive-contents/backups.ts';
+import type { Lineage } from '../rules/target.ts';
+
+export type Damage = { readonly code: 'BACKUP_DAMAGED'; readonly says: string };
+
+/** Each function throws if its work fails. */
+export type BackupTool = {
+  /** Returns the complete backups of the present database cluster, the oldest first. */
+  readonly list: () => Promise<readonly Backup[]>;
+  /** Takes a backup, and removes expired ones. `parent`: the full backup on which an incremental one may build. */
+  readonly take: (parent: Backup | undefined, lineage: Lineage) => Promise<unknown>;
+  /** Reads the files of all backups. */
+  readonly checkBackups: () => Promise<readonly Damage[]>;
+  /** Reads the archived WAL after a backup. A tool without this function checks its WAL with the backups. */
+  readonly checkWal?: (backup: Backup, lineage: Lineage) => Promise<readonly Damage[]>;
+  /** Creates a data directory from a backup. */
+  readonly fetch: (backup: Backup, directory: string) => Promise<unknown>;
+  /** Returns the command that copies a file from the archive. Exit code 1: the archive lacks the file. `directory`: of the restored data. */
+  readonly fetchWalArgv: (name: string, path: string, directory: string) => Argv;
+};

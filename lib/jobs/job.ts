@@ -1,0 +1,109 @@
+// Starts a periodic job. Root takes the lock and reads the cluster; then the process becomes the service user for good. So a job reads
+// backups, pages and WAL with no more rights than PostgreSQL has. docs/decisions/0027.
+import { buildJobAttributeName, formatJobResult, readJobResult, type JobName } from '../../meta/job-results.ts';
+import { timeOfDayMs } from '../host/clock.ts';
+import { takeFileLock } from '../host/files/file-lock.ts';
+import { cleanLine } from '../host/foreign-text.ts';
+import { becomeUser, findUser, getOwnIdentity } from '../host/identity.ts';
+import { UnreadableAnswer } from '../host/processes/exec.ts';
+import { startLineReader } from '../host/processes/long-running.ts';
+import { waitForStopSignal } from '../host/processes/signals.ts';
+import { spawnExec } from '../host/processes/spawn.ts';
+import type { Output } from '../host/terminal.ts';
+import { readLocalName } from '../pacemaker/attributes.ts';
+import { findNode, readRegionView, type NodeView, type View } from '../pacemaker/cib/region-view.ts';
+import { queryCibArgv } from '../pacemaker/cib/state.ts';
+import { jobSettingsFile, readJobSettings, type JobSettings } from './settings.ts';
+
+export type Job = {
+  readonly settings: JobSettings;
+  /** The home directory of the service user. */
+  readonly home: string;
+  /** The region at the start of the job, and this node; undefined if no cluster answers. */
+  readonly cluster: { readonly view: View; readonly node: NodeView } | undefined;
+  /** Aborted by Ctrl-C and SIGTERM. */
+  readonly signal: AbortSignal;
+  /** Prints a step of long work, on standard error. */
+  readonly progress: (line: string) => void;
+  /** Prints a result: the text, or with --json the object in one line. */
+  readonly print: (text: string, object: object) => void;
+  /** Stores a result in the cluster, for `cfha status`. `problem`: undefined after a success. */
+  readonly publish: (job: JobName, problem: string | undefined) => void;
+};
+
+/** `name`: the command, such as `backup take`. `lock`: commands with the same lock do not run together on a node. */
+export type JobCall = {
+  readonly settings: string | undefined;
+  readonly json: boolean;
+  readonly name: string;
+  readonly lock?: string | undefined;
+};
+
+/** The only part of a job that stays root. The program reads lines of a name and a value, and writes no attribute but those of jobs. */
+export const publishScript = `while read -r name value; do
+  case $name in cfha-*) timeout 20 crm_attribute --node="$1" --lifetime=forever --name="$name" --update="$value" || exit ;; esac
+done`;
+
+export const describeError = (error: unknown): string =>
+  cleanLine(error instanceof Error ? error.message : String(error), 1000);
+
+/** Returns the exit code of `work`; 1 after an error, which is printed; 130 after an interruption. */
+export async function runJob(call: JobCall, output: Output, work: (job: Job) => Promise<number>): Promise<number> {
+  const stopped = new AbortController();
+  void waitForStopSignal().then(() => stopped.abort());
+  try {
+    const { job, end } = await openJob(call, output, stopped.signal);
+    return await work(job).finally(end);
+  } catch (error) {
+    output.err(`cfha ${call.name}: ${stopped.signal.aborted ? 'interrupted' : describeError(error)}\n`);
+    return stopped.signal.aborted ? 130 : 1;
+  }
+}
+
+async function openJob(call: JobCall, { out, err }: Output, signal: AbortSignal) {
+  if (getOwnIdentity().uid !== 0) throw new UnreadableAnswer('only root may run this command. Run it with sudo');
+  const settings = readJobSettings(call.settings ?? jobSettingsFile);
+  const user = await findUser('postgres', spawnExec());
+  if (user === undefined) throw new UnreadableAnswer('this host has no user postgres. Run the command on a node');
+  await takeJobLock(call);
+  const cluster = await readCluster(settings);
+  const publisher = cluster && startLineReader(['sh', '-c', publishScript, 'publish', cluster.node.name]);
+  becomeUser(user);
+  const job: Job = {
+    ...{ settings, cluster, signal, home: user.home },
+    progress: (line) => err(`${line}\n`),
+    print: (text, object) => out(`${call.json ? JSON.stringify(object) : text}\n`),
+    publish: (name, problem) => publisher?.write(formatAttributeLine(name, problem, cluster?.node)),
+  };
+  const end = async (): Promise<void> => {
+    const failure = await publisher?.end();
+    if (failure !== undefined) err(`cfha ${call.name}: cfha status will lack this result: ${failure}\n`);
+  };
+  return { job, end };
+}
+
+/** The lock ends with the process. */
+async function takeJobLock({ name, lock }: JobCall): Promise<void> {
+  if (lock === undefined) return;
+  const taken = await takeFileLock(`/run/cfha-jobs/${lock}.lock`, `cfha ${name}`);
+  if ('holder' in taken)
+    throw new UnreadableAnswer(
+      `${taken.holder} runs on this node. Wait for it or stop it; systemctl status PID shows its unit and its log`,
+    );
+}
+
+async function readCluster({ resource }: JobSettings): Promise<Job['cluster']> {
+  if (resource === undefined) return undefined;
+  const exec = spawnExec();
+  const cib = await exec({ argv: queryCibArgv, timeoutMs: 10_000 });
+  if (cib.code !== 0) return undefined;
+  const view = readRegionView(cib, resource, timeOfDayMs());
+  const node = findNode(view, await readLocalName(exec));
+  return node && { view, node };
+}
+
+function formatAttributeLine(name: JobName, problem: string | undefined, node: NodeView | undefined): string {
+  const endedAt = Math.floor(timeOfDayMs() / 1000);
+  const succeededAt = problem === undefined ? endedAt : (readJobResult(node?.attributes ?? {}, name)?.succeededAt ?? 0);
+  return `${buildJobAttributeName(name)} ${formatJobResult({ endedAt, succeededAt, problem: problem && cleanLine(problem, 300) })}`;
+}

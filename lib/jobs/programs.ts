@@ -1,0 +1,60 @@
+// Runs the programs of a job.
+import { basename, join } from 'node:path';
+import { monotonicMs } from '../host/clock.ts';
+import { UnreadableAnswer, type Argv, type Result } from '../host/processes/exec.ts';
+import { runTied } from '../host/processes/spawn.ts';
+import { formatSize } from '../host/size-text.ts';
+import { readProgress } from '../postgres/data/base-backup.ts';
+import type { Job } from './job.ts';
+
+/** The time limit of one program, such as the backup of some terabytes. */
+export const maxProgramHours = 48;
+const progressIntervalMs = 10_000;
+
+/** Returns the path of a program of PostgreSQL. */
+export const locateProgram = ({ settings }: Job, name: string): string => join(settings.programs, name);
+
+/** Returns the result of a program. Throws if the program is missing or killed, so that no caller reports that as damaged data. */
+export async function tryProgram({ signal, home, progress }: Job, argv: Argv): Promise<Result> {
+  let printedMs = monotonicMs();
+  const onErrorOutput = (text: string): void => {
+    const bytes = readProgress(text);
+    if (bytes === undefined || monotonicMs() - printedMs < progressIntervalMs) return;
+    printedMs = monotonicMs();
+    progress(`  ${formatSize(bytes.done)} of ${formatSize(bytes.total)}`);
+  };
+  const result = await runTied({ argv, env: { HOME: home }, onErrorOutput }, signal, maxProgramHours);
+  signal.throwIfAborted();
+  const failure = result.failure ?? wrapperFailures[result.code ?? 0];
+  if (failure !== undefined) throw new UnreadableAnswer(`${argv[0]}: ${failure}`);
+  return result;
+}
+
+/** By the exit code of timeout(1). */
+const wrapperFailures: Readonly<Record<number, string>> = {
+  124: `not finished after ${maxProgramHours} hours`,
+  126: 'the user postgres cannot run this program',
+  127: 'this program is missing. Install its package',
+};
+
+/** Returns the standard output of a program. Throws `UnreadableAnswer` with its last lines if the program fails. */
+export async function runProgram(job: Job, argv: Argv): Promise<string> {
+  const result = await tryProgram(job, argv);
+  if (result.code !== 0) throw new UnreadableAnswer(`${basename(argv[0])} failed: ${readLastLines(result)}`);
+  return result.stdout;
+}
+
+/** Returns the last three lines of a failed program as one, without lines of progress. */
+export function readLastLines({ stdout, stderr }: Result): string {
+  const lines = (stderr.trim() || stdout).split('\n').map((line) => line.trim());
+  return lines
+    .filter((line) => line !== '' && readProgress(line) === undefined)
+    .slice(-3)
+    .join('; ');
+}
+
+/** Gives a process of the service user, and its later children, the lowest priority for processor and disk. */
+export async function lowerPriority(job: Job, pid: number): Promise<void> {
+  await tryProgram(job, ['renice', '19', '-p', String(pid)]);
+  await tryProgram(job, ['ionice', '-c', '3', '-p', String(pid)]);
+}

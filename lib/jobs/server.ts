@@ -1,0 +1,81 @@
+// Connects a job to a PostgreSQL server of this node, as its superuser.
+import { readText as readFileText } from '../host/files/disk.ts';
+import { getOwnIdentity } from '../host/identity.ts';
+import { UnreadableAnswer } from '../host/processes/exec.ts';
+import { describeSessionFailure } from '../postgres/client/failure.ts';
+import { readText } from '../postgres/client/row.ts';
+import { openSession, type ConnectionTarget, type Row, type Session } from '../postgres/client/session.ts';
+import { readPidFile } from '../postgres/server/pidfile.ts';
+import { readServerStatus, serverStatusSql, type ServerStatus } from '../postgres/server/queries.ts';
+
+/** `data`: the data directory of the server. */
+export type SessionRequest = { readonly data: string } & Partial<
+  Pick<ConnectionTarget, 'database' | 'application' | 'timeoutMs' | 'settings'>
+>;
+
+const readServerPidFile = (data: string) => readPidFile(readFileText(`${data}/postmaster.pid`) ?? '');
+
+/** Returns true if postmaster.pid shows a server that accepts connections. */
+export const isServerReady = (data: string): boolean => readServerPidFile(data)?.status === 'ready';
+
+function findSocket(data: string): { readonly host: string; readonly port: number } {
+  const { socketDirectory: host, port } = readServerPidFile(data) ?? {};
+  if (host === undefined || port === undefined)
+    throw new UnreadableAnswer(`no server runs in ${data}. See cfha status`);
+  return { host, port };
+}
+
+/** Returns the options with which a program of PostgreSQL connects to the server of a data directory. */
+export function listConnectionOptions(data: string): readonly string[] {
+  const { host, port } = findSocket(data);
+  return [`--host=${host}`, `--port=${port}`, '--no-password'];
+}
+
+export async function withSession<T>(
+  { data, ...request }: SessionRequest,
+  work: (session: Session) => Promise<T>,
+): Promise<T> {
+  const session = await openSession({
+    ...{ ...findSocket(data), user: 'postgres', as: getOwnIdentity(), owner: true, connectMs: 10_000 },
+    ...{ database: 'postgres', application: 'cfha job', timeoutMs: 60_000, ...request },
+  });
+  return work(session).finally(session.end);
+}
+
+/** Runs one statement in the database postgres. */
+export function queryServer(data: string, sql: string, values?: readonly unknown[]): Promise<readonly Row[]> {
+  return withSession({ data }, (session) => session.query(sql, values));
+}
+
+/** Returns undefined if the server is stopped, starts or stops. */
+export async function queryServerStatus(data: string): Promise<ServerStatus | undefined> {
+  if (!isServerReady(data)) return undefined;
+  try {
+    return readServerStatus((await queryServer(data, serverStatusSql))[0]);
+  } catch (error) {
+    if (['absent', 'starting'].includes(describeSessionFailure(error).kind)) return undefined;
+    throw error;
+  }
+}
+
+/** Returns the names of all databases but templates. A limit of -2 marks a database whose removal was interrupted. */
+export async function listDatabases(data: string): Promise<readonly string[]> {
+  const sql =
+    'select datname from pg_database where datallowconn and not datistemplate and datconnlimit <> -2 order by 1';
+  return (await queryServer(data, sql)).map((row) => readText(row, 'datname'));
+}
+
+/** Returns the statement that creates a table of the jobs. In a schema of another role, that role's triggers would run as the superuser. */
+export function formatCreateTableSql(definition: string): string {
+  return `create schema if not exists cfha_jobs;
+ do $$ begin if (select not rolsuper from pg_namespace, pg_roles r where r.oid = nspowner and nspname = 'cfha_jobs')
+ then raise 'the schema cfha_jobs in the database postgres belongs to another role. Rename the schema'; end if; end $$;
+ create table if not exists cfha_jobs.${definition}`;
+}
+
+/** Returns the rows of a table of the jobs; none if no superuser has created the table. */
+export async function readJobTable(data: string, table: string): Promise<readonly Row[]> {
+  const sql = 'select from pg_class c, pg_roles r where c.oid = to_regclass($1) and r.oid = relowner and rolsuper';
+  const found = await queryServer(data, sql, [`cfha_jobs.${table}`]);
+  return found.length === 0 ? [] : queryServer(data, `table cfha_jobs.${table}`);
+}

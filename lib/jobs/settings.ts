@@ -1,0 +1,112 @@
+// Declares the region-file keys `backup`, `maintenance` and `scan`, and the file in which bootstrap hands them to the nodes.
+import * as z from 'zod';
+import { absolutePath, integer, key, mapping, oneOf, text, valueList } from '../config-file/values.ts';
+import { convertIssue, formatProblem } from '../config-file/yaml-file.ts';
+import { readText } from '../host/files/disk.ts';
+import { UnreadableAnswer } from '../host/processes/exec.ts';
+import { parseJson } from '../json.ts';
+
+export const jobSettingsFile = '/etc/cfha/jobs.json';
+
+const toolName = text('a name of letters, digits, - and _', /^\w[\w-]{0,62}$/);
+
+export const backupSchema = mapping({
+  hour: key(integer(0, 23).default(1), 'hour of the daily backup, in the time zone of the nodes', '1'),
+  from: key(
+    oneOf(['primary', 'standby']).default('primary'),
+    'the node that takes the backup; the primary does so while no standby streams',
+    'primary',
+  ),
+  full_days: key(
+    integer(1, 9).default(7),
+    'days between two full backups; the others are incremental, with pgBackRest or with `postgres.version` 17 and later',
+    '7',
+  ),
+  pgbackrest: key(
+    toolName.optional(),
+    'stanza of pgBackRest, which then takes, stores and expires the backups',
+    'pg_basebackup writes into `postgres.archive.directory`',
+  ),
+  barman: key(
+    toolName.optional(),
+    'server name of Barman on the nodes, which then takes, stores and expires the backups',
+    'as for `pgbackrest`',
+  ),
+  scratch: key(
+    absolutePath.optional(),
+    'directory of the user postgres with room for one restored database',
+    'the home directory of postgres',
+  ),
+});
+
+export const maintenanceSchema = mapping({
+  window: key(
+    text('hours and minutes such as 22:00-05:00', /^([01]\d|2[0-3]):[0-5]\d-([01]\d|2[0-3]):[0-5]\d$/).optional(),
+    'time of day for the work, in the time zone of the nodes',
+    'all day',
+  ),
+  interval: key(integer(1, 86_400).default(300), 'seconds between two measurements of bloat', '300'),
+  tables: key(
+    valueList(
+      text('the name of a table, in which * matches any text', /^[\w*]{1,63}$/),
+      'a list of tables',
+      [0, 200],
+    ).default([]),
+    'tables whose rows change all the time; they get stricter limits for bloat',
+    'none; with `application: manageiq` its queue, workers and metrics',
+  ),
+  max_lag_mb: key(
+    integer(1, 1_000_000).default(128),
+    'megabytes of WAL that a standby may have to replay; the work stops at half of it',
+    '128',
+  ),
+  max_archive_files: key(
+    integer(1, 100_000).default(32),
+    'WAL files that wait for the archive, above which the work stops',
+    '32',
+  ),
+  max_commit_ms: key(
+    integer(1, 5000).default(200),
+    'time of a commit above which the work stops, if three in a row take longer',
+    '200',
+  ),
+});
+
+export const scanSchema = mapping({
+  hour: key(integer(0, 23).default(3), 'hour of the daily scan, in the time zone of the nodes', '3'),
+  rate_mb: key(integer(1, 1024).default(20), 'megabytes of pages that the scan reads in a second', '20'),
+});
+
+const jobSettingsSchema = z.object({
+  data: absolutePath,
+  programs: absolutePath,
+  standbys: integer(0, 10),
+  /** The ID of the PostgreSQL resource; undefined on a host without Pacemaker. */
+  resource: z.string().optional(),
+  /** The archive of `cfha wal`. */
+  archive: z.object({ directory: absolutePath, keepDays: integer(1, 3650) }).optional(),
+  backup: backupSchema.optional(),
+  maintenance: maintenanceSchema.optional(),
+  scan: scanSchema.optional(),
+});
+
+export type JobSettings = z.infer<typeof jobSettingsSchema>;
+export type BackupSettings = z.infer<typeof backupSchema>;
+export type MaintenanceSettings = z.infer<typeof maintenanceSchema>;
+
+/** Returns the settings in a file. Throws `UnreadableAnswer` if the file is missing or invalid. */
+export function readJobSettings(file: string): JobSettings {
+  const value = parseJson(readText(file));
+  if (value === undefined)
+    throw new UnreadableAnswer(
+      `${file} is missing or is no JSON. Add backup, maintenance or scan to the region file, then run cfha bootstrap REGION.yaml`,
+    );
+  const { data, error } = jobSettingsSchema.safeParse(value);
+  if (data !== undefined) return data;
+  throw new UnreadableAnswer(
+    `${file}: ${error.issues
+      .flatMap((issue) => convertIssue(issue, value))
+      .map(formatProblem)
+      .join('; ')}`,
+  );
+}

@@ -1,0 +1,36 @@
+// Talks to the console of PgBouncer. https://www.pgbouncer.org/usage.html#admin-console
+import * as z from 'zod';
+import { readText } from '../../host/files/disk.ts';
+import { getOwnIdentity } from '../../host/identity.ts';
+import { parseJson } from '../../json.ts';
+import { openSession, type Session } from './session.ts';
+
+/** `cfha bootstrap` writes the file from the key `poolers`; only root may read it. */
+export const poolersFile = '/etc/cfha/poolers.json';
+
+const poolersSchema = z.object({
+  addresses: z.array(z.string()),
+  port: z.number(),
+  user: z.string(),
+  password: z.string(),
+  databases: z.array(z.string()),
+  wait: z.number(),
+});
+
+export type Poolers = z.infer<typeof poolersSchema>;
+
+/** Returns undefined in a region without poolers. */
+export const readPoolers = (): Poolers | undefined => poolersSchema.safeParse(parseJson(readText(poolersFile))).data;
+
+/** Calls `work` with a session of the console. Each command has `wait` seconds. */
+export async function withConsole<T>(
+  { port, user, password, wait }: Poolers,
+  host: string,
+  work: (session: Session) => Promise<T>,
+): Promise<T> {
+  const session = await openSession({
+    ...{ host, port, user, password, database: 'pgbouncer', application: 'cfha', as: getOwnIdentity() },
+    ...{ settings: 'none', prefersTls: true, connectMs: 3000, timeoutMs: wait * 1000 },
+  });
+  return work(session).finally(session.destroy);
+}

@@ -1,0 +1,49 @@
+// The results of the periodic jobs. Each is a permanent node attribute, so every node reports the results of all nodes.
+
+/** `backup`: a base backup. `check`: the test of the stored files. `proof`: a trial restore. `scan`: the search for damage on a node. */
+export const jobNames = ['backup', 'check', 'proof', 'scan'] as const;
+export type JobName = (typeof jobNames)[number];
+
+/** All times are in seconds since 1970. */
+export type JobResult = {
+  readonly endedAt: number;
+  /** The last success on this node; 0 if there was none. */
+  readonly succeededAt: number;
+  /** Why the job has failed, or the damage that it has found; undefined after a success. */
+  readonly problem: string | undefined;
+};
+
+const day = 86_400;
+
+/** The longest time between two successes, in seconds: the interval of the job, and time for one late run. */
+export const maxJobAges = { backup: 1.5 * day, proof: 9 * day } as const;
+
+export const buildJobAttributeName = (job: JobName): string => `cfha-${job}`;
+
+export function formatJobResult({ endedAt, succeededAt, problem }: JobResult): string {
+  return `${endedAt} ${succeededAt} ${problem === undefined ? 'ok' : `failed: ${problem}`}`;
+}
+
+/** Returns the result of a job from the attributes of a node; undefined if the job has never ended there. */
+export function readJobResult(
+  attributes: Readonly<Record<string, string | undefined>>,
+  job: JobName,
+): JobResult | undefined {
+  const found = /^(\d{1,11}) (\d{1,11}) (?:ok|failed: (.*))$/.exec(attributes[buildJobAttributeName(job)] ?? '');
+  return found === null ? undefined : { endedAt: Number(found[1]), succeededAt: Number(found[2]), problem: found[3] };
+}
+
+type NodeAttributes = { readonly name: string; readonly attributes: Parameters<typeof readJobResult>[0] };
+
+/** Returns the newest result of a job on any node, with the last success on any node. */
+export function findNewestJobResult(
+  nodes: readonly NodeAttributes[],
+  job: JobName,
+): (JobResult & { readonly node: string }) | undefined {
+  const results = nodes.flatMap(({ name: node, attributes }) => {
+    const result = readJobResult(attributes, job);
+    return result === undefined ? [] : { ...result, node };
+  });
+  const newest = results.toSorted((a, b) => a.endedAt - b.endedAt).at(-1);
+  return newest && { ...newest, succeededAt: Math.max(...results.map(({ succeededAt }) => succeededAt)) };
+}

@@ -1,0 +1,36 @@
+// Points in time whose rows are known, and the restore to each of them.
+import { setTimeout as sleep } from 'node:timers/promises';
+import { must, sql, stop, type Instance } from '../rejoin/instance.ts';
+import { expect } from '../scenarios/waiting.ts';
+import { addServer, expectJob, readValue, startServer, type World } from './servers.ts';
+
+/** `to`: the value of --to. */
+export type Point = { readonly to: string; readonly rows: string };
+
+const rowsSql = "select string_agg(n::text, ' ' order by n) from rows";
+
+/** Commits a row, and returns a time between this commit and the next one. */
+export async function addRow(primary: Instance): Promise<Point> {
+  await sql(primary, 'insert into rows select count(*) + 1 from rows');
+  await sleep(2); // --to has milliseconds
+  return { to: new Date().toISOString(), rows: await readValue(primary, rowsSql) };
+}
+
+export async function expectRestore(world: World, on: Instance, { to, rows }: Point): Promise<void> {
+  const copy = addServer(world);
+  await expectJob(world, on, { run: `backup restore --to ${to} --into ${copy.data}` });
+  await startServer(copy);
+  const found = await must(world.rig, [
+    'psql',
+    '-XAt',
+    '-h',
+    copy.folder,
+    '-p5439',
+    '-c',
+    rowsSql,
+    '-c',
+    'show archive_mode',
+  ]);
+  await stop(copy, 'immediate');
+  expect(found === `${rows}\noff\n`, `the restore to ${to} has ${found}, not ${rows}`);
+}

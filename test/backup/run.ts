@@ -1,0 +1,11 @@
+// cfha backup with real servers.
+import { onServers } from '../suite/on-servers.ts';
+import { runSuite } from '../suite/suite.ts';
+import { cases } from './cases.ts';
+import { makeWorld, stopWorld } from './servers.ts';
+import { toolCases } from './tools.ts';
+
+await runSuite({
+  cases: [...cases, ...toolCases],
+  play: onServers({ prefix: '/var/tmp/cfb-', jobs: 1, open: makeWorld, close: stopWorld }),
+});

@@ -1,0 +1,49 @@
+// Reads the base backups that `cfha backup` stores in the archive: ARCHIVE/backups/ID/backup.json describes ARCHIVE/backups/ID/data.
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import * as z from 'zod';
+import { readTextWithin } from '../../lib/host/files/bounded-read.ts';
+import { isMissing } from '../../lib/host/files/disk.ts';
+import { parseJson } from '../../lib/json.ts';
+import { formatLsn, parseLsn } from '../../lib/postgres/wal/lsn.ts';
+
+/** The ID is the time in UTC at which the backup began. */
+const idPattern = /^\d{8}T\d{6}Z$/;
+
+export const lsnSchema = z.string().transform(parseLsn).pipe(z.bigint());
+
+const descriptionSchema = z.object({
+  /** The full backup on which an incremental one builds. */
+  parent: z.string().regex(idPattern).optional(),
+  endedMs: z.number().min(0).max(1e14),
+  /** The timeline and the LSN from which on the restored data are consistent. */
+  timeline: z.number().int().positive(),
+  end: lsnSchema,
+  /** The size of the restored data. */
+  bytes: z.number(),
+});
+
+export type Backup = Readonly<z.infer<typeof descriptionSchema> & { id: string }>;
+
+/** `backups`: the oldest first. `unreadable`: the directories of backups without a valid description. */
+export type BackupCatalog = { readonly backups: readonly Backup[]; readonly unreadable: readonly string[] };
+
+export const locateBackups = (archive: string): string => join(archive, 'backups');
+
+export function readBackupCatalog(archive: string): BackupCatalog {
+  const folder = locateBackups(archive);
+  const ids = (isMissing(folder) ? [] : readdirSync(folder)).filter((name) => idPattern.test(name)).sort();
+  const found = ids.map((id) => ({
+    id,
+    read: descriptionSchema.safeParse(parseJson(readTextWithin(join(folder, id, 'backup.json'), 4096))).data,
+  }));
+  return {
+    backups: found.flatMap(({ id, read }) => (read === undefined ? [] : { ...read, id })),
+    unreadable: found.flatMap(({ id, read }) => (read === undefined ? join(folder, id) : [])),
+  };
+}
+
+/** Returns the text of backup.json. */
+export function formatBackupDescription({ id: _, end, ...others }: Backup): string {
+  return `${JSON.stringify({ ...others, end: formatLsn(end) })}\n`;
+}
