@@ -1,0 +1,101 @@
+// What maintenance records about indexes, in the database postgres. The records are replicated, so a new primary has them too.
+import * as z from 'zod';
+import { formatCreateTableSql, listDatabases, queryServer, readJobTable, withSession } from '../lib/jobs/server.ts';
+import { readCount, readText, requireRow } from '../lib/postgres/client/row.ts';
+import type { Session } from '../lib/postgres/client/session.ts';
+import { emptyIndexBytes, quoteRelation, type Relation } from './rules/tasks.ts';
+
+/** The name of the session that runs a task. */
+export const workerName = 'cfha maintenance';
+
+/** The limit is above any usual deadlock_timeout, after which autovacuum gives way. No reader or writer queues behind these locks. */
+export const lockTimeout = '15s';
+
+// `rebuilding`: the table of a rebuild that has started and is not cleaned up. `spared`: its invalid indexes from before, which are not cfha's.
+const createSql = formatCreateTableSql(
+  'indexes (database text, name text, bytes_per_row float8, rebuilding oid, spared oid[], primary key (database, name))',
+);
+
+const recordsSchema = z.array(
+  z.object({
+    database: z.string(),
+    name: z.string(),
+    bytes_per_row: z.number().nullable(),
+    rebuilding: z.number().nullable(),
+    spared: z.string(),
+  }),
+);
+const readRecords = async (data: string) => recordsSchema.parse(await readJobTable(data, 'indexes'));
+
+/** Returns a function that finds the bytes per row of an index after its last rebuild. */
+export async function readFreshSizes(data: string): Promise<(index: Relation) => number | undefined> {
+  const sizes = new Map(
+    (await readRecords(data)).map(({ database, name, bytes_per_row: bytes }) => [database + name, bytes]),
+  );
+  return (index) => sizes.get(index.database + quoteRelation(index)) ?? undefined;
+}
+
+/** The record comes before the rebuild in the WAL, so every server that has the invalid index has the record. */
+export async function recordRebuild(data: string, index: Relation, { query }: Session): Promise<void> {
+  const sql =
+    'select indrelid, array(select indexrelid from pg_index where indrelid = i.indrelid and not indisvalid)::text as spared from pg_index i where indexrelid = $1';
+  const { indrelid, spared } = requireRow((await query(sql, [index.oid]))[0]);
+  await queryServer(data, createSql);
+  await queryServer(
+    data,
+    'insert into cfha_jobs.indexes values ($1, $2, null, $3, $4) on conflict (database, name) do update set rebuilding = $3, spared = $4',
+    [index.database, quoteRelation(index), indrelid, spared],
+  );
+}
+
+/** Below this number, the last page decides the bytes per row. */
+const minMeasuredRows = 1000;
+
+/** Records the size of a rebuilt index, and returns it in bytes. */
+export async function recordFreshSize(data: string, index: Relation, { query }: Session): Promise<number> {
+  const [found] = await query(
+    'select pg_relation_size(oid)::float8 as bytes, greatest(reltuples, 0) as rows from pg_class where oid = $1::regclass',
+    [quoteRelation(index)],
+  );
+  const [bytes, rows] = [readCount(requireRow(found), 'bytes'), readCount(requireRow(found), 'rows')];
+  await queryServer(
+    data,
+    'update cfha_jobs.indexes set bytes_per_row = $3, rebuilding = null where database = $1 and name = $2',
+    [index.database, quoteRelation(index), rows < minMeasuredRows ? null : (bytes - emptyIndexBytes) / rows],
+  );
+  return bytes;
+}
+
+// https://www.postgresql.org/docs/current/sql-reindex.html#SQL-REINDEX-CONCURRENTLY
+const leftoversSql = `select nspname, relname from pg_index join pg_class c on c.oid = indexrelid join pg_namespace n on n.oid = relnamespace
+ where indrelid = $1 and not indisvalid and relname ~ '_cc(new|old)[0-9]*$' and indexrelid <> all ($2::oid[])`;
+
+/**
+ * Drops the invalid indexes of interrupted rebuilds, and returns their names. Each write would update such an index for ever.
+ * The caller has the lock of maintenance, so a session with the worker's name is that of a killed run.
+ */
+export async function dropLeftovers(data: string): Promise<readonly string[]> {
+  await queryServer(
+    data,
+    'select pg_terminate_backend(pid) from pg_stat_activity where application_name = $1 and usename = current_user',
+    [workerName],
+  );
+  const dropped: string[] = [];
+  for (const { database, name, rebuilding, spared } of (await readRecords(data)).filter(
+    (one) => one.rebuilding !== null,
+  )) {
+    if ((await listDatabases(data)).includes(database))
+      await withSession({ data, database, settings: { lock_timeout: lockTimeout } }, async ({ query }) => {
+        for (const row of await query(leftoversSql, [rebuilding, spared])) {
+          const index = quoteRelation({ schema: readText(row, 'nspname'), name: readText(row, 'relname') });
+          await query(`drop index concurrently if exists ${index}`);
+          dropped.push(index);
+        }
+      });
+    await queryServer(data, 'update cfha_jobs.indexes set rebuilding = null where database = $1 and name = $2', [
+      database,
+      name,
+    ]);
+  }
+  return dropped;
+}

@@ -1,0 +1,48 @@
+// Measures on the primary what the governor judges.
+import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
+import { readStatusRecord } from '../../lib/pacemaker/status-record.ts';
+import { readBoolean, readCount, readOptionalNumber, requireRow } from '../../lib/postgres/client/row.ts';
+import type { Session } from '../../lib/postgres/client/session.ts';
+import type { RegionLoad } from '../rules/governor.ts';
+
+// A standby replays WAL and belongs to no database, unlike a subscriber or pg_receivewal.
+const loadSql = `select count(*) filter (where r.state = 'streaming')::int as standbys,
+ greatest(max(pg_current_wal_lsn() - replay_lsn), 0)::float8 as lag,
+ (select count(*) from pg_ls_archive_statusdir() where name like '%.ready')::int as archive,
+ (select min(safe_wal_size) from pg_replication_slots)::float8 as safe,
+ exists (select from pg_stat_activity where case when wait_event = 'relation' and backend_type = 'client backend' then $1 = any (pg_blocking_pids(pid)) end) as blocks
+ from pg_stat_replication r join pg_stat_activity a using (pid) where replay_lsn is not null and datid is null`;
+
+/** A transaction with WAL of its own waits for the disk and for synchronous standbys, as that of a client does. */
+const commitSql = "select pg_logical_emit_message(true, 'cfha maintenance', '')";
+
+/** Returns a function that measures the load. `pid`: the process of the running task; 0 without one. */
+export function createLoadMeter({ query }: Session, expectedStandbys: number): (pid: number) => Promise<RegionLoad> {
+  let commitsMs: readonly number[] = [];
+  return async (pid) => {
+    const row = requireRow((await query(loadSql, [pid]))[0]);
+    const failoverProblem =
+      readCount(row, 'standbys') < expectedStandbys ? 'a standby does not stream' : findRecordedProblem();
+    if (failoverProblem === undefined) {
+      const beganMs = monotonicMs();
+      await query(commitSql);
+      commitsMs = [...commitsMs.slice(-2), monotonicMs() - beganMs];
+    }
+    return {
+      ...{ failoverProblem, commitsMs, time: new Date(timeOfDayMs()).toTimeString().slice(0, 5) },
+      ...{
+        lagBytes: readCount(row, 'lag'),
+        archiveFiles: readCount(row, 'archive'),
+        safeBytes: readOptionalNumber(row, 'safe'),
+      },
+      blocksSession: readBoolean(row, 'blocks'),
+    };
+  };
+}
+
+/** Returns the code of the first problem that `cfha status` reports. Only a region with `monitoring` has this record. */
+function findRecordedProblem(): string | undefined {
+  const record = readStatusRecord(monotonicMs());
+  if (record === undefined) return undefined;
+  return 'problem' in record ? 'CLUSTER_SILENT' : record.region.problems[0]?.code;
+}

@@ -1,0 +1,69 @@
+// Measures tables and indexes from the catalogs and the statistics. No query reads a relation itself, and none needs an extension.
+import * as z from 'zod';
+import { listDatabases, queryServer, withSession } from '../../lib/jobs/server.ts';
+import { readFreshSizes } from '../index-records.ts';
+import type { AgedObject } from '../rules/advice.ts';
+import type { IndexFacts, RelationFacts, TableFacts } from '../rules/tasks.ts';
+
+// pg_relation_size() would wait for a table that a migration has locked.
+const ownTables = `pg_class t join pg_namespace n on n.oid = t.relnamespace and t.relkind in ('r', 'm') and t.relpersistence <> 't'
+ and t.oid >= 16384 and nspname <> 'cfha_jobs'
+ and t.oid <> all (array(select relation from pg_locks where locktype = 'relation' and mode = 'AccessExclusiveLock'))`;
+
+const selectOption = (name: string): string =>
+  `(select option_value from pg_options_to_table(t.reloptions) where option_name = '${name}')`;
+
+// The statistics begin at zero after a failover, and reltuples is as old as the last VACUUM. The larger number never overstates bloat.
+const tableRows = 'greatest(t.reltuples, pg_stat_get_live_tuples(t.oid))';
+
+const tablesSql = `select nspname as schema, relname as name, t.oid, coalesce(pg_relation_size(t.oid), 0)::float8 as bytes,
+ ${tableRows}::float8 as rows, pg_stat_get_dead_tuples(t.oid)::float8 as "deadRows",
+ case when coalesce(${selectOption('autovacuum_enabled')}::boolean, true)
+ then coalesce(${selectOption('autovacuum_vacuum_scale_factor')}, current_setting('autovacuum_vacuum_scale_factor'))::float8 end as share
+ from ${ownTables}`;
+
+// An entry of a B-tree has a header of 8 bytes, its columns padded to 8, and a pointer of 4. A new index fills 90 % of each page.
+// The index of an exclusion constraint cannot be rebuilt concurrently.
+const indexesSql = `select nspname as schema, c.relname as name, c.oid, t.relname as table, coalesce(pg_relation_size(c.oid), 0)::float8 as bytes,
+ (${tableRows} * case when indpred is null then 1 else greatest(c.reltuples, 0) / greatest(t.reltuples, 1) end)::float8 as rows,
+ (select (12 + 8 * ceil(sum(coalesce(stawidth, nullif(attlen, -1), 32)) / 8.0)) / 0.89 from pg_attribute
+  left join pg_statistic on not stainherit and starelid = case indkey[attnum - 1] when 0 then c.oid else t.oid end
+  and staattnum = coalesce(nullif(indkey[attnum - 1], 0), attnum) where attrelid = c.oid)::float8 as estimate
+ from ${ownTables} join pg_index on indrelid = t.oid join pg_class c on c.oid = indexrelid join pg_am a on a.oid = c.relam
+ where amname = 'btree' and indisvalid and not indisexclusion and t.reltuples >= 0`;
+
+const relation = { schema: z.string(), name: z.string(), oid: z.number(), bytes: z.number(), rows: z.number() };
+const tablesSchema = z.array(z.object({ ...relation, deadRows: z.number(), share: z.number().nullable() }));
+const indexesSchema = z.array(z.object({ ...relation, table: z.string(), estimate: z.number() }));
+
+export async function measureRelations(data: string): Promise<RelationFacts> {
+  const findFreshSize = await readFreshSizes(data);
+  const facts = { tables: [] as TableFacts[], indexes: [] as IndexFacts[] };
+  for (const database of await listDatabases(data))
+    await withSession({ data, database, settings: { lock_timeout: '1s' } }, async ({ query }) => {
+      for (const { share, ...table } of tablesSchema.parse(await query(tablesSql)))
+        facts.tables.push({ ...table, database, autovacuumShare: share ?? Infinity });
+      for (const { estimate, ...index } of indexesSchema.parse(await query(indexesSql)))
+        facts.indexes.push({ ...index, database, freshBytesPerRow: findFreshSize({ ...index, database }) ?? estimate });
+    });
+  return facts;
+}
+
+const agedSql = `select 'database' as kind, datname::text as name, datname::text as database, greatest(age(datfrozenxid), mxid_age(datminmxid))::float8 as age from pg_database
+ union all select 'transaction', pid::text, datname, extract(epoch from now() - xact_start) from pg_stat_activity
+  where backend_type = 'client backend' and xact_start is not null and coalesce(backend_xmin, backend_xid) is not null
+ union all select 'prepared', gid, database, extract(epoch from now() - prepared) from pg_prepared_xacts
+ union all select 'slot', slot_name, '', greatest(age(xmin), age(catalog_xmin), 0) from pg_replication_slots`;
+
+const agedSchema = z.array(
+  z.object({
+    kind: z.enum(['database', 'transaction', 'prepared', 'slot']),
+    name: z.string(),
+    database: z.string(),
+    age: z.number(),
+  }),
+);
+
+export async function listAgedObjects(data: string): Promise<readonly AgedObject[]> {
+  return agedSchema.parse(await queryServer(data, agedSql));
+}

@@ -1,0 +1,65 @@
+// What maintenance cannot repair by itself, each with its command. The commands end work of others or change a schema, so cfha runs none.
+import { quoted } from '../../lib/host/processes/shell.ts';
+import { quoteLiteral } from '../../lib/postgres/sql/quoting.ts';
+import { isListed, quoteRelation, type TableFacts } from './tasks.ts';
+
+/** Something old. `name`: of the database, the process, the prepared transaction or the slot. */
+export type AgedObject = {
+  readonly kind: 'database' | 'transaction' | 'prepared' | 'slot';
+  readonly name: string;
+  readonly database: string;
+  /** In transactions for a database and a slot; otherwise in seconds. */
+  readonly age: number;
+};
+
+export type Advice = { readonly code: string; readonly says: string; readonly todo: string };
+
+/** PostgreSQL refuses writes at two billion transactions, and autovacuum usually freezes at 200 million. */
+const maxAges = { database: 500_000_000, slot: 10_000_000, transaction: 3600, prepared: 600 } as const;
+const consequence = 'so VACUUM cannot remove newer dead rows';
+
+export function listAdvice(
+  aged: readonly AgedObject[],
+  tables: readonly TableFacts[],
+  patterns: readonly string[],
+): readonly Advice[] {
+  const slow = tables.filter(({ name, autovacuumShare }) => isListed(name, patterns) && autovacuumShare > 0.05);
+  return [
+    ...aged.filter(({ kind, age }) => age > maxAges[kind]).map(describeAged),
+    ...slow.map((table) => ({
+      code: 'AUTOVACUUM_LATE',
+      says: `autovacuum begins too late for the busy table ${table.name}`,
+      todo: `in ${table.database}: alter table ${quoteRelation(table)} set (autovacuum_enabled = on, autovacuum_vacuum_scale_factor = 0.02)`,
+    })),
+  ];
+}
+
+function describeAged({ kind, name, database, age }: AgedObject): Advice {
+  const [minutes, millions] = [`${Math.round(age / 60)} minutes`, `${Math.round(age / 1e6)} million transactions`];
+  switch (kind) {
+    case 'database':
+      return {
+        code: 'FREEZING_LATE',
+        says: `${name} has rows of ${millions} ago; at 2000 million, writes stop`,
+        todo: `as postgres: PGDATABASE=${quoted(name)} vacuumdb --freeze --min-xid-age=200000000`,
+      };
+    case 'transaction':
+      return {
+        code: 'TRANSACTION_LONG',
+        says: `process ${name} in ${database} has had a transaction open for ${minutes}, ${consequence}`,
+        todo: `if its work may be lost: select pg_terminate_backend(${name})`,
+      };
+    case 'prepared':
+      return {
+        code: 'PREPARED_OLD',
+        says: `a transaction in ${database} was prepared ${minutes} ago, ${consequence}`,
+        todo: `if its coordinator has given it up, in ${database}: rollback prepared ${quoteLiteral(name)}`,
+      };
+    case 'slot':
+      return {
+        code: 'SLOT_OLD',
+        says: `the slot ${name} is ${millions} behind, ${consequence}`,
+        todo: `start its client; without one: select pg_drop_replication_slot(${quoteLiteral(name)})`,
+      };
+  }
+}

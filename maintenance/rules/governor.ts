@@ -1,0 +1,49 @@
+// The governor: maintenance runs only while the region has room for it. The same rule holds before a task and during it.
+import { formatSize } from '../../lib/host/size-text.ts';
+import type { MaintenanceSettings } from '../../lib/jobs/settings.ts';
+import { warningLimits } from '../../meta/status-problems.ts';
+
+export type RegionLoad = {
+  /** The time of day, such as `03:10`. */
+  readonly time: string;
+  /** Why a failover would fail; undefined if it would work. */
+  readonly failoverProblem: string | undefined;
+  readonly lagBytes: number;
+  readonly archiveFiles: number;
+  /** The WAL after which the first slot is lost; undefined without a slot or a limit. */
+  readonly safeBytes: number | undefined;
+  /** The times of the last test commits, the newest last. */
+  readonly commitsMs: readonly number[];
+  /** True if another session waits for a lock of the task. Clients would queue behind that session. */
+  readonly blocksSession: boolean;
+};
+
+/** Each check comes after some more WAL, so the work stops before the lag reaches its limit. */
+const lagShare = 0.5;
+
+/** Returns why no task may run now; undefined if one may. */
+export function findObstacle(load: RegionLoad, limits: MaintenanceSettings): string | undefined {
+  const { failoverProblem = '', lagBytes, archiveFiles, safeBytes = Infinity } = load;
+  const slowCommits = load.commitsMs.slice(-3).filter((ms) => ms > limits.max_commit_ms);
+  const rules = [
+    [!isInWindow(load.time, limits.window), 'the time is outside maintenance.window'],
+    [failoverProblem !== '', `a failover would not work: ${failoverProblem}`],
+    [
+      lagBytes > lagShare * limits.max_lag_mb * 1024 ** 2,
+      `a standby has ${formatSize(lagBytes)} to replay (maintenance.max_lag_mb)`,
+    ],
+    [
+      archiveFiles > limits.max_archive_files,
+      `${archiveFiles} WAL files wait for the archive (maintenance.max_archive_files)`,
+    ],
+    [safeBytes < warningLimits.safeBytes, 'a replication slot is close to max_slot_wal_keep_size'],
+    [slowCommits.length === 3, `commits take more than ${limits.max_commit_ms} ms (maintenance.max_commit_ms)`],
+    [load.blocksSession, 'another session waits for the table'],
+  ] as const;
+  return rules.find(([holds]) => holds)?.[1];
+}
+
+function isInWindow(time: string, window = '00:00-00:00'): boolean {
+  const [from, to] = [window.slice(0, 5), window.slice(6)];
+  return from < to ? from <= time && time < to : from <= time || time < to;
+}

@@ -1,0 +1,75 @@
+// Chooses the indexes to rebuild and the tables to vacuum, by their measured bloat.
+import { formatSize } from '../../lib/host/size-text.ts';
+import { quoteIdentifier } from '../../lib/postgres/sql/quoting.ts';
+
+export type Relation = {
+  readonly database: string;
+  readonly schema: string;
+  readonly name: string;
+  readonly oid: number;
+  readonly bytes: number;
+  readonly rows: number;
+};
+
+export type TableFacts = Relation & {
+  readonly deadRows: number;
+  /** The share of dead rows at which autovacuum begins; Infinity if autovacuum is off. */
+  readonly autovacuumShare: number;
+};
+
+export type IndexFacts = Relation & {
+  readonly table: string;
+  /** Of a new index: measured after the last rebuild, or else estimated from the width of its columns. */
+  readonly freshBytesPerRow: number;
+};
+
+export type Task = Relation & {
+  readonly action: 'vacuum' | 'reindex';
+  readonly wastedBytes: number;
+  readonly why: string;
+};
+
+/** A relation gets work when both its ratio and its waste reach the limit. `listed`: the tables of `maintenance.tables`. */
+const limits = {
+  listed: { indexRatio: 1.25, deadShare: 0.1, wastedBytes: 128 * 1024 },
+  other: { indexRatio: 2, deadShare: 0.4, wastedBytes: 16 * 1024 ** 2 },
+} as const;
+
+/** The metapage and the root. */
+export const emptyIndexBytes = 2 * 8192;
+
+export function isListed(table: string, patterns: readonly string[]): boolean {
+  return patterns.some((pattern) => new RegExp(`^${pattern.replaceAll(/\*+/g, '.*')}$`).test(table));
+}
+
+export type RelationFacts = { readonly tables: readonly TableFacts[]; readonly indexes: readonly IndexFacts[] };
+
+/** Returns the tasks in their order: small relations first, so that a queue does not wait for hours behind a large table. */
+export function planTasks({ tables, indexes }: RelationFacts, patterns: readonly string[]): readonly Task[] {
+  const selectLimits = (table: string) => limits[isListed(table, patterns) ? 'listed' : 'other'];
+  const vacuums = tables.flatMap(({ deadRows, autovacuumShare: _, ...table }): Task[] => {
+    const [share, limit] = [deadRows / Math.max(1, table.rows + deadRows), selectLimits(table.name)];
+    const wastedBytes = Math.round(share * table.bytes);
+    return share >= limit.deadShare && wastedBytes >= limit.wastedBytes
+      ? [{ ...table, action: 'vacuum', wastedBytes, why: `${Math.round(100 * share)} % of its rows are dead` }]
+      : [];
+  });
+  const rebuilds = indexes.flatMap(({ table, freshBytesPerRow, ...index }): Task[] => {
+    const [fresh, limit] = [Math.round(emptyIndexBytes + index.rows * freshBytesPerRow), selectLimits(table)];
+    const wastedBytes = index.bytes - fresh;
+    return index.bytes >= limit.indexRatio * fresh && wastedBytes >= limit.wastedBytes
+      ? [{ ...index, action: 'reindex', wastedBytes, why: `a new index would have ${formatSize(fresh)}` }]
+      : [];
+  });
+  return [...vacuums, ...rebuilds].toSorted((a, b) => a.bytes - b.bytes);
+}
+
+export const quoteRelation = ({ schema, name }: Pick<Relation, 'schema' | 'name'>): string =>
+  `${quoteIdentifier(schema)}.${quoteIdentifier(name)}`;
+
+/** Neither statement blocks a client that reads or writes. VACUUM would do so to shorten the file, also on the standbys. */
+export function formatTaskSql(task: Task): string {
+  return `${task.action === 'reindex' ? 'reindex index concurrently' : 'vacuum (analyze, truncate false)'} ${quoteRelation(task)}`;
+}
+
+export const nameTask = ({ action, database, schema, name }: Task): string => `${action} ${database}.${schema}.${name}`;

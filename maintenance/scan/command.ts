@@ -1,0 +1,50 @@
+// cfha scan: finds damaged data on a standby, before a failover makes them the only copy.
+import { cleanLine } from '../../lib/host/foreign-text.ts';
+import { getOwnPid } from '../../lib/host/processes/processes.ts';
+import { describeError, type Job } from '../../lib/jobs/job.ts';
+import { lowerPriority } from '../../lib/jobs/programs.ts';
+import { listDatabases, queryServerStatus } from '../../lib/jobs/server.ts';
+import { scanSchema } from '../../lib/jobs/settings.ts';
+import { scanIndexes } from './indexes.ts';
+import { scanPages, type ScanResult } from './pages.ts';
+import { scanWal } from './wal.ts';
+
+/** Returns 3 if data are damaged. `isScheduled`: the timer scans only a standby. */
+export async function scanServer(job: Job, isScheduled: boolean): Promise<0 | 3> {
+  if (isScheduled && (await queryServerStatus(job.settings.data))?.inRecovery !== true) return 0;
+  await lowerPriority(job, getOwnPid());
+  const { damage, skipped } = await runScans(job);
+  job.publish('scan', damage.length === 0 ? undefined : damage.join('; '));
+  const verdict = damage.length === 0 ? 'The scan has found no damage.' : 'To do: cfha explain DATA_DAMAGED';
+  job.print(
+    [...damage.map((one) => `[DATA_DAMAGED] ${one}`), ...skipped.map((one) => `Not tested: ${one}`), verdict]
+      .map((line) => cleanLine(line))
+      .join('\n'),
+    { damage, skipped },
+  );
+  return damage.length === 0 ? 0 : 3;
+}
+
+/** Throws if a step fails before any damage is found: half a scan must not clear an earlier finding. */
+async function runScans(job: Job): Promise<ScanResult> {
+  const { data, scan = scanSchema.parse({}) } = job.settings;
+  // The WAL comes first, because the scan of the pages makes a restartpoint.
+  const steps = [
+    ['the WAL', () => scanWal(job)] as const,
+    ['all pages', () => scanPages(job, scan.rate_mb)] as const,
+    ...(await listDatabases(data)).map(
+      (database) => [`the indexes of ${cleanLine(database)}`, () => scanIndexes(job, database)] as const,
+    ),
+  ];
+  const all = { damage: [] as string[], skipped: [] as string[] };
+  for (const [object, run] of steps) {
+    job.progress(`reading ${object}`);
+    const { damage, skipped } = await run().catch((error: unknown): ScanResult => {
+      if (all.damage.length === 0) throw error;
+      return { damage: [], skipped: [`${object}: ${describeError(error)}`] };
+    });
+    all.damage.push(...damage);
+    all.skipped.push(...skipped);
+  }
+  return all;
+}

@@ -1,0 +1,64 @@
+// Compares every page of a running server with its checksum. pg_checksums needs a stopped server, so a base backup is taken and discarded.
+import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import type { Job } from '../../lib/jobs/job.ts';
+import { locateProgram, readLastLines, tryProgram } from '../../lib/jobs/programs.ts';
+import { listConnectionOptions, queryServer, withSession } from '../../lib/jobs/server.ts';
+import { readText, requireRow } from '../../lib/postgres/client/row.ts';
+
+/** `damage`: one sentence for each damaged object. `skipped`: what this server cannot test, with the remedy. */
+export type ScanResult = { readonly damage: readonly string[]; readonly skipped: readonly string[] };
+
+const maxNamedFiles = 20;
+
+export async function scanPages(job: Job, rateMb: number): Promise<ScanResult> {
+  const { data } = job.settings;
+  const { checksums, blackhole } = requireRow(
+    (
+      await queryServer(
+        data,
+        "select current_setting('data_checksums')::boolean as checksums, current_setting('server_version_num')::int >= 150000 as blackhole",
+      )
+    )[0],
+  );
+  if (checksums !== true)
+    return { damage: [], skipped: ['pages: the server has no checksums. Enable them with pg_checksums'] };
+  const result = await tryProgram(job, [
+    ...([
+      'sh',
+      '-c',
+      'PGOPTIONS=--lc-messages=C exec "$0" "$@" >/dev/null',
+      locateProgram(job, 'pg_basebackup'),
+    ] as const),
+    ...listConnectionOptions(data),
+    ...(blackhole === true ? ['--target=blackhole'] : ['--pgdata=-', '--format=tar']),
+    ...[
+      '--wal-method=none',
+      '--no-manifest',
+      '--checkpoint=fast',
+      `--max-rate=${rateMb}M`,
+      '--progress',
+      '--label=cfha scan',
+    ],
+  ]);
+  const failures = result.stderr.matchAll(/(?:checksum verification failed in|could not read) file "\.\/([^"]+)"/g);
+  const files = [...new Set([...failures].map(([, file = '']) => file))].slice(0, maxNamedFiles);
+  if (files.length === 0 && result.code !== 0)
+    throw new UnreadableAnswer(`pg_basebackup failed: ${readLastLines(result)}`);
+  const damage: string[] = [];
+  for (const file of files)
+    damage.push(`${await nameRelation(data, file).catch(() => 'a relation')} has a damaged page in ${file}`);
+  return { damage, skipped: [] };
+}
+
+/** Throws if the file is outside a database, or if the catalogs are damaged too. */
+async function nameRelation(data: string, file: string): Promise<string> {
+  const [, tablespace = '0', databaseOid, filenode] = /^(?:base|pg_tblspc\/(\d+)\/\w+)\/(\d+)\/(\d+)/.exec(file) ?? [];
+  const database = readText(
+    requireRow((await queryServer(data, 'select datname from pg_database where oid = $1', [databaseOid]))[0]),
+    'datname',
+  );
+  const [row] = await withSession({ data, database }, ({ query }) =>
+    query('select pg_filenode_relation($1, $2)::text as name', [tablespace, filenode]),
+  );
+  return `${database}.${readText(requireRow(row), 'name')}`;
+}

@@ -1,0 +1,34 @@
+// Reads the WAL that this server would replay after a crash.
+import { readText } from '../../lib/host/files/disk.ts';
+import type { Job } from '../../lib/jobs/job.ts';
+import { locateProgram, readLastLines, tryProgram } from '../../lib/jobs/programs.ts';
+import { queryServer } from '../../lib/jobs/server.ts';
+import { readCount, readLsn, requireRow } from '../../lib/postgres/client/row.ts';
+import { readServerStatus, serverStatusSql } from '../../lib/postgres/server/queries.ts';
+import { findFailedSegment, listSegmentRuns, readRunArgv } from '../../lib/postgres/wal/segment-runs.ts';
+import { buildHistoryName, parseHistoryFile } from '../../lib/postgres/wal/timeline-history.ts';
+import type { ScanResult } from './pages.ts';
+
+const rangeSql = `select redo_lsn::text as start, bytes_per_wal_segment as segment,
+ case when pg_is_in_recovery() then pg_last_wal_replay_lsn() else pg_current_wal_flush_lsn() end::text as end from pg_control_checkpoint(), pg_control_init()`;
+
+/** A checkpoint may remove a segment while it is read, so damage counts only if a second reading finds it too. */
+export async function scanWal(job: Job): Promise<ScanResult> {
+  return { damage: (await readRequiredWal(job)).length === 0 ? [] : await readRequiredWal(job), skipped: [] };
+}
+
+async function readRequiredWal(job: Job): Promise<readonly string[]> {
+  const { data } = job.settings;
+  const range = requireRow((await queryServer(data, rangeSql))[0]);
+  const { timeline, systemIdentifier: systemId } = readServerStatus((await queryServer(data, serverStatusSql))[0]);
+  const [directory, segmentBytes, end] = [`${data}/pg_wal`, readCount(range, 'segment'), readLsn(range, 'end')];
+  const ancestors = parseHistoryFile(readText(`${directory}/${buildHistoryName(timeline)}`) ?? '');
+  const runs = listSegmentRuns({ systemId, timeline, ancestors, end }, readLsn(range, 'start'), segmentBytes);
+  // Replay may not have reached the timeline that the standby receives.
+  for (const run of runs.filter(({ to }) => to <= end)) {
+    const result = await tryProgram(job, readRunArgv(locateProgram(job, 'pg_waldump'), directory, run));
+    if (result.code !== 0)
+      return [`pg_wal/${findFailedSegment(result.stderr, run, segmentBytes)} is damaged: ${readLastLines(result)}`];
+  }
+  return [];
+}

@@ -1,0 +1,63 @@
+// Runs one task, while the governor watches the region from another session.
+import { setTimeout as sleep } from 'node:timers/promises';
+import { monotonicMs } from '../lib/host/clock.ts';
+import { describeError, type Job } from '../lib/jobs/job.ts';
+import { maxProgramHours } from '../lib/jobs/programs.ts';
+import { queryServer, withSession } from '../lib/jobs/server.ts';
+import { readCount, readText, requireRow } from '../lib/postgres/client/row.ts';
+import { lockTimeout, recordFreshSize, recordRebuild, workerName } from './index-records.ts';
+import { formatTaskSql, type Task } from './rules/tasks.ts';
+
+/** Returns why no task may run now. `pid`: the process of the running task; 0 without one. */
+export type Governor = (pid: number) => Promise<string | undefined>;
+
+const [checkIntervalMs, progressIntervalMs] = [100, 30_000];
+
+/** One process, and a VACUUM with the pauses of autovacuum. */
+const workerSettings = { lock_timeout: lockTimeout, max_parallel_maintenance_workers: '0', vacuum_cost_delay: '2ms' };
+
+/** Returns the bytes that the task has freed on the disk. Throws if it fails, or with the reason of the governor. */
+export function runTask(job: Job, task: Task, governor: Governor): Promise<number> {
+  const { data } = job.settings;
+  const request = {
+    data,
+    database: task.database,
+    application: workerName,
+    settings: workerSettings,
+    timeoutMs: maxProgramHours * 3_600_000,
+  };
+  return withSession(request, async (session) => {
+    const pid = readCount(requireRow((await session.query('select pg_backend_pid() as pid'))[0]), 'pid');
+    if (task.action === 'reindex') await recordRebuild(data, task, session);
+    const running = session.query(formatTaskSql(task));
+    const obstacle = await watchTask(job, { pid, running }, governor);
+    if (obstacle !== undefined) {
+      await queryServer(data, 'select pg_terminate_backend($1)', [pid]);
+      await running.catch(() => undefined);
+      throw new Error(obstacle);
+    }
+    return task.action === 'reindex' ? task.bytes - (await recordFreshSize(data, task, session)) : 0;
+  });
+}
+
+const progressSql = `select format('%s, %s of %s blocks', phase, blocks_done, blocks_total) as says from pg_stat_progress_create_index where pid = $1
+ union all select format('%s, %s of %s blocks', phase, heap_blks_scanned, heap_blks_total) from pg_stat_progress_vacuum where pid = $1`;
+
+type RunningTask = { readonly pid: number; readonly running: Promise<object> };
+
+/** Returns undefined when the task has ended, or why it must stop. A governor that cannot measure stops the task. */
+async function watchTask(
+  { signal, settings, progress }: Job,
+  { pid, running }: RunningTask,
+  governor: Governor,
+): Promise<string | undefined> {
+  let printedMs = monotonicMs();
+  while ((await Promise.race([running, sleep(checkIntervalMs, undefined)])) === undefined) {
+    const obstacle = signal.aborted ? 'interrupted' : await governor(pid).catch(describeError);
+    if (obstacle !== undefined) return obstacle;
+    if (monotonicMs() - printedMs < progressIntervalMs) continue;
+    printedMs = monotonicMs();
+    for (const row of await queryServer(settings.data, progressSql, [pid])) progress(`  ${readText(row, 'says')}`);
+  }
+  return undefined;
+}

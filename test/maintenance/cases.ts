@@ -1,0 +1,101 @@
+// The plan, the governor, and rebuilds that are interrupted.
+import {
+  expectJob,
+  failOver,
+  readValue,
+  startJob,
+  startPrimary,
+  startStandby,
+  untilReplayed,
+  untilTrue,
+  type RunningJob,
+  type World,
+} from '../backup/servers.ts';
+import { sql, stop, type Instance } from '../rejoin/instance.ts';
+import { expect } from '../scenarios/waiting.ts';
+import { say, type Case } from '../suite/case.ts';
+
+const invalidSql = "select string_agg(indexrelid::regclass::text, ' ') from pg_index where not indisvalid";
+
+/** A rebuild of the index waits while the sequence `brake` is at 2. */
+const bloatSql = `create sequence brake;
+ create function braked(n int) returns int immutable language plpgsql as
+ 'begin while n = 10 and (select last_value from public.brake) = 2 loop perform pg_sleep(0.05); end loop; return n; end';
+ create table queue (id int); create index "queue; x" on queue (braked(id)); insert into queue select generate_series(1, 20000);
+ delete from queue where id % 10 > 0`;
+
+async function startBloated(world: World): Promise<readonly [Instance, Instance]> {
+  const primary = await startPrimary(world, 'archive_mode = off\nautovacuum = off');
+  await sql(primary, bloatSql);
+  await untilTrue(primary, "pg_stat_get_dead_tuples('queue'::regclass) > 0");
+  await sql(primary, 'analyze');
+  world.settings = { standbys: 1, maintenance: { tables: ['que*'], max_lag_mb: 8, max_commit_ms: 5000 } };
+  return [primary, await startStandby(world, primary)];
+}
+
+async function removeBloat(world: World): Promise<void> {
+  const [primary, standby] = await startBloated(world);
+  await expectJob(world, standby, { run: 'maintenance', code: 1, says: /does not have the primary/ });
+  say(
+    await expectJob(world, primary, {
+      run: 'maintenance --plan',
+      code: 3,
+      says: /reindex .*queue; x[^]*90 % of its rows are dead[^]*AUTOVACUUM_LATE/,
+    }),
+  );
+  await stop(standby, 'fast');
+  await expectJob(world, primary, { run: 'maintenance', code: 3, says: /a failover would not work/ });
+  await startStandby(world, primary);
+  say(await expectJob(world, primary, { run: 'maintenance', says: /kB freed/ }));
+  await expectJob(world, primary, { run: 'maintenance --plan', code: 3, says: /^No table and no index is bloated/ });
+}
+
+async function startRebuild(world: World, primary: Instance): Promise<RunningJob> {
+  const job = startJob(world, primary, ['maintenance']);
+  await untilTrue(primary, "select true from pg_stat_activity where wait_event = 'PgSleep'");
+  return job;
+}
+
+async function interruptRebuilds(world: World): Promise<void> {
+  const [primary, standby] = await startBloated(world);
+  await sql(primary, 'vacuum queue');
+  await sql(primary, 'create unique index concurrently foreign_ccnew on queue ((1))').catch(() => undefined);
+  await sql(primary, "select setval('brake', 2)");
+  const interruptions: readonly (readonly [RegExp, (job: RunningJob) => Promise<unknown>])[] = [
+    [/interrupted/, ({ child }) => Promise.resolve(child.kill('SIGINT'))],
+    [/another session waits/, () => sql(primary, 'alter table queue add column added int')],
+    [
+      /a standby has .* to replay/,
+      () =>
+        sql(standby, 'select pg_wal_replay_pause()').then(() =>
+          sql(primary, 'insert into rows select generate_series(1, 90000)'),
+        ),
+    ],
+  ];
+  for (const [says, interrupt] of interruptions) {
+    const job = await startRebuild(world, primary);
+    await interrupt(job);
+    await job.ended;
+    expect(says.test(job.output()) && (await readValue(primary, invalidSql)) === 'foreign_ccnew', job.output());
+  }
+  await sql(standby, 'select pg_wal_replay_resume()');
+  await untilReplayed(primary, standby);
+  await untilTrue(primary, 'select pg_current_wal_lsn() - replay_lsn < 1e6 from pg_stat_replication');
+  (await startRebuild(world, primary)).child.kill('SIGKILL');
+  await failOver(primary, standby);
+  expect((await readValue(standby, invalidSql)).includes('x_ccnew'), 'the rebuild has left no invalid index');
+  await expectJob(world, standby, { run: 'maintenance', code: 3, says: /dropped/ });
+  expect(
+    (await readValue(standby, invalidSql)) === 'foreign_ccnew',
+    'the invalid index remains, or that of an administrator is gone',
+  );
+}
+
+export const cases: readonly Case<World>[] = [
+  { core: true, name: 'bloat is planned, and removed only while a standby streams', play: removeBloat },
+  {
+    core: true,
+    name: 'Ctrl-C, a waiting migration, lag, and a kill with a failover each leave no invalid index of cfha',
+    play: interruptRebuilds,
+  },
+];

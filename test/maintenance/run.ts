@@ -1,0 +1,12 @@
+// cfha maintenance and cfha scan with real servers.
+import { makeWorld, stopWorld } from '../backup/servers.ts';
+import { onServers } from '../suite/on-servers.ts';
+import { runSuite } from '../suite/suite.ts';
+import { cases } from './cases.ts';
+import { scanCase } from './scan.ts';
+import { workloadCase } from './workload.ts';
+
+await runSuite({
+  cases: [...cases, scanCase, workloadCase],
+  play: onServers({ prefix: '/var/tmp/cfm-', jobs: 1, open: makeWorld, close: stopWorld }),
+});

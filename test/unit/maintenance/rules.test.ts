@@ -1,0 +1,40 @@
+import { expect, it } from '@jest/globals';
+import { maintenanceSchema } from '../../../lib/jobs/settings.ts';
+import { listAdvice } from '../../../maintenance/rules/advice.ts';
+import { findObstacle, type RegionLoad } from '../../../maintenance/rules/governor.ts';
+
+const limits = maintenanceSchema.parse({ window: '22:00-05:00' });
+const quiet: RegionLoad = {
+  time: '22:00',
+  failoverProblem: undefined,
+  lagBytes: 0,
+  archiveFiles: 32,
+  safeBytes: undefined,
+  commitsMs: [],
+  blocksSession: false,
+};
+
+it.each<[Partial<RegionLoad>, string]>([
+  [{}, 'runs'],
+  [{ time: '04:59' }, 'runs'],
+  [{ time: '05:00' }, 'window'],
+  [{ failoverProblem: 'FENCING_OFF' }, 'FENCING_OFF'],
+  [{ lagBytes: 65 * 1024 ** 2 }, 'max_lag_mb'],
+  [{ archiveFiles: 33 }, 'max_archive_files'],
+  [{ safeBytes: -1 }, 'slot'],
+  [{ commitsMs: [900, 5, 900] }, 'runs'],
+  [{ commitsMs: [201, 201, 201] }, 'max_commit_ms'],
+  [{ blocksSession: true }, 'another session'],
+])('the governor at %j: %s', (load, says) =>
+  expect(findObstacle({ ...quiet, ...load }, limits) ?? 'runs').toContain(says),
+);
+
+it.each([
+  ['database', 6e8, 'vacuumdb --freeze'],
+  ['transaction', 4000, 'pg_terminate_backend'],
+  ['prepared', 700, "rollback prepared 'a''b'"],
+  ['slot', 2e7, 'pg_drop_replication_slot'],
+] as const)('only an old %s gets advice', (kind, age, todo) => {
+  const objects = [age, age / 2].map((one) => ({ kind, name: "a'b", database: 'vmdb', age: one }));
+  expect(listAdvice(objects, [], []).map((one) => one.todo)).toEqual([expect.stringContaining(todo)]);
+});
