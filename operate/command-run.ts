@@ -9,11 +9,15 @@ import { spawnExec } from '../lib/host/processes/spawn.ts';
 import { queryCibArgv } from '../lib/pacemaker/cib/state.ts';
 import type { Move, CommandPlan, CommandProgress, RegionCommand } from './region-command.ts';
 import { readRegionView, type View } from '../lib/pacemaker/cib/region-view.ts';
+import { readPoolers } from '../lib/postgres/client/pooler.ts';
+import { createPoolerSwitch } from './switchover/pooler-pause.ts';
 
 export type RegionCommandOptions = {
   readonly resource: string | undefined;
   readonly yes: boolean;
   readonly json: boolean;
+  /** False: a switchover pauses no pooler. */
+  readonly pause?: boolean | undefined;
 };
 
 /** Exit code of a command that changes the region. 0: done, or nothing to do; 1: failed, or not finished in time; 2: refused, nothing was changed; 130: interrupted. */
@@ -65,7 +69,7 @@ export async function performRegionCommand(
     const present = options.yes ? before : await askForConsent(command, plan, { options, world, printer });
     if (present === undefined) return 2;
     await recordConsent(plan.plan, world);
-    return await performSteps(command, present, { options, world, printer });
+    return await performWithPoolers(command, present, { options, world, printer });
   } catch (error) {
     if (!(error instanceof UnreadableAnswer)) throw error;
     world.err(`cfha: ${error.message}\n`);
@@ -113,16 +117,34 @@ type PerformContext = {
   readonly printer: ReturnType<typeof createPrinter>;
 };
 
+/** Takes the steps. The poolers are paused at most once, and run again at the end, also after an error. */
+function performWithPoolers(
+  command: RegionCommand,
+  before: View,
+  context: PerformContext,
+): Promise<RegionCommandExitCode> {
+  const { pausesPoolers } = command;
+  const poolers = context.options.pause === false ? undefined : readPoolers();
+  if (pausesPoolers === undefined || poolers === undefined) return performSteps(command, before, context);
+  const setPaused = createPoolerSwitch(poolers, context.world.exec, context.printer.poolers);
+  let isPaused = true;
+  const beforeStep: StepPreparation = (view, progress) => setPaused((isPaused &&= pausesPoolers(view, progress)));
+  return performSteps(command, before, { ...context, beforeStep }).finally(() => setPaused(false));
+}
+
+type StepPreparation = (view: View, progress: CommandProgress) => Promise<void>;
+
 async function performSteps(
   command: RegionCommand,
   before: View,
-  { options, world, printer }: PerformContext,
+  { options, world, printer, beforeStep }: PerformContext & { readonly beforeStep?: StepPreparation },
 ): Promise<RegionCommandExitCode> {
   let progress: CommandProgress = { before, done: [], sinceMs: 0, quietMs: 0, nowMs: timeOfDayMs(), stopping: false };
   let since = monotonicMs();
   let news = { for: '', at: since };
   let view = before;
   for (;;) {
+    await beforeStep?.(view, progress);
     const now = monotonicMs();
     const times = { sinceMs: now - since, quietMs: now - news.at, nowMs: timeOfDayMs() };
     const step = command.next(view, { ...progress, ...times, stopping: world.stopping() });
@@ -175,6 +197,7 @@ function createPrinter(json: boolean, { out, err }: Pick<Terminal, 'out' | 'err'
       else if ('refused' in plan) err(`cfha: ${plan.refused}\nNothing was changed. To do: ${plan.todo}\n`);
       else out(`${plan.plan.map((line, n) => `${n + 1}. ${line}\n`).join('')}Clients wait: ${plan.wait}\n`);
     },
+    poolers: (says: string): void => (json ? event('poolers', { says }) : out(`${says}\n`)),
     step: (step: Move): void => {
       if (step.do === 'wait' && step.for === waitingFor) return;
       waitingFor = step.do === 'wait' ? step.for : '';

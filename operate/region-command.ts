@@ -36,6 +36,8 @@ export type CommandProgress = {
 export type RegionCommand = {
   readonly plan: (view: View) => CommandPlan;
   readonly next: (view: View, progress: CommandProgress) => Move;
+  /** Returns true if the poolers must be paused during the next step. */
+  readonly pausesPoolers?: (view: View, progress: CommandProgress) => boolean;
 };
 
 export function refusePlan(refused: string, todo: string): CommandPlan {

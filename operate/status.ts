@@ -8,7 +8,7 @@ import { readOwnServer } from './observation/own-server.ts';
 import { readFenceProof } from './recorder/fence-proof.ts';
 import { formatStatus } from './status/status-text.ts';
 import { judgeRegion, selectExitCode, type FactsOutsideCib, type RegionStatus } from './status/region-status.ts';
-import { formatStatusJson } from './status/status-json.ts';
+import { formatStatusJson } from './observation/status-json.ts';
 import { answerLimitMs, findSilentNodes } from './observation/silent-nodes.ts';
 import { measureStandbyLags } from './observation/standby-lags.ts';
 import { findNode, type View } from '../lib/pacemaker/cib/region-view.ts';

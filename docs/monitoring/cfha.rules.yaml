@@ -90,6 +90,30 @@ groups:
           summary: "{{ $labels.region }} {{ $labels.instance }}: no subscriber reads a logical slot of the primary"
           description: "Run cfha status on a node of the region. The remedy: cfha explain FEED_STOPPED"
           runbook: docs/messages.md#feed_stopped
+      - alert: CfhaBackupOld
+        expr: "cfha_backup_failed{step=\"backup\"} == 1 or time() - cfha_backup_success_timestamp_seconds{step=\"backup\"} > 129600"
+        for: 15s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }} {{ $labels.instance }}: the last backup has failed or is old"
+          description: "Run cfha status on a node of the region. The remedy: cfha explain BACKUP_OLD"
+          runbook: docs/messages.md#backup_old
+      - alert: CfhaBackupDamaged
+        expr: "cfha_backup_failed{step=\"check\"} == 1"
+        for: 15s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }} {{ $labels.instance }}: a backup or its WAL is damaged"
+          description: "Run cfha status on a node of the region. The remedy: cfha explain BACKUP_DAMAGED"
+          runbook: docs/messages.md#backup_damaged
+      - alert: CfhaRestoreUnproven
+        expr: "cfha_backup_failed{step=\"proof\"} == 1 or time() - cfha_backup_success_timestamp_seconds{step=\"proof\"} > 777600"
+        for: 15s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }} {{ $labels.instance }}: the last restore proof has failed or is old"
+          description: "Run cfha status on a node of the region. The remedy: cfha explain RESTORE_UNPROVEN"
+          runbook: docs/messages.md#restore_unproven
       - alert: CfhaSettingsDrift
         expr: "cfha_settings_drift > 0"
         for: 15s
@@ -258,6 +282,14 @@ groups:
           summary: "{{ $labels.region }} {{ $labels.instance }}: the standby does not stream from the primary, so a failover would lose data"
           description: "Run cfha status on a node of the region. The remedy: cfha explain STANDBY_DISCONNECTED"
           runbook: docs/messages.md#standby_disconnected
+      - alert: CfhaProblemDataDamaged
+        expr: "max by (region) (cfha_problem{code=\"DATA_DAMAGED\"}) > 0"
+        for: 15s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }} {{ $labels.instance }}: `cfha scan` has found a damaged page, index or WAL file on the node; a failover would serve the damage to clients"
+          description: "Run cfha status on a node of the region. The remedy: cfha explain DATA_DAMAGED"
+          runbook: docs/messages.md#data_damaged
       - alert: CfhaProblemFencingOff
         expr: "max by (region) (cfha_problem{code=\"FENCING_OFF\"}) > 0"
         for: 15s

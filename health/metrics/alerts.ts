@@ -1,6 +1,7 @@
 // Every alert: when it fires, and how to provoke it. The rule file of Prometheus and docs/metrics.md are generated from this table.
 // Each region needs a label `region` on its targets, as docs/metrics.md shows. Pure.
 import { statusProblems, warningLimits, type ProblemCode, type Warning } from '../../meta/status-problems.ts';
+import { maxJobAges } from '../../meta/job-results.ts';
 
 export type AlertDeclaration = {
   /** `critical`: clients cannot write, or data may be lost now. `warning`: the next failure would do that. */
@@ -15,6 +16,9 @@ export type AlertDeclaration = {
   /** How to provoke the alert in a region for tests. */
   readonly drill: string;
 };
+
+const formatJobCondition = (job: keyof typeof maxJobAges): string =>
+  `cfha_backup_failed{step="${job}"} == 1 or time() - cfha_backup_success_timestamp_seconds{step="${job}"} > ${maxJobAges[job]}`;
 
 const serverAlerts: Readonly<Record<string, AlertDeclaration>> = {
   CfhaNotWritable: {
@@ -92,6 +96,27 @@ const serverAlerts: Readonly<Record<string, AlertDeclaration>> = {
     ...{ severity: 'warning', seconds: 60, when: 'min_over_time(cfha_feed_connected[20s]) == 0' },
     ...{ says: 'no subscriber reads a logical slot of the primary', drill: 'cfha feed pause' },
   },
+  CfhaBackupOld: {
+    code: 'BACKUP_OLD',
+    ...{ severity: 'warning', seconds: 15, when: formatJobCondition('backup') },
+    ...{
+      says: 'the last backup has failed or is old',
+      drill: 'make ARCHIVE/backups read-only, then run cfha backup take',
+    },
+  },
+  CfhaBackupDamaged: {
+    code: 'BACKUP_DAMAGED',
+    ...{ severity: 'warning', seconds: 15, when: 'cfha_backup_failed{step="check"} == 1' },
+    ...{ says: 'a backup or its WAL is damaged', drill: 'change a byte in a backup, then run cfha backup check' },
+  },
+  CfhaRestoreUnproven: {
+    code: 'RESTORE_UNPROVEN',
+    ...{ severity: 'warning', seconds: 15, when: formatJobCondition('proof') },
+    ...{
+      says: 'the last restore proof has failed or is old',
+      drill: 'change a byte in the newest backup, then run cfha backup prove',
+    },
+  },
   CfhaSettingsDrift: {
     code: 'SETTINGS_DRIFT',
     ...{ severity: 'warning', seconds: 15, when: 'cfha_settings_drift > 0' },
@@ -131,6 +156,7 @@ const problemDrills: Readonly<Record<ProblemCode, readonly [seconds: number, dri
   SERVER_STOPPED: [60, 'pcs resource ban the clone on a node'],
   STANDBY_HINDERED: [60, 'select pg_wal_replay_pause() on the standby'],
   STANDBY_DISCONNECTED: [60, 'block port 5432 between the servers'],
+  DATA_DAMAGED: [15, 'change a byte in a file of a table on the standby, then run cfha scan there'],
   FENCING_OFF: [15, 'pcs property set stonith-enabled=false'],
   FENCE_DEVICE_MISSING: [15, 'pcs stonith delete each device'],
   FENCE_DEVICE_FAILED: [15, 'block the address of the fence device'],

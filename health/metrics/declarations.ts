@@ -263,6 +263,18 @@ export const metrics = {
         one.totalBytes && one.doneBytes / one.totalBytes,
       ]),
   },
+  cfha_backup_success_timestamp_seconds: {
+    type: 'gauge',
+    help: 'Time of the last successful backup, check or restore proof in the region',
+    label: 'step',
+    read: ({ record }) => listSeries(selectRegion(record)?.backups, 'step', (one) => [one.job, one.succeeded_at]),
+  },
+  cfha_backup_failed: {
+    type: 'gauge',
+    help: '1 if the last backup, check or restore proof has failed',
+    label: 'step',
+    read: ({ record }) => listSeries(selectRegion(record)?.backups, 'step', ({ job, failed }) => [job, failed]),
+  },
   cfha_settings_drift: {
     type: 'gauge',
     help: 'Number of settings of the region file that another file overrides on this node',

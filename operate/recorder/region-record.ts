@@ -7,8 +7,9 @@ import { isStreaming, primaryOf, valueOf, type NodeView, type View } from '../..
 import { readAgentParameters } from '../status/agent-parameters.ts';
 import type { StandbyLag } from '../status/local-server.ts';
 import { judgeRegion, selectExitCode, type FactsOutsideCib } from '../status/region-status.ts';
-import { formatStatusJson } from '../status/status-json.ts';
+import { formatStatusJson } from '../observation/status-json.ts';
 import { parseJson } from '../../lib/json.ts';
+import { listBackupResults } from '../observation/job-findings.ts';
 
 /** What the record has besides the status. `node`: the name of this node. `corosync`: undefined if its file cannot be read. */
 type RecordSource = { readonly node: string; readonly corosync: CorosyncConf | undefined };
@@ -27,6 +28,7 @@ export function buildRegionRecord(view: View, facts: FactsOutsideCib, { node, co
     ...{ quorate: view.quorate, maintenance: view.maintenance },
     fencing: { enabled: view.stonith, devices: view.devices, last: describeFencing(facts) },
     switchover: describeSwitchover(view),
+    backups: listBackupResults(view),
     nodes: view.nodes.map((one) => buildNodeRecord(view, one, valueOfNode(addresses, one.name))),
   };
 }

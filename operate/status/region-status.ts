@@ -1,6 +1,5 @@
 // The report of `cfha status`: whether clients can write, what a failure would lose, whether a failover works, what to do.
 import type { FenceEvent } from '../../lib/pacemaker/fence-history.ts';
-import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import type { Problem, ProblemCode, Warning } from '../../meta/status-problems.ts';
 import type { LocalReplication, StandbyLag } from './local-server.ts';
 import { findOngoingChange, type OngoingChange } from './ongoing-change.ts';
@@ -19,6 +18,8 @@ import { describeLostPrimary, predictReaction, type ServerStates } from './pause
 import { judgeWritability, type Writability } from './writability.ts';
 import type { FenceProof } from '../../lib/pacemaker/fence-device.ts';
 import type { HealthState } from '../../lib/postgres/server/health-state.ts';
+import { describeBackups, findBackupWarnings, findDamagedNodes } from '../observation/job-findings.ts';
+import { formatNode } from '../observation/node-line.ts';
 
 /** Exit code of `cfha status`. 0: healthy; 3: writable, but a failover would fail or lose data; 4: not writable. */
 export type StatusExitCode = 0 | 3 | 4;
@@ -51,6 +52,7 @@ export type RegionStatus = {
   readonly warnings: readonly Warning[];
   /** One line for each logical slot, if this node has the primary. */
   readonly feeds: readonly string[];
+  readonly backups: readonly string[];
   /** The failover, switchover or restart that is under way. */
   readonly change: OngoingChange | undefined;
   /** What prevents clients from writing; undefined if they can write. */
@@ -74,11 +76,16 @@ export function judgeRegion(view: View, facts: FactsOutsideCib): RegionStatus {
   const write = judgeRegionWritability(view, facts);
   const change = findOngoingChange(view, facts);
   const problems = findFailoverProblems(view, facts, change);
-  const warnings = [...(facts.warnings ?? []), ...(verifiesCertificates(view) ? [] : findExpiry(facts))];
+  const warnings = [
+    ...(facts.warnings ?? []),
+    ...(verifiesCertificates(view) ? [] : findExpiry(facts)),
+    ...findBackupWarnings(view, facts.now),
+  ];
   const code = write.yes ? (problems.length === 0 ? 0 : 3) : 4;
   return {
     ...{ code, change, problems, warnings, notWritable: write.code },
     feeds: listFeeds(facts),
+    backups: describeBackups(view),
     pause: describePause(view, facts.now),
     scheduled: describeScheduledSwitchover(view, facts.now),
     write: write.says,
@@ -216,6 +223,7 @@ function findFailoverProblems(
       .filter(({ name, online }) => online || name !== change?.node)
       .flatMap((node) => findNodeProblems(view, node, facts.now)),
     ...findSilentServers(facts),
+    ...findDamagedNodes(view),
     ...objectIf(
       !view.stonith,
       'FENCING_OFF',
@@ -332,22 +340,4 @@ function findExpiry({ local, now }: FactsOutsideCib): readonly (Problem & Warnin
       todo: 'renew it: cfha certificates REGION.yaml --renew, then cfha bootstrap REGION.yaml',
     },
   ];
-}
-
-function formatNode(view: View, node: NodeView, lags: readonly StandbyLag[] = []): string {
-  const lag = lags.find((one) => isSameNode(one.node, node.name));
-  const words = [
-    formatRole(node),
-    valueOf(view, node, 'status'),
-    valueOf(view, node, 'dataStatus'),
-    lag && `${formatBytes(lag.bytes)} behind${lag.seconds === undefined ? '' : ` (${lag.seconds.toFixed(2)} s)`}`,
-    node.failures > 0 ? `failures: ${node.failures}` : undefined,
-  ];
-  return `${node.name.padEnd(12)} ${words.filter((word) => word !== undefined).join(', ')}`;
-}
-
-function formatRole({ online, standby, role }: NodeView): string {
-  if (!online) return 'offline';
-  if (standby) return 'in standby';
-  return role === 'Promoted' ? 'primary' : role === 'Unpromoted' ? 'standby' : 'stopped';
 }

@@ -2,7 +2,7 @@
 import type { RegionStatus } from './region-status.ts';
 
 export function formatStatus(status: RegionStatus): string {
-  const { change, pause, scheduled, write, loss, failover, feeds, warnings, nodes, todo } = status;
+  const { change, pause, scheduled, write, loss, failover, backups, feeds, warnings, nodes, todo } = status;
   const [why = '', ...more] = failover;
   return [
     ...(change === undefined ? [] : [`Under way:              ${change.says}`]),
@@ -12,6 +12,7 @@ export function formatStatus(status: RegionStatus): string {
     `Lost on a failure now:  ${loss}`,
     `Failover works:         ${why}`,
     ...more.map((line) => `                        ${line}`),
+    ...backups.map((line) => `Backups:                ${line}`),
     ...feeds.map((line) => `Feed:                   ${line}`),
     ...warnings.map(({ says }) => `Warning:                ${says}`),
     `To do:                  ${todo}`,

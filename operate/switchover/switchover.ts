@@ -24,6 +24,7 @@ import {
   type NodeView,
   type View,
 } from '../../lib/pacemaker/cib/region-view.ts';
+import { findDamagedNodes } from '../observation/job-findings.ts';
 
 const constraintId = 'cfha-switchover';
 const limitSeconds = { promotion: 120, cancelled: 90, standby: 60 } as const;
@@ -33,10 +34,24 @@ export function exchangeRoles(to: string | undefined, until: Date, blockers?: re
   return {
     plan: (view) => {
       const plan = planSwitchover(view, to);
-      return blockers === undefined ? plan : refuseIfBlocked(refuseIfSubscribersStop(plan, view, to), blockers);
+      return blockers === undefined
+        ? plan
+        : refuseIfBlocked(refuseIfSubscribersStop(refuseIfDamaged(plan, view, to), view, to), blockers);
     },
     next: (view, progress) => nextSwitchoverStep(view, progress, { to, until }),
+    pausesPoolers: (view, { before, done }) => {
+      const primary = primaryOf(view)?.name;
+      const isReachable = primary !== undefined && (view.vip === undefined || view.vip.on === primary);
+      return !isReachable || (primary === primaryOf(before)?.name && !done.includes('end'));
+    },
   };
+}
+
+function refuseIfDamaged(plan: CommandPlan, view: View, to: string | undefined): CommandPlan {
+  const damage = findDamagedNodes(view).find(({ node }) => node === findTarget(view, to)?.name);
+  return 'plan' in plan && damage !== undefined
+    ? refusePlan(damage.says.replace(/^no: /, ''), `${damage.todo}; or accept it: cfha switchover --force`)
+    : plan;
 }
 
 function refuseIfBlocked(plan: CommandPlan, blockers: readonly string[]): CommandPlan {

@@ -5,7 +5,7 @@ import { readRegion } from '../command-run.ts';
 import type { RemoteRegion } from '../observation/remote-status.ts';
 import { collectStatusFacts } from '../status.ts';
 import { judgeRegion } from '../status/region-status.ts';
-import { formatStatusJson } from '../status/status-json.ts';
+import { formatStatusJson } from '../observation/status-json.ts';
 import type { StatusAnswer, StatusSource } from './command.ts';
 import { parseStatusJson } from '../observation/status-object.ts';
 

@@ -39,6 +39,12 @@ const states: Readonly<Record<string, Findings>> = {
     db2,
   ],
   CfhaFeedStopped: [{ ...db1, state: { ...primaryState, slots: [{ ...slot, active: false, backlogBytes: 8 }] } }, db2],
+  CfhaBackupOld: [
+    { ...db1, ...inRegion({ backups: [{ job: 'backup', succeeded_at: -2 * 86_400, failed: false }] }) },
+    db2,
+  ],
+  CfhaBackupDamaged: [{ ...db1, ...inRegion({ backups: [{ job: 'check', succeeded_at: 0, failed: true }] }) }, db2],
+  CfhaRestoreUnproven: [{ ...db1, ...inRegion({ backups: [{ job: 'proof', succeeded_at: 0, failed: true }] }) }, db2],
   CfhaSettingsDrift: [{ ...db1, ...inRegion({ drift: 1 }) }, db2],
   // The time of these evaluations starts at 1970.
   CfhaCertificateExpires: [{ ...db1, ...inRegion({ certificateExpiry: 29 * 86_400 }) }, db2],

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import type { ChangePhase } from '../../../../operate/status/ongoing-change.ts';
-import { formatStatusJson } from '../../../../operate/status/status-json.ts';
+import { formatStatusJson } from '../../../../operate/observation/status-json.ts';
 import { readExitReason } from '../../../../operate/status/exit-reason.ts';
 import { judgeRegion, type FactsOutsideCib } from '../../../../operate/status/region-status.ts';
 import type { FenceEvent } from '../../../../lib/pacemaker/fence-history.ts';

@@ -1,7 +1,8 @@
 // The JSON object of `cfha status --json`: figures and codes, with the sentences for an administrator beside them.
 import { primaryOf, valueOf, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
-import { selectExitCode, type FactsOutsideCib, type RegionStatus } from './region-status.ts';
+import { selectExitCode, type FactsOutsideCib, type RegionStatus } from '../status/region-status.ts';
+import { listBackupResults } from './job-findings.ts';
 
 /** Returns the object as text. The keys are documented in docs/day-two.md, and remain. A missing value is `null`. */
 export function formatStatusJson(view: View, facts: FactsOutsideCib, status: RegionStatus): string {
@@ -22,6 +23,7 @@ export function formatStatusJson(view: View, facts: FactsOutsideCib, status: Reg
       todo: remedy,
     })),
     warnings,
+    backups: listBackupResults(view),
     feeds: facts.state?.slots.flatMap(({ name, active, backlogBytes }) =>
       backlogBytes === null ? [] : { slot: name, connected: active, backlog_bytes: backlogBytes },
     ),

@@ -1,0 +1,64 @@
+// What the results of backups, restore proofs and scans mean for the status of a region. Pure.
+import { cleanLine } from '../../lib/host/foreign-text.ts';
+import type { View } from '../../lib/pacemaker/cib/region-view.ts';
+import { findNewestJobResult, maxJobAges, readJobResult } from '../../meta/job-results.ts';
+import type { Problem, Warning } from '../../meta/status-problems.ts';
+import { formatLocalTime } from '../status/pause-text.ts';
+
+export function findDamagedNodes({ nodes }: View): readonly Problem[] {
+  return nodes.flatMap(({ name: node, attributes }) => {
+    const damage = readJobResult(attributes, 'scan')?.problem;
+    const todo = `cfha scan on the primary; if that finds nothing: cfha rejoin ${node} --clone, then cfha scan on ${node}`;
+    return damage === undefined
+      ? []
+      : { code: 'DATA_DAMAGED', node, says: `no: on ${node}, ${cleanLine(damage)}`, todo };
+  });
+}
+
+const backupJobs = [
+  { job: 'backup', code: 'BACKUP_OLD', noun: 'backup', maxAge: maxJobAges.backup, command: 'cfha backup take' },
+  {
+    job: 'check',
+    code: 'BACKUP_DAMAGED',
+    noun: 'check of the backups',
+    maxAge: Infinity,
+    command: 'cfha backup check',
+  },
+  {
+    job: 'proof',
+    code: 'RESTORE_UNPROVEN',
+    noun: 'restore proof',
+    maxAge: maxJobAges.proof,
+    command: 'cfha backup prove',
+  },
+] as const;
+
+export function findBackupWarnings({ nodes }: View, now: Date): readonly Warning[] {
+  return backupJobs.flatMap(({ job, code, noun, maxAge, command }) => {
+    const result = findNewestJobResult(nodes, job);
+    if (result === undefined) return [];
+    const { node, problem, succeededAt } = result;
+    const todo = `journalctl -u cfha-backup, then ${command}, on ${node}`;
+    if (problem !== undefined) return { code, node, says: `the last ${noun} has failed: ${cleanLine(problem)}`, todo };
+    return now.getTime() / 1000 - succeededAt > maxAge
+      ? { code, node, says: `the last ${noun} is of ${formatLocalTime(succeededAt * 1000)}`, todo }
+      : [];
+  });
+}
+
+/** Returns the last success of each job of backups that has ever run, in seconds since 1970, and whether its last run has failed. */
+export function listBackupResults({ nodes }: View) {
+  return backupJobs.flatMap(({ job }) => {
+    const result = findNewestJobResult(nodes, job);
+    return result === undefined ? [] : { job, succeeded_at: result.succeededAt, failed: result.problem !== undefined };
+  });
+}
+
+/** Returns the line `Backups:` of the status; none in a region without backups. */
+export function describeBackups({ nodes }: View): readonly string[] {
+  const [backup, proof] = (['backup', 'proof'] as const).map((job) => findNewestJobResult(nodes, job)?.succeededAt);
+  const formatSuccess = (seconds = 0): string => (seconds === 0 ? 'never' : formatLocalTime(seconds * 1000));
+  return backup === undefined
+    ? []
+    : [`last taken ${formatSuccess(backup)}; restore last proved ${formatSuccess(proof)}`];
+}

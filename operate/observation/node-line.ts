@@ -1,0 +1,23 @@
+// The line of one node in `cfha status`. Pure.
+import { valueOf, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import { isSameNode } from '../../lib/pacemaker/node-name.ts';
+import type { StandbyLag } from '../status/local-server.ts';
+import { formatBytes } from '../status/rejoin-progress.ts';
+
+export function formatNode(view: View, node: NodeView, lags: readonly StandbyLag[] = []): string {
+  const lag = lags.find((one) => isSameNode(one.node, node.name));
+  const words = [
+    formatRole(node),
+    valueOf(view, node, 'status'),
+    valueOf(view, node, 'dataStatus'),
+    lag && `${formatBytes(lag.bytes)} behind${lag.seconds === undefined ? '' : ` (${lag.seconds.toFixed(2)} s)`}`,
+    node.failures > 0 ? `failures: ${node.failures}` : undefined,
+  ];
+  return `${node.name.padEnd(12)} ${words.filter((word) => word !== undefined).join(', ')}`;
+}
+
+function formatRole({ online, standby, role }: NodeView): string {
+  if (!online) return 'offline';
+  if (standby) return 'in standby';
+  return role === 'Promoted' ? 'primary' : role === 'Unpromoted' ? 'standby' : 'stopped';
+}

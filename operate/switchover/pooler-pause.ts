@@ -1,0 +1,113 @@
+// Pauses the poolers of a region during a switchover, so that their clients wait and see no error.
+// A paused pooler is an outage. So a guard starts first: a unit that waits for this process's lock, and then resumes the poolers.
+import { takeFileLock } from '../../lib/host/files/file-lock.ts';
+import { cleanLine } from '../../lib/host/foreign-text.ts';
+import { UnreadableAnswer, type Exec } from '../../lib/host/processes/exec.ts';
+import { getInvokedPath } from '../../lib/host/processes/own-executable.ts';
+import type { Output } from '../../lib/host/terminal.ts';
+import { describeSessionFailure } from '../../lib/postgres/client/failure.ts';
+import { readPoolers, withConsole, type Poolers } from '../../lib/postgres/client/pooler.ts';
+import type { Session } from '../../lib/postgres/client/session.ts';
+import { quoteIdentifier } from '../../lib/postgres/sql/quoting.ts';
+
+const lockFile = '/run/cfha-poolers/pause.lock';
+const guardUnit = 'cfha-resume-poolers.service';
+/** After this time the guard resumes the poolers, although cfha still has the lock. */
+const maxPauseSeconds = 100;
+
+/** Returns a function that pauses or resumes the poolers. The function throws `UnreadableAnswer` if a pause fails; the caller then resumes. */
+export function createPoolerSwitch(
+  poolers: Poolers,
+  exec: Exec,
+  report: (line: string) => void,
+): (paused: boolean) => Promise<void> {
+  let lock: { readonly release: () => void } | undefined;
+  return async (paused) => {
+    if (paused && lock === undefined) {
+      expectNone(await callEach(poolers, expectRunning), 'cannot be paused');
+      lock = await startGuard(exec);
+      report(`pause the poolers: open transactions have ${poolers.wait} s to end`);
+      expectNone(
+        await callEach(poolers, ({ query }, name) => query(`PAUSE ${quoteIdentifier(name)}`)),
+        'has open transactions or sessions',
+      );
+    } else if (!paused && lock !== undefined) {
+      const problems = await callEach(poolers, resumeDatabase);
+      report(
+        problems.length === 0
+          ? 'resume the poolers'
+          : `a pooler is still paused (${problems.join('; ')}); ${guardUnit} repeats the attempt`,
+      );
+      if (problems.length === 0) await exec({ argv: ['systemctl', 'stop', guardUnit], timeoutMs: 10_000 });
+      lock.release();
+      lock = undefined;
+    }
+  };
+}
+
+function expectNone(problems: readonly string[], says: string): void {
+  if (problems.length > 0)
+    throw new UnreadableAnswer(
+      `a pooler ${says} (${problems.join('; ')}), so the roles were not changed. To disconnect its clients instead: cfha switchover --no-pause`,
+    );
+}
+
+async function startGuard(exec: Exec): Promise<{ readonly release: () => void }> {
+  const lock = await takeFileLock(lockFile, 'cfha switchover');
+  if ('holder' in lock) throw new UnreadableAnswer(`${lock.holder} has paused the poolers. Wait for its end`);
+  const script = `flock --wait ${maxPauseSeconds} ${lockFile} true; exec "$0" switchover --resume-poolers`;
+  const unit = [
+    `--unit=${guardUnit}`,
+    '--collect',
+    '--quiet',
+    '--property=Restart=on-failure',
+    '--property=RestartSec=3',
+  ];
+  const { code, stderr } = await exec({
+    argv: ['systemd-run', ...unit, 'sh', '-c', script, getInvokedPath()],
+    timeoutMs: 10_000,
+  });
+  if (code !== 0)
+    throw new UnreadableAnswer(`${guardUnit} does not start, so the roles were not changed: ${stderr.trim()}`);
+  return lock;
+}
+
+/** Calls `work` for each database of each pooler at the same time, and returns the errors. */
+async function callEach(
+  poolers: Poolers,
+  work: (session: Session, database: string) => Promise<unknown>,
+): Promise<readonly string[]> {
+  const calls = poolers.addresses.flatMap((host) =>
+    poolers.databases.map((name) =>
+      withConsole(poolers, host, (session) => work(session, name)).then(
+        () => [],
+        (error: unknown) => cleanLine(`${name} at ${host}: ${describeSessionFailure(error).message}`),
+      ),
+    ),
+  );
+  return (await Promise.all(calls)).flat();
+}
+
+const isPaused = async ({ query }: Session, name: string): Promise<boolean> =>
+  (await query('SHOW DATABASES')).some((row) => row['name'] === name && row['paused'] === 1);
+
+/** The end of the switchover would also end the pause of an administrator. */
+async function expectRunning(session: Session, name: string): Promise<void> {
+  if (await isPaused(session, name)) throw new Error('paused already');
+}
+
+async function resumeDatabase(session: Session, name: string): Promise<void> {
+  if (await isPaused(session, name)) await session.query(`RESUME ${quoteIdentifier(name)}`);
+}
+
+/** cfha switchover --resume-poolers. Returns 1 if a pooler may still be paused. */
+export async function resumePoolersCommand({ out, err }: Output): Promise<0 | 1> {
+  const poolers = readPoolers();
+  const problems =
+    poolers === undefined
+      ? ['this host has no list of poolers. Run the command on a node, as root']
+      : await callEach(poolers, resumeDatabase);
+  if (problems.length > 0) err(`cfha: ${problems.join('; ')}\n`);
+  else out('no pooler is paused\n');
+  return problems.length === 0 ? 0 : 1;
+}
