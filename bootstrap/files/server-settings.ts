@@ -46,7 +46,7 @@ wal_retrieve_retry_interval = '1s'
 # In synchronous mode commits wait until a standby that does not answer is disconnected.
 wal_sender_timeout = '15s'
 
-${formatSlotSettings(spec)}${logSettings[spec.postgres.log.rotate]}${formatArchiveSettings(spec)}${formatTlsSettings(spec, layout)}`;
+${formatSlotSettings(spec)}${logSettings[spec.postgres.log.rotate]}${formatArchiveSettings(spec)}${formatBackupSettings(spec)}${formatTlsSettings(spec, layout)}`;
 }
 
 /** Whether standbys synchronise the primary's logical replication slots (PostgreSQL 17). */
@@ -61,6 +61,12 @@ sync_replication_slots = on
 hot_standby_feedback = on
 
 `;
+}
+
+function formatBackupSettings({ backup, postgres: { archive, version = 0 } }: RegionSpec): string {
+  return backup !== undefined && archive?.directory !== undefined && version >= 17
+    ? '# For incremental backups.\nsummarize_wal = on\n'
+    : '';
 }
 
 const logSettings = {

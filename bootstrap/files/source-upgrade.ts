@@ -44,7 +44,9 @@ const upgradeProgram = `${findOldVersion}
 umask 077
 cd "$new" || exit 1
 if is_left_over && "$at/pg_ctl" -D "$old" status >/dev/null; then "$at/pg_ctl" -D "$old" -w -t 300 -m fast stop >/dev/null; fi
-rules() { echo 'local all all peer' >"$1/old-hba.conf"; options="-c data_directory=$old -c hba_file=$1/old-hba.conf -c archive_mode=off"; }
+# A subscription would apply rows to the old data, and confirm them to its publisher
+workers=; [ "\${version%%.*}" -lt 10 ] || workers=' -c max_logical_replication_workers=0'
+rules() { echo 'local all all peer' >"$1/old-hba.conf"; options="-c data_directory=$old -c hba_file=$1/old-hba.conf -c archive_mode=off$workers"; }
 rules "$new"
 # Debian's settings are not in the data directory, and may name another one
 settings=; [ -f "$old/postgresql.conf" ] || settings="-c config_file=/etc/postgresql/$version/main/postgresql.conf"
@@ -66,11 +68,18 @@ explain() {
   find "$new/pg_upgrade_output.d" "$work" -name '*.txt' -exec head -n 2 -- {} + >&2 2>/dev/null
   exit 1
 }
-set -- --clone; upgrade --check --clone || { set --; upgrade --check || explain; }
+set -- "$5"; upgrade --check "$1" || { set --; upgrade --check || explain; }
 upgrade "$@" || explain
 cd /; rm -rf -- "$work" "$new/pg_upgrade_output.d"`;
 
-/** Returns the command that fills an empty directory with the upgraded data. The command first lets pg_upgrade check both versions. */
-export function upgradeArgv({ data, programs = '' }: UpgradeSource, target: UpgradeTarget): Argv {
-  return ['sh', '-euc', upgradeProgram, 'upgrade', data, programs, target.bindir, target.data];
+/**
+ * Returns the command that fills an empty directory with the upgraded data. The command first lets pg_upgrade check both versions.
+ * After `--link` the old data are unusable.
+ */
+export function upgradeArgv(
+  { data, programs = '' }: UpgradeSource,
+  target: UpgradeTarget,
+  transfer: '--clone' | '--link' = '--clone',
+): Argv {
+  return ['sh', '-euc', upgradeProgram, 'upgrade', data, programs, target.bindir, target.data, transfer];
 }

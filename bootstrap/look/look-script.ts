@@ -22,6 +22,7 @@ import { limitNames } from '../../lib/postgres/settings/standby-limits.ts';
 import { healthRole } from '../../lib/postgres/server/health-role.ts';
 import { buildPgOptions } from '../../lib/postgres/client/session-settings.ts';
 import { monitoringUnits } from '../files/monitoring.ts';
+import { jobFilePaths, jobs } from '../files/jobs.ts';
 
 // `known` has size, time and hash of the executable from the last look, so that its 117 MB are hashed again only after a change.
 const lookProgram = `
@@ -39,7 +40,7 @@ for name in $names; do
 done
 ip -o addr show | sed -n 's/.* inet6\\{0,1\\} \\([0-9a-f.:]*\\).*/address \\1/p'
 # shellcheck disable=SC2086
-systemctl show -p Id,ActiveState,UnitFileState pcsd.service corosync.service pacemaker.service corosync-qdevice.service cfha-routes.service cfha-firewall.service ${monitoringUnits.join(' ')} "$unit" $timer |
+systemctl show -p Id,ActiveState,UnitFileState pcsd.service corosync.service pacemaker.service corosync-qdevice.service cfha-routes.service cfha-firewall.service ${[...monitoringUnits, ...jobs.map(({ unit }) => unit)].join(' ')} "$unit" $timer |
   sed -n 's/^Id=/unit /p; s/^ActiveState=/active /p; s/^UnitFileState=/enabled /p' | paste -d ' ' - - -
 [ -x /etc/cfha/firewall ] && /etc/cfha/firewall check >/dev/null 2>&1 && echo 'firewall yes'
 [ -e /etc/corosync/corosync.conf ] && echo "corosync $(base64 -w0 /etc/corosync/corosync.conf)"
@@ -127,7 +128,7 @@ export function formatLookScript(
   const socket = listAgentParameters(spec)['socketdir'];
   const archiveFiles = listArchiveFiles(spec, layout).map(({ path }) => path);
   const variables = {
-    files: [...listComparedFiles(spec, layout), ...archiveFiles].join(' '),
+    files: [...listComparedFiles(spec, layout), ...archiveFiles, ...jobFilePaths].join(' '),
     ...archiveVariables(spec),
     ...extensionVariables(spec, layout),
     executable: executablePath,

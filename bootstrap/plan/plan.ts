@@ -16,6 +16,7 @@ import * as provision from './goals/storage-and-routes.ts';
 import * as server from './goals/server.ts';
 import { regionHealthy } from './goals/region.ts';
 import { monitoringRunning } from './goals/monitoring.ts';
+import { jobsInstalled } from './goals/jobs.ts';
 
 /** Returns all goals of a region, in the order in which bootstrap reaches them. */
 export function listGoals(context: RegionContext): Goal[] {
@@ -60,6 +61,7 @@ export function listGoals(context: RegionContext): Goal[] {
     ...unlessAdopted(databasesPresent),
     server.settingsInForce,
     monitoringRunning,
+    jobsInstalled,
   ];
   return goals.flatMap((goal) => goal(context));
 }

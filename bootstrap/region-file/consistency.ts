@@ -45,6 +45,7 @@ export function consistencyProblems(file: unknown): Problem[] {
     ...tlsProblems(top),
     ...packageProblems(top),
     ...archiveProblems(toMapping(top['postgres'])),
+    ...backupProblems(top),
     ...agentProblems(top),
     ...slotProblems(toMapping(top['postgres'])),
     ...slotNameProblems(top, nodes),
@@ -97,6 +98,30 @@ function archiveProblems(postgres: UntypedMapping): Problem[] {
           },
         ]),
   ];
+}
+
+/** Checks that the tool which takes the backups also has the WAL. */
+function backupProblems(top: UntypedMapping): Problem[] {
+  if (top['backup'] === undefined) return [];
+  const backup = toMapping(top['backup']);
+  const tools = ['pgbackrest', 'barman'].filter((name) => backup[name] !== undefined);
+  const needed = tools.length === 0 ? 'directory' : 'archive_command';
+  const checks = [
+    [tools.length > 1, { path: 'backup', given: tools.join(' and '), expected: 'at most one of them' }],
+    [
+      toMapping(toMapping(top['postgres'])['archive'])[needed] === undefined,
+      {
+        path: `postgres.archive.${needed}`,
+        given: 'nothing',
+        expected: 'a value, because backup needs the archived WAL',
+      },
+    ],
+    [
+      tools.length > 0 && backup['from'] === 'standby',
+      { path: 'backup.from', given: 'standby', expected: `primary, where cfha runs ${tools.join()}` },
+    ],
+  ] as const;
+  return checks.flatMap(([holds, problem]) => (holds ? problem : []));
 }
 
 /** Checks the names of the replication slots that the agent makes of the names of the nodes. PostgreSQL permits 63 characters. */

@@ -23,6 +23,8 @@ export type Passwords = {
   readonly source: string;
   /** Password of the user hacluster on the quorum device's host. */
   readonly quorum: string;
+  /** Password of `poolers.user`. */
+  readonly poolers: string;
 };
 
 /** Returns all passwords of the region file that are not empty. */
@@ -109,6 +111,7 @@ export function readSecrets(file: unknown, folder: string, here: SecretInput): S
       owner: taken(secretPaths.owner),
       source: taken(secretPaths.source) || taken(secretPaths.dump),
       quorum: taken(secretPaths.quorum),
+      poolers: taken(secretPaths.poolers),
     };
   };
   return { problems, passwords };

@@ -11,6 +11,8 @@ import { resourcesSchema } from './schema/resources.ts';
 import { routeSchema, storageSchema } from './schema/storage.ts';
 import { nodeTlsSchema, tlsSchema } from './schema/tls.ts';
 import { monitoringSchema } from './schema/monitoring.ts';
+import { poolersSchema } from './schema/poolers.ts';
+import { backupSchema, maintenanceSchema, scanSchema } from '../../lib/jobs/settings.ts';
 
 const [firstCode = '', ...moreCodes] = Object.keys(preflightWarnings);
 
@@ -164,6 +166,26 @@ export const regionFileSchema = mapping({
     monitoringSchema.optional(),
     'runs the endpoint, the history of a year, the daily test of fencing and events on all nodes ([monitoring](monitoring.md))',
     'bootstrap installs none of them',
+  ),
+  backup: key(
+    backupSchema.optional(),
+    'a daily base backup, and a weekly proof that it can be restored ([backups](backup.md)); needs `postgres.archive`',
+    'cfha takes no backups',
+  ),
+  maintenance: key(
+    maintenanceSchema.optional(),
+    'rebuilds bloated indexes and vacuums tables on the primary ([maintenance](maintenance.md))',
+    'only autovacuum runs',
+  ),
+  scan: key(
+    scanSchema.optional(),
+    'a daily search for corruption on each standby ([damage](maintenance.md#damage-on-a-standby))',
+    'no search',
+  ),
+  poolers: key(
+    poolersSchema.optional(),
+    'instances of PgBouncer that a switchover pauses ([clients](clients.md#a-switchover-without-errors))',
+    'a switchover disconnects all clients',
   ),
   verify: key(
     mapping({

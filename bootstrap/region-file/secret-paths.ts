@@ -7,6 +7,7 @@ export const secretPaths = {
   owner: ['postgres', 'database', 'password'],
   source: ['postgres', 'source', 'clone', 'password'],
   dump: ['postgres', 'source', 'dump', 'password'],
+  poolers: ['poolers', 'password'],
   quorum: ['quorum', 'password'],
 } as const satisfies Record<string, KeyPath>;
 

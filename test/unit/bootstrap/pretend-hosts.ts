@@ -37,8 +37,7 @@ export const passwords = {
   replication: 'replica:tion\\secret',
   owner: 'owner-secret',
   roles: {} as Record<string, string>,
-  source: 'source-secret',
-  quorum: 'quorum-secret',
+  ...{ source: 'source-secret', quorum: 'quorum-secret', poolers: 'poolers-secret' },
 };
 
 /** Recorded metadata of fence agents. */

@@ -78,6 +78,7 @@ describe.each(awkward)('the secret %j', (secret) => {
         roles: { exporter: secret },
         source: secret,
         quorum: secret,
+        poolers: secret,
       },
     };
     const hosts = new PretendHosts(context);

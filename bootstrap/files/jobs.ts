@@ -1,0 +1,102 @@
+// The settings and systemd units of the keys `backup`, `maintenance`, `scan` and `poolers`. Every node gets them; each job finds its role.
+import { buildJobSandbox } from '../../lib/host/unit-sandbox.ts';
+import { jobSettingsFile, type JobSettings } from '../../lib/jobs/settings.ts';
+import { poolersFile, type Poolers } from '../../lib/postgres/client/pooler.ts';
+import type { NodeLayout } from '../inventory/node-layout.ts';
+import { executablePath } from '../inventory/paths.ts';
+import type { RegionSpec } from '../region-file/schema.ts';
+import { findWalArchive } from './wal-archive.ts';
+
+/** By the key of the region file: the unit that is enabled, and the results that the job publishes. */
+export const jobs = [
+  { key: 'backup', unit: 'cfha-backup.timer', results: ['backup', 'check', 'proof'] },
+  { key: 'maintenance', unit: 'cfha-maintenance.service', results: [] },
+  { key: 'scan', unit: 'cfha-scan.timer', results: [] },
+] as const;
+
+export const locateUnit = (name: string): string => `/etc/systemd/system/${name}`;
+
+/** Bootstrap removes those of these files that the region file does not need. */
+export const jobFilePaths = [
+  ...new Set(jobs.flatMap(({ key, unit }) => [unit, `cfha-${key}.service`].map(locateUnit))),
+  poolersFile,
+  jobSettingsFile,
+];
+
+// KillMode=mixed: only cfha gets SIGTERM, and stops its programs in order.
+const formatService = (command: string, directives: string): string => `[Unit]
+Description=cfha ${command}
+After=pacemaker.service remote-fs.target
+
+[Service]
+ExecStart=${executablePath} ${command}
+KillMode=mixed
+SuccessExitStatus=130
+${buildJobSandbox()}${directives}`;
+
+export const jobServices = {
+  backup: formatService('backup run', 'Type=oneshot\nNice=10\n'),
+  maintenance: formatService(
+    'maintenance --watch',
+    'Restart=always\nRestartSec=10\n\n[Install]\nWantedBy=multi-user.target\n',
+  ),
+  scan: formatService('scan --only-standby', 'Type=oneshot\n'),
+} as const;
+
+const formatTimer = (job: string, calendar: string): string =>
+  `[Unit]\nDescription=cfha ${job}, on the node whose role it is\n\n[Timer]\nOnCalendar=${calendar}\n\n[Install]\nWantedBy=timers.target\n`;
+
+/** The appliance rebuilt the indexes of the first three each hour. The others lose many rows to its purges. */
+const manageiqTables = [
+  'miq_queue',
+  'miq_workers',
+  'metrics_*',
+  'miq_servers',
+  'miq_tasks',
+  'sessions',
+  'vim_performance_states',
+];
+
+function buildJobSettings(spec: RegionSpec, { data, bindir: programs }: NodeLayout): JobSettings {
+  const { backup, maintenance, scan, postgres } = spec;
+  const archive = findWalArchive(spec);
+  return {
+    ...{ data, programs, standbys: spec.nodes.length - 1, resource: spec.cluster.resources.postgresql, backup, scan },
+    archive: archive?.by === 'cfha' ? { directory: archive.directory, keepDays: archive.keepDays } : undefined,
+    maintenance: maintenance && {
+      ...maintenance,
+      tables: [...maintenance.tables, ...(postgres.application === 'manageiq' ? manageiqTables : [])],
+    },
+  };
+}
+
+const describeFile = (path: string, content: string, description: string) => ({
+  path,
+  content,
+  description,
+  mode: '0644',
+  owner: 'root',
+});
+
+/** The settings also have the hash of cfha, so that a new executable restarts the service of maintenance. */
+export function listJobFiles(spec: RegionSpec, layout: NodeLayout, executableHash: string) {
+  const calendars = { backup: 'hourly', scan: `${spec.scan?.hour ?? 0}:00` };
+  const units = jobs
+    .filter(({ key }) => spec[key] !== undefined)
+    .flatMap(({ key, unit }) => [
+      describeFile(locateUnit(`cfha-${key}.service`), jobServices[key], `the service of ${key}`),
+      ...(key === 'maintenance'
+        ? []
+        : [describeFile(locateUnit(unit), formatTimer(key, calendars[key]), `the timer of ${key}`)]),
+    ]);
+  const settings = `${JSON.stringify({ ...buildJobSettings(spec, layout), executableHash }, undefined, 2)}\n`;
+  return units.length === 0 ? [] : [...units, describeFile(jobSettingsFile, settings, 'the settings of the jobs')];
+}
+
+export function listPoolerFiles({ poolers, postgres }: RegionSpec, password: string) {
+  if (poolers === undefined) return [];
+  const content: Poolers = { ...poolers, password, databases: poolers.databases ?? [postgres.database.name] };
+  return [
+    { ...describeFile(poolersFile, `${JSON.stringify(content)}\n`, 'the poolers and their password'), mode: '0600' },
+  ];
+}

@@ -1,0 +1,59 @@
+// The goal that each node has exactly the jobs and poolers of the region file.
+import { writeAttributeArgv } from '../../../lib/pacemaker/attributes.ts';
+import { buildJobAttributeName } from '../../../meta/job-results.ts';
+import type { RegionContext } from '../../context.ts';
+import { jobFilePaths, jobs, locateUnit } from '../../files/jobs.ts';
+import { getHostFacts, type HostFacts } from '../../look/facts.ts';
+import type { Command, Goal } from '../goal.ts';
+import { isFileUpToDate, listMissingOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
+
+export function jobsInstalled(context: RegionContext): Goal {
+  const all = listNodeNames(context);
+  return {
+    id: 'nodes/jobs',
+    title: 'backup, maintenance, scan and poolers are on all nodes as in the region file',
+    lacks: (facts) => listMissingOnNodes(all, facts, (host) => listDifferences(context, host)),
+    commands: (facts) => all.flatMap((on) => listCommands(context, getHostFacts(facts, on), on)),
+  };
+}
+
+const listWantedUnits = ({ spec }: RegionContext): readonly string[] =>
+  jobs.filter(({ key }) => spec[key] !== undefined).map(({ unit }) => unit);
+const listOutdated = ({ jobFiles }: RegionContext, host: HostFacts) =>
+  jobFiles.filter((file) => !isFileUpToDate(file, host));
+const listSurplus = ({ jobFiles }: RegionContext, { files }: HostFacts) =>
+  jobFilePaths.filter((path) => files[path] !== undefined && !jobFiles.some((file) => file.path === path));
+
+function listDifferences(context: RegionContext, host: HostFacts): readonly string[] {
+  return [
+    ...listOutdated(context, host).map(({ path }) => `${path} is missing or differs`),
+    ...listSurplus(context, host).map((path) => `${path} has no key in the region file`),
+    ...listWantedUnits(context)
+      .filter((unit) => host.units[unit]?.active !== true || !host.units[unit].enabled)
+      .map((unit) => `${unit} does not run or is not enabled`),
+  ];
+}
+
+/** The units stop first and start last, so the next run continues an interrupted one. A running backup or scan is not stopped. */
+function listCommands(context: RegionContext, host: HostFacts, on: string): readonly Command[] {
+  if (listDifferences(context, host).length === 0) return [];
+  const present = jobs.filter(({ unit }) => host.files[locateUnit(unit)] !== undefined);
+  const results = present
+    .flatMap((job) => (context.spec[job.key] === undefined ? job.results : []))
+    .map(buildJobAttributeName);
+  const describe = (summary: string, run: Command['run']): Command => ({ on, summary, run });
+  return [
+    ...present.map(({ unit }) => describe(`stop ${unit}`, ['systemctl', 'disable', '--now', unit])),
+    ...results.map((name) =>
+      describe(
+        `delete the result ${name}`,
+        writeAttributeArgv({ node: on, name, lifetime: 'forever', value: undefined }),
+      ),
+    ),
+    ...listSurplus(context, host).map((path) => describe(`remove ${path}`, ['rm', '--', path])),
+    ...listOutdated(context, host).map((file) => writeFileCommand(on, file)),
+    ...listWantedUnits(context).map((unit) =>
+      describe(`enable and start ${unit}`, ['systemctl', 'enable', '--now', unit]),
+    ),
+  ];
+}
