@@ -1,0 +1,7 @@
+// The keys backup, maintenance, scan and poolers of a region file, on the testbed.
+import { onTestbed } from '../suite/on-testbed.ts';
+import { runSuite } from '../suite/suite.ts';
+import { backupCase } from './backups.ts';
+import { poolerCase } from './poolers.ts';
+
+await runSuite({ cases: [backupCase, poolerCase], play: onTestbed() });

@@ -1,0 +1,111 @@
+// cfha update on the testbed, while a client writes. The nodes have PostgreSQL 15, and get the programs of 17 from this machine.
+import { dirname } from 'node:path';
+import { shell } from '../endings/words.ts';
+import { applyRegionFile, runKilledAtEveryStep, untilPrimary, withArchive } from '../jobs/stage.ts';
+import { ensureInstallation } from '../postgres/installations.ts';
+import { sqlOn } from '../scenarios/several.ts';
+import { withRegionFile, type Stage } from '../scenarios/stage.ts';
+import { untilMoreRows } from '../scenarios/survived.ts';
+import { expect } from '../scenarios/waiting.ts';
+import { onTestbed, type RegionCase } from '../suite/on-testbed.ts';
+import { runSuite } from '../suite/suite.ts';
+import { addressOf } from '../testbed/layout.ts';
+
+async function whileWriting(stage: Stage, work: () => Promise<unknown>): Promise<void> {
+  const client = stage.client(3000);
+  try {
+    await untilMoreRows(stage, await untilPrimary(stage), 50);
+    await work();
+    await untilMoreRows(stage, await untilPrimary(stage), 50);
+  } catch (error) {
+    await client.stop().catch(() => undefined);
+    throw error;
+  }
+  const { missing, acknowledged, gaps } = await client.stop();
+  stage.say(
+    `     ${missing} of ${acknowledged} rows lost; gaps: ${gaps.map(({ seconds }) => `${seconds.toFixed(1)} s`).join(', ')}`,
+  );
+  expect(missing === 0, 'acknowledged rows are lost');
+}
+
+async function updateNodes(stage: Stage): Promise<void> {
+  const primary = await untilPrimary(stage);
+  const words = ['update', stage.region.path, '--reboot', '--yes', '--command'];
+  await whileWriting(stage, async () => {
+    const failed = await stage.on('admin', [stage.cfha, ...words, 'echo no repository >&2; false']);
+    expect(failed.code === 1 && failed.stderr.includes('no repository'), failed.stdout + failed.stderr);
+    stage.say(await stage.must('admin', [stage.cfha, ...words, 'pgrep -c -x postgres >/root/updated || true']));
+  });
+  for (const node of stage.nodes)
+    expect(
+      (await shell(stage, node, 'cat /root/updated')).trim() === '0',
+      `PostgreSQL ran on ${node} during the command`,
+    );
+  expect((await untilPrimary(stage)) !== primary, 'the roles are not exchanged');
+}
+
+async function installVersion17(stage: Stage): Promise<void> {
+  const prefix = dirname(await ensureInstallation(17, stage.say));
+  const unpack = `tar -xP; [ -e /usr/lib/postgresql/17 ] || ln -s ${prefix} /usr/lib/postgresql/17`;
+  for (const node of stage.nodes)
+    await shell(
+      stage,
+      'admin',
+      `tar -cP --ignore-failed-read ${prefix} /usr/share/postgresql/17 | ssh -i ${stage.testbed.layout.key} root@${addressOf(node)} '${unpack}'`,
+    );
+}
+
+async function upgradeMajor(old: Stage): Promise<void> {
+  const stage = withRegionFile(old, 'new.yaml', old.region.text.replace('version: 15', 'version: 17'));
+  const update = ['update', stage.region.path];
+  const sql = async (text: string) => sqlOn(stage, await untilPrimary(stage), text);
+  const expectRefusal = async (says: RegExp): Promise<void> => {
+    const { code, stderr } = await stage.on('admin', [stage.cfha, ...update, '--dry-run']);
+    expect(code === 2 && says.test(stderr), stderr);
+    stage.say(stderr);
+  };
+  const expectState = async (state: string): Promise<void> => {
+    const found = await sql("select left(current_setting('server_version'), 2), count(*) from rows");
+    expect(found === state, `version and rows: ${found}, not ${state}`);
+  };
+  await expectRefusal(/17 is not installed/);
+  await installVersion17(stage);
+  await sql('create table rows as select 1; create table breaks (rights aclitem)');
+  await expectRefusal(/breaks\.rights/);
+  await sql('drop table breaks');
+  await runKilledAtEveryStep(stage, update);
+  await expectState('17|1');
+  await sql('insert into rows values (2)');
+  await runKilledAtEveryStep(stage, [...update, '--back']);
+  await expectState('15|1');
+  await whileWriting(stage, async () => stage.say(await stage.must('admin', [stage.cfha, ...update, '--yes'])));
+  await applyRegionFile(stage, stage.region.text);
+  await stage.must('admin', [stage.cfha, ...update, '--accept', '--yes']);
+  await shell(stage, await untilPrimary(stage), 'cfha backup take; cfha backup prove; cfha switchover --yes');
+  await expectState('17|1');
+}
+
+/** The programs of conda-forge have another default for the socket. */
+const pinVersion = (text: string): string =>
+  text
+    .replace('postgres:\n', '$&  version: 15\n')
+    .replace('parameters: {}', 'parameters: { socketdir: /var/run/postgresql }');
+
+const cases: readonly RegionCase[] = [
+  {
+    core: false,
+    from: 'bootstrapped',
+    name: 'rolling: a failed command stops the update, and the next run reboots both nodes without a loss',
+    play: updateNodes,
+  },
+  {
+    ...{
+      core: false,
+      from: 'bootstrapped',
+      name: 'major: the dry run names what breaks; the upgrade and its way back are killed at every step',
+    },
+    play: (stage) => withArchive(stage, `${pinVersion(stage.region.text)}backup: {}\n`, upgradeMajor),
+  },
+];
+
+await runSuite({ cases, play: onTestbed() });

@@ -1,0 +1,136 @@
+// The steps that stop a region, and start it again from the data of one node.
+import { timeOfDayMs } from '../lib/host/clock.ts';
+import { UnreadableAnswer, type Argv } from '../lib/host/processes/exec.ts';
+import { writeAttributeArgv } from '../lib/pacemaker/attributes.ts';
+import { findNode, isPrimary, isStreaming, primaryOf, valueOf, type View } from '../lib/pacemaker/cib/region-view.ts';
+import { attributes, type AttributeKey } from '../meta/attributes.ts';
+import { readAgentParameters } from '../operate/status/agent-parameters.ts';
+import { formatRejoinProgress, listRejoins } from '../operate/status/rejoin-progress.ts';
+import { describeStep, type Step } from './procedure.ts';
+import { listNodes, readView, runAsPostgres, runOn, waitUntil, type Installation, type Region } from './region.ts';
+
+/** An absent node could return with the former data as a primary. */
+export function expectAllNodes({ nodes, maintenance }: View): void {
+  const absent = nodes.find(({ online }) => !online);
+  if (absent !== undefined)
+    throw new UnreadableAnswer(`${absent.name} is not in the cluster. Start it: pcs cluster start ${absent.name}`);
+  if (maintenance) throw new UnreadableAnswer('the region is paused. End the pause: cfha resume');
+}
+
+const isStopped = ({ nodes }: View): boolean =>
+  nodes.every(({ online, role, pendingOperation }) => online && role === undefined && pendingOperation === undefined);
+const changeCloneArgv = ({ clone }: View, ...options: readonly string[]): Argv => [
+  'crm_resource',
+  `--resource=${clone}`,
+  ...options,
+];
+
+export function stopRegion(region: Region, on: string): Step {
+  return describeStep('stop PostgreSQL on all nodes: clients are disconnected', async () => {
+    const view = await readView(region);
+    expectAllNodes(view);
+    await runOn(
+      region,
+      on,
+      changeCloneArgv(view, '--meta', '--set-parameter=target-role', '--parameter-value=Stopped'),
+    );
+    await waitUntil(region, 'PostgreSQL is stopped on all nodes', async () => isStopped(await readView(region)));
+  });
+}
+
+/** Returns a step that first proves that the region is stopped. An administrator may have started it since an interrupted run. */
+export function whileStopped(region: Region, says: string, run: (view: View) => Promise<unknown>): Step {
+  return describeStep(says, async () => {
+    const view = await readView(region);
+    if (!isStopped(view) || view.meta['target-role'] !== 'Stopped')
+      throw new UnreadableAnswer('the region was started in the middle of the procedure, or a node is absent');
+    await run(view);
+  });
+}
+
+export function startRegion(region: Region, on: string): Step {
+  return describeStep('start PostgreSQL: clients can connect again', async () => {
+    await runOn(region, on, changeCloneArgv(await readView(region), '--meta', '--delete-parameter=target-role'));
+    await waitUntil(region, 'a node has the primary', () =>
+      readView(region).then(
+        (view) => isPrimary(view, primaryOf(view)) && (view.vip === undefined || view.vip.on !== undefined),
+      ),
+    );
+  });
+}
+
+/** Returns the steps that make `first` the primary, and clone it into the empty data directories of the other nodes. */
+export function listBeginningSteps(
+  region: Region,
+  first: string,
+  installation: Installation,
+): readonly [record: Step, start: Step, ...clones: Step[]] {
+  const others = listNodes(region).filter((node) => node !== first);
+  return [
+    whileStopped(region, `record that only ${first} has the data`, async (view) => {
+      for (const node of others) await runOn(region, node, setStandbyArgv(node, 'on'));
+      await Promise.all(listNodes(region).map((node) => resetRecords(region, view, { node, isFirst: node === first })));
+      // The agent would put the copy of an interrupted clone in place of the data.
+      for (const node of listNodes(region))
+        await runAsPostgres(region, node, ['rm', '-rf', '--', `${installation.data}.cfpgsql-new`]);
+      await setPaths(region, view, { ...installation, on: first });
+      await runOn(region, first, changeCloneArgv(view, '--cleanup'));
+    }),
+    startRegion(region, first),
+    ...others.map((node) =>
+      describeStep(`clone ${node} from ${first}: until then, no failover is possible`, () => cloneNode(region, node)),
+    ),
+  ];
+}
+
+const setStandbyArgv = (node: string, value: string | undefined) =>
+  writeAttributeArgv({ node, name: 'standby', lifetime: 'forever', value });
+
+function setAttributeArgv({ resource }: View, node: string, [key, value]: readonly [AttributeKey, string?]): Argv {
+  return writeAttributeArgv({ node, name: attributes[key].name(resource), lifetime: attributes[key].lifetime, value });
+}
+
+/** The agent's records and its lock describe the former data, and would forbid the promotion of the new ones. */
+async function resetRecords(
+  region: Region,
+  view: View,
+  { node, isFirst }: { node: string; isFirst: boolean },
+): Promise<void> {
+  const keys = (Object.keys(attributes) as AttributeKey[]).filter(
+    (key) => !['status', 'score', 'dataStatus'].includes(key) && valueOf(view, findNode(view, node), key) !== undefined,
+  );
+  for (const key of keys) await runOn(region, node, setAttributeArgv(view, node, [key]));
+  await runOn(region, node, setAttributeArgv(view, node, ['dataStatus', isFirst ? 'LATEST' : 'DISCONNECT']));
+  await runAsPostgres(region, node, ['rm', '-f', '--', `${readAgentParameters(view).tmpdir}/PGSQL.lock`]);
+  if (isFirst) await runOn(region, node, setStandbyArgv(node, undefined));
+}
+
+async function setPaths(
+  region: Region,
+  { resource, parameters }: View,
+  { data, bindir, on }: Installation & { on: string },
+): Promise<void> {
+  const paths = { pgctl: `${bindir}/pg_ctl`, psql: `${bindir}/psql`, pgdata: data, config: `${data}/postgresql.conf` };
+  for (const [name, value] of Object.entries(paths))
+    if (parameters[name] !== value)
+      await runOn(region, on, [
+        'crm_resource',
+        `--resource=${resource}`,
+        `--set-parameter=${name}`,
+        `--parameter-value=${value}`,
+      ]);
+}
+
+async function cloneNode(region: Region, node: string): Promise<void> {
+  const before = await readView(region);
+  if (!isStreaming(before, findNode(before, node)))
+    await runOn(region, node, setAttributeArgv(before, node, ['rejoinConsent', 'clone']));
+  await runOn(region, node, changeCloneArgv(before, '--cleanup', `--node=${node}`));
+  await runOn(region, node, setStandbyArgv(node, undefined));
+  await waitUntil(region, `${node} streams`, async () => {
+    const view = await readView(region);
+    const [rejoin] = listRejoins(view, new Date(timeOfDayMs() - (timeOfDayMs() % 10_000)));
+    return rejoin === undefined ? isStreaming(view, findNode(view, node)) : formatRejoinProgress(rejoin);
+  });
+  await runOn(region, node, setAttributeArgv(before, node, ['rejoinConsent']));
+}

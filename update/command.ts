@@ -1,0 +1,77 @@
+// cfha update and cfha backup restore-region: print the plan, ask, and take the steps.
+import { dirname, resolve } from 'node:path';
+import { connectHosts } from '../bootstrap/hosts/connections.ts';
+import { lockNodes } from '../bootstrap/hosts/nodes-lock.ts';
+import { readFileWithoutPasswords } from '../bootstrap/region-file/file-without-passwords.ts';
+import { cleanLine } from '../lib/host/foreign-text.ts';
+import { UnreadableAnswer } from '../lib/host/processes/exec.ts';
+import { askToContinue, type Terminal } from '../lib/host/terminal.ts';
+import { tryUpgrade } from './major.ts';
+import { planProcedure, type Plan, type ProcedureRequest } from './plan.ts';
+import { listOpenSteps, removeProcedure, takeSteps } from './procedure.ts';
+import { listNodes, type Region } from './region.ts';
+
+type ProcedureOptions = ProcedureRequest &
+  Readonly<Record<'yes' | 'json' | 'plan', boolean>> & { readonly file: string; readonly dryRun?: boolean | undefined };
+
+/** Exit code 0: done; 1: a step has failed; 2: refused, and nothing was changed. */
+export async function procedureCommand(options: ProcedureOptions, terminal: Terminal): Promise<number> {
+  const spec = readFileWithoutPasswords(options.file, terminal)?.spec;
+  if (spec === undefined) return 2;
+  const report = (line: string) =>
+    terminal.out(`${options.json ? JSON.stringify({ says: line }) : cleanLine(line, 1000)}\n`);
+  const region = { spec, report, hosts: connectHosts(spec, dirname(resolve(options.file))) };
+  const lock = await lockNodes(region.hosts, 'cfha update or cfha backup restore-region', listNodes(region));
+  try {
+    if (!('release' in lock))
+      throw new UnreadableAnswer('a node does not answer over ssh, or another bootstrap, update or restore is running');
+    const plan = await planProcedure(region, options);
+    return await (options.dryRun === true ? runDry(region, plan) : performPlan(region, plan, { options, terminal }));
+  } catch (error) {
+    if (!(error instanceof UnreadableAnswer)) throw error;
+    terminal.err(`cfha: ${cleanLine(error.message, 1000)}\nNothing was changed.\n`);
+    return 2;
+  } finally {
+    if ('release' in lock) await lock.release();
+    await region.hosts.close();
+  }
+}
+
+async function runDry(region: Region, { procedure }: Plan): Promise<0> {
+  if (procedure.kind !== 'major upgrade' || procedure.done.length > 0)
+    throw new UnreadableAnswer(
+      '--dry-run is for a major upgrade that has not started. Raise postgres.version in the region file',
+    );
+  const { says, run } = tryUpgrade(region, procedure);
+  region.report(says);
+  await run();
+  region.report('The new version accepts the data and the settings.');
+  return 0;
+}
+
+async function performPlan(
+  region: Region,
+  plan: Plan,
+  { options, terminal }: { options: ProcedureOptions; terminal: Terminal },
+): Promise<number> {
+  const { procedure, steps, losses, next } = plan;
+  [
+    `The ${procedure.kind} of ${region.spec.region} has these open steps:`,
+    ...listOpenSteps(procedure, steps).map(({ says }) => `- ${says}`),
+    ...losses,
+  ].forEach(region.report);
+  if (options.plan) return 0;
+  if (!(await askToContinue(options.yes, terminal, 'After an interruption, the same command continues.'))) return 2;
+  try {
+    await takeSteps(region, procedure, steps);
+    if (next === undefined) await removeProcedure(region);
+    region.report(next === undefined ? 'Done.' : `Done. Next: ${next}.`);
+    return 0;
+  } catch (error) {
+    if (!(error instanceof UnreadableAnswer)) throw error;
+    terminal.err(
+      `cfha: ${cleanLine(error.message, 1000)}\nRepair the cause and run the same command again, or add --back. The region may be stopped meanwhile: see cfha status.\n`,
+    );
+    return 1;
+  }
+}

@@ -1,0 +1,213 @@
+// Finds the procedure that a request begins or continues, and its steps. Throws `UnreadableAnswer` for a refusal, and changes nothing.
+import { dirname } from 'node:path';
+import { findNodeLayout } from '../bootstrap/inventory/node-layout.ts';
+import { readSurvey, surveyScript } from '../bootstrap/inventory/survey.ts';
+import { timeOfDayMs } from '../lib/host/clock.ts';
+import { UnreadableAnswer } from '../lib/host/processes/exec.ts';
+import { findNode, valueOf, type View } from '../lib/pacemaker/cib/region-view.ts';
+import { readAgentParameters } from '../operate/status/agent-parameters.ts';
+import { findDamagedNodes } from '../operate/observation/job-findings.ts';
+import { expectAllNodes } from './cluster-steps.ts';
+import { listArchiveBackSteps, listMajorSteps } from './major.ts';
+import { listOpenSteps, readProcedure, type Procedure, type Step } from './procedure.ts';
+import { clientArgv, listNodes, readView, runAsPostgres, type Installation, type Region } from './region.ts';
+import {
+  acceptance,
+  changeDirectories,
+  expectWayBack,
+  hasChangedData,
+  listPromotions,
+  listAcceptSteps,
+  listBackSteps,
+  locateFormer,
+} from './replacement.ts';
+import { listRestoreSteps } from './restore.ts';
+import { expectStreaming, listRollingSteps, type RollingOptions } from './rolling.ts';
+
+export type ProcedureRequest = RollingOptions & {
+  /** The options of `cfha backup restore`; undefined for an update. */
+  readonly target?: readonly string[] | undefined;
+  readonly back?: boolean | undefined;
+  readonly accept?: boolean | undefined;
+};
+
+export type Plan = {
+  readonly procedure: Procedure;
+  readonly steps: readonly Step[];
+  /** What the administrator consents to, besides the steps. */
+  readonly losses: readonly string[];
+  /** What the administrator does afterwards; undefined if the procedure ends with these steps. */
+  readonly next?: string;
+};
+
+function refuseIf(holds: boolean, because: string): void {
+  if (holds) throw new UnreadableAnswer(because);
+}
+
+export async function planProcedure(region: Region, request: ProcedureRequest): Promise<Plan> {
+  const recorded = await readProcedure(region);
+  if (recorded === undefined) {
+    refuseIf(
+      request.back === true || request.accept === true,
+      'no update and no restore is under way, or waits for --accept',
+    );
+    return planForward(region, await beginProcedure(region, request), request);
+  }
+  const { kind, undone, target } = recorded;
+  refuseIf(
+    (kind === 'restore') !== (request.target !== undefined),
+    `a ${kind} has not ended. Continue it, or end it with --accept or --back of its command`,
+  );
+  if (request.back === true) return planBack(region, recorded);
+  refuseIf(undone !== undefined, 'the way back has started. Continue it with --back');
+  if (request.accept === true) return planAccept(region, recorded);
+  refuseIf(
+    target.join() !== (request.target ?? []).join(),
+    `a restore with ${target.join(' ')} has not ended. Continue it, or end it with --accept or --back`,
+  );
+  return planForward(region, recorded, request);
+}
+
+async function beginProcedure(region: Region, { target }: ProcedureRequest): Promise<Procedure> {
+  const view = await readView(region);
+  expectAllNodes(view);
+  const { pgdata: data, pgctl, config, rejoin } = readAgentParameters(view);
+  const from = { data, bindir: dirname(pgctl) };
+  const [primary = '', ...more] = listNodes(region).filter(
+    (node) => valueOf(view, findNode(view, node), 'dataStatus') === 'LATEST',
+  );
+  refuseIf(
+    primary === '' || more.length > 0,
+    'the cluster does not record exactly one node as the last primary. See cfha status',
+  );
+  const common = {
+    primary,
+    from,
+    promotions: listPromotions(view),
+    done: [],
+    stamp: new Date(timeOfDayMs()).toISOString().replaceAll(/[-:]|\.\d+/g, ''),
+  };
+  const procedure: Procedure =
+    target === undefined
+      ? { ...common, ...(await describeUpdate(region, view, common)) }
+      : { ...common, kind: 'restore', successor: primary, to: from, target: [...target] };
+  if (procedure.kind === 'rolling update') return procedure;
+  refuseIf(dirname(config) !== data, `${config} is outside the data directory, so cfha cannot replace the data`);
+  refuseIf(rejoin.length === 0, 'the agent could not clone the standbys afterwards. Set its parameter rejoin=rewind');
+  await changeDirectories(region, procedure, () => 'check');
+  return procedure;
+}
+
+async function describeUpdate(
+  region: Region,
+  view: View,
+  { primary, from }: Pick<Procedure, 'primary' | 'from'>,
+): Promise<Pick<Procedure, 'kind' | 'successor' | 'to' | 'target'>> {
+  expectStreaming(view);
+  refuseIf(findDamagedNodes(view).length > 0, 'cfha scan has found damaged data on a node. See cfha status');
+  const present = Number(await runAsPostgres(region, primary, ['head', '-c', '3', `${from.data}/PG_VERSION`]));
+  const { version = present } = region.spec.postgres;
+  refuseIf(
+    !(version >= present),
+    `postgres.version is ${version}, and the region runs ${present}. PostgreSQL has no downgrade`,
+  );
+  const common = { successor: listNodes(region).find((node) => node !== primary) ?? '', target: [] };
+  return version === present
+    ? { ...common, kind: 'rolling update', to: from }
+    : { ...common, kind: 'major upgrade', to: await findInstallation(region, version) };
+}
+
+/** Returns the paths that bootstrap uses for a version. */
+async function findInstallation(region: Region, version: number): Promise<Installation> {
+  // The new data begin at timeline 1, and would fetch the histories of the former ones. cfha and pgBackRest compare the system identifier.
+  refuseIf(
+    region.spec.postgres.archive?.restore_command?.includes('pgbackrest') === false,
+    'postgres.archive.restore_command would give the new version WAL of the former one. Remove postgres.archive for the upgrade',
+  );
+  const surveys = await Promise.all(
+    listNodes(region).map(async (node) =>
+      readSurvey(await region.hosts.run(node, { argv: ['sh', '-s'], input: surveyScript(['sh']), timeoutMs: 120_000 })),
+    ),
+  );
+  const [first] = surveys;
+  if (
+    first?.servers[version] === undefined ||
+    surveys.some(({ servers }) => servers[version] !== first.servers[version])
+  )
+    throw new UnreadableAnswer(
+      `PostgreSQL ${version} is not installed on all nodes. Install it beside the present version`,
+    );
+  const { data, bindir } = findNodeLayout(region.spec, first, version);
+  return { data, bindir };
+}
+
+const listReplacingSteps = (region: Region, procedure: Procedure) =>
+  (procedure.kind === 'restore' ? listRestoreSteps : listMajorSteps)(region, procedure);
+
+async function planForward(region: Region, procedure: Procedure, request: ProcedureRequest): Promise<Plan> {
+  if (procedure.kind === 'rolling update')
+    return { procedure, steps: listRollingSteps(region, procedure, request), losses: [] };
+  refuseIf(
+    (request.command ?? request.reboot ?? request.switchBack) !== undefined,
+    '--command, --reboot and --switch-back are for a rolling update, and postgres.version requests a major upgrade',
+  );
+  const isRestore = procedure.kind === 'restore';
+  return {
+    ...{ procedure, steps: listReplacingSteps(region, procedure) },
+    losses: [
+      ...(isRestore
+        ? [`The region loses all commits after ${procedure.target.join(' ')}; they stay in ${locateFormer(procedure)}.`]
+        : []),
+      ...(await describeFeeds(region, procedure)),
+    ],
+    next: `${isRestore ? '' : 'run cfha bootstrap REGION.yaml, '}take a full backup and test the application. Then --accept removes the former data, or --back returns to them`,
+  };
+}
+
+const feedsSql = `select string_agg(name, ', ') from (select 'slot ' || slot_name from pg_replication_slots where slot_type = 'logical'
+ union all select 'subscription ' || subname from pg_subscription) names (name)`;
+
+async function describeFeeds(region: Region, { primary, from }: Procedure): Promise<readonly string[]> {
+  const names = await runAsPostgres(region, primary, clientArgv(from, 'psql', '-XAtc', feedsSql)).catch(
+    () => 'any slot or subscription',
+  );
+  return names === ''
+    ? []
+    : [`Logical replication loses its position (${names}). Afterwards compare the rows: cfha feed repair.`];
+}
+
+async function planBack(region: Region, recorded: Procedure): Promise<Plan> {
+  const procedure = { ...recorded, undone: recorded.undone ?? [] };
+  if (procedure.kind === 'rolling update')
+    return {
+      procedure,
+      steps: [],
+      losses: ['The update is given up, and the nodes stay as they are. Afterwards follow cfha status.'],
+    };
+  refuseIf(
+    procedure.done.includes(acceptance),
+    'the removal of the former data has started. Continue it with --accept',
+  );
+  if (recorded.undone === undefined) await expectWayBack(region, procedure, await readView(region));
+  const steps = listBackSteps(
+    region,
+    procedure,
+    procedure.kind === 'restore' ? [] : listArchiveBackSteps(region, procedure),
+  );
+  return {
+    procedure,
+    steps,
+    losses: hasChangedData(procedure)
+      ? [`The region loses all commits since the ${procedure.kind} of ${procedure.stamp}.`]
+      : [],
+  };
+}
+
+async function planAccept(region: Region, procedure: Procedure): Promise<Plan> {
+  refuseIf(
+    procedure.kind === 'rolling update' || listOpenSteps(procedure, listReplacingSteps(region, procedure)).length > 0,
+    `the ${procedure.kind} has not ended. Continue it without --accept`,
+  );
+  expectStreaming(await readView(region));
+  return { procedure, steps: listAcceptSteps(region, procedure), losses: [] };
+}

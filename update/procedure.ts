@@ -1,0 +1,77 @@
+// A procedure is a list of steps, each of which can be repeated. The first node records the finished ones, so the same command continues
+// after a kill, from any host. docs/decisions/0028.
+import * as z from 'zod';
+import { absolutePath } from '../lib/config-file/values.ts';
+import { UnreadableAnswer } from '../lib/host/processes/exec.ts';
+import { parseJson } from '../lib/json.ts';
+import { listNodes, runOn, scriptArgv, type Region } from './region.ts';
+
+/** `says` is unique in its procedure, and is the name under which the step is recorded. */
+export type Step = { readonly says: string; readonly run: () => Promise<unknown> };
+
+export const describeStep = (says: string, run: Step['run']): Step => ({ says, run });
+
+const installationSchema = z.object({ data: absolutePath, bindir: absolutePath });
+
+const procedureSchema = z.object({
+  kind: z.enum(['rolling update', 'major upgrade', 'restore']),
+  /** The time of the start, as a part of names. */
+  stamp: z.string().regex(/^\w+$/),
+  /** The primary at the start, and the node that has the primary afterwards. */
+  primary: z.string(),
+  successor: z.string(),
+  /** The promotions that the cluster had recorded at the start. Each start of the region adds one. */
+  promotions: z.string(),
+  from: installationSchema,
+  to: installationSchema,
+  /** The options of `cfha backup restore`. */
+  target: z.array(z.string()),
+  done: z.array(z.string()),
+  /** The finished steps of --back; undefined until it begins. */
+  undone: z.array(z.string()).optional(),
+});
+
+export type Procedure = Readonly<z.infer<typeof procedureSchema>>;
+
+const procedureFile = '/var/lib/cfha/procedure.json';
+
+export const recordScripts = {
+  read: '[ ! -e "$1" ] || cat "$1"',
+  write: 'mkdir -p "${1%/*}"; printf "%s\\n" "$2" >"$1.new"; sync "$1.new"; mv "$1.new" "$1"; sync "${1%/*}"',
+  remove: 'rm -f "$1"',
+} as const;
+
+const runOnFirst = (region: Region, script: string, ...words: readonly string[]) =>
+  runOn(region, listNodes(region)[0] ?? '', scriptArgv(script, procedureFile, ...words));
+
+/** Returns the procedure that is under way or waits for --accept; undefined if there is none. */
+export async function readProcedure(region: Region): Promise<Procedure | undefined> {
+  const text = await runOnFirst(region, recordScripts.read);
+  const { data } = procedureSchema.safeParse(parseJson(text));
+  if (text !== '' && data === undefined)
+    throw new UnreadableAnswer(`${procedureFile} on the first node is damaged, or of another version of cfha`);
+  return data;
+}
+
+export const removeProcedure = (region: Region): Promise<unknown> => runOnFirst(region, recordScripts.remove);
+
+export function listOpenSteps({ done, undone }: Procedure, steps: readonly Step[]): readonly Step[] {
+  return steps.filter(({ says }) => !(undone ?? done).includes(says));
+}
+
+export async function takeSteps(region: Region, procedure: Procedure, steps: readonly Step[]): Promise<void> {
+  const finished = [...(procedure.undone ?? procedure.done)];
+  const record = () =>
+    runOnFirst(
+      region,
+      recordScripts.write,
+      JSON.stringify({ ...procedure, [procedure.undone === undefined ? 'done' : 'undone']: finished }),
+    );
+  await record();
+  for (const step of listOpenSteps(procedure, steps)) {
+    region.report(`[${steps.indexOf(step) + 1}/${steps.length}] ${step.says}`);
+    await step.run();
+    finished.push(step.says);
+    await record();
+  }
+}

@@ -1,0 +1,84 @@
+// The nodes of a region, as a procedure reaches them from an administrator's host.
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Hosts } from '../bootstrap/hosts/connections.ts';
+import type { RegionSpec } from '../bootstrap/region-file/schema.ts';
+import { monotonicMs, timeOfDayMs } from '../lib/host/clock.ts';
+import { rootScriptArgv } from '../lib/host/files/owner-script.ts';
+import { UnreadableAnswer, type Argv } from '../lib/host/processes/exec.ts';
+import { maxProgramHours, readLastLines } from '../lib/jobs/programs.ts';
+import { readRegionView, type View } from '../lib/pacemaker/cib/region-view.ts';
+import { queryCibArgv } from '../lib/pacemaker/cib/state.ts';
+import { buildPgOptions } from '../lib/postgres/client/session-settings.ts';
+import { controlDataArgv, readControlData, type ControlData } from '../lib/postgres/data/controldata.ts';
+
+export type Region = { readonly spec: RegionSpec; readonly hosts: Hosts; readonly report: (line: string) => void };
+
+export const listNodes = ({ spec }: Region): readonly string[] => spec.nodes.map(({ name }) => name);
+
+/** Runs a command as root, and returns its output. Throws `UnreadableAnswer` with its last lines if it fails. */
+export async function runOn({ hosts }: Region, node: string, argv: Argv): Promise<string> {
+  const result = await hosts.run(node, { argv, timeoutMs: maxProgramHours * 3_600_000 });
+  if (result.code !== 0)
+    throw new UnreadableAnswer(
+      `${node}: ${result.failure ?? (readLastLines(result) || `exit code ${String(result.code)}`)}`,
+    );
+  return result.stdout.trim();
+}
+
+/** The same as the service user, who alone touches data directories and the archive. */
+export function runAsPostgres(region: Region, node: string, argv: Argv): Promise<string> {
+  return runOn(region, node, rootScriptArgv('cd /; as_user postgres "$@"', ['update', 'env', 'LC_ALL=C', ...argv]));
+}
+
+export const scriptArgv = (script: string, ...words: readonly string[]): Argv => [
+  'sh',
+  '-euc',
+  script,
+  'update',
+  ...words,
+];
+
+/** A data directory, and the programs of its version. */
+export type Installation = { readonly data: string; readonly bindir: string };
+
+/** Lines 4 and 5 of postmaster.pid are the port and the directory of the socket. */
+export const clientScript =
+  'PGPORT=$(sed -n 4p "$1/postmaster.pid") PGHOST=$(sed -n 5p "$1/postmaster.pid"); export PGPORT PGHOST; shift; exec "$@"';
+
+/** Returns the command that connects a program of PostgreSQL to the running server. */
+export function clientArgv({ data, bindir }: Installation, program: string, ...options: readonly string[]): Argv {
+  return scriptArgv(clientScript, data, 'env', buildPgOptions(), `${bindir}/${program}`, '--no-password', ...options);
+}
+
+/** Returns the state of the cluster from the first node that answers. */
+export async function readView(region: Region): Promise<View> {
+  for (const node of listNodes(region)) {
+    const cib = await region.hosts.run(node, { argv: queryCibArgv, timeoutMs: 30_000 });
+    if (cib.code === 0) return readRegionView(cib, region.spec.cluster.resources.postgresql, timeOfDayMs());
+  }
+  throw new UnreadableAnswer('the cluster answers on no node. See cfha status');
+}
+
+const [limitSeconds, pollMs] = [600, 500];
+
+/** Waits until `probe` returns true. A text from `probe` is progress, and each new one extends the time limit. */
+export async function waitUntil(region: Region, state: string, probe: () => Promise<boolean | string>): Promise<void> {
+  let last: { progress: string | false; atMs: number } = { progress: false, atMs: monotonicMs() };
+  for (let progress = await probe(); progress !== true; progress = await probe()) {
+    if (progress !== false && progress !== last.progress) {
+      region.report(`  ${progress}`);
+      last = { progress, atMs: monotonicMs() };
+    }
+    if (monotonicMs() - last.atMs > limitSeconds * 1000)
+      throw new UnreadableAnswer(`not reached within ${limitSeconds} s: ${state}. See cfha status`);
+    await sleep(pollMs);
+  }
+}
+
+export async function readControl(region: Region, node: string, { data, bindir }: Installation): Promise<ControlData> {
+  return readControlData({
+    code: 0,
+    stderr: '',
+    stdout: await runAsPostgres(region, node, controlDataArgv(`${bindir}/pg_ctl`, data)),
+  });
+}

@@ -1,0 +1,144 @@
+// Replaces the data of a region, for a restore and for a major upgrade. Directories are only renamed:
+//
+//   DATA.cfha-next               the new data, while they are built on the successor
+//   DATA.cfha-former             the data from before, until --accept. The former primary's are unchanged, and are the way back
+//   DATA.cfha-abandoned-STAMP    what --back has replaced; only an administrator removes it
+import { UnreadableAnswer } from '../lib/host/processes/exec.ts';
+import { findNode, valueOf, type View } from '../lib/pacemaker/cib/region-view.ts';
+import { restoreNodeFilesArgv, saveNodeFilesArgv } from '../lib/postgres/data/node-files.ts';
+import { listBeginningSteps, startRegion, stopRegion, whileStopped } from './cluster-steps.ts';
+import { describeStep, type Procedure, type Step } from './procedure.ts';
+import { listNodes, readControl, runAsPostgres, scriptArgv, type Region } from './region.ts';
+
+export const locateNext = ({ from }: Procedure): string => `${from.data}.cfha-next`;
+export const locateFormer = ({ from }: Procedure): string => `${from.data}.cfha-former`;
+
+// All get the same arguments: the former path, the new path, and the stamp.
+export const directoryScripts = {
+  check: `fail() { echo "$*" >&2; exit 1; }
+if [ -L "$1" ] || [ -L "$1/pg_wal" ] || mountpoint -q "$1"; then fail "$1 is a link or a mount point, or its pg_wal is a link, so cfha cannot replace it"; fi
+[ -z "$(ls -A "$1/pg_tblspc" 2>/dev/null)" ] || fail "$1 has tablespaces, which cfha cannot replace"
+for path in "$1.cfha-former" "$1.cfha-next"; do [ ! -e "$path" ] || fail "$path exists. Move it away"; done
+if [ "$2" != "$1" ] && { [ -L "$2" ] || mountpoint -q "$2" || [ -n "$(ls -A "$2" 2>/dev/null)" ]; }; then fail "$2 exists. Move it away"; fi
+above=\${2%/*}; [ -e "$above" ] || above=\${above%/*}
+for path in "\${1%/*}" "$above"; do [ -w "$path" ] || fail "the user postgres cannot write to $path"; done
+[ "$(stat -Lc %d "\${1%/*}")" = "$(stat -Lc %d "$above")" ] || fail "$2 is on another file system than $1. Set postgres.data to $1"`,
+  replace: `umask 077; mkdir -p "\${2%/*}"
+[ -e "$1.cfha-former" ] || { mkdir -p "$1"; mv -T "$1" "$1.cfha-former"; }
+if [ -e "$1.cfha-next" ]; then mv -T "$1.cfha-next" "$2"; else mkdir -p "$2"; fi; sync "\${1%/*}" "\${2%/*}"`,
+  returnFormer: `[ -e "$1.cfha-former" ] || exit 0
+[ ! -e "$2" ] || mv -T "$2" "$2.cfha-abandoned-$3"; mv -T "$1.cfha-former" "$1"; sync "\${1%/*}"`,
+  empty: `umask 077
+for path in "$1" "$2" "$1.cfha-former"; do [ -z "$(ls -A "$path" 2>/dev/null)" ] || mv -T "$path" "$path.cfha-abandoned-$3"; [ ! -e "$path" ] || rmdir "$path"; done
+mkdir "$1"; sync "\${1%/*}"`,
+} as const;
+
+/** Runs on each node the script that `select` returns for it. */
+export async function changeDirectories(
+  region: Region,
+  { from, to, stamp }: Procedure,
+  select: (node: string) => keyof typeof directoryScripts,
+): Promise<void> {
+  for (const node of listNodes(region))
+    await runAsPostgres(region, node, scriptArgv(directoryScripts[select(node)], from.data, to.data, stamp));
+}
+
+/** Gives new data the present configuration files of the successor. */
+export async function copyNodeFiles(region: Region, { successor, from }: Procedure, data: string): Promise<void> {
+  const file = `${data}.tar`;
+  for (const argv of [
+    saveNodeFilesArgv(from.data, file),
+    restoreNodeFilesArgv(data, file),
+    ['rm', '--', file] as const,
+  ])
+    await runAsPostgres(region, successor, argv);
+}
+
+/** Before this step has ended, no data of the region have changed. */
+const lastProof = 'prove that no failover has happened meanwhile';
+
+export const listPromotions = (view: View): string => view.nodes.map((node) => valueOf(view, node, 'timeline')).join();
+
+/** Throws if the region has had another primary, or has run again since its stop. The new data would lack those commits. */
+export function expectNoPromotion(view: View, { promotions }: Procedure): void {
+  if (listPromotions(view) !== promotions)
+    throw new UnreadableAnswer('a node was promoted since the start of the procedure. Use --back, then start again');
+}
+
+/** Returns the steps that stop the region. `prove` throws if the new data would be wrong. */
+export function listStoppingSteps(
+  region: Region,
+  procedure: Procedure,
+  prove: (view: View) => Promise<void>,
+): readonly Step[] {
+  return [
+    stopRegion(region, procedure.primary),
+    whileStopped(region, lastProof, (view) => {
+      expectNoPromotion(view, procedure);
+      return prove(view);
+    }),
+  ];
+}
+
+const renaming = 'give the data of each node the suffix .cfha-former, and put the new data in place';
+
+export function replaceDirectories(region: Region, procedure: Procedure): Step {
+  return whileStopped(region, renaming, (view) => {
+    expectNoPromotion(view, procedure);
+    return changeDirectories(region, procedure, () => 'replace');
+  });
+}
+
+/** Throws if the data of the former primary are not those to return to, or could not start beside the restored timeline. */
+export async function expectWayBack(region: Region, procedure: Procedure, view: View): Promise<void> {
+  const { kind, done, primary, from } = procedure;
+  if (!done.includes(renaming)) {
+    if (hasChangedData(procedure) && valueOf(view, findNode(view, primary), 'dataStatus') !== 'LATEST')
+      throw new UnreadableAnswer(
+        `another node than ${primary} has the latest data. Run cfha switchover --to ${primary} first`,
+      );
+  } else if (kind === 'restore') {
+    // Only `cfha wal restore` withholds the restored timeline from a server, and only if its pg_control shows later WAL.
+    const { state, timeline } = await readControl(region, primary, { ...from, data: locateFormer(procedure) });
+    if (!state.startsWith('shut down') || region.spec.postgres.archive?.directory === undefined)
+      throw new UnreadableAnswer(
+        `the former data cannot start with this archive. Save a copy of ${locateFormer(procedure)}, use --accept, then restore with --to latest --timeline ${timeline}`,
+      );
+  }
+}
+
+export const hasChangedData = ({ done }: Procedure): boolean => done.includes(lastProof);
+
+/** `more`: further steps while the region is stopped. */
+export function listBackSteps(region: Region, procedure: Procedure, more: readonly Step[]): readonly Step[] {
+  const { primary, successor, from, stamp } = procedure;
+  const removeNext = describeStep(`remove ${locateNext(procedure)}`, () =>
+    runAsPostgres(region, successor, ['rm', '-rf', '--', locateNext(procedure)]),
+  );
+  if (!hasChangedData(procedure)) return [removeNext, startRegion(region, primary)];
+  return [
+    stopRegion(region, primary),
+    whileStopped(
+      region,
+      `put the former data of ${primary} back; all other data get the suffix .cfha-abandoned-${stamp}`,
+      () => changeDirectories(region, procedure, (node) => (node === primary ? 'returnFormer' : 'empty')),
+    ),
+    ...more,
+    ...listBeginningSteps(region, primary, from),
+    removeNext,
+  ];
+}
+
+/** The first step is only recorded. From then on, --back is refused. */
+export const acceptance = 'give up the way back';
+
+export function listAcceptSteps(region: Region, procedure: Procedure): readonly Step[] {
+  return [
+    describeStep(acceptance, () => Promise.resolve()),
+    ...listNodes(region).map((node) =>
+      describeStep(`remove ${locateFormer(procedure)} on ${node}`, () =>
+        runAsPostgres(region, node, ['rm', '-rf', '--', locateFormer(procedure)]),
+      ),
+    ),
+  ];
+}

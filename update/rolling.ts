@@ -1,0 +1,89 @@
+// The steps of a minor update of PostgreSQL or of the operating system: the standbys, a switchover, the former primary.
+import { UnreadableAnswer } from '../lib/host/processes/exec.ts';
+import { findNode, isPrimary, isStreaming, primaryOf, type View } from '../lib/pacemaker/cib/region-view.ts';
+import { describeStep, type Procedure, type Step } from './procedure.ts';
+import { clientArgv, listNodes, readView, runAsPostgres, runOn, scriptArgv, waitUntil, type Region } from './region.ts';
+
+export type RollingOptions = {
+  /** The administrator's shell command that installs the packages; undefined if they are installed already. */
+  readonly command?: string | undefined;
+  readonly reboot?: boolean | undefined;
+  readonly switchBack?: boolean | undefined;
+};
+
+/** Throws unless one node has the primary and all others stream. `except`: a node that may be stopped, and is not the primary. */
+export function expectStreaming(view: View, except = ''): void {
+  const others = view.nodes.filter((node) => node !== findNode(view, except));
+  if (
+    !others.some((node) => isPrimary(view, node)) ||
+    !others.every((node) => node === primaryOf(view) || isStreaming(view, node))
+  )
+    throw new UnreadableAnswer(
+      `${others.map(({ name }) => name).join(' and ')} must have the primary, and each standby must stream. See cfha status`,
+    );
+}
+
+export function listRollingSteps(region: Region, procedure: Procedure, options: RollingOptions): readonly Step[] {
+  const { primary, successor } = procedure;
+  const switchOver = (from: string, to: string) =>
+    describeStep(`switch over to ${to}: clients wait about two seconds`, () =>
+      runCfha(region, from, ['switchover', `--to=${to}`]),
+    );
+  const update = (node: string) => listNodeSteps(region, procedure, { ...options, node });
+  return [
+    ...listNodes(region)
+      .filter((node) => node !== primary)
+      .flatMap(update),
+    switchOver(primary, successor),
+    ...update(primary),
+    ...(options.switchBack === true ? [switchOver(successor, primary)] : []),
+  ];
+}
+
+const runCfha = (region: Region, node: string, words: readonly string[]) =>
+  runOn(region, node, ['cfha', ...words, `--resource=${region.spec.cluster.resources.postgresql}`, '--yes']);
+
+function listNodeSteps(
+  region: Region,
+  { from }: Procedure,
+  { node, command, reboot }: RollingOptions & { node: string },
+): readonly Step[] {
+  return [
+    describeStep(`stop PostgreSQL on ${node}`, async () => {
+      expectStreaming(await readView(region), node);
+      await runCfha(region, node, ['standby', node]);
+    }),
+    // The packages may include Pacemaker and Corosync.
+    describeStep(`stop the cluster on ${node}`, () => runOn(region, node, ['pcs', 'cluster', 'stop'])),
+    ...(command === undefined
+      ? []
+      : [describeStep(`run the command on ${node}`, () => runOn(region, node, ['sh', '-ec', command]))]),
+    ...(reboot === true ? [describeStep(`reboot ${node}`, () => rebootNode(region, node))] : []),
+    describeStep(`start ${node}, and wait until it streams`, async () => {
+      await runOn(region, node, ['pcs', 'cluster', 'start', '--wait=300']);
+      await runCfha(region, node, ['unstandby', node]);
+      region.report(
+        `  ${node} runs PostgreSQL ${await runAsPostgres(region, node, clientArgv(from, 'psql', '-XAtc', 'show server_version'))}`,
+      );
+    }),
+  ];
+}
+
+/** A reboot empties /run. */
+const rebootMark = '/run/cfha-before-reboot';
+
+async function rebootNode(region: Region, node: string): Promise<void> {
+  await runOn(
+    region,
+    node,
+    scriptArgv(
+      'touch "$1"; systemd-run --quiet --on-active=1 --timer-property=AccuracySec=1 systemctl reboot',
+      rebootMark,
+    ),
+  );
+  await waitUntil(
+    region,
+    `${node} has booted`,
+    async () => (await region.hosts.run(node, { argv: ['test', '!', '-e', rebootMark], timeoutMs: 20_000 })).code === 0,
+  );
+}
