@@ -7,17 +7,34 @@ const may = {
   agent: ['lib', 'meta'],
   bootstrap: ['lib', 'meta'],
   wal: ['lib', 'meta'],
+  backup: ['wal', 'lib', 'meta'],
+  maintenance: ['lib', 'meta'],
   feed: ['lib', 'meta'],
   sites: ['lib', 'meta'],
   health: ['lib', 'meta'],
   operate: ['agent', 'lib', 'meta'],
+  update: ['bootstrap', 'operate', 'lib', 'meta'],
   verify: ['bootstrap', 'operate', 'sites', 'lib', 'meta'],
-  cli: ['agent', 'bootstrap', 'feed', 'health', 'lib', 'meta', 'operate', 'sites', 'verify', 'wal'],
+  cli: [
+    'agent',
+    'backup',
+    'maintenance',
+    'bootstrap',
+    'feed',
+    'health',
+    'lib',
+    'meta',
+    'operate',
+    'sites',
+    'update',
+    'verify',
+    'wal',
+  ],
 };
 const folders = Object.keys(may);
 const programs = `^(${folders.join('|')})/`;
 const pure =
-  '^(meta/|packaging/(package-contents|deb|rpm)|agent/(snapshot|table|steps|reasons|decide|rules/)|bootstrap/(plan/|look/facts|region-file/schema|messages/messages)|feed/rules/|sites/(rules/|gate/record|lease/(majority|voter)\\.|wal-retention/policy)|verify/(findings|diagnosis/(steps|diagnosis|text)|static/(checks|facts|check|cib-queries|node-script|setting-names|read-)|drills/(drill\\.|result|state-differences)|region/(drill|observation|situation)|measure/|report/|sites/(checks|drills|observation|site-script)))';
+  '^(meta/|packaging/(package-contents|deb|rpm)|agent/(snapshot|table|steps|reasons|decide|rules/)|bootstrap/(plan/|look/facts|region-file/schema|messages/messages)|(backup|feed|maintenance)/rules/|sites/(rules/|gate/record|lease/(majority|voter)\\.|wal-retention/policy)|verify/(findings|diagnosis/(steps|diagnosis|text)|static/(checks|facts|check|cib-queries|node-script|setting-names|read-)|drills/(drill\\.|result|state-differences)|region/(drill|observation|situation)|measure/|report/|sites/(checks|drills|observation|site-script)))';
 
 const directions = folders.flatMap((folder) => {
   const closed = folders.filter((other) => other !== folder && !may[folder].includes(other));
@@ -42,7 +59,9 @@ module.exports = {
       name: 'packages-know-paths-only',
       severity: 'error',
       from: { path: '^packaging/' },
-      to: { path: '^(agent|bootstrap/(?!inventory/paths)|cli|feed|health|lib|meta|operate|sites|verify|wal)' },
+      to: {
+        path: '^(agent|bootstrap/(?!inventory/paths)|backup|maintenance|cli|feed|health|lib|meta|operate|sites|update|verify|wal)',
+      },
     },
     {
       name: 'core-is-pure',

@@ -1,5 +1,9 @@
 import tseslint from 'typescript-eslint';
 
+const programs = 'agent backup bootstrap cli feed health lib maintenance meta operate sites update verify wal'
+  .split(' ')
+  .map((folder) => `${folder}/**`);
+
 const names = ['utils', 'helpers', 'common', 'manager'];
 
 /** docs/decisions/0017: settings, limits and the reading of types belong to a session from its beginning. */
@@ -122,19 +126,7 @@ export default tseslint.config(
     },
   },
   {
-    files: [
-      'agent/**',
-      'bootstrap/**',
-      'cli/**',
-      'feed/**',
-      'health/**',
-      'lib/**',
-      'meta/**',
-      'operate/**',
-      'sites/**',
-      'verify/**',
-      'wal/**',
-    ],
+    files: programs,
     ignores: ['**/main.ts', 'cli/entry.ts', 'wal/file-call.ts', 'lib/host/**'],
     rules: {
       'no-restricted-globals': [
@@ -144,19 +136,7 @@ export default tseslint.config(
     },
   },
   {
-    files: [
-      'agent/**',
-      'bootstrap/**',
-      'cli/**',
-      'feed/**',
-      'health/**',
-      'lib/**',
-      'meta/**',
-      'operate/**',
-      'sites/**',
-      'verify/**',
-      'wal/**',
-    ],
+    files: programs,
     ignores: ['lib/host/clock.ts'],
     rules: {
       'no-restricted-properties': [
@@ -170,19 +150,7 @@ export default tseslint.config(
     },
   },
   {
-    files: [
-      'agent/**',
-      'bootstrap/**',
-      'cli/**',
-      'feed/**',
-      'health/**',
-      'lib/**',
-      'meta/**',
-      'operate/**',
-      'sites/**',
-      'verify/**',
-      'wal/**',
-    ],
+    files: programs,
     ignores: ['lib/postgres/client/session.ts'],
     rules: {
       'no-restricted-syntax': ['error', ...inPrograms],
@@ -194,25 +162,13 @@ export default tseslint.config(
     rules: { 'no-restricted-syntax': ['error', ...inPrograms, ...oneFamily, score] },
   },
   {
-    files: ['bootstrap/**', 'cli/**', 'feed/**', 'health/**', 'lib/**', 'meta/**', 'operate/**', 'verify/**', 'wal/**'],
+    files: programs.filter((folder) => !['agent/**', 'sites/**'].includes(folder)),
     // The pair of sites has IPv4 addresses only.
     ignores: ['lib/postgres/client/session.ts', 'lib/host/network/**', 'verify/sites/**'],
     rules: { 'no-restricted-syntax': ['error', ...inPrograms, ...oneFamily] },
   },
   {
-    files: [
-      'agent/**',
-      'bootstrap/**',
-      'cli/**',
-      'feed/**',
-      'health/**',
-      'lib/**',
-      'meta/**',
-      'operate/**',
-      'sites/**',
-      'verify/**',
-      'wal/**',
-    ],
+    files: programs,
     ignores: [
       // The door itself, and those that open for reading alone.
       ...[
@@ -226,8 +182,9 @@ export default tseslint.config(
       ...['lib/host/files/file-lock.ts', 'lib/host/log.ts', 'lib/host/secret-input.ts', 'lib/host/processes/ssh.ts'],
       // Where an administrator names the file, with that administrator's rights.
       ...['bootstrap/region-file/init/command.ts', 'verify/report-files.ts'],
-      // cfha wal has become the server's user before.
+      // cfha wal and cfha backup have become the server's user before.
       'wal/archive-changes.ts',
+      'backup/work-directory.ts',
       // The pair of sites: root's own folders and names in /usr/sbin, and folders by asPathOwner.
       ...[
         'sites/commands/failback-folder.ts',
@@ -239,7 +196,16 @@ export default tseslint.config(
     rules: {
       'no-restricted-imports': [
         'error',
-        { paths: [{ name: 'node:fs', importNames: changing, message: 'lib/host/files/disk.ts changes files' }] },
+        {
+          paths: [
+            { name: 'node:fs', importNames: changing, message: 'lib/host/files/disk.ts changes files' },
+            {
+              name: 'node:fs/promises',
+              importNames: changing.map((name) => name.replace('Sync', '')),
+              message: 'lib/host/files/disk.ts changes files',
+            },
+          ],
+        },
       ],
     },
   },

@@ -28,6 +28,10 @@ import { addUnstandby } from './commands/unstandby.ts';
 import { addVerify } from './commands/verify.ts';
 import { addWal } from './commands/wal/index.ts';
 import { addSites } from './commands/sites/index.ts';
+import { addBackup } from './commands/backup/index.ts';
+import { addMaintenance } from './commands/maintenance.ts';
+import { addScan } from './commands/scan.ts';
+import { addUpdate } from './commands/update.ts';
 
 /** Functions that each add one command of cfha. */
 export const commands = [
@@ -48,5 +52,6 @@ export const commands = [
     addUnstandby,
   ],
   ...[addRestart, addPause, addResume],
+  ...[addBackup, addMaintenance, addScan, addUpdate],
   ...[addWal, addServe, addLb, addFeed, addSites],
 ] as const;

@@ -35,3 +35,29 @@ export function addRegionCommandOptions<T>(command: Argv<T>) {
       }),
     );
 }
+
+/** Adds the region file, the options and the exit codes of `cfha update` and `cfha backup restore-region`. */
+export function addProcedureOptions<T>(command: Argv<T>) {
+  return command
+    .positional('file', {
+      type: 'string',
+      demandOption: true,
+      describe: 'Region file, whose nodes are reached over ssh',
+    })
+    .option('back', { type: 'boolean', describe: 'Return to the former data; the region loses all later commits' })
+    .option('accept', {
+      type: 'boolean',
+      conflicts: 'back',
+      describe: 'Remove the former data, which ends the way back',
+    })
+    .option('yes', { type: 'boolean', default: false, describe: 'Skip the question before the change' })
+    .options({ plan: planOptions.plan, json: planOptions.json })
+    .epilogue(
+      formatExitCodes({
+        0: 'done',
+        1: 'a step has failed; the same command continues',
+        2: 'refused; nothing was changed',
+        130: 'interrupted; the same command continues',
+      }),
+    );
+}

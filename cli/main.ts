@@ -44,7 +44,7 @@ function resolveArguments(name: string, args: readonly string[]): readonly strin
 }
 
 /** Commands that have subcommands, such as `cfha wal`. */
-const commandGroups: readonly (string | undefined)[] = ['feed', 'sites', 'global', 'wal'];
+const commandGroups: readonly (string | undefined)[] = ['backup', 'feed', 'sites', 'global', 'wal'];
 
 /** Returns the problem in the command line, and the help to read. */
 function formatUsageError(message: string, args: readonly string[]): string {

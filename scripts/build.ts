@@ -26,6 +26,9 @@ function readCommit(): string {
         '--untracked-files=no',
         '--',
         'agent',
+        'backup',
+        'feed',
+        'maintenance',
         'bootstrap',
         'cli',
         'health',
@@ -33,6 +36,7 @@ function readCommit(): string {
         'meta',
         'operate',
         'sites',
+        'update',
         'verify',
         'wal',
       ) !== '';

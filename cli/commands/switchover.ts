@@ -16,7 +16,8 @@ export function addSwitchover(program: Argv, { terminal, environment, exitWith }
         })
         .option('force', {
           type: 'boolean',
-          describe: 'Continue although the shutdown of the primary is delayed, or subscribers outside the region stop',
+          describe:
+            'Continue although the shutdown of the primary is delayed, subscribers stop, or the standby is damaged',
         })
         .option('at', {
           type: 'string',
@@ -24,12 +25,26 @@ export function addSwitchover(program: Argv, { terminal, environment, exitWith }
           conflicts: ['force', 'cancel'],
           describe: 'Time at which this node begins the switchover, in a healthy region: 02:00, "2026-12-19 02:00"',
         })
+        .option('pause', {
+          type: 'boolean',
+          describe:
+            'Pause the poolers of the region file meanwhile, which is the default; --no-pause disconnects their clients',
+          conflicts: 'at',
+        })
+        .option('resume-poolers', {
+          type: 'boolean',
+          describe: 'Only resume the poolers, after the loss of a node during its switchover',
+        })
         .option('cancel', { type: 'boolean', describe: 'Cancel the scheduled switchover' })
         .option('scheduled', { type: 'number', hidden: true })
         .example('$0 switchover', 'show the plan and ask')
         .example('$0 switchover --at 02:00', 'tonight, or not at all if no standby streams at that time')
         .example('$0 switchover --to db2 --yes', 'promote db2 without a question'),
-    async ({ to, force, at, cancel, scheduled, ...options }) => {
+    async ({ to, force, at, cancel, scheduled, resumePoolers, ...options }) => {
+      if (resumePoolers === true)
+        return exitWith(
+          await (await import('../../operate/switchover/pooler-pause.ts')).resumePoolersCommand(terminal()),
+        );
       if (scheduled !== undefined) {
         const { runScheduledSwitchover } = await import('../../operate/switchover/scheduled-run.ts');
         return exitWith(await runScheduledSwitchover(options.resource, scheduled, terminal()));

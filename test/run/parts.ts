@@ -150,6 +150,20 @@ export const parts: readonly Part[] = [
     { minutes: [20, 60] },
   ),
   suite('wal', 'the WAL archive with real servers: faults, two primaries, pruning', { minutes: [15, 15] }),
+  suite('backup', 'cfha backup with real servers: restores across failovers, damage, pgBackRest, Barman', {
+    minutes: [15, 60],
+  }),
+  suite('maintenance', 'cfha maintenance and cfha scan with real servers: bloat, the governor, kills, changed bytes', {
+    minutes: [15, 60],
+  }),
+  suite('jobs', 'backups, maintenance, scans and poolers of a region file, on the testbed', {
+    minutes: [0, 60],
+    shared: true,
+  }),
+  suite('update', 'cfha update on the testbed: node by node, and major versions, killed at every step', {
+    minutes: [0, 90],
+    shared: true,
+  }),
   suite('bring', 'databases of other major versions become those of a region', { minutes: [20, 30] }),
   suite('versions', 'the suites on real servers with PostgreSQL 13 to 18', { minutes: [30, 120] }),
   suite('feed', 'cfha feed with real servers: two regions, a global database, a failover', { minutes: [20, 90] }),

@@ -19,6 +19,11 @@ import { siteStateScript, createSiteScript } from '../../verify/sites/site-scrip
 import { facts } from '../unit/verify/pretend-nodes.ts';
 import { inIpv6 } from '../unit/bootstrap/pretend-addresses.ts';
 import { aContext, aFile, aSpec, PretendHosts } from '../unit/bootstrap/pretend-hosts.ts';
+import { publishScript } from '../../lib/jobs/job.ts';
+import { upgradeScripts } from '../../update/major.ts';
+import { recordScripts } from '../../update/procedure.ts';
+import { clientScript } from '../../update/region.ts';
+import { directoryScripts } from '../../update/replacement.ts';
 
 /** By name. */
 export type Programs = Readonly<Record<string, string>>;
@@ -108,8 +113,14 @@ export async function shellPrograms(): Promise<Programs> {
     ...specs.map(scriptsOf),
     ...commands.map(within),
     Object.fromEntries(fire) as Programs,
-    { survey: surveyScript(['sh', 'pcs'], ['fence_vmware_soap']), lock: holdLockScript, ...installScripts },
+    {
+      survey: surveyScript(['sh', 'pcs'], ['fence_vmware_soap']),
+      lock: holdLockScript,
+      publish: publishScript,
+      ...installScripts,
+    },
     verifyScripts(),
+    { ...recordScripts, ...directoryScripts, ...upgradeScripts, client: clientScript },
     serviceUserPrograms,
     authorityPrograms,
   ];

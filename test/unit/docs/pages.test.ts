@@ -65,7 +65,9 @@ test('the picture in architecture.md has the imports that dependency-cruiser all
   const arrows = new Map(
     [...picture.matchAll(/^ *(\w+) --> (.+)$/gm)].map(([, from = '', to = '']) => [from, to.split(' & ')]),
   );
-  const folders = ['agent', 'bootstrap', 'cli', 'feed', 'health', 'lib', 'meta', 'operate', 'sites', 'verify', 'wal'];
+  const folders = 'agent backup bootstrap cli feed health lib maintenance meta operate sites update verify wal'.split(
+    ' ',
+  );
   for (const folder of folders) {
     const closed = forbidden.find(({ name }) => name === `directions-of-${folder}`)?.to.path ?? '^()/';
     const allowed = folders.filter((other) => other !== folder && !new RegExp(closed).test(`${other}/`));

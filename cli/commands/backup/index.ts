@@ -1,0 +1,82 @@
+// cfha backup
+import type { Argv } from 'yargs';
+import type { CommandContext } from '../../context.ts';
+import { formatExitCodes } from '../../help.ts';
+import { jobExitCodes, jobOptions, runJobCommand } from '../../job-options.ts';
+import { addRestore, addRestoreRegion } from './restore.ts';
+
+const loadCommands = () => import('../../../backup/commands.ts');
+
+/** The commands without options of their own. */
+const plainCommands = [
+  {
+    name: 'list',
+    run: 'listBackups',
+    lock: undefined,
+    codes: {},
+    does: 'Show the backups, and the earliest time that a restore can reach',
+  },
+  {
+    name: 'check',
+    run: 'checkBackups',
+    lock: 'backup',
+    codes: { 3: 'a file is damaged or missing, or the newest backup is old' },
+    does: 'Compare all backups and their WAL with their checksums',
+  },
+  {
+    name: 'prove',
+    run: 'proveBackup',
+    lock: 'backup',
+    codes: {},
+    does: 'Restore the newest backup into a temporary server at idle priority, and read all its tables',
+  },
+  {
+    name: 'run',
+    run: 'runDueWork',
+    lock: 'backup',
+    codes: {},
+    does: 'Take, check or prove a backup if that is due on this node: the unit cfha-backup.service',
+  },
+] as const;
+
+export function addBackup(program: Argv, context: CommandContext): Argv {
+  return program.command('backup', 'Take, check, prove and restore base backups', (backup) => {
+    addTake(backup, context);
+    addRestore(backup, context);
+    addRestoreRegion(backup, context);
+    for (const { name, run, lock, codes, does } of plainCommands)
+      backup.command(
+        name,
+        does,
+        (command) =>
+          command
+            .options(jobOptions)
+            .example(`$0 backup ${name}`, 'on any node, as root')
+            .epilogue(formatExitCodes({ ...jobExitCodes, ...codes })),
+        async (options) =>
+          runJobCommand(context, { ...options, name: `backup ${name}`, lock }, (await loadCommands())[run]),
+      );
+    return backup.example('$0 backup list', 'on any node, as root').demandCommand(1, 'a command is missing');
+  });
+}
+
+function addTake(backup: Argv, context: CommandContext): Argv {
+  return backup.command(
+    'take',
+    'Take a base backup of this node now, and remove expired ones',
+    (command) =>
+      command
+        .option('full', {
+          type: 'boolean',
+          default: false,
+          describe: 'Take a full backup, although an incremental one is possible',
+        })
+        .options(jobOptions)
+        .example('$0 backup take --full', 'before an upgrade of the application')
+        .epilogue(formatExitCodes(jobExitCodes)),
+    async ({ full, ...options }) => {
+      const { takeBackup } = await loadCommands();
+      await runJobCommand(context, { ...options, name: 'backup take', lock: 'backup' }, (job) => takeBackup(job, full));
+    },
+  );
+}

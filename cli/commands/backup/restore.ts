@@ -1,0 +1,108 @@
+// cfha backup restore and restore-region
+import { resolve } from 'node:path';
+import type { Argv } from 'yargs';
+import { formatTarget, parseTarget, targetForms, type RestoreTarget } from '../../../backup/rules/target.ts';
+import type { CommandContext } from '../../context.ts';
+import { addProcedureOptions, formatExitCodes } from '../../help.ts';
+import { jobExitCodes, jobOptions, runJobCommand } from '../../job-options.ts';
+
+export function addRestore(backup: Argv, context: CommandContext): Argv {
+  return backup.command(
+    'restore',
+    'Restore the data of an earlier time beside the region, which is not changed',
+    (command) =>
+      command
+        .option('to', {
+          type: 'string',
+          demandOption: true,
+          requiresArg: true,
+          coerce: readTarget,
+          describe: `Point to reach: ${targetForms}`,
+        })
+        .option('into', {
+          type: 'string',
+          requiresArg: true,
+          coerce: readDirectory,
+          describe: 'New data directory; the user postgres creates it',
+        })
+        .option('temporary', {
+          type: 'boolean',
+          conflicts: 'into',
+          describe: 'Run a server with the data until Ctrl-C, then remove them',
+        })
+        .options({ ...startOptions, ...jobOptions })
+        .check(
+          ({ into, temporary }) =>
+            into !== undefined || temporary === true || 'the place is missing: add --into DIRECTORY or --temporary',
+        )
+        .example(
+          '$0 backup restore --to "2026-12-19 14:30" --temporary',
+          'to dump a table that was dropped after that time',
+        )
+        .example('$0 backup restore --to latest --into /var/lib/pgsql/restored', 'all that the archive has')
+        .epilogue(formatExitCodes(jobExitCodes)),
+    async ({ to: target, into, from, timeline, ...options }) => {
+      const { restoreIntoDirectory, restoreTemporarily } = await import('../../../backup/restore.ts');
+      const request = { target, from, timeline };
+      await runJobCommand(context, { ...options, name: 'backup restore', lock: 'restore' }, (job) =>
+        into === undefined ? restoreTemporarily(job, request) : restoreIntoDirectory(job, request, into),
+      );
+    },
+  );
+}
+
+export function addRestoreRegion(backup: Argv, { terminal, exitWith }: CommandContext): Argv {
+  return backup.command(
+    'restore-region <file>',
+    'Set the whole region back to an earlier time; its present data stay until --accept',
+    (command) =>
+      addProcedureOptions(command)
+        .option('to', {
+          type: 'string',
+          requiresArg: true,
+          coerce: readTarget,
+          describe: `Point to reach: ${targetForms}`,
+        })
+        .options(startOptions)
+        .check(
+          ({ to, back, accept }) =>
+            to !== undefined || back === true || accept === true || 'add --to POINT, --back or --accept',
+        )
+        .example(
+          '$0 backup restore-region region.yaml --to "2026-12-19 14:30"',
+          'from an administrator’s host, after a failed migration',
+        ),
+    async ({ to, from, timeline, ...options }) => {
+      const values = Object.entries({ to: to && formatTarget(to), from, timeline });
+      const target = values.flatMap(([name, value]) => (value === undefined ? [] : `--${name}=${value}`));
+      exitWith(await (await import('../../../update/command.ts')).procedureCommand({ ...options, target }, terminal()));
+    },
+  );
+}
+
+function refuseValue(option: string, value: string, expected: string): never {
+  throw new Error(`--${option} is "${value}", and must be ${expected}`);
+}
+
+const readTarget = (text: string): RestoreTarget => parseTarget(text) ?? refuseValue('to', text, targetForms);
+const readTimeline = (text: string): number =>
+  /^[1-9]\d{0,8}$/.test(text) ? Number(text) : refuseValue('timeline', text, 'a number from 1 on');
+/** The path becomes a part of restore_command, where % has a meaning. */
+const readDirectory = (text: string): string =>
+  /^\/[\w./-]+$/.test(text)
+    ? resolve(text)
+    : refuseValue('into', text, 'an absolute path of letters, digits and . _ - /');
+
+const startOptions = {
+  from: {
+    type: 'string',
+    requiresArg: true,
+    describe: 'ID of the backup to start from; default: the newest before the point',
+  },
+  timeline: {
+    type: 'string',
+    requiresArg: true,
+    coerce: readTimeline,
+    describe: 'Timeline of the point; default: that of the primary',
+  },
+} as const;

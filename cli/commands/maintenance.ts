@@ -1,0 +1,35 @@
+// cfha maintenance
+import type { Argv } from 'yargs';
+import type { CommandContext } from '../context.ts';
+import { formatExitCodes } from '../help.ts';
+import { jobExitCodes, jobOptions, runJobCommand } from '../job-options.ts';
+
+export function addMaintenance(program: Argv, context: CommandContext): Argv {
+  return program.command(
+    'maintenance',
+    'Rebuild bloated indexes and vacuum tables while clients continue. For Pacemaker’s maintenance mode, see cfha pause',
+    (command) =>
+      command
+        .option('plan', {
+          type: 'boolean',
+          describe: 'Print the tasks with their sizes and reasons, and change nothing',
+        })
+        .option('watch', {
+          type: 'boolean',
+          conflicts: 'plan',
+          describe: 'Repeat the work while this node has the primary: the unit cfha-maintenance.service',
+        })
+        .options(jobOptions)
+        .example('$0 maintenance --plan', 'on the node of the primary, as root')
+        .epilogue(formatExitCodes({ ...jobExitCodes, 3: 'work remains; with --plan: an administrator has to act' })),
+    async ({ plan = false, watch = false, ...options }) => {
+      const { printPlan, maintainOnce, maintainContinuously } = await import('../../maintenance/commands.ts');
+      const call = {
+        ...options,
+        name: watch ? 'maintenance --watch' : 'maintenance',
+        lock: plan ? undefined : 'maintenance',
+      };
+      await runJobCommand(context, call, plan ? printPlan : watch ? maintainContinuously : maintainOnce);
+    },
+  );
+}

@@ -1,0 +1,31 @@
+// cfha update
+import type { Argv } from 'yargs';
+import type { CommandContext } from '../context.ts';
+import { addProcedureOptions } from '../help.ts';
+
+export function addUpdate(program: Argv, { terminal, exitWith }: CommandContext): Argv {
+  return program.command(
+    'update <file>',
+    'Update the nodes one after the other; with a higher postgres.version, upgrade to that major version',
+    (command) =>
+      addProcedureOptions(command)
+        .option('command', {
+          type: 'string',
+          requiresArg: true,
+          describe: 'Shell command that root runs on each node while it is outside the cluster',
+        })
+        .option('reboot', { type: 'boolean', describe: 'Reboot each node after the command' })
+        .option('switch-back', { type: 'boolean', describe: 'End with the same primary, by a second switchover' })
+        .option('dry-run', {
+          type: 'boolean',
+          conflicts: ['back', 'accept'],
+          describe: 'Try the major upgrade on a copy of a standby, while clients continue',
+        })
+        .example(
+          '$0 update region.yaml --command "dnf -y upgrade" --reboot',
+          'the operating system, and the minor version of PostgreSQL',
+        )
+        .example('$0 update region.yaml --dry-run', 'after raising postgres.version'),
+    async (options) => exitWith(await (await import('../../update/command.ts')).procedureCommand(options, terminal())),
+  );
+}

@@ -1,0 +1,23 @@
+// What the commands backup, maintenance and scan share.
+import type { Job, JobCall } from '../lib/jobs/job.ts';
+import type { CommandContext } from './context.ts';
+
+export const jobOptions = {
+  settings: {
+    type: 'string',
+    requiresArg: true,
+    describe: 'File of settings; default: /etc/cfha/jobs.json, which cfha bootstrap writes',
+  },
+  json: { type: 'boolean', default: false, describe: 'Print each result as a JSON object in one line' },
+} as const;
+
+export const jobExitCodes = { 0: 'done', 1: 'failed or refused', 2: 'invalid option', 130: 'interrupted' } as const;
+
+export async function runJobCommand(
+  { output, exitWith }: CommandContext,
+  call: JobCall,
+  work: (job: Job) => Promise<number>,
+): Promise<void> {
+  const { runJob } = await import('../lib/jobs/job.ts');
+  exitWith(await runJob(call, output, work));
+}
