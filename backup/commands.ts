@@ -41,7 +41,9 @@ export async function takeBackup(job: Job, isFull = false): Promise<0> {
     job.print(formatBackup(taken, lineage), describeBackup(taken, lineage));
   });
   job.publish('backup', undefined);
-  await writeMarker(job);
+  await writeMarker(job).catch((error: unknown) =>
+    job.progress(`no marker follows the backup: ${describeError(error)}`),
+  );
   return 0;
 }
 

@@ -1,13 +1,13 @@
 // cfha backup prove: restores the newest backup with its WAL into a temporary server, finds the newest marker there, and reads every table.
 import { join } from 'node:path';
-import { monotonicMs } from '../lib/host/clock.ts';
+import { monotonicMs, timeOfDayMs } from '../lib/host/clock.ts';
 import { UnreadableAnswer } from '../lib/host/processes/exec.ts';
 import { getOwnPid } from '../lib/host/processes/processes.ts';
 import type { Job } from '../lib/jobs/job.ts';
 import { locateProgram, lowerPriority, runProgram } from '../lib/jobs/programs.ts';
 import { listConnectionOptions } from '../lib/jobs/server.ts';
 import type { Backup } from '../wal/archive-contents/backups.ts';
-import { findNewestMarker, hasMarker, type Marker } from './markers.ts';
+import { findNewestMarker, type Marker } from './markers.ts';
 import { withRestoredServer } from './recovery.ts';
 import { locateScratch } from './restore.ts';
 import { selectBackup } from './rules/target.ts';
@@ -16,10 +16,17 @@ import { withWorkDirectory } from './work-directory.ts';
 
 export type ProofPlan = { readonly store: BackupStore; readonly backup: Backup; readonly marker: Marker };
 
+/** A restore to an older marker proves nothing about the present archive. The primary writes none during its own backup. */
+const maxMarkerAgeMs = 12 * 3_600_000;
+
 /** Returns undefined while no marker follows a backup. */
 export async function planProof(job: Job): Promise<ProofPlan | undefined> {
   const marker = await findNewestMarker(job.settings.data);
   if (marker === undefined) return undefined;
+  if (timeOfDayMs() - Date.parse(marker.at) > maxMarkerAgeMs)
+    throw new UnreadableAnswer(
+      `the primary has archived no marker since ${marker.at}. Read journalctl -u cfha-backup there`,
+    );
   const store = await openStore(job);
   const backup = selectBackup(store.backups, store.lineage, { kind: 'lsn', at: marker.archived });
   return backup && { store, backup, marker };
@@ -31,21 +38,23 @@ export async function proveRestore(job: Job, { store, backup, marker }: ProofPla
   const beganMs = monotonicMs();
   await withWorkDirectory(locateScratch(job, 'cfha-proof'), (work) => {
     const data = join(work, 'data');
-    return withRestoredServer(job, { store, backup, data, target: { kind: 'lsn', at: marker.archived } }, async () => {
-      const seconds = Math.ceil((monotonicMs() - beganMs) / 1000);
-      if (!(await hasMarker(data, marker)))
-        throw new UnreadableAnswer(`the restore of ${backup.id} lacks the marker of ${marker.at}`);
-      job.progress('reading all tables');
-      await runProgram(job, [
-        locateProgram(job, 'pg_dumpall'),
-        ...listConnectionOptions(data),
-        '--no-sync',
-        '--file=/dev/null',
-      ]);
-      job.print(
-        `The restore of ${backup.id} took ${seconds} s. The marker of ${marker.at} is there, and all tables are readable.`,
-        { backup: backup.id, marker: marker.at, restore_seconds: seconds },
-      );
-    });
+    return withRestoredServer(
+      job,
+      { store, backup, data, marker, target: { kind: 'lsn', at: marker.archived } },
+      async () => {
+        const seconds = Math.ceil((monotonicMs() - beganMs) / 1000);
+        job.progress('reading all tables');
+        await runProgram(job, [
+          locateProgram(job, 'pg_dumpall'),
+          ...listConnectionOptions(data),
+          '--no-sync',
+          '--file=/dev/null',
+        ]);
+        job.print(
+          `The restore of ${backup.id} took ${seconds} s. The marker of ${marker.at} is there, and all tables are readable.`,
+          { backup: backup.id, marker: marker.at, restore_seconds: seconds },
+        );
+      },
+    );
   });
 }

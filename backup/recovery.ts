@@ -9,7 +9,7 @@ import { runTied } from '../lib/host/processes/spawn.ts';
 import type { Job } from '../lib/jobs/job.ts';
 import { locateProgram, maxProgramHours, tryProgram } from '../lib/jobs/programs.ts';
 import { isServerReady } from '../lib/jobs/server.ts';
-import { controlDataArgv } from '../lib/postgres/data/controldata.ts';
+import { controlDataArgv, readControlData } from '../lib/postgres/data/controldata.ts';
 import { quoteConfigValue } from '../lib/postgres/settings/config-text.ts';
 import { readRecordedLimits } from '../lib/postgres/settings/standby-limits.ts';
 import { buildHistoryName } from '../lib/postgres/wal/timeline-history.ts';
@@ -17,6 +17,8 @@ import type { Backup } from '../wal/archive-contents/backups.ts';
 import { buildTargetSetting, type RestoreTarget } from './rules/target.ts';
 import { fetchHistory, type BackupStore } from './store.ts';
 import { expectRoom, withTemporaryDirectory, writePrivateFile } from './work-directory.ts';
+import { listSegmentRuns } from '../lib/postgres/wal/segment-runs.ts';
+import { hasMarker, type Marker } from './markers.ts';
 
 /** `data`: a directory that does not exist yet. */
 export type Recovery = {
@@ -24,6 +26,8 @@ export type Recovery = {
   readonly backup: Backup;
   readonly target: RestoreTarget;
   readonly data: string;
+  /** A marker that the restored data must have. */
+  readonly marker: Marker | undefined;
 };
 
 export const restoredPort = 5439;
@@ -44,6 +48,7 @@ const formatSettings = (settings: Settings): string =>
 /** Calls `use` while the restored server accepts connections, then shuts the server down. Throws with the server's error if recovery fails. */
 export async function withRestoredServer<T>(job: Job, recovery: Recovery, use: () => Promise<T>): Promise<T> {
   await prepareData(job, recovery);
+  await expectFirstSegments(job, recovery);
   return withTemporaryDirectory(async (folder) => {
     writePrivateFile(join(folder, 'pg_hba.conf'), 'local all postgres peer\n');
     writePrivateFile(
@@ -66,6 +71,11 @@ export async function withRestoredServer<T>(job: Job, recovery: Recovery, use: (
         const ended = await Promise.race([running, sleep(100, undefined, { signal: job.signal })]);
         if (ended !== undefined) throw new UnreadableAnswer(describeFailedRecovery(ended.stderr));
       }
+      const { marker, data } = recovery;
+      if (marker !== undefined && !(await hasMarker(data, marker)))
+        throw new UnreadableAnswer(
+          `the restored data lack the marker of ${marker.at}, so the archive has lost WAL. See cfha backup check`,
+        );
       return await use();
     } finally {
       stop.abort();
@@ -89,6 +99,27 @@ async function prepareData(job: Job, { store: { tool, lineage }, backup, data }:
   );
   const history = lineage.timeline === 1 ? undefined : await fetchHistory(job, tool, lineage.timeline);
   if (history !== undefined) writePrivateFile(join(data, 'pg_wal', buildHistoryName(lineage.timeline)), history);
+}
+
+/** Without the first segment of a timeline, PostgreSQL would continue on the abandoned one before it, and report no error. */
+async function expectFirstSegments(job: Job, { store: { tool, lineage }, backup, data }: Recovery): Promise<void> {
+  const { systemId, segmentBytes } = readControlData(
+    await tryProgram(job, controlDataArgv(locateProgram(job, 'pg_ctl'), data)),
+  );
+  const end = (lineage.ancestors.at(-1)?.until ?? 0n) + 1n;
+  for (const {
+    timeline,
+    names: [name = ''],
+  } of listSegmentRuns({ ...lineage, systemId, end }, backup.end, segmentBytes)) {
+    if (timeline === backup.timeline) continue;
+    const { code } = await withTemporaryDirectory((folder) =>
+      tryProgram(job, tool.fetchWalArgv(name, join(folder, name), data)),
+    );
+    if (code !== 0)
+      throw new UnreadableAnswer(
+        `the archive lacks ${name}, with which timeline ${timeline} begins. Run the command on the primary, or name an earlier timeline with --timeline`,
+      );
+  }
 }
 
 async function buildRecoverySettings(job: Job, { store, target, data }: Recovery, folder: string): Promise<Settings> {

@@ -8,11 +8,12 @@ import { locateProgram, tryProgram } from '../lib/jobs/programs.ts';
 import { listConnectionOptions, queryServer } from '../lib/jobs/server.ts';
 import { readText, requireRow } from '../lib/postgres/client/row.ts';
 import { controlDataArgv, wasShutDownCleanly } from '../lib/postgres/data/controldata.ts';
-import { writeMarker } from './markers.ts';
+import { findNewestMarker, writeMarker } from './markers.ts';
 import { restoredPort, withRestoredServer, type Recovery } from './recovery.ts';
 import { selectBackup, type RestoreTarget } from './rules/target.ts';
-import { getBackupSettings, openStore } from './store.ts';
+import { getBackupSettings, openStore, type BackupStore } from './store.ts';
 import { withWorkDirectory } from './work-directory.ts';
+import type { Backup } from '../wal/archive-contents/backups.ts';
 
 export type RestoreRequest = {
   readonly target: RestoreTarget;
@@ -66,22 +67,32 @@ async function planRecovery(job: Job, { target, from, timeline }: RestoreRequest
   await writeMarker(job).catch((error: unknown) =>
     job.progress(`the archive may lack the last commits: ${describeError(error)}`),
   );
+  const marker =
+    target.kind === 'latest' && timeline === undefined
+      ? await findNewestMarker(job.settings.data).catch(() => undefined)
+      : undefined;
   const store = await openStore(job, timeline);
-  const backup = selectBackup(
-    store.backups.filter(({ id }) => id === (from ?? id)),
-    store.lineage,
-    target,
-  );
-  if (backup === undefined)
-    throw new UnreadableAnswer(
-      `no backup${from === undefined ? '' : ` ${from}`} leads to that point of timeline ${store.lineage.timeline}. See cfha backup list`,
-    );
+  const backup = requireBackup(store, { target, from });
   const [damage] = target.kind === 'latest' ? ((await store.tool.checkWal?.(backup, store.lineage)) ?? []) : [];
   if (damage !== undefined)
     throw new UnreadableAnswer(
       `[${damage.code}] ${damage.says}. The restore would lose all later commits. Name an earlier time or LSN with --to`,
     );
-  return { store, backup, target, data: join(work, 'data') };
+  return { store, backup, target, marker, data: join(work, 'data') };
+}
+
+function requireBackup({ backups, lineage }: BackupStore, { target, from }: Omit<RestoreRequest, 'timeline'>): Backup {
+  const candidates = backups.filter(({ id }) => id === (from ?? id));
+  if (target.kind === 'name' && candidates.length > 1)
+    throw new UnreadableAnswer(
+      `a recovery ends at the first point named ${target.name}. Name the last backup before yours with --from: see cfha backup list`,
+    );
+  const backup = selectBackup(candidates, lineage, target);
+  if (backup === undefined)
+    throw new UnreadableAnswer(
+      `no backup${from === undefined ? '' : ` ${from}`} leads to that point of timeline ${lineage.timeline}. See cfha backup list`,
+    );
+  return backup;
 }
 
 async function describeEnd({ data, backup }: Recovery) {

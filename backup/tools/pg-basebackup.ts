@@ -28,6 +28,7 @@ import { dayMs, selectExpiredBackups } from '../rules/retention.ts';
 import { expectRoom, withWorkDirectory, writePrivateFile } from '../work-directory.ts';
 import { checkArchivedWal } from './archive-wal.ts';
 import type { BackupTool, Damage } from './tool.ts';
+import { selectBackup } from '../rules/target.ts';
 
 export function openPgBasebackup(job: Job, { directory, keepDays }: NonNullable<JobSettings['archive']>): BackupTool {
   readArchiveMark(nodeFileSystem, directory);
@@ -36,8 +37,9 @@ export function openPgBasebackup(job: Job, { directory, keepDays }: NonNullable<
     list: () => Promise.resolve(list()),
     take: async (parent, lineage) => {
       // Expired backups go first: a full archive could otherwise never recover.
-      for (const { id } of selectExpiredBackups(list(), lineage, timeOfDayMs() - keepDays * dayMs))
-        await removeBackup(job, directory, id);
+      const expired = selectExpiredBackups(list(), lineage, timeOfDayMs() - keepDays * dayMs);
+      if (expired.length > 0 && (await isIntact(job, directory, selectBackup(list(), lineage, { kind: 'latest' }))))
+        for (const { id } of expired) await removeBackup(job, directory, id);
       await takeBackup(job, directory, parent);
     },
     checkBackups: () => checkBackups(job, directory),
@@ -89,7 +91,7 @@ function copyData(job: Job, archive: string, { parent, bytes }: Pick<Backup, 'pa
   const id = new Date(timeOfDayMs()).toISOString().replaceAll(/[-:]|\.\d+/g, '');
   return withWorkDirectory(locateUnfinished(archive), async (work) => {
     const data = join(work, 'data');
-    expectRoom(archive, parent === undefined ? bytes : 0);
+    expectRoom(archive, bytes); // after a rewrite of its tables, an incremental backup is as large
     await runProgram(job, [
       locateProgram(job, 'pg_basebackup'),
       ...listConnectionOptions(job.settings.data),
@@ -115,6 +117,13 @@ function readBackupEnd(data: string): Pick<Backup, 'timeline' | 'end'> {
     .at(-1);
   if (last === undefined) throw new UnreadableAnswer(`${data}/backup_manifest has no range of WAL`);
   return { timeline: last.Timeline, end: last['End-LSN'] };
+}
+
+/** Backups expire only while the newest one is intact, so a damaged one is never the last. */
+async function isIntact(job: Job, archive: string, backup: Backup | undefined): Promise<boolean> {
+  for (const id of [backup?.parent, backup?.id].filter((one) => one !== undefined))
+    if ((await tryProgram(job, verifyArgv(job, locateData(archive, id)))).code !== 0) return false;
+  return backup !== undefined;
 }
 
 /** The backup loses its name first, so an interrupted removal leaves no half backup in the catalog. */

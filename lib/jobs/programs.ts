@@ -6,6 +6,7 @@ import { runTied } from '../host/processes/spawn.ts';
 import { formatSize } from '../host/size-text.ts';
 import { readProgress } from '../postgres/data/base-backup.ts';
 import type { Job } from './job.ts';
+import { cleanOutputEnd } from '../host/foreign-text.ts';
 
 /** The time limit of one program, such as the backup of some terabytes. */
 export const maxProgramHours = 48;
@@ -17,7 +18,10 @@ export const locateProgram = ({ settings }: Job, name: string): string => join(s
 /** Returns the result of a program. Throws if the program is missing or killed, so that no caller reports that as damaged data. */
 export async function tryProgram({ signal, home, progress }: Job, argv: Argv): Promise<Result> {
   let printedMs = monotonicMs();
+  // Hours of progress would push an early warning out of the result.
+  let messages = '';
   const onErrorOutput = (text: string): void => {
+    messages += text.replaceAll(/^ *\d+\/\d+ kB \(.*\s?/gm, '');
     const bytes = readProgress(text);
     if (bytes === undefined || monotonicMs() - printedMs < progressIntervalMs) return;
     printedMs = monotonicMs();
@@ -27,7 +31,7 @@ export async function tryProgram({ signal, home, progress }: Job, argv: Argv): P
   signal.throwIfAborted();
   const failure = result.failure ?? wrapperFailures[result.code ?? 0];
   if (failure !== undefined) throw new UnreadableAnswer(`${argv[0]}: ${failure}`);
-  return result;
+  return { ...result, stderr: cleanOutputEnd(messages) };
 }
 
 /** By the exit code of timeout(1). */
@@ -44,11 +48,11 @@ export async function runProgram(job: Job, argv: Argv): Promise<string> {
   return result.stdout;
 }
 
-/** Returns the last three lines of a failed program as one, without lines of progress. */
+/** Returns the last three lines of a failed program as one. */
 export function readLastLines({ stdout, stderr }: Result): string {
   const lines = (stderr.trim() || stdout).split('\n').map((line) => line.trim());
   return lines
-    .filter((line) => line !== '' && readProgress(line) === undefined)
+    .filter((line) => line !== '')
     .slice(-3)
     .join('; ');
 }

@@ -42,6 +42,18 @@ async function restoreAcrossFailover(world: World): Promise<void> {
   say(await expectJob(world, standby, { run: 'backup prove', says: /all tables are readable/ }));
   await stop(standby, 'immediate');
   await expectRestore(world, standby, latest);
+  const first = join(
+    world.archive,
+    readdirSync(world.archive)
+      .sort()
+      .find((name) => name.startsWith('000000020')) ?? '',
+  );
+  renameSync(first, `${first}-away`);
+  await expectJob(world, standby, {
+    run: `backup restore --to ${after.to} --temporary`,
+    code: 1,
+    says: /with which timeline 2 begins/,
+  });
   expect(!existsSync(join(world.archive, '00000003.history')), 'a restored server has archived its timeline');
 }
 

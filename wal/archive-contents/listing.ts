@@ -4,6 +4,8 @@ import { join } from 'node:path';
 import { parseWalName, type WalName } from '../../lib/postgres/wal/wal-names.ts';
 import { unfinishedSuffix } from '../disk.ts';
 import { getErrorCode } from '../outcome.ts';
+import { readTextWithin } from '../../lib/host/files/bounded-read.ts';
+import { discardedLabel } from '../../lib/postgres/data/base-backup.ts';
 
 export type WalFile = {
   readonly name: string;
@@ -27,8 +29,15 @@ export function listArchive(directory: string): ArchiveListing {
     const stat = readFileStat(join(directory, name));
     return stat?.isFile() === true ? [{ name, wal, bytes: stat.size, at: stat.mtimeMs }] : [];
   });
-  const files = found.flatMap(({ wal, ...file }) => (wal === undefined ? [] : [{ ...file, wal }]));
+  const files = found.flatMap(({ wal, ...file }) =>
+    wal === undefined || isDiscardedBackup(join(directory, file.name), wal) ? [] : [{ ...file, wal }],
+  );
   return { files: files.sort(compareWalPositions), parts: found.filter(({ wal }) => wal === undefined) };
+}
+
+/** Pruning would take such a backup for the last one, and remove the WAL of a real one. */
+function isDiscardedBackup(path: string, { kind }: WalName): boolean {
+  return kind === 'backup' && readTextWithin(path, 4096)?.includes(`\nLABEL: ${discardedLabel}\n`) === true;
 }
 
 function isUnfinishedCopy(name: string): boolean {

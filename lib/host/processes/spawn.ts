@@ -16,11 +16,20 @@ export function spawnExec(env: () => Readonly<Record<string, string>> = () => ({
 /**
  * Runs long work. The program and its children get SIGINT when `signal` is aborted, when this process dies, and after `hours`.
  * timeout(1) passes the signal to the whole process group: the child of pg_basebackup would otherwise stream WAL for ever.
+ * setsid(1) takes the administrator's terminal away, into which the program could otherwise type.
  */
 export function runTied(command: Command, signal: AbortSignal, hours: number): Promise<Result> {
   expectNoServerProgram(command);
   signal.throwIfAborted();
-  const tie = ['setpriv', '--pdeathsig=INT', 'timeout', '--signal=INT', '--kill-after=1h', `${hours}h`] as const;
+  const tie = [
+    'setsid',
+    'setpriv',
+    '--pdeathsig=INT',
+    'timeout',
+    '--signal=INT',
+    '--kill-after=1h',
+    `${hours}h`,
+  ] as const;
   return runCommand({ ...command, argv: [...tie, ...command.argv] }, {}, (child) => {
     const interrupt = () => void child.kill('SIGINT');
     signal.addEventListener('abort', interrupt);

@@ -62,3 +62,6 @@ export function readSourceSize({ code, stdout, stderr, failure }: Result): Sourc
     throw new UnreadableAnswer(`the primary did not report its size: ${failure ?? readErrors(stderr)}`);
   return { bytes: Number(bytes), tablespaces: names.split(' ').filter(Boolean) };
 }
+
+/** The label of a base backup that `cfha scan` discards. No restore can start from it. */
+export const discardedLabel = 'cfha scan';

@@ -5,9 +5,10 @@ import { formatBackupDescription, readBackupCatalog } from '../../../../wal/arch
 import { listArchive } from '../../../../wal/archive-contents/listing.ts';
 import { first, place, remove } from '../archive-of.ts';
 
-it('a file that is gone after the listing is left out', () => {
+it('a file that is gone after the listing is left out, and so is the backup of a scan', () => {
   const at = place();
   symlinkSync('gone', join(at.directory, first));
+  writeFileSync(join(at.directory, `${first}.00000028.backup`), 'BACKUP FROM: primary\nLABEL: cfha scan\n');
   expect(listArchive(at.directory).files).toEqual([]);
   remove(at);
 });
