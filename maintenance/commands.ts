@@ -132,16 +132,26 @@ export async function maintainContinuously(job: Job): Promise<0> {
     job.progress(text);
     rest(name, hourMs);
   };
+  let isClean = false;
   const runRound = async (): Promise<void> => {
     if (!(await hasPrimary(job))) return;
-    await cleanUp(job);
+    // An old transaction prevents the drop, and would spoil each further rebuild too. Vacuums and advice continue.
+    if (isDue('rebuilds'))
+      isClean = await cleanUp(job).then(
+        () => true,
+        (error: unknown) => {
+          logHourly(`rebuilds wait, because an invalid index cannot be dropped: ${describeError(error)}`);
+          rest('rebuilds', intervalMs);
+          return false;
+        },
+      );
     if (!isDue('round')) return;
     rest('round', intervalMs);
     const { tasks, advice } = await readPlan(job);
     advice.map(formatAdvice).forEach(logHourly);
     const obstacle = await runTasks(
       job,
-      tasks.filter((task) => isDue(nameTask(task))),
+      tasks.filter((task) => isDue(nameTask(task)) && (isClean || task.action === 'vacuum')),
       (task) => rest(nameTask(task), restingIntervals * intervalMs),
     );
     if (obstacle !== undefined) logHourly(`work waits, because ${obstacle}`);

@@ -13,8 +13,9 @@ import { scanWal } from './wal.ts';
 export async function scanServer(job: Job, isScheduled: boolean): Promise<0 | 3> {
   if (isScheduled && (await queryServerStatus(job.settings.data))?.inRecovery !== true) return 0;
   await lowerPriority(job, getOwnPid());
-  const { damage, skipped } = await runScans(job);
-  job.publish('scan', damage.length === 0 ? undefined : damage.join('; '));
+  const { damage, skipped, isIncomplete } = await runScans(job);
+  if (damage.length > 0 || isIncomplete !== true)
+    job.publish('scan', damage.length === 0 ? undefined : damage.join('; '));
   const verdict = damage.length === 0 ? 'The scan has found no damage.' : 'To do: cfha explain DATA_DAMAGED';
   job.print(
     [...damage.map((one) => `[DATA_DAMAGED] ${one}`), ...skipped.map((one) => `Not tested: ${one}`), verdict]
@@ -36,13 +37,18 @@ async function runScans(job: Job): Promise<ScanResult> {
       (database) => [`the indexes of ${cleanLine(database)}`, () => scanIndexes(job, database)] as const,
     ),
   ];
-  const all = { damage: [] as string[], skipped: [] as string[] };
+  const all = { damage: [] as string[], skipped: [] as string[], isIncomplete: false };
   for (const [object, run] of steps) {
     job.progress(`reading ${object}`);
-    const { damage, skipped } = await run().catch((error: unknown): ScanResult => {
+    const {
+      damage,
+      skipped,
+      isIncomplete = false,
+    } = await run().catch((error: unknown): ScanResult => {
       if (all.damage.length === 0) throw error;
       return { damage: [], skipped: [`${object}: ${describeError(error)}`] };
     });
+    all.isIncomplete ||= isIncomplete;
     all.damage.push(...damage);
     all.skipped.push(...skipped);
   }

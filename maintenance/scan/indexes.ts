@@ -11,8 +11,8 @@ const extensionSql = `select nspname, pg_backend_pid() as pid from pg_extension,
 const indexesSql = `select c.oid, c.oid::regclass::text as name from pg_index, pg_class c, pg_am a
  where c.oid = indexrelid and a.oid = relam and amname = 'btree' and relkind = 'i' and relpersistence = 'p' and indisvalid order by relpages`;
 
-/** data_corrupted and index_corrupted. */
-const damageStates: readonly unknown[] = ['XX001', 'XX002'];
+/** data_corrupted, index_corrupted, io_error and undefined_file. */
+const damageStates: readonly unknown[] = ['XX001', 'XX002', '58030', '58P01'];
 
 export function scanIndexes(job: Job, database: string): Promise<ScanResult> {
   const { data } = job.settings;
@@ -45,6 +45,6 @@ export function scanIndexes(job: Job, database: string): Promise<ScanResult> {
       });
       job.signal.removeEventListener('abort', cancel);
     }
-    return found;
+    return { ...found, isIncomplete: found.skipped.length > 0 };
   });
 }

@@ -4,9 +4,15 @@ import type { Job } from '../../lib/jobs/job.ts';
 import { locateProgram, readLastLines, tryProgram } from '../../lib/jobs/programs.ts';
 import { listConnectionOptions, queryServer, withSession } from '../../lib/jobs/server.ts';
 import { readText, requireRow } from '../../lib/postgres/client/row.ts';
+import { discardedLabel } from '../../lib/postgres/data/base-backup.ts';
 
 /** `damage`: one sentence for each damaged object. `skipped`: what this server cannot test, with the remedy. */
-export type ScanResult = { readonly damage: readonly string[]; readonly skipped: readonly string[] };
+export type ScanResult = {
+  readonly damage: readonly string[];
+  readonly skipped: readonly string[];
+  /** True if an error has prevented a test. */
+  readonly isIncomplete?: boolean;
+};
 
 const maxNamedFiles = 20;
 
@@ -37,7 +43,7 @@ export async function scanPages(job: Job, rateMb: number): Promise<ScanResult> {
       '--checkpoint=fast',
       `--max-rate=${rateMb}M`,
       '--progress',
-      '--label=cfha scan',
+      `--label=${discardedLabel}`,
     ],
   ]);
   const failures = result.stderr.matchAll(/(?:checksum verification failed in|could not read) file "\.\/([^"]+)"/g);
