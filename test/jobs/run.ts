@@ -3,5 +3,6 @@ import { onTestbed } from '../suite/on-testbed.ts';
 import { runSuite } from '../suite/suite.ts';
 import { backupCase } from './backups.ts';
 import { poolerCase } from './poolers.ts';
+import { plugCase } from './plug.ts';
 
-await runSuite({ cases: [backupCase, poolerCase], play: onTestbed() });
+await runSuite({ cases: [backupCase, poolerCase, plugCase], play: onTestbed() });

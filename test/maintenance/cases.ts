@@ -15,10 +15,10 @@ import { sql, stop, type Instance } from '../rejoin/instance.ts';
 import { expect } from '../scenarios/waiting.ts';
 import { say, type Case } from '../suite/case.ts';
 
-const invalidSql = "select string_agg(indexrelid::regclass::text, ' ') from pg_index where not indisvalid";
+export const invalidSql = "select string_agg(indexrelid::regclass::text, ' ') from pg_index where not indisvalid";
 
 /** A rebuild of the index waits while the sequence `brake` is at 2. */
-const bloatSql = `create sequence brake;
+export const bloatSql = `create sequence brake;
  create function braked(n int) returns int immutable language plpgsql as
  'begin while n = 10 and (select last_value from public.brake) = 2 loop perform pg_sleep(0.05); end loop; return n; end';
  create table queue (id int); create index "queue; x" on queue (braked(id)); insert into queue select generate_series(1, 20000);

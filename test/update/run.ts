@@ -1,8 +1,8 @@
-// cfha update on the testbed, while a client writes. The nodes have PostgreSQL 15, and get the programs of 17 from this machine.
+// cfha update on the testbed, while a client writes. The nodes have PostgreSQL 15, and get the programs of other versions from this machine.
 import { dirname } from 'node:path';
 import { shell } from '../endings/words.ts';
-import { applyRegionFile, runKilledAtEveryStep, untilPrimary, withArchive } from '../jobs/stage.ts';
-import { ensureInstallation } from '../postgres/installations.ts';
+import { applyRegionFile, runKilledAtEveryStep, runUntil, untilPrimary, withArchive } from '../jobs/stage.ts';
+import { ensureInstallation, type MajorVersion } from '../postgres/installations.ts';
 import { sqlOn } from '../scenarios/several.ts';
 import { withRegionFile, type Stage } from '../scenarios/stage.ts';
 import { untilMoreRows } from '../scenarios/survived.ts';
@@ -44,14 +44,14 @@ async function updateNodes(stage: Stage): Promise<void> {
   expect((await untilPrimary(stage)) !== primary, 'the roles are not exchanged');
 }
 
-async function installVersion17(stage: Stage): Promise<void> {
-  const prefix = dirname(await ensureInstallation(17, stage.say));
-  const unpack = `tar -xP; [ -e /usr/lib/postgresql/17 ] || ln -s ${prefix} /usr/lib/postgresql/17`;
+async function installVersion(stage: Stage, major: MajorVersion): Promise<void> {
+  const prefix = dirname(await ensureInstallation(major, stage.say));
+  const unpack = `tar -xP; [ -e /usr/lib/postgresql/${major} ] || ln -s ${prefix} /usr/lib/postgresql/${major}`;
   for (const node of stage.nodes)
     await shell(
       stage,
       'admin',
-      `tar -cP --ignore-failed-read ${prefix} /usr/share/postgresql/17 | ssh -i ${stage.testbed.layout.key} root@${addressOf(node)} '${unpack}'`,
+      `tar -cP --ignore-failed-read ${prefix} /usr/share/postgresql/${major} | ssh -i ${stage.testbed.layout.key} root@${addressOf(node)} '${unpack}'`,
     );
 }
 
@@ -69,7 +69,7 @@ async function upgradeMajor(old: Stage): Promise<void> {
     expect(found === state, `version and rows: ${found}, not ${state}`);
   };
   await expectRefusal(/17 is not installed/);
-  await installVersion17(stage);
+  await installVersion(stage, 17);
   await sql('create table rows as select 1; create table breaks (rights aclitem)');
   await expectRefusal(/breaks\.rights/);
   await sql('drop table breaks');
@@ -86,10 +86,33 @@ async function upgradeMajor(old: Stage): Promise<void> {
 }
 
 /** The programs of conda-forge have another default for the socket. */
-const pinVersion = (text: string): string =>
+const pinVersion = (text: string, major: MajorVersion): string =>
   text
-    .replace('postgres:\n', '$&  version: 15\n')
+    .replace('postgres:\n', `$&  version: ${major}\n`)
     .replace('parameters: {}', 'parameters: { socketdir: /var/run/postgresql }');
+
+/** A row of this table fills a page of 8 kB, and needs little WAL. */
+const largeTableSql =
+  "create table large with (fillfactor = 10) as select n, repeat('x', 500) from generate_series(1, 655360) n";
+
+async function upgradeTwice(plain: Stage): Promise<void> {
+  for (const major of [13, 17] as const) await installVersion(plain, major);
+  await applyRegionFile(plain, pinVersion(plain.region.text, 13));
+  const sql = async (text: string) => sqlOn(plain, await untilPrimary(plain), text);
+  await sql(largeTableSql);
+  for (const major of [15, 17] as const) {
+    const { cfha, region } = withRegionFile(plain, 'new.yaml', pinVersion(plain.region.text, major));
+    await whileWriting(plain, async () => {
+      const { code, output } = await runUntil(plain, ['update', region.path, '--yes'], () => false);
+      expect(code === 0, output);
+    });
+    await plain.must('admin', [cfha, 'update', region.path, '--accept', '--yes']);
+    const found = await sql(
+      "select current_setting('server_version'), pg_size_pretty(pg_relation_size('large')), count(*) from large",
+    );
+    expect(found.startsWith(`${major}.`) && found.endsWith('|5120 MB|655360'), found);
+  }
+}
 
 const cases: readonly RegionCase[] = [
   {
@@ -104,8 +127,9 @@ const cases: readonly RegionCase[] = [
       from: 'bootstrapped',
       name: 'major: the dry run names what breaks; the upgrade and its way back are killed at every step',
     },
-    play: (stage) => withArchive(stage, `${pinVersion(stage.region.text)}backup: {}\n`, upgradeMajor),
+    play: (stage) => withArchive(stage, `${pinVersion(stage.region.text, 15)}backup: {}\n`, upgradeMajor),
   },
+  { core: false, from: 'bare', name: 'large: 5 GB go from 13 to 15 to 17 without a loss', play: upgradeTwice },
 ];
 
 await runSuite({ cases, play: onTestbed() });
