@@ -14,16 +14,19 @@ export async function scanServer(job: Job, isScheduled: boolean): Promise<0 | 3>
   if (isScheduled && (await queryServerStatus(job.settings.data))?.inRecovery !== true) return 0;
   await lowerPriority(job, getOwnPid());
   const { damage, skipped, isIncomplete } = await runScans(job);
-  if (damage.length > 0 || isIncomplete !== true)
-    job.publish('scan', damage.length === 0 ? undefined : damage.join('; '));
-  const verdict = damage.length === 0 ? 'The scan has found no damage.' : 'To do: cfha explain DATA_DAMAGED';
+  if (damage.length > 0) job.publish('scan', damage.join('; '));
+  else if (isIncomplete !== true) job.publish('scan', undefined);
+  const [code, verdict] =
+    damage.length === 0
+      ? ([0, 'The scan has found no damage.'] as const)
+      : ([3, 'To do: cfha explain DATA_DAMAGED'] as const);
   job.print(
     [...damage.map((one) => `[DATA_DAMAGED] ${one}`), ...skipped.map((one) => `Not tested: ${one}`), verdict]
       .map((line) => cleanLine(line))
       .join('\n'),
     { damage, skipped },
   );
-  return damage.length === 0 ? 0 : 3;
+  return code;
 }
 
 /** Throws if a step fails before any damage is found: half a scan must not clear an earlier finding. */

@@ -81,6 +81,12 @@ export const diagnosisSteps: readonly DiagnosisStep[] = [
     command: 'cfha rejoin NODE',
   },
   {
+    section: 'C.4',
+    says: 'no scan has found damaged data',
+    codes: ['DATA_DAMAGED'],
+    command: 'cfha scan, on NODE',
+  },
+  {
     section: 'C.5',
     says: 'the cluster has quorum, and every node can be fenced',
     codes: ['QUORUM_NOW', 'QUORUM_LOST', 'FENCING_ENABLED', 'FENCING_EVERY_NODE', 'FENCING_DEVICE', 'FENCING_ANSWERS', 'FENCING_OFF', 'FENCE_DEVICE_MISSING', 'FENCE_DEVICE_FAILED', 'FENCE_PROOF_FAILED', 'FENCING_FAILED'],

@@ -26,8 +26,8 @@ describe('/metrics', () => {
   it('has a value for everything that a healthy region knows', () => {
     const all = [primaryState, standbyState].map((state) => formatMetrics(findingWith(state, { record }))).join('');
     const missing = Object.keys(metrics).filter((name) => !all.includes(`# TYPE ${name} `));
-    // This region has no past, no feed and no certificate.
-    expect(missing.filter((name) => !/^cfha_(feed|fencing_last|fence_proof|failover_last|rejoin|certificate)_/.test(name))).toEqual([]);
+    // This region has no past, no feed, no backup and no certificate.
+    expect(missing.filter((name) => !/^cfha_(feed|backup|fencing_last|fence_proof|failover_last|rejoin|certificate)_/.test(name))).toEqual([]);
   });
 
   it('has no label whose value changes at a failover', () => {
