@@ -6,6 +6,9 @@
  */
 export const prefetchVariableName = 'CFPGSQL_ASKED';
 
+/** The notifications at which the agent does nothing. Clients wait for two of them in a failover, so the script ends at once. */
+const ignoredNotifications = ['pre-start', 'pre-stop', 'pre-demote'] as const;
+
 /**
  * Returns the resource agent as a bash script, which replaces itself by the executable with the agent's name. For a recurring monitor it
  * first starts the CIB query (cibadmin(8), this node's copy), which takes half as long as the start of the executable. A link to the
@@ -14,6 +17,9 @@ export const prefetchVariableName = 'CFPGSQL_ASKED';
 export function buildLauncherScript(executable: string): string {
   return `#!/bin/bash
 # The resource agent ocf:custom:cfpgsql is ${executable}, called by this name.
+case $1/$OCF_RESKEY_CRM_meta_notify_type-$OCF_RESKEY_CRM_meta_notify_operation in
+  ${ignoredNotifications.map((name) => `notify/${name}`).join(' | ')}) exit 0 ;;
+esac
 # For a recurring monitor of a replicated database, cibadmin reads the CIB while the executable starts. cibadmin gets none of the resource's
 # parameters, which may include a password.
 if [[ $1 == monitor && \${OCF_RESKEY_CRM_meta_interval:-0} != 0 && $OCF_RESKEY_rep_mode == *sync ]]; then

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { spawnSync } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
+import { notificationRules } from '../../../agent/rules/notify.ts';
 import { prefetchVariableName, buildLauncherScript } from '../../../meta/launcher.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'launcher-'));
@@ -23,11 +24,14 @@ beforeAll(() => {
 });
 afterAll(() => rmSync(folder, { recursive: true }));
 
-function called(action: string, { interval = '4000', mode = 'async' } = {}) {
+function called(action: string, { interval = '4000', mode = 'async', notification = '' } = {}) {
+  const [type, operation] = notification.split('-');
   const env = {
     PATH: `${folder}:/usr/bin:/bin`,
     HA_SBIN_DIR: '/usr/sbin',
     OCF_RESKEY_CRM_meta_interval: interval,
+    OCF_RESKEY_CRM_meta_notify_type: type,
+    OCF_RESKEY_CRM_meta_notify_operation: operation,
     OCF_RESKEY_rep_mode: mode,
     OCF_RESKEY_monitor_password: 'secret',
   };
@@ -36,6 +40,14 @@ function called(action: string, { interval = '4000', mode = 'async' } = {}) {
 }
 
 describe('the launcher', () => {
+  it.each(Object.entries(notificationRules))(
+    'starts the executable for %s only if its rule does something',
+    (notification, rule) => {
+      const { pid, stdout, status } = called('notify', { notification });
+      expect([status, stdout]).toEqual([0, rule.name === 'doNothing' ? '' : `${pid} args notify\n`]);
+    },
+  );
+
   it('becomes the executable, and asks the cluster before the steady monitor, without the parameters', () => {
     const { pid, stdout, stderr } = called('monitor');
     expect(stdout).toBe(`${pid} args monitor\nasked --query --local by ${pid} with  of /usr/sbin\n`);
