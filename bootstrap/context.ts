@@ -25,7 +25,7 @@ import { listTlsFiles } from './files/tls.ts';
 import type { Certificates } from './certificates/certificate.ts';
 import { usesTls, type RegionSpec } from './region-file/schema.ts';
 import { listMonitoringFiles } from './files/monitoring.ts';
-import { listJobFiles, listPoolerFiles } from './files/jobs.ts';
+import { listJobFiles, listPoolerFiles, listWatcherFiles } from './files/jobs.ts';
 
 export type WantedFile = FileDestination & {
   readonly content: string;
@@ -75,7 +75,7 @@ export type RegionContext = {
   readonly archiveFiles: readonly WantedFile[];
   /** The settings of the recorder; none without `monitoring` in the region file. */
   readonly monitoringFiles: readonly WantedFile[];
-  /** The settings and units of backup, maintenance and scan, and the list of poolers. */
+  /** The settings and units of backup, maintenance, scan and the watcher, and the list of poolers. */
   readonly jobFiles: readonly WantedFile[];
 };
 
@@ -135,9 +135,11 @@ export function buildRegionContext({ certificates = {}, ...given }: ContextParts
     certificateFiles: listCertificateFiles(given, certificates),
     archiveFiles: listArchiveFiles(spec, layout).map(addHash),
     monitoringFiles: listMonitoringFiles(spec, given.executable.sha256).map(addHash),
-    jobFiles: [...listJobFiles(spec, layout, given.executable.sha256), ...listPoolerFiles(spec, passwords.poolers)].map(
-      addHash,
-    ),
+    jobFiles: [
+      ...listJobFiles(spec, layout, given.executable.sha256),
+      ...listWatcherFiles(spec, given.executable.sha256),
+      ...listPoolerFiles(spec, passwords.poolers),
+    ].map(addHash),
     firewallFiles: listFirewallFiles(spec),
     routeFiles: Object.fromEntries(spec.nodes.map((node) => [node.name, listRouteFiles(node).map(addHash)])),
     logFiles: listLogrotateFiles(spec, layout).map(addHash),

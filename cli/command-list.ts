@@ -26,6 +26,7 @@ import { addSwitchover } from './commands/switchover.ts';
 import { addUnlock } from './commands/unlock.ts';
 import { addUnstandby } from './commands/unstandby.ts';
 import { addVerify } from './commands/verify.ts';
+import { addWatcher } from './commands/watcher.ts';
 import { addWal } from './commands/wal/index.ts';
 import { addSites } from './commands/sites/index.ts';
 import { addBackup } from './commands/backup/index.ts';
@@ -53,5 +54,5 @@ export const commands = [
   ],
   ...[addRestart, addPause, addResume],
   ...[addBackup, addMaintenance, addScan, addUpdate],
-  ...[addWal, addServe, addLb, addFeed, addSites],
+  ...[addWal, addServe, addWatcher, addLb, addFeed, addSites],
 ] as const;

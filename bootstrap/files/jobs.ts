@@ -1,18 +1,26 @@
-// The settings and systemd units of the keys `backup`, `maintenance`, `scan` and `poolers`. Every node gets them; each job finds its role.
+// The settings and systemd units of the keys `backup`, `maintenance`, `scan`, `poolers` and `cluster.watcher`. Every node gets them; each
+// job finds its role.
 import { buildJobSandbox } from '../../lib/host/unit-sandbox.ts';
 import { jobSettingsFile, type JobSettings } from '../../lib/jobs/settings.ts';
 import { poolersFile, type Poolers } from '../../lib/postgres/client/pooler.ts';
+import { watcherName } from '../../meta/watcher.ts';
 import type { NodeLayout } from '../inventory/node-layout.ts';
 import { executablePath } from '../inventory/paths.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
 import { findWalArchive } from './wal-archive.ts';
+import { formatWatcherService } from './watcher.ts';
 
 /** By the key of the region file: the unit that is enabled, and the results that the job publishes. */
 export const jobs = [
   { key: 'backup', unit: 'cfha-backup.timer', results: ['backup', 'check', 'proof'] },
   { key: 'maintenance', unit: 'cfha-maintenance.service', results: [] },
   { key: 'scan', unit: 'cfha-scan.timer', results: [] },
+  { key: 'watcher', unit: `${watcherName}.service`, results: [] },
 ] as const;
+
+export function isJobWanted(spec: RegionSpec, { key }: (typeof jobs)[number]): boolean {
+  return key === 'watcher' ? spec.cluster.watcher : spec[key] !== undefined;
+}
 
 export const locateUnit = (name: string): string => `/etc/systemd/system/${name}`;
 
@@ -82,7 +90,7 @@ const describeFile = (path: string, content: string, description: string) => ({
 export function listJobFiles(spec: RegionSpec, layout: NodeLayout, executableHash: string) {
   const calendars = { backup: 'hourly', scan: `${spec.scan?.hour ?? 0}:00` };
   const units = jobs
-    .filter(({ key }) => spec[key] !== undefined)
+    .flatMap((job) => (job.key !== 'watcher' && isJobWanted(spec, job) ? [job] : []))
     .flatMap(({ key, unit }) => [
       describeFile(locateUnit(`cfha-${key}.service`), jobServices[key], `the service of ${key}`),
       ...(key === 'maintenance'
@@ -91,6 +99,11 @@ export function listJobFiles(spec: RegionSpec, layout: NodeLayout, executableHas
     ]);
   const settings = `${JSON.stringify({ ...buildJobSettings(spec, layout), executableHash }, undefined, 2)}\n`;
   return units.length === 0 ? [] : [...units, describeFile(jobSettingsFile, settings, 'the settings of the jobs')];
+}
+
+export function listWatcherFiles({ cluster: { watcher, failover, resources } }: RegionSpec, executableHash: string) {
+  const text = formatWatcherService({ failover, resource: resources.postgresql }, executableHash);
+  return watcher ? [describeFile(locateUnit(`${watcherName}.service`), text, 'the service of the watcher')] : [];
 }
 
 export function listPoolerFiles({ poolers, postgres }: RegionSpec, password: string) {

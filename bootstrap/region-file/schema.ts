@@ -5,7 +5,17 @@ import { isNamedAddress } from './schema/access.ts';
 import { agentSchema } from './schema/agent.ts';
 import { fencingSchema } from './schema/fencing.ts';
 import { address, hostName, network, nodeName, prefix, virtualIp } from '../../lib/config-file/network-values.ts';
-import { filePath, integer, key, mapping, oneOf, password, text, valueList } from '../../lib/config-file/values.ts';
+import {
+  filePath,
+  integer,
+  key,
+  mapping,
+  oneOf,
+  password,
+  text,
+  trueOrFalse,
+  valueList,
+} from '../../lib/config-file/values.ts';
 import { postgresSchema } from './schema/postgres.ts';
 import { resourcesSchema } from './schema/resources.ts';
 import { routeSchema, storageSchema } from './schema/storage.ts';
@@ -106,13 +116,18 @@ export const regionFileSchema = mapping({
     mapping({
       failover: key(
         oneOf(['safe', 'normal', 'fast']).default('normal'),
-        'how long a node may be silent before it is fenced ([failover](bootstrap.md#failover)): with two nodes 6.6 s (safe), 3.6 s (normal) or 1.2 s (fast); three nodes need longer',
+        'how long a node may be silent before it is fenced ([profiles](tuning.md#profiles)): with two nodes 6.6 s (safe), 3.6 s (normal) or 1.2 s (fast); three nodes need longer',
         'normal',
       ),
       token: key(
         integer(1000, 300_000).optional(),
         'Corosync’s token timeout in milliseconds, for nodes that stand still longer, as virtual machines do during a snapshot',
         '3000; 1000 with `failover: fast`',
+      ),
+      watcher: key(
+        trueOrFalse.default(true),
+        'the [watcher](tuning.md#the-watcher) reports a dead postmaster at once; unless `failover` is safe, it also ends a frozen primary, and skips the fencing delay for a machine that is off',
+        'true',
       ),
       stickiness: key(
         integer(0, 1_000_000).default(100),

@@ -74,6 +74,16 @@ export function buildReaderSandbox(runtimeDirectory: string): string {
   ]);
 }
 
+/** Returns the directives for the watcher, which reads the cluster as root, and inspects and kills processes of PostgreSQL's user. */
+export function buildWatcherSandbox(): string {
+  return joinLines([
+    'CapabilityBoundingSet=CAP_SETUID CAP_SETGID CAP_DAC_OVERRIDE CAP_KILL CAP_SYS_PTRACE',
+    'ProtectSystem=strict',
+    'ProtectHome=read-only',
+    ...commonDirectives,
+  ]);
+}
+
 /** Returns the directives for a job, which reads the cluster as root and then becomes PostgreSQL's user. */
 export function buildJobSandbox(): string {
   return joinLines([

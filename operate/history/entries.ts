@@ -2,6 +2,7 @@
 import { reasons } from '../../agent/reasons.ts';
 import { sameHistoryStart } from '../../agent/rules/rejoin/divergence.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
+import { reportedFailure } from '../../meta/watcher.ts';
 import type { LoggedEvent } from './signs.ts';
 
 export type PhaseName = 'last write' | 'noticed' | 'membership' | 'fenced' | 'demoted' | 'promoted' | 'address';
@@ -174,7 +175,7 @@ function describeEnd(sign: LoggedEvent, from: string): Pick<Trigger, 'isPlanned'
     case 'failed':
       return {
         isPlanned: false,
-        cause: `PostgreSQL failed on ${from} (${sign.operation}): ${sign.because ?? 'see its log'}`,
+        cause: `PostgreSQL failed on ${from} (${sign.operation}): ${sign.operation === 'asyncmon' ? reportedFailure : (sign.because ?? 'see its log')}`,
       };
     case 'shut down':
       return { isPlanned: true, cause: `Pacemaker was stopped on ${from}` };

@@ -1,7 +1,6 @@
 // cfha status --record, the unit cfha-status.service: writes the status for the endpoint, saves the history, tests fencing and sends events.
 // Each task has a loop of its own, so a slow one delays no other. Pacemaker waits for none of them. docs/decisions/0025.
 import { hostname } from 'node:os';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { isDirectory, readText, replaceFile } from '../../lib/host/files/disk.ts';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
@@ -9,6 +8,7 @@ import { getOwnIdentity } from '../../lib/host/identity.ts';
 import { UnreadableAnswer, type Exec } from '../../lib/host/processes/exec.ts';
 import { waitForStopSignal } from '../../lib/host/processes/signals.ts';
 import { spawnExec } from '../../lib/host/processes/spawn.ts';
+import { repeatTask } from '../../lib/host/task-loop.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import { readLocalName } from '../../lib/pacemaker/attributes.ts';
 import { buildRegionView, primaryOf } from '../../lib/pacemaker/cib/region-view.ts';
@@ -71,7 +71,10 @@ export async function recordStatusCommand(resource: string | undefined, { out, e
   };
   const stopped = new AbortController();
   const repeat = (task: () => Promise<void>, selectPause = () => intervalMs) =>
-    repeatTask(task, selectPause, { err, signal: stopped.signal });
+    repeatTask(task, selectPause, {
+      log: (problem) => err(`cfha status: ${cleanLine(problem)}\n`),
+      signal: stopped.signal,
+    });
   await Promise.all([
     repeat(recordStatus, () =>
       'region' in findings.present && !findings.present.region.writable ? changeIntervalMs : intervalMs,
@@ -82,23 +85,6 @@ export async function recordStatusCommand(resource: string | undefined, { out, e
     waitForStopSignal().then(() => stopped.abort()),
   ]);
   return 0;
-}
-
-/** An error is logged once and ends no task: a full disk must not stop the event that reports it. */
-async function repeatTask(
-  task: () => Promise<void>,
-  selectPause: () => number,
-  { err, signal }: Pick<Output, 'err'> & { signal: AbortSignal },
-): Promise<void> {
-  for (let last = ''; !signal.aborted;) {
-    const problem = await task().then(
-      () => '',
-      (error: unknown) => (error instanceof Error ? error.message : String(error)),
-    );
-    if (problem !== '' && problem !== last) err(`cfha status: ${cleanLine(problem)}\n`);
-    last = problem;
-    await sleep(selectPause(), undefined, { signal }).catch(() => undefined);
-  }
 }
 
 function readCorosync() {

@@ -64,10 +64,10 @@ export async function proveFencing(
   let longestMs = 0;
   for (const query of queries) {
     const beganMs = monotonicMs();
-    const problem = await queryPower(query, exec);
+    const { power, problem = 'this machine is off' } = await queryPower(query, exec);
     if (!mayQuery()) return undefined;
     longestMs = Math.max(longestMs, Math.round(monotonicMs() - beganMs));
-    if (problem === undefined) continue;
+    if (power === 'on') continue;
     const { device, node, plug } = query;
     const says = `the fence device ${device.id} does not report ${node} (${plug}) as on`;
     // The endpoint publishes the result, so only the journal gets the output of the agent.
@@ -77,17 +77,22 @@ export async function proveFencing(
   return { atMs: timeOfDayMs(), longestMs, failures: [] };
 }
 
-/** Returns undefined if the machine is on. */
-async function queryPower({ device, plug }: PowerQuery, exec: Exec): Promise<string | undefined> {
+/** Returns the power of a machine, or the problem of the query. */
+export async function queryPower(
+  { device, plug }: PowerQuery,
+  exec: Exec,
+): Promise<{ power?: 'on' | 'off'; problem?: string }> {
   const { code, stderr, failure } = await exec({
     argv: runInOwnUnitArgv([device.agent.replace('stonith:', '')], limitSeconds),
     input: formatFenceOptions(device, plug, 'status'),
     timeoutMs: (limitSeconds + 10) * 1000,
   });
-  if (code === 0) return undefined;
-  if (code === 2) return 'this machine is off';
+  if (code === 0) return { power: 'on' };
+  if (code === 2) return { power: 'off' };
   const secrets = Object.entries(device.attributes).flatMap(([name, value]) =>
     new RegExp(secretName, 'i').test(name) ? [value] : [],
   );
-  return failure ?? cleanLine(maskSecrets(stderr.trim().split('\n').at(-1) ?? '', secrets) || 'no answer', 200);
+  return {
+    problem: failure ?? cleanLine(maskSecrets(stderr.trim().split('\n').at(-1) ?? '', secrets) || 'no answer', 200),
+  };
 }

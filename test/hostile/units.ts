@@ -7,6 +7,7 @@ import { pruneServiceFile, formatPruneService } from '../../bootstrap/files/wal-
 import { unitFile, buildServeUnit, buildStatusUnit, statusUnitFile } from '../../health/systemd-unit.ts';
 import { listPossibleHostFiles } from '../../sites/rules/host-files.ts';
 import { expectThat, type Case } from './server/case.ts';
+import { formatWatcherService } from '../../bootstrap/files/watcher.ts';
 import { jobServices } from '../../bootstrap/files/jobs.ts';
 
 type Unit = Readonly<{ path: string; text: string }>;
@@ -17,6 +18,7 @@ const units: readonly Unit[] = [
   { path: unitFile, text: buildServeUnit({ user: 'postgres', argv: [executable, 'serve'] }) },
   { path: statusUnitFile, text: buildStatusUnit(executable) },
   { path: pruneServiceFile, text: formatPruneService('/var/lib/pgsql/archive') },
+  { path: 'cfha-watcher.service', text: formatWatcherService({ failover: 'normal', resource: 'postgresql' }, '') },
   ...Object.entries(jobServices).map(([job, text]) => ({ path: `cfha-${job}.service`, text })),
   ...listPossibleHostFiles({ cfha: executable, service: 'postgresql' }).filter(({ path }) => path.endsWith('.service')),
 ];

@@ -2,7 +2,7 @@
 import { writeAttributeArgv } from '../../../lib/pacemaker/attributes.ts';
 import { buildJobAttributeName } from '../../../meta/job-results.ts';
 import type { RegionContext } from '../../context.ts';
-import { jobFilePaths, jobs, locateUnit } from '../../files/jobs.ts';
+import { isJobWanted, jobFilePaths, jobs, locateUnit } from '../../files/jobs.ts';
 import { getHostFacts, type HostFacts } from '../../look/facts.ts';
 import type { Command, Goal } from '../goal.ts';
 import { isFileUpToDate, listMissingOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
@@ -11,14 +11,14 @@ export function jobsInstalled(context: RegionContext): Goal {
   const all = listNodeNames(context);
   return {
     id: 'nodes/jobs',
-    title: 'backup, maintenance, scan and poolers are on all nodes as in the region file',
+    title: 'watcher, backup, maintenance, scan and poolers are on all nodes as in the region file',
     lacks: (facts) => listMissingOnNodes(all, facts, (host) => listDifferences(context, host)),
     commands: (facts) => all.flatMap((on) => listCommands(context, getHostFacts(facts, on), on)),
   };
 }
 
 const listWantedUnits = ({ spec }: RegionContext): readonly string[] =>
-  jobs.filter(({ key }) => spec[key] !== undefined).map(({ unit }) => unit);
+  jobs.filter((job) => isJobWanted(spec, job)).map(({ unit }) => unit);
 const listOutdated = ({ jobFiles }: RegionContext, host: HostFacts) =>
   jobFiles.filter((file) => !isFileUpToDate(file, host));
 const listSurplus = ({ jobFiles }: RegionContext, { files }: HostFacts) =>
@@ -39,7 +39,7 @@ function listCommands(context: RegionContext, host: HostFacts, on: string): read
   if (listDifferences(context, host).length === 0) return [];
   const present = jobs.filter(({ unit }) => host.files[locateUnit(unit)] !== undefined);
   const results = present
-    .flatMap((job) => (context.spec[job.key] === undefined ? job.results : []))
+    .flatMap((job) => (isJobWanted(context.spec, job) ? [] : job.results))
     .map(buildJobAttributeName);
   const describe = (summary: string, run: Command['run']): Command => ({ on, summary, run });
   return [

@@ -41,7 +41,13 @@ export function startLineReader(argv: Argv): LineReader {
   };
 }
 
+/** Returns the lines of a program's output, until it ends or the signal is aborted. Throws if the program fails. */
+export function followLines([file, ...args]: Argv, cancelSignal: AbortSignal): AsyncIterable<string> {
+  return execa(file, args, { extendEnv: false, env, cwd: '/', stdin: 'ignore', buffer: false, cancelSignal });
+}
+
+const env = { PATH: programPath, LC_ALL: 'C' };
+
 function startWithPipe([file, ...args]: Argv) {
-  const env = { PATH: programPath, LC_ALL: 'C' };
   return execa(file, args, { reject: false, detached: true, extendEnv: false, env, cwd: '/', stdin: 'pipe' });
 }

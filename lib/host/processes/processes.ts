@@ -15,11 +15,24 @@ export function findProcess(pid: number): Process | undefined {
  * parentheses, so the fields are counted from the last parenthesis.
  */
 export function parseProcessStat(pid: number, text: string): Process | undefined {
-  const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');
+  const fields = splitProcessStat(text);
   const [state, parent, startTicks] = [fields[0], Number(fields[1]), fields[19]];
   return startTicks === undefined || state === 'Z' || state === 'X' || !Number.isInteger(parent)
     ? undefined
     : { pid, parent, startTicks };
+}
+
+const splitProcessStat = (text: string): readonly string[] => text.slice(text.lastIndexOf(')') + 2).split(' ');
+
+/** Returns the letter of a process's state, such as T for one that a signal has stopped; undefined if it has ended. */
+export function readProcessState({ pid, startTicks }: Process): string | undefined {
+  const text = readOrUndefined(() => readFileSync(`/proc/${pid}/stat`, 'utf8')) ?? '';
+  return parseProcessStat(pid, text)?.startTicks === startTicks ? splitProcessStat(text)[0] : undefined;
+}
+
+/** Returns true if root runs a program that was called by this name. */
+export function isProgramRunning(name: string): boolean {
+  return listPids().some((pid) => basename(readArguments(pid)[0] ?? '') === name && isUserProcess(pid, 0));
 }
 
 /** Returns true while this process runs. A later one with the same pid does not count. */

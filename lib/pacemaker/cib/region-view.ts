@@ -1,6 +1,7 @@
 // Reads the state of a region for the administrator's commands, from one CIB and for one PostgreSQL resource. Pure.
 import { isSameNode } from '../node-name.ts';
 import { attributes, type AttributeKey } from '../../../meta/attributes.ts';
+import { reportedFailure } from '../../../meta/watcher.ts';
 import { UnreadableAnswer, type Result } from '../../host/processes/exec.ts';
 import { children, descendants, getElementId, readNvpairs, type Element, type Values } from './element.ts';
 import {
@@ -167,13 +168,14 @@ function buildNodeView(node: ClusterNode, states: readonly Element[], resource: 
   const { name, online, role, attributes: of } = node;
   const state = states.find((one) => isSameNode(one.attributes['uname'] ?? '', name));
   const all = { ...of.forever, ...of.reboot };
+  const reason = findLastExitReason(state, resource);
   return {
     ...{ name, online, role, attributes: all },
     ...(state === undefined ? {} : { corosyncId: getElementId(state) }),
     ...(!online && node.expected === 'member' ? { lost: true } : {}),
     standby: isTrue(all['standby']),
     failures: sumFailCounts(of.reboot, resource),
-    reason: findLastExitReason(state, resource),
+    reason: reason === 'Simulated failure' ? reportedFailure : reason,
     failing: hasFailed(state, resource, ['0', '7', '8']),
     failedAt: findLastFailureTime(of.reboot, resource),
     pendingOperation: findPendingOperation(state, resource),

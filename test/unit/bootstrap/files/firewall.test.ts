@@ -55,9 +55,9 @@ describe('the firewall', () => {
   it('that is not asked for is left alone', async () => {
     const hosts = new PretendHosts(aContext());
     await reachGoals(listGoals(aContext()), hosts.facts, hosts);
-    expect(hosts.story.filter((line) => /rules|systemd/.test(line)).filter((line) => !line.includes('access'))).toEqual(
-      [],
-    );
+    expect(
+      hosts.story.filter((line) => /rules|systemd/.test(line)).filter((line) => !/access|watcher/.test(line)),
+    ).toEqual([]);
   });
 
   it('that is asked for may be closed before', () => {

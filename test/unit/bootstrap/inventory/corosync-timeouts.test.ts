@@ -37,7 +37,11 @@ describe('Corosync’s timeouts', () => {
     hosts.story.length = 0;
     const fast = aContext(specWith({ failover: 'fast' }));
     expect(await reachGoals(listGoals(fast), hosts.facts, hosts)).toMatchObject({ ended: 'done' });
-    expect(hosts.story).toEqual(['db1: change Corosync’s timeouts']);
+    expect(hosts.story.filter((line) => !line.includes('cfha-watcher'))).toEqual(['db1: change Corosync’s timeouts']);
+    expect(fast.jobFiles.map(({ content }) => content).join()).toContain('watcher --resource=postgresql\n');
+    expect(safe.jobFiles.map(({ content }) => content).join()).toContain(
+      'watcher --resource=postgresql --report-only\n',
+    );
     expect(hosts.facts.hosts['db2']?.corosync).toMatchObject({ token: 1000, consensus: 200 });
     await reachGoals(listGoals(safe), hosts.facts, hosts);
     expect(hosts.facts.hosts['db2']?.corosync).not.toHaveProperty('consensus');

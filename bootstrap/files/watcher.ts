@@ -1,0 +1,26 @@
+// The systemd unit of the key `cluster.watcher`.
+import { buildWatcherSandbox } from '../../lib/host/unit-sandbox.ts';
+import { executablePath } from '../inventory/paths.ts';
+import type { RegionSpec } from '../region-file/schema.ts';
+
+type WatcherValues = Pick<RegionSpec['cluster'], 'failover'> & { readonly resource: string };
+
+/** The unit also has the hash of cfha, so that a new executable restarts the service. */
+export function formatWatcherService({ failover, resource }: WatcherValues, executableHash: string): string {
+  return `# cfha ${executableHash}
+[Unit]
+Description=cfha watcher, which starts a failover without waiting for a monitor
+After=pacemaker.service
+StartLimitIntervalSec=0
+
+[Service]
+ExecStart=${executablePath} watcher --resource=${resource}${failover === 'safe' ? ' --report-only' : ''}
+Restart=always
+RestartSec=3
+TimeoutStopSec=5
+SuccessExitStatus=130
+${buildWatcherSandbox()}
+[Install]
+WantedBy=multi-user.target
+`;
+}

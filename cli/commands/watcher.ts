@@ -1,0 +1,29 @@
+// cfha watcher
+import type { Argv } from 'yargs';
+import type { CommandContext } from '../context.ts';
+import { formatExitCodes } from '../help.ts';
+
+export function addWatcher(program: Argv, { output, exitWith }: CommandContext): Argv {
+  return program.command(
+    'watcher',
+    'Start a failover at once if the primary dies or freezes, or its machine is off: the unit cfha-watcher.service',
+    (command) =>
+      command
+        .option('resource', {
+          type: 'string',
+          requiresArg: true,
+          describe: 'The id of the PostgreSQL resource, if the cluster has several',
+        })
+        .option('report-only', {
+          type: 'boolean',
+          default: false,
+          describe: 'Only report a dead postmaster; kill no frozen server, and fence no node',
+        })
+        .example('$0 watcher', 'as root on each node; cfha bootstrap installs the unit')
+        .epilogue(formatExitCodes({ 0: 'ended by a signal', 1: 'not run as root' })),
+    async ({ resource, reportOnly }) => {
+      const { runWatcher } = await import('../../operate/watcher/command.ts');
+      exitWith(await runWatcher({ resource, reportOnly }, output));
+    },
+  );
+}

@@ -1,0 +1,19 @@
+// Repeats the task of a service.
+import { setTimeout as sleep } from 'node:timers/promises';
+
+/** Runs a task until the signal is aborted. An error is logged once and ends no task: a full disk must not stop the event that reports it. */
+export async function repeatTask(
+  task: () => Promise<void>,
+  selectPauseMs: () => number,
+  { log, signal }: { readonly log: (problem: string) => void; readonly signal: AbortSignal },
+): Promise<void> {
+  for (let last = ''; !signal.aborted;) {
+    const problem = await task().then(
+      () => '',
+      (error: unknown) => (signal.aborted ? '' : error instanceof Error ? error.message : String(error)),
+    );
+    if (problem !== '' && problem !== last) log(problem);
+    last = problem;
+    await sleep(selectPauseMs(), undefined, { signal }).catch(() => undefined);
+  }
+}

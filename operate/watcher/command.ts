@@ -1,0 +1,35 @@
+// cfha watcher, the unit cfha-watcher.service: starts a failover some seconds before a monitor or a fencing delay would. docs/tuning.md.
+import { cleanLine } from '../../lib/host/foreign-text.ts';
+import { getOwnIdentity } from '../../lib/host/identity.ts';
+import { waitForStopSignal } from '../../lib/host/processes/signals.ts';
+import { spawnExec } from '../../lib/host/processes/spawn.ts';
+import { repeatTask } from '../../lib/host/task-loop.ts';
+import type { Output } from '../../lib/host/terminal.ts';
+import { watchPeer } from './peer.ts';
+import { watchPostmaster } from './postmaster.ts';
+import { createRegionReader } from './region.ts';
+
+/** `reportOnly`: the watcher neither kills nor fences. */
+export type WatcherOptions = { readonly resource: string | undefined; readonly reportOnly: boolean };
+
+const retryMs = 3000;
+
+/** Works until a signal ends the process. Exit code 0: ended by a signal; 1: not root. */
+export async function runWatcher({ resource, reportOnly }: WatcherOptions, { out, err }: Output): Promise<0 | 1> {
+  if (getOwnIdentity().uid !== 0) {
+    err('cfha watcher: only root can report to Pacemaker; see systemctl status cfha-watcher\n');
+    return 1;
+  }
+  const exec = spawnExec();
+  const stopped = new AbortController();
+  const { signal } = stopped;
+  const log = (line: string): void => out(`cfha watcher: ${cleanLine(line)}\n`);
+  const context = { exec, log, signal, readRegion: createRegionReader(resource, exec) };
+  const repeat = (task: () => Promise<void>) => repeatTask(task, () => retryMs, { log, signal });
+  await Promise.all([
+    repeat(() => watchPostmaster(context, !reportOnly)),
+    reportOnly ? undefined : repeat(() => watchPeer(context)),
+    waitForStopSignal().then(() => stopped.abort()),
+  ]);
+  return 0;
+}

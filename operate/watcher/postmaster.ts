@@ -1,0 +1,97 @@
+// Watches the postmaster of this node. The watcher reports a dead primary to Pacemaker, and kills a frozen one.
+import { dirname } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { monotonicMs } from '../../lib/host/clock.ts';
+import { asServiceUser } from '../../lib/host/files/as-owner.ts';
+import { readTextWithin } from '../../lib/host/files/bounded-read.ts';
+import { realPath } from '../../lib/host/files/disk.ts';
+import { findUser, type User } from '../../lib/host/identity.ts';
+import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import {
+  findProcess,
+  isProgramRunning,
+  isServerProcess,
+  listServerProcesses,
+  readProcessState,
+  sendSignal,
+  type Process,
+  type ServerIdentity,
+} from '../../lib/host/processes/processes.ts';
+import { readPidFile } from '../../lib/postgres/server/pidfile.ts';
+import { probeServer } from '../../lib/postgres/server/ssl-probe.ts';
+import { readAgentParameters } from '../status/agent-parameters.ts';
+import type { WatcherContext } from './region.ts';
+import { findReportExemption, findServerExemption } from './rules.ts';
+
+const pollMs = 100;
+/** A postmaster that stays stopped for this time gets a connection, which must stay unanswered for `probeMs`. */
+const stoppedMs = 8000;
+const probeMs = 2000;
+/** The pause between two searches for a running agent. */
+const agentPollMs = 300;
+
+type WatchedServer = {
+  readonly postmaster: Process;
+  readonly identity: ServerIdentity;
+  readonly user: User;
+  /** Where standbys connect. */
+  readonly address: { readonly host: string; readonly port: number };
+};
+
+/** Returns when the present postmaster has ended, and at once if none runs. Throws UnreadableAnswer if Pacemaker does not answer. */
+export async function watchPostmaster(context: WatcherContext, killsFrozen: boolean): Promise<void> {
+  const server = await findServer(context);
+  if (server === undefined) return;
+  context.log(`watching the postmaster ${server.postmaster.pid}`);
+  for (let ranMs = monotonicMs(); ; await sleep(pollMs, undefined, { signal: context.signal })) {
+    const state = readProcessState(server.postmaster);
+    if (state === undefined) return reportDeath(server, context);
+    // A process that waits for a disk has the state D, and one in a debugger t.
+    if (state !== 'T' || !killsFrozen) ranMs = monotonicMs();
+    else if (monotonicMs() - ranMs > stoppedMs) {
+      await killIfFrozen(server, context);
+      ranMs = monotonicMs();
+    }
+  }
+}
+
+async function findServer({ readRegion, exec }: WatcherContext): Promise<WatchedServer | undefined> {
+  const { pgdata, pgctl, pgdba, pgport, master_ip: host } = readAgentParameters((await readRegion()).view);
+  const user = await findUser(pgdba, exec);
+  if (user === undefined) throw new UnreadableAnswer(`the user ${pgdba} does not exist`);
+  const identity = { data: pgdata, uid: user.uid, programs: dirname(realPath(pgctl)) };
+  const pid = readRecordedPid({ identity, user });
+  const postmaster = pid !== undefined && isServerProcess(pid, identity) ? findProcess(pid) : undefined;
+  return postmaster && { postmaster, identity, user, address: { host, port: pgport } };
+}
+
+function readRecordedPid({ identity, user }: Pick<WatchedServer, 'identity' | 'user'>): number | undefined {
+  return readPidFile(asServiceUser(user, () => readTextWithin(`${identity.data}/postmaster.pid`, 4096)) ?? '')?.pid;
+}
+
+/** Every shutdown removes postmaster.pid, so no stop and no restart is reported. A running action finds the death itself. */
+async function reportDeath(server: WatchedServer, context: WatcherContext): Promise<void> {
+  const { exec, log, signal, readRegion } = context;
+  const { pid } = server.postmaster;
+  const isUnclean = (): boolean => readRecordedPid(server) === pid;
+  while (isUnclean() && isProgramRunning('cfpgsql')) await sleep(agentPollMs, undefined, { signal });
+  if (!isUnclean()) return;
+  const { view, node } = await readRegion();
+  const exemption = findReportExemption({ view, node });
+  if (exemption !== undefined) return log(`the postmaster ${pid} has died; not reported, because ${exemption}`);
+  log(`the postmaster ${pid} has died; reporting it to Pacemaker`);
+  const { code, stderr } = await exec({
+    argv: ['crm_resource', '--fail', `--resource=${view.resource}`, `--node=${node}`],
+    timeoutMs: 10_000,
+  });
+  if (code !== 0) log(`crm_resource has failed, so the next monitor reports the death: ${stderr}`);
+}
+
+/** A stopped process handles no signal but SIGKILL. The running monitor then ends, for which Pacemaker would wait a minute. */
+async function killIfFrozen(server: WatchedServer, { log, readRegion }: WatcherContext): Promise<void> {
+  const { postmaster, identity, address } = server;
+  if ((await probeServer(address, probeMs)) !== 'ETIMEDOUT') return;
+  if (findServerExemption(await readRegion()) !== undefined || readProcessState(postmaster) !== 'T') return;
+  log(`the postmaster ${postmaster.pid} is stopped by a signal and answers no connection; killing the server`);
+  for (const one of [postmaster, ...listServerProcesses(identity)]) sendSignal(one, 'SIGKILL');
+}

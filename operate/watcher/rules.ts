@@ -1,0 +1,49 @@
+// Decides when the watcher acts. Pure. The watcher only shortens waits: without it, a monitor or Pacemaker does the same some seconds later.
+import { findNode, primaryOf, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import { isTrue, readScore } from '../../lib/pacemaker/cib/values.ts';
+
+/** The state of the region, and the name of this node in it. */
+export type LocalView = { readonly view: View; readonly node: string };
+
+/** Returns why Pacemaker would not recover PostgreSQL on a node now; undefined if it would. */
+function findUnmanagedReason({ view, node }: LocalView): string | undefined {
+  if (view.maintenance) return 'the cluster is in maintenance mode';
+  return findNode(view, node)?.monitored === true && isTrue(view.meta['is-managed'], true)
+    ? undefined
+    : `Pacemaker does not manage PostgreSQL on ${node}`;
+}
+
+/** Returns why the watcher must leave the server of this node alone; undefined if it is a primary that Pacemaker counts as healthy. */
+export function findServerExemption({ view, node }: LocalView): string | undefined {
+  const own = findNode(view, node);
+  if (own?.role !== 'Promoted') return `${node} is not the primary`;
+  if (own.pendingOperation !== undefined) return `Pacemaker runs the action ${own.pendingOperation}`;
+  return own.failing ? 'Pacemaker has recorded the failure' : findUnmanagedReason({ view, node });
+}
+
+/**
+ * Returns why the watcher must not report the death of this node's postmaster; undefined if it must. Pacemaker 2.1 counts one report as two
+ * failures, which would move a primary that migration-threshold lets restart in place.
+ */
+export function findReportExemption(local: LocalView): string | undefined {
+  const failures = findNode(local.view, local.node)?.failures ?? 0;
+  const isLast = failures + 1 === readScore(local.view.meta['migration-threshold']);
+  return findServerExemption(local) ?? (isLast ? undefined : 'migration-threshold permits a restart in place');
+}
+
+/**
+ * Returns the node whose fencing would wait for priority-fencing-delay if it were lost now; undefined if there is none. Of three nodes, the
+ * majority fences without a delay. A node that has shut down is not the primary any more, so it stays off.
+ */
+export function findDelayedTarget({ view, node }: LocalView): string | undefined {
+  const target = primaryOf(view)?.name;
+  if (target === undefined || findNode(view, target) === findNode(view, node)) return undefined;
+  const isFenceable = view.nodes.length === 2 && view.stonith;
+  return isFenceable && findUnmanagedReason({ view, node: target }) === undefined ? target : undefined;
+}
+
+/** Returns what a line of Corosync's log reports about the other node; undefined for all other lines. */
+export function readLinkChange(line: string): 'lost' | 'back' | undefined {
+  if (/\[KNET *\] host: host: \d+ has no active links/.test(line)) return 'lost';
+  return /\[KNET *\] rx: host: \d+ link: \d+ is up/.test(line) ? 'back' : undefined;
+}

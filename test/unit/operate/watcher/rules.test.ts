@@ -1,0 +1,81 @@
+import { describe, expect, it } from '@jest/globals';
+import type { NodeView, View } from '../../../../lib/pacemaker/cib/region-view.ts';
+import {
+  findDelayedTarget,
+  findReportExemption,
+  findServerExemption,
+  readLinkChange,
+} from '../../../../operate/watcher/rules.ts';
+
+const healthy = { online: true, standby: false, attributes: {}, failures: 0, failing: false, monitored: true };
+const buildNode = (name: string, role: NodeView['role']): NodeView => ({
+  ...{ ...healthy, name, role, reason: undefined, failedAt: undefined, pendingOperation: undefined },
+});
+
+function buildView(primary: Partial<NodeView> = {}, more: Partial<View> = {}): View {
+  return {
+    ...{ resource: 'postgresql', clone: 'postgresql-clone', parameters: {}, meta: {}, quorate: true, stonith: true },
+    ...{ maintenance: false, permanentMaintenance: [], devices: [], vip: undefined, bans: [] },
+    nodes: [{ ...buildNode('db1', 'Promoted'), ...primary }, buildNode('DB2', 'Unpromoted')],
+    ...more,
+  };
+}
+
+const unmanaged: readonly (readonly [string, View])[] = [
+  ['maintenance mode', buildView({}, { maintenance: true })],
+  ['an unmanaged resource', buildView({}, { meta: { 'is-managed': 'no' } })],
+  ['a node without monitors', buildView({ monitored: false })],
+];
+
+describe('a dead or frozen server', () => {
+  it('of a healthy primary has no exemption', () => {
+    expect(findServerExemption({ view: buildView(), node: 'db1' })).toBeUndefined();
+  });
+
+  it.each([
+    ...unmanaged,
+    ['a standby', buildView({ role: 'Unpromoted' })],
+    ['a demotion', buildView({ pendingOperation: 'demote' })],
+    ['a recorded failure', buildView({ failing: true })],
+  ])('is left alone with %s', (_, view) => {
+    expect(findServerExemption({ view, node: 'db1' })).toEqual(expect.any(String));
+  });
+});
+
+it.each([
+  ['1', 0, true],
+  ['2', 0, false],
+  ['2', 1, true],
+  ['INFINITY', 0, false],
+])('with migration-threshold %s and %d failures, a death is reported: %s', (threshold, failures, isReported) => {
+  const view = buildView({ failures }, { meta: { 'migration-threshold': threshold } });
+  expect(findReportExemption({ view, node: 'db1' }) === undefined).toBe(isReported);
+});
+
+describe('a silent node', () => {
+  it('is queried by the standby if it has the primary', () => {
+    expect(findDelayedTarget({ view: buildView(), node: 'db2' })).toBe('db1');
+  });
+
+  it('is never this node', () => {
+    expect(findDelayedTarget({ view: buildView(), node: 'DB1' })).toBeUndefined();
+  });
+
+  it.each([
+    ...unmanaged,
+    ['a shutdown', buildView({ online: false, role: undefined })],
+    ['disabled fencing', buildView({}, { stonith: false })],
+    ['three nodes', buildView({}, { nodes: [...buildView().nodes, buildNode('db3', 'Unpromoted')] })],
+  ])('is left to Pacemaker with %s', (_, view) => {
+    expect(findDelayedTarget({ view, node: 'db2' })).toBeUndefined();
+  });
+});
+
+it.each([
+  ['  [KNET  ] host: host: 1 has no active links', 'lost'],
+  ['  [KNET  ] rx: host: 1 link: 0 is up', 'back'],
+  // A second ring may still work.
+  ['  [KNET  ] link: host: 1 link: 0 is down', undefined],
+])('the line "%s" of Corosync reports: %s', (line, change) => {
+  expect(readLinkChange(line)).toBe(change);
+});
