@@ -10,6 +10,7 @@ import { readWitnessAddress } from '../lease/voter-keys.ts';
 import { openFirewallPort } from '../gate/host-firewall.ts';
 import { voterFile, logFolder, findScriptName, jobsByScriptName, stateFolder } from '../paths.ts';
 import { checkPassfilePrivacy } from '../config/passfile.ts';
+import { findReferenceCalls } from '../config/reference-calls.ts';
 import { removeHostFiles } from './removal.ts';
 import { leaseDurationMs } from '../lease/majority.ts';
 import { listObsoleteHostFiles, listHostFiles, type HostRole, type HostFile } from '../rules/host-files.ts';
@@ -113,7 +114,7 @@ function describeForeignHost({ spec }: PairHost): string {
   return `this host does not belong to the pair: it has neither the address of ${spec.first.host} or ${spec.second.host}, nor that of a witness`;
 }
 
-async function findSiteProblems({ spec, exec }: InstallRequest): Promise<readonly string[]> {
+async function findSiteProblems({ spec, exec, cfha }: InstallRequest): Promise<readonly string[]> {
   const { passfile, ca } = spec.database;
   const user = await findServiceUser(spec, exec);
   const problems: string[] = [];
@@ -122,7 +123,7 @@ async function findSiteProblems({ spec, exec }: InstallRequest): Promise<readonl
   const privacy = checkPassfilePrivacy(passfile, user);
   if (privacy === 'missing') problems.push(`${passfile} is missing (database.passfile)`);
   else if (privacy !== 'private') problems.push(`${passfile} must belong to ${user.name}, with mode 0600`);
-  return [...problems, ...listMissingPrograms(spec)];
+  return [...problems, ...listMissingPrograms(spec), ...findReferenceCalls(cfha)];
 }
 
 function listMissingPrograms(spec: InstallRequest['spec']): readonly string[] {

@@ -1,0 +1,30 @@
+// Finds what still runs the scripts of the reference architecture. Those scripts promote a site without the witnesses.
+import { listDirectory, realPath } from '../../lib/host/files/disk.ts';
+import { readSmallFile } from '../../lib/host/files/transfer.ts';
+import { jobsByScriptName } from '../paths.ts';
+
+const callerFiles = [
+  '/etc/rc.local',
+  '/etc/rc.d/rc.local',
+  '/etc/crontab',
+  '/var/spool/cron/root',
+  '/var/spool/cron/crontabs/root',
+];
+const callerFolders = ['/etc/cron.d', '/etc/cron.hourly', '/etc/cron.daily'];
+
+const scriptCall = new RegExp(`^[^#]*?(/[\\w./-]*/)?(${Object.keys(jobsByScriptName).join('|')})(?![\\w.-])`);
+
+/** Returns a problem for each line of cron and rc.local that calls such a script, unless it is a link to `cfha`. `root`: a prefix of all paths. */
+export function findReferenceCalls(cfha: string, root = ''): readonly string[] {
+  const inFolders = callerFolders.flatMap((folder) => listDirectory(root + folder).map((name) => `${folder}/${name}`));
+  // On EL, /etc/rc.local is a link to /etc/rc.d/rc.local.
+  const files = new Set([...callerFiles, ...inFolders].map((file) => realPath(root + file)));
+  return [...files].flatMap((file) => {
+    const read = readSmallFile(file);
+    return ('text' in read ? read.text.split('\n') : []).flatMap((line, n) => {
+      const [, folder = '/usr/sbin/', name] = scriptCall.exec(line) ?? [];
+      if (name === undefined || realPath(root + folder + name) === realPath(cfha)) return [];
+      return `${file}, line ${n + 1}, runs the former script ${name}, which ignores cfha and its witnesses: both sites could be primary. Remove that line, then run cfha sites install again`;
+    });
+  });
+}
