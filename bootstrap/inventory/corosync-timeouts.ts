@@ -4,6 +4,11 @@ import type { RegionSpec } from '../region-file/schema.ts';
 /** Corosync's timeouts in milliseconds. `consensus` is undefined where Corosync derives it: 1.2 times the token timeout. */
 export type CorosyncTimeouts = { readonly token: number; readonly consensus?: number };
 
+type TimeoutKeys = {
+  readonly nodes: readonly unknown[];
+  readonly cluster: Pick<RegionSpec['cluster'], 'failover' | 'token'>;
+};
+
 /** Corosync's own token timeout, in milliseconds. */
 export const defaultTokenMs = 3000;
 
@@ -21,7 +26,7 @@ const consensusPart = 0.2;
  * silent node. corosync.conf(5): "For two node clusters, a consensus larger than the join timeout but less than token is safe." More nodes
  * need a consensus timeout above the token timeout.
  */
-export function listCorosyncTimeouts({ nodes, cluster }: Pick<RegionSpec, 'nodes' | 'cluster'>): CorosyncTimeouts {
+export function listCorosyncTimeouts({ nodes, cluster }: TimeoutKeys): CorosyncTimeouts {
   const token = cluster.token ?? tokenMs[cluster.failover];
   if (nodes.length > 2 || cluster.failover === 'safe') return { token };
   return { token, consensus: Math.round(token * consensusPart) };

@@ -10,6 +10,12 @@ export type Figure = Readonly<{
   n: number;
   goal?: string;
   met?: boolean;
+  /** What Pacemaker needs with an agent that returns at once. */
+  floor?: number;
+  /** The least and the greatest of our values. */
+  range?: readonly [number, number];
+  /** The seconds of each phase of a failover. */
+  phases?: Readonly<Record<'ours' | 'floor', Readonly<Record<string, number>>>>;
 }>;
 
 /** A figure of both sides. */
@@ -42,8 +48,8 @@ export function median(values: readonly number[]): number {
   return (low + high) / 2;
 }
 
-function rounded(value: number): number {
-  return Math.round(value * 1e4) / 1e4;
+export function rounded(value: number, digits = 4): number {
+  return Math.round(value * 10 ** digits) / 10 ** digits;
 }
 
 export function missed({ figures }: Report): readonly Figure[] {
@@ -52,16 +58,39 @@ export function missed({ figures }: Report): readonly Figure[] {
 
 /** The report for people. */
 export function reportTable(report: Report): string {
-  const head = ['', 'ours', 'upstream', 'ratio', 'n', 'goal'];
-  const rows = report.figures.map((f) => [
-    f.name,
-    `${f.ours} ${f.unit}`,
-    f.upstream === undefined ? '' : `${f.upstream} ${f.unit}`,
-    f.ratio === undefined ? '' : String(f.ratio),
-    String(f.n),
-    f.goal === undefined ? '' : `${f.goal}: ${f.met === true ? 'met' : 'MISSED'}`,
-  ]);
+  const head = [
+    '',
+    'ours',
+    'upstream',
+    'ratio',
+    ...(report.figures.some((f) => f.floor !== undefined) ? ['floor'] : []),
+    'n',
+    'goal',
+  ];
+  const rows = report.figures.map((f) => {
+    const withUnit = (value: number | undefined): string => (value === undefined ? '' : `${value} ${f.unit}`);
+    return [
+      f.name,
+      withUnit(f.ours) + (f.range === undefined ? '' : ` (${f.range.join(' to ')})`),
+      withUnit(f.upstream),
+      String(f.ratio ?? ''),
+      ...(head.includes('floor') ? [withUnit(f.floor)] : []),
+      String(f.n),
+      f.goal === undefined ? '' : `${f.goal}: ${f.met === true ? 'met' : 'MISSED'}`,
+    ];
+  });
   const widths = head.map((_, column) => Math.max(...[head, ...rows].map((row) => (row[column] ?? '').length)));
   const lines = [head, ...rows].map((row) => row.map((cell, i) => cell.padEnd(widths[i] ?? 0)).join('  '));
-  return [`bench ${report.bench}`, ...lines.map((line) => line.trimEnd())].join('\n');
+  return [
+    `bench ${report.bench}`,
+    ...lines.map((line) => line.trimEnd()),
+    ...report.figures.flatMap(formatPhases),
+  ].join('\n');
+}
+
+function formatPhases({ name, phases }: Figure): readonly string[] {
+  return Object.entries(phases ?? {}).flatMap(([subject, own]) => {
+    const words = Object.entries(own).map(([phase, seconds]) => `${phase} +${seconds}`);
+    return words.length === 0 ? [] : [`${name}, ${subject}: ${words.join(', ')}`];
+  });
 }

@@ -3,16 +3,20 @@ import { parseArgs } from 'node:util';
 import { upstreamAgent } from '../differential/programs.ts';
 import { installPackages } from '../suite/debian-packages.ts';
 import { enclosed } from '../differential/rig.ts';
+import type { Kind } from '../scenarios/region-file.ts';
 import { begin, ensureExecutable, openStage, stageOn, untilHealthy, type Stage } from '../scenarios/stage.ts';
 import { openTestbed } from '../testbed/testbed.ts';
 import { missed, reportTable, type Report } from './figures.ts';
 import { benchBootstrap } from './bootstrap.ts';
+import { benchFailover } from './failover/comparison.ts';
 import { benchMonitor } from './monitor.ts';
 import { benchRejoin } from './rejoin.ts';
 import { benchServe } from './serve.ts';
 
-const usage = `scripts/bench NAME [--json] [--rounds 20] [--name bench] [--running] [--keep] [--sizes 1,5,20] [--diverged 1]
+const usage = `scripts/bench NAME [--json] [--rounds 20] [--name bench] [--running] [--keep] [--case TEXT]... [--sizes 1,5,20] [--diverged 1]
 
+  all          floor, then monitor
+  floor        failovers, cluster start and idle load with our agent, pgsql and an agent that returns at once (10 rounds of 12 minutes)
   bootstrap    from bare servers to a healthy region: seconds, goal by goal (as many rounds as --rounds, 1 if not given)
   monitor      the steady monitor: wall and CPU time on primary and standby, and processes started
   serve        the endpoint at 1000 requests a second (for as many seconds as --rounds), and while its server hangs
@@ -20,6 +24,7 @@ const usage = `scripts/bench NAME [--json] [--rounds 20] [--name bench] [--runni
 
   --json       one object: {"bench": …, "figures": [{"name", "unit", "ours", "upstream", "ratio", "n", "goal"?, "met"?}]}
   --rounds N   calls of each agent (default 20, not fewer for figures to be kept)
+  --case TEXT  only the faults of floor whose names contain the text
   --name NAME  the testbed (default: bench)
   --running    measure the region that the testbed has now, and leave everything as it is
   --keep       leave the testbed there
@@ -31,7 +36,13 @@ Exit code: 0 all goals met, 1 a goal missed, 2 could not measure.`;
 type Bench = (options: Options) => Promise<Report>;
 
 const benches: Readonly<Record<string, Bench>> = {
-  bootstrap: onBare(benchBootstrap),
+  all: onOwnStage({ failover: 'normal' }, async (stage, options) => {
+    const { figures } = await benchFloor(stage, options);
+    await begin(stage, 'bootstrapped');
+    return { bench: 'all', figures: [...figures, ...(await benchMonitor(stage, 20)).figures] };
+  }),
+  floor: onOwnStage({ failover: 'normal' }, benchFloor),
+  bootstrap: onOwnStage({}, (stage, { rounds }) => benchBootstrap(stage, Number(rounds || '1'))),
   monitor: onStage(benchMonitor),
   serve: onStage(benchServe),
   rejoin: ({ sizes, diverged }) =>
@@ -49,6 +60,7 @@ function read() {
     options: {
       json: { type: 'boolean', default: false },
       rounds: { type: 'string', default: '' },
+      case: { type: 'string', multiple: true, default: [] },
       name: { type: 'string', default: 'bench' },
       running: { type: 'boolean', default: false },
       keep: { type: 'boolean', default: false },
@@ -83,16 +95,20 @@ function onStage(bench: (stage: Stage, rounds: number) => Promise<Report>): Benc
   };
 }
 
-/** On bare servers: every round begins with them. */
-function onBare(bench: (stage: Stage, rounds: number) => Promise<Report>): Bench {
-  return async ({ name, keep, rounds }) => {
+/** On servers that the bench prepares itself. */
+function onOwnStage(kind: Kind, bench: (stage: Stage, options: Options) => Promise<Report>): Bench {
+  return async (options) => {
     try {
       await ensureExecutable(say);
-      return await bench(await openStage(name, say), Number(rounds === '' ? '1' : rounds));
+      return await bench(await openStage(options.name, say, kind), options);
     } finally {
-      if (!keep) await openTestbed(name).down({ wipe: true });
+      if (!options.keep) await openTestbed(options.name).down({ wipe: true });
     }
   };
+}
+
+function benchFloor(stage: Stage, options: Options): Promise<Report> {
+  return benchFailover(stage, Number(options.rounds || '10'), options.case);
 }
 
 async function main(): Promise<number> {

@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { RegionSpec } from '../../bootstrap/region-file/schema.ts';
 import { vmName } from '../testbed/definition.ts';
 import { addressOf, prefixLength, switchAddress, vipAddress } from '../testbed/layout.ts';
 import type { Testbed } from '../testbed/testbed.ts';
@@ -28,7 +29,11 @@ function newSecret(): string {
 export type Mode = 'async' | 'sync' | 'quorum';
 
 /** What differs from region to region. */
-export type Kind = Readonly<{ mode?: Mode; parameters?: Readonly<Record<string, string>> }>;
+export type Kind = Readonly<{
+  mode?: Mode;
+  parameters?: Readonly<Record<string, string>>;
+  failover?: RegionSpec['cluster']['failover'];
+}>;
 
 /** Writes region.yaml and the password files beside it, as far as they are not there. */
 export function writeRegionFile(testbed: Testbed, kind: Kind = {}): RegionFile {
@@ -53,7 +58,7 @@ const replication = {
 } as const satisfies Record<Mode, string>;
 
 function regionYaml(testbed: Testbed, passwords: RegionFile['passwords'], kind: Kind): string {
-  const { mode = 'async', parameters = {} } = kind;
+  const { mode = 'async', parameters = {}, failover = 'safe' } = kind;
   const definition = testbed.definition();
   const nodes = testbed.nodes().map((name) => `  - { name: ${name}, address: ${addressOf(name)} }`);
   const machines = testbed.nodes().map((name) => `${name}: ${definition ? vmName(definition, name) : name}`);
@@ -63,7 +68,7 @@ ${nodes.join('\n')}
 ssh: { user: root, identity: ${testbed.layout.key} }
 vip: { address: ${vipAddress}, prefix: ${prefixLength} }
 # All nodes share the processors of this machine, so each may stand still for seconds.
-cluster: { failover: safe }
+cluster: { failover: ${failover} }
 fencing:
   agent: fence_vmware_soap
   options: { ip: ${switchAddress}, username: cfha, ssl_insecure: 1 }

@@ -68,9 +68,9 @@ function playEach({ testbed }: Stage, cases: readonly RegionCase[], options: Opt
   let present = '';
   return playAll(cases, 1, async (one) => {
     say(`-- ${one.name}`);
-    const { mode, parameters, from, ends } = one;
+    const { mode, parameters, failover, from, ends } = one;
     const stage = stageOn(testbed, say, one);
-    const wanted = JSON.stringify({ mode, parameters, from });
+    const wanted = JSON.stringify({ mode, parameters, failover, from });
     const play = async (): Promise<readonly string[]> => {
       if (from !== undefined && present !== wanted) await begin(stage, from);
       return (await one.play(stage, options)) ?? [];

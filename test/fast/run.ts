@@ -1,0 +1,188 @@
+// The watcher and the short timeouts: each failure is answered early, and nothing else is taken for a failure.
+import { setTimeout as sleep } from 'node:timers/promises';
+import { totemUpdateArgv } from '../../lib/pacemaker/pcs.ts';
+import { data, shell } from '../endings/words.ts';
+import { waitForPower, waitForPrimary } from '../endings/until.ts';
+import { stallDisk, giveOwnDisks, takeAllConnections } from '../saturation/loads.ts';
+import { primaryOf } from '../scenarios/seen.ts';
+import { untilHealthy, type Stage } from '../scenarios/stage.ts';
+import { expectKept, survive, untilMoreRows, type Survived } from '../scenarios/survived.ts';
+import { expect, staysWhile, waitUntil } from '../scenarios/waiting.ts';
+import { onTestbed, type RegionCase } from '../suite/on-testbed.ts';
+import { runSuite } from '../suite/suite.ts';
+import { addressOf } from '../testbed/layout.ts';
+import { saturate } from './saturation.ts';
+
+const readWatcherLog = (stage: Stage, node: string): Promise<string> =>
+  shell(stage, node, 'journalctl -b -o cat --unit=cfha-watcher');
+
+const waitForLine = (stage: Stage, node: string, line: RegExp) =>
+  waitUntil(`the watcher of ${node} logs ${line.source}`, async () => line.test(await readWatcherLog(stage, node)), 60);
+
+/** Returns the primary, once its watcher has found the postmaster. */
+async function waitForWatcher(stage: Stage): Promise<string> {
+  const primary = primaryOf(await untilHealthy(stage, 180)) ?? '';
+  const pid = (await shell(stage, primary, `head -n1 ${data}/postmaster.pid`)).trim();
+  await waitForLine(stage, primary, new RegExp(`watching the postmaster ${pid}\\n`));
+  return primary;
+}
+
+const signalPostmaster = (stage: Stage, node: string, signal: string) =>
+  shell(stage, node, `kill -${signal} $(head -n1 ${data}/postmaster.pid)`);
+
+async function surviveWatched(stage: Stage, harm: (primary: string) => Promise<unknown>): Promise<Survived> {
+  await waitForWatcher(stage);
+  const survived = await survive(stage, async (primary) => void (await harm(primary)));
+  expectKept(survived);
+  return survived;
+}
+
+/** With a monitor once an hour, only the watcher can find the death. */
+async function reportDeath(stage: Stage): Promise<void> {
+  const slowMonitor = `cibadmin --modify --xml-text '<op id="postgresql-monitor-interval-3s" interval="3600s"/>'`;
+  await shell(stage, stage.nodes[0], `${slowMonitor}; crm_resource --wait`);
+  const { before, after } = await surviveWatched(stage, (node) => signalPostmaster(stage, node, 'KILL'));
+  const reports = (await readWatcherLog(stage, before)).match(/reporting it/g) ?? [];
+  expect(reports.length === 1, `${reports.length} reports`);
+  const { stdout: status } = await stage.on(after, ['cfha', 'status']);
+  const history = await shell(stage, before, 'cfha history --last');
+  stage.say(status + history);
+  for (const text of [status, history]) expect(text.includes('the postmaster has died'), 'the cause is not named');
+}
+
+async function killFrozenServer(stage: Stage): Promise<void> {
+  const { before, fenced } = await surviveWatched(stage, (node) => shell(stage, node, 'pkill -STOP -u postgres'));
+  await waitForLine(stage, before, /killing the server/);
+  expect(fenced.length === 0, 'a node was fenced');
+}
+
+/** The delay is longer than the wait for the failover, so only a fencing without it passes, on a slow machine too. */
+async function skipDelay(stage: Stage): Promise<void> {
+  await shell(stage, stage.nodes[0], 'crm_attribute --name priority-fencing-delay --update 600s');
+  // On a busy machine the fence agent may need longer than the token timeout, and Pacemaker's request would be the first.
+  await stage.must(stage.nodes[0], totemUpdateArgv({ token: '15000' }));
+  const since = new Date().toISOString();
+  const { after } = await surviveWatched(stage, (node) => stage.testbed.power('off', node));
+  await waitForLine(stage, after, /fencing it without a delay/);
+  await untilHealthy(stage, 240);
+  const operations = stage.testbed.fenceLog().flatMap(({ at, operation }) => (at > since ? operation : []));
+  expect(operations.filter((name) => /^Power\w+$/.test(name)).join() === 'PowerOnVM_Task', operations.join(', '));
+}
+
+/** Both nodes reach the fence device, and not each other. */
+async function cutRepeatedly(stage: Stage, cuts: number): Promise<void> {
+  for (let n = 1; n <= cuts; n++) {
+    const primary = await waitForWatcher(stage);
+    const standby = stage.otherThan(primary);
+    const since = new Date().toISOString();
+    const listVictims = () =>
+      stage.testbed
+        .fenceLog()
+        .flatMap(({ at, operation, node }) => (at > since && operation === 'PowerOffVM_Task' ? [node] : []));
+    const route = (verb: string) => shell(stage, primary, `ip route ${verb} blackhole ${addressOf(standby)}`);
+    await route('add');
+    await waitUntil('a node is fenced', () => Promise.resolve(listVictims().length > 0), 120);
+    await route('del');
+    await waitForPower(stage);
+    await untilHealthy(stage, 240);
+    expect(listVictims().join() === standby, `cut ${n}: fenced were ${listVictims().join(', ')}, not ${standby}`);
+  }
+  stage.say(`${cuts} cuts: only the standby was fenced`);
+}
+
+async function expectNoAction(stage: Stage, work: (primary: string) => Promise<unknown>): Promise<void> {
+  const primary = await waitForWatcher(stage);
+  const hasNoFailure = async () => ((await stage.look())?.failures.length ?? 0) === 0;
+  await staysWhile('Pacemaker records no failure', hasNoFailure, () => work(primary));
+  await untilHealthy(stage, 120);
+  for (const node of stage.nodes) {
+    const log = await readWatcherLog(stage, node);
+    expect(!/reporting it|killing the server|without a delay/.test(log), `${node}:\n${log}`);
+  }
+}
+
+async function changeByPlan(stage: Stage, primary: string): Promise<void> {
+  await shell(stage, primary, `cfha restart ${primary} --yes`);
+  await waitForWatcher(stage);
+  await shell(stage, primary, 'cfha switchover --yes');
+  const next = await waitForWatcher(stage);
+  // A node that has shut down and was switched off must stay off.
+  await shell(stage, primary, `pcs cluster stop ${next}`);
+  await stage.testbed.power('off', next);
+  await waitForPrimary(stage, primary);
+  expect(!stage.testbed.isOn(next), `${next} was switched on`);
+  await stage.testbed.power('on', next);
+}
+
+async function leaveMaintenanceAlone(stage: Stage): Promise<void> {
+  const primary = await waitForWatcher(stage);
+  await shell(stage, primary, 'pcs property set maintenance-mode=true; crm_resource --wait');
+  await signalPostmaster(stage, primary, 'KILL');
+  await waitForLine(stage, primary, /not reported, because the cluster is in maintenance mode/);
+}
+
+async function surviveDeadWatcher(stage: Stage): Promise<void> {
+  const primary = await waitForWatcher(stage);
+  await shell(stage, primary, 'systemctl kill --signal=KILL cfha-watcher');
+  await waitForLine(stage, primary, /status=9\/KILL[^]*watching the postmaster/);
+  await shell(stage, primary, 'systemctl stop cfha-watcher');
+  const { code, stdout } = await stage.bootstrap('--check');
+  expect(code === 3 && stdout.includes('cfha-watcher.service does not run'), stdout);
+  expectKept(await survive(stage, async (node) => void (await signalPostmaster(stage, node, 'KILL'))));
+}
+
+async function stopBriefly(stage: Stage, primary: string): Promise<void> {
+  const client = stage.client(300);
+  await untilMoreRows(stage, primary, 20);
+  await signalPostmaster(stage, primary, 'STOP');
+  await sleep(3000); // the fault itself: a pause that is too short for a failover
+  await signalPostmaster(stage, primary, 'CONT');
+  await stallDisk(stage, primary, 20);
+  await client.stop();
+  await takeAllConnections(stage, primary, 30);
+}
+
+async function surviveSlowness(stage: Stage): Promise<void> {
+  await giveOwnDisks(stage);
+  await expectNoAction(stage, (primary) => stopBriefly(stage, primary));
+}
+
+const cases: readonly RegionCase[] = [
+  {
+    core: true,
+    failover: 'safe',
+    mode: 'sync',
+    name: 'killed: the watcher reports a dead postmaster, once',
+    play: reportDeath,
+  },
+  { core: false, name: 'frozen: the watcher kills a stopped primary, and no node is fenced', play: killFrozenServer },
+  { core: false, name: 'plug: a machine that is off is fenced once, without the delay', play: skipDelay },
+  {
+    core: false,
+    name: 'cuts: of two nodes that can both fence, the primary always survives',
+    play: (stage, { flags }) => cutRepeatedly(stage, flags.includes('short') ? 3 : 20),
+  },
+  {
+    core: false,
+    name: 'planned: a restart, a switchover and a shutdown are no failures',
+    play: (stage) => expectNoAction(stage, (primary) => changeByPlan(stage, primary)),
+  },
+  {
+    core: false,
+    name: 'slow: a short stop, a stalled disk and used-up connections are no failures',
+    play: surviveSlowness,
+  },
+  { core: false, name: 'maintenance: the watcher reports nothing', play: leaveMaintenanceAlone },
+  { core: false, name: 'absent: systemd restarts the watcher, and a failover needs none', play: surviveDeadWatcher },
+  ...(['normal', 'fast'] as const).map((failover): RegionCase => ({
+    ...{ core: false, failover, name: `saturation, ${failover}: only the crashes are answered, and no row is lost` },
+    play: (stage, { flags }) =>
+      saturate(stage, flags.includes('short') ? { minutes: 4, crashes: 1 } : { minutes: 60, crashes: 10 }),
+  })),
+];
+
+await runSuite({
+  cases,
+  flags: { short: '3 cuts instead of 20, and saturation for 4 minutes instead of an hour' },
+  play: onTestbed({ name: 'fast', from: 'bootstrapped', mode: 'sync', failover: 'normal' }),
+});
