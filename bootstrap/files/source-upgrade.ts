@@ -1,5 +1,6 @@
 // Upgrades the data directory of an earlier major version into the new instance with pg_upgrade (`postgres.source.upgrade`). The old
 // directory stays complete: its files are copied, or cloned where the file system can share blocks.
+import { listPackagings } from '../../lib/postgres/packagings.ts';
 import type { Argv } from '../../lib/host/processes/exec.ts';
 
 export type UpgradeSource = {
@@ -10,13 +11,17 @@ export type UpgradeSource = {
 
 type UpgradeTarget = { readonly bindir: string; readonly data: string };
 
+const versionedPrograms = listPackagings('$version').flatMap(({ programs }) =>
+  programs.includes('$') ? `"${programs}"` : [],
+);
+
 // Finds the old version and its programs. A server that an interrupted run has left on the old data has its socket in the new directory.
 const findOldVersion = `old=$1 programs=$2 bindir=$3 new=$4
 fail() { echo "$*" >&2; exit 1; }
 [ -f "$old/PG_VERSION" ] || fail "$old is not a data directory that $(id -un) can read"
 version=$(head -c 10 -- "$old/PG_VERSION" | head -n 1)
 case $version in '' | *[!0-9.]*) fail "$old/PG_VERSION does not contain a version" ;; esac
-for at in "$programs" "/usr/lib/postgresql/$version/bin" "/usr/pgsql-$version/bin" "/usr/lib64/pgsql/postgresql-$version/bin"; do
+for at in "$programs" ${versionedPrograms.join(' ')} "/usr/lib64/pgsql/postgresql-$version/bin"; do
   if [ -x "$at/postgres" ] && [ -x "$at/pg_ctl" ]; then break; fi
   [ -z "$programs" ] || fail "$programs has no programs of PostgreSQL $version"
   at=

@@ -97,10 +97,13 @@ export function mountArgv({ at, from, type, options, pass }: Mount): Argv {
 }
 
 const changeOwnerProgram = `roots_alone "$1" || { echo "$1 is in a directory that other users than root can write to: its owner is not changed" >&2; exit 1; }
-chown -h -- "$3:" "$1"
-chmod -- "$2" "$1"`;
+[ "$(stat -c %U -- "$1")" = "$3" ] || chown -h -- "$3:" "$1" || {
+  echo "root cannot give $1 to $3, as on an export with root_squash: on the file server, give that directory to the uid $(id -u "$3")" >&2
+  exit 1
+}
+as_user "$3" chmod -- "$2" "$1"`;
 
-/** Returns the command that changes the owner of a mount point to the service user. */
+/** Returns the command that gives a mount point to the service user. If that user has it already, root changes nothing. */
 export function changeOwnerArgv(at: string, mode: string, user = serviceUser): Argv {
   return rootScriptArgv(changeOwnerProgram, ['own', at, mode, user]);
 }

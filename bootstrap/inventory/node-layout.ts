@@ -1,5 +1,6 @@
 // Finds PostgreSQL's directories and unit on the nodes, and what their agent for virtual IPs can do. These depend on the region file, the
 // distribution and PostgreSQL's version.
+import { findPackaging, supportedVersions } from '../../lib/postgres/packagings.ts';
 import type { Node, RegionSpec } from '../region-file/schema.ts';
 import type { Survey } from './survey.ts';
 
@@ -23,9 +24,6 @@ export type NodeLayout = {
   readonly vipSkipsDetection: boolean;
 };
 
-/** The oldest and the newest major version of PostgreSQL that the resource agent supports. */
-export const supportedVersions = { from: 13, to: 18 } as const;
-
 /**
  * Returns the major version of PostgreSQL for the region: `postgres.version`, or the newest on all nodes. Undefined if a node lacks
  * PostgreSQL.
@@ -45,7 +43,7 @@ export function findNodeLayout(spec: RegionSpec, survey: Survey, version: number
   const [first, ...others] = spec.nodes;
   if (first === undefined) throw new Error('a region has nodes');
   const bindir = survey.servers[version] ?? '';
-  const { home, data, unit } = survey.family === 'debian' ? debianPaths(version) : redhatPaths(version, bindir);
+  const { home, data, unit } = findPackaging(bindir, version);
   const used = spec.postgres.data ?? data;
   return {
     first,
@@ -60,18 +58,4 @@ export function findNodeLayout(spec: RegionSpec, survey: Survey, version: number
     unit,
     vipSkipsDetection: survey.vipSkipsDetection,
   };
-}
-
-type DistributionPaths = { readonly home: string; readonly data: string; readonly unit: string };
-
-function debianPaths(version: number): DistributionPaths {
-  const home = '/var/lib/postgresql';
-  return { home, data: `${home}/${String(version)}/main`, unit: 'postgresql.service' };
-}
-
-/** Returns the paths of Red Hat's packages, which have no version, or of the PostgreSQL project's packages, which have one. */
-function redhatPaths(version: number, bindir: string): DistributionPaths {
-  const home = '/var/lib/pgsql';
-  if (!bindir.startsWith('/usr/pgsql-')) return { home, data: `${home}/data`, unit: 'postgresql.service' };
-  return { home, data: `${home}/${String(version)}/data`, unit: `postgresql-${String(version)}.service` };
 }

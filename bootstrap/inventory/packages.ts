@@ -1,5 +1,7 @@
 // Finds the required programs that a host lacks, and the packages that contain them.
+import { findPackaging } from '../../lib/postgres/packagings.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
+import { selectServerVersion } from './node-layout.ts';
 import { listRequiredPrograms, type Survey } from './survey.ts';
 
 type DistributionFamily = 'debian' | 'redhat';
@@ -55,9 +57,17 @@ export function findMissingSoftware(spec: RegionSpec, survey: Survey): MissingSo
   return [
     ...missing.map((what): MissingSoftware => ({ kind: 'program', what, from: findPackage(what, survey.family) })),
     ...(hasServer(spec, survey)
-      ? []
+      ? findMissingServerPrograms(spec, survey)
       : [{ kind: 'server', what: `PostgreSQL ${String(version ?? '')}`.trim() } as const]),
   ];
+}
+
+function findMissingServerPrograms(spec: RegionSpec, survey: Survey): MissingSoftware[] {
+  const version = selectServerVersion(spec, [survey]) ?? 0;
+  const programs = survey.servers[version] ?? '';
+  const what = survey.absentServerPrograms.filter((path) => path.replace(/\/[^/]+$/, '') === programs);
+  const { contrib } = findPackaging(programs, version);
+  return what.map((path) => ({ kind: 'program', what: path, from: path.endsWith('/pg_waldump') ? contrib : path }));
 }
 
 function hasServer({ postgres: { version } }: RegionSpec, { servers }: Survey): boolean {
@@ -103,13 +113,17 @@ apt-get -q -y --no-install-recommends -o DPkg::Lock::Timeout=600 -o Dpkg::Option
 // Red Hat's packages start no services. The PostgreSQL project has the version in the package name, Red Hat has it in a dnf module.
 const dnfScript = `version=$1; shift
 if [ -n "$version" ]; then
-  if dnf -q list --available "postgresql$version-server" >/dev/null 2>&1; then set -- "postgresql$version-server" "$@"
+  if dnf -q list --available "postgresql$version-server" >/dev/null 2>&1; then
+    set -- "postgresql$version-server" "postgresql$version-contrib" "$@"
   else
     dnf -y -q module enable "postgresql:$version" >/dev/null 2>&1 || :
-    set -- postgresql-server "$@"
+    set -- postgresql-server postgresql-contrib "$@"
   fi
 fi
-dnf -y -q --setopt=install_weak_deps=False install "$@"`;
+dnf -y -q --setopt=install_weak_deps=False install "$@" || {
+  echo 'Pacemaker, pcs and the fence agents are in the repository HighAvailability: dnf repolist shows whether it is enabled' >&2
+  exit 1
+}`;
 
 export const installScripts = { debian: aptScript, redhat: dnfScript } as const satisfies Record<
   DistributionFamily,

@@ -1,6 +1,7 @@
 // The survey of a host: distribution, programs, versions, locales. The survey runs first, also on a host without PostgreSQL and Pacemaker.
 import type { Result } from '../../lib/host/processes/exec.ts';
 import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
+import { listPackagings, serverPrograms } from '../../lib/postgres/packagings.ts';
 import { firewallPrograms } from '../files/firewall.ts';
 import { findArchiveMount } from './mounts.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
@@ -22,6 +23,8 @@ export type Survey = {
   readonly servers: Readonly<Record<number, string>>;
   /** The full version of each installed PostgreSQL, such as `15.14`, by major version. */
   readonly serverVersions: Readonly<Record<number, string>>;
+  /** The paths of the programs that an installed PostgreSQL lacks. */
+  readonly absentServerPrograms: readonly string[];
   /** Versions of the installed pacemaker, corosync and pcs, by program. */
   readonly versions: Readonly<Record<string, string>>;
   /** Version of glibc, on which the sort order of text depends; undefined if unknown. */
@@ -83,6 +86,8 @@ function listProvisionPrograms(spec: RegionSpec): string[] {
   ];
 }
 
+const postgresPatterns = listPackagings('*').map(({ programs }) => `${programs}/postgres`);
+
 /** Returns the shell script that surveys a host. The script changes nothing. */
 export function surveyScript(programs: readonly string[], agents: readonly string[] = []): string {
   return `${ownerShellFunctions}
@@ -98,10 +103,13 @@ for program in ${programs.join(' ')}; do
   esac
 done
 as=postgres; id -u "$as" >/dev/null 2>&1 || as='nobody'
-for postgres in /usr/lib/postgresql/*/bin/postgres /usr/pgsql-*/bin/postgres /usr/bin/postgres; do
+for postgres in ${postgresPatterns.join(' ')}; do
   [ -x "$postgres" ] || continue
   full=$(as_user "$as" "$postgres" --version | sed 's/^[^0-9]*\\([0-9.]*\\).*/\\1/')
   echo "server \${full%%.*} $full \${postgres%/postgres}"
+  for program in ${serverPrograms.join(' ')}; do
+    [ -x "\${postgres%postgres}$program" ] || echo "absent \${postgres%postgres}$program"
+  done
 done
 echo "version pacemaker $(pacemakerd --version 2>/dev/null | sed -n 's/^Pacemaker \\([0-9.]*\\).*/\\1/p')"
 echo "version corosync $(corosync -v 2>/dev/null | sed -n "s/.*version '\\([0-9.]*\\).*/\\1/p")"
@@ -142,6 +150,7 @@ export function readSurvey(result: Result): Survey {
     programs: answer.all('program'),
     servers: Object.fromEntries(servers.map(({ major, folder }) => [major, folder])),
     serverVersions: Object.fromEntries(servers.map(({ major, full }) => [major, full])),
+    absentServerPrograms: answer.all('absent'),
     versions: readVersions(answer),
     glibc: readTrimmedValue(answer, 'glibc') || undefined,
     machineId: readTrimmedValue(answer, 'machineid'),

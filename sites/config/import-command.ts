@@ -1,11 +1,12 @@
 // The command `cfha sites import`: prints a global.yaml for the configuration of the reference architecture's scripts.
 import { lookup } from 'node:dns/promises';
 import { formatImportedConfig, readSysconfig } from './import-sysconfig.ts';
-import { listDirectory } from '../../lib/host/files/disk.ts';
+import { exists } from '../../lib/host/files/disk.ts';
 import { readSmallFile } from '../../lib/host/files/transfer.ts';
 import { findUser } from '../../lib/host/identity.ts';
 import { spawnExec } from '../../lib/host/processes/spawn.ts';
 import type { Terminal } from '../../lib/host/terminal.ts';
+import { listSupportedPackagings, type Packaging } from '../../lib/postgres/packagings.ts';
 
 async function lookUpAddress(host: string | undefined): Promise<string | undefined> {
   if (host === undefined) return undefined;
@@ -15,16 +16,13 @@ async function lookUpAddress(host: string | undefined): Promise<string | undefin
   );
 }
 
-/** Returns program directory, data directory and service of the newest PostgreSQL that the distribution has installed. */
-function findInstalledServer(): { programs: string; data: string; service: string } {
-  const [version] = listDirectory('/usr/lib/postgresql').toSorted((a, b) => Number(b) - Number(a));
-  return version === undefined
-    ? { programs: '/usr/bin', data: '/var/lib/pgsql/data', service: 'postgresql' }
-    : {
-        programs: `/usr/lib/postgresql/${version}/bin`,
-        data: `/var/lib/postgresql/${version}/main`,
-        service: `postgresql@${version}-main`,
-      };
+/** Returns the paths of the installed PostgreSQL that has data, else of the newest one; `?` if none is installed. */
+function findInstalledServer(): Pick<Packaging, 'programs' | 'data' | 'service'> {
+  const installed = listSupportedPackagings().filter(({ programs }) => exists(`${programs}/postgres`));
+  const unknown = { programs: '?', data: '?', service: '?' };
+  const { programs, data, service } =
+    installed.find((one) => exists(`${one.data}/PG_VERSION`)) ?? installed[0] ?? unknown;
+  return { programs, data, service };
 }
 
 /** Prints a global.yaml to standard output, and problems of the old file to standard error. Exit code 2: the file cannot be read. */

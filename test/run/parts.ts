@@ -188,7 +188,12 @@ export const parts: readonly Part[] = [
     nodes: true,
     program: ['test/scenarios/run.ts', 'releases'],
   }),
+  suite('el', 'nodes in the shape of EL 9, with AppStream’s and PGDG’s paths', { minutes: [0, 60], shared: true }),
   suite('saturation', 'a saturated server is not a dead one', { minutes: [0, 30], shared: true }),
+  suite('fast', 'the watcher and the short timeouts: failures are answered early, and nothing else is', {
+    minutes: [15, 240],
+    shared: true,
+  }),
   suite('endings', 'every ending: two nodes again, and nothing lost', { minutes: [30, 120], shared: true }),
   {
     name: 'simulation',

@@ -3,6 +3,7 @@ import { starterScript, starterVariables } from '../../bootstrap/look/postgres-s
 import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
 import { formatAssignments, quoted } from '../../lib/host/processes/shell.ts';
 import { quoteConninfoValue } from '../../lib/postgres/client/conninfo.ts';
+import { listSupportedPackagings } from '../../lib/postgres/packagings.ts';
 import { parameters, type ParameterName } from '../../meta/parameters.ts';
 import type { CibFacts } from './facts.ts';
 import { agentSettings, checkedSettings } from './setting-names.ts';
@@ -11,6 +12,8 @@ import { weakPasswordsQuery } from './passwords-query.ts';
 import { collationQuery, collationScript, platformScript, tablespaceStateScript } from './platform-script.ts';
 import { buildPgOptions } from '../../lib/postgres/client/session-settings.ts';
 import { findNodeInDevice, formatFenceOptions } from '../../lib/pacemaker/fence-device.ts';
+
+const distributionUnits = [...new Set(listSupportedPackagings().map(({ unit }) => unit))];
 
 export const serverFactsQuery = `SELECT json_build_object(
   'standby', pg_is_in_recovery(),
@@ -60,7 +63,7 @@ echo "corosync-hash $(sha256sum </etc/corosync/corosync.conf | cut -d ' ' -f 1)"
 echo "corosync-conf $(base64 -w0 /etc/corosync/corosync.conf)"
 corosync-cmapctl 2>/dev/null | sed -n 's/^\\(\\(runtime\\.\\(config\\.totem\\|votequorum\\)\\|totem\\|quorum\\)\\.[A-Za-z0-9_.]*\\) ([a-z0-9]*) = \\(.*\\)$/cmap \\1 \\4/p'
 corosync-cfgtool -s 2>/dev/null | sed -n 's/^[[:space:]]*nodeid:[[:space:]]*\\([0-9]*\\):[[:space:]]*\\(.*\\)$/link \\1 \\2/p' | grep -v localhost
-systemctl show -p Id,ActiveState,UnitFileState corosync.service pacemaker.service pcsd.service postgresql.service 2>/dev/null |
+systemctl show -p Id,ActiveState,UnitFileState corosync.service pacemaker.service pcsd.service ${distributionUnits.join(' ')} 2>/dev/null |
   sed -n 's/^Id=/unit /p; s/^ActiveState=/active /p; s/^UnitFileState=/enabled /p' | paste -d ' ' - - - | grep -v 'enabled *$'
 echo "synchronised $(timedatectl show -p NTPSynchronized --value 2>/dev/null)"
 [ "$(systemctl show -p UnitFileState --value cfha-serve.service 2>/dev/null)" = enabled ] && echo "health-user $(systemctl show -p User --value cfha-serve.service)"

@@ -80,7 +80,7 @@ export const nodeChecks: readonly Check[] = [
         ),
         'every unit has the right state',
       ),
-    remedy: 'systemctl enable corosync pacemaker pcsd; systemctl disable postgresql',
+    remedy: 'systemctl enable corosync pacemaker pcsd; systemctl disable the named unit of PostgreSQL',
   },
   {
     code: 'CLOCKS',

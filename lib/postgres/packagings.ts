@@ -1,0 +1,48 @@
+// Where each maker's packages of PostgreSQL put programs, data and unit. Every default path comes from this table.
+
+export type Packaging = {
+  /** The directory of the programs, such as pg_ctl. */
+  readonly programs: string;
+  /** The home directory of the user postgres. */
+  readonly home: string;
+  readonly data: string;
+  /** The unit that starts PostgreSQL at boot, and the name of the service that starts only this instance. */
+  readonly unit: string;
+  readonly service: string;
+  /** The package with pg_waldump and the extensions, which the package of the server may not require. */
+  readonly contrib: string;
+};
+
+/** Each function takes a major version, or `*` for a pattern of the shell. */
+// prettier-ignore
+const packagings = {
+  debian:    (v: string): Packaging => ({ programs: `/usr/lib/postgresql/${v}/bin`, home: '/var/lib/postgresql', data: `/var/lib/postgresql/${v}/main`, unit: 'postgresql.service',      service: `postgresql@${v}-main`, contrib: `postgresql-${v}` }),
+  pgdg:      (v: string): Packaging => ({ programs: `/usr/pgsql-${v}/bin`,          home: '/var/lib/pgsql',      data: `/var/lib/pgsql/${v}/data`,      unit: `postgresql-${v}.service`, service: `postgresql-${v}`,      contrib: `postgresql${v}-contrib` }),
+  appStream: (_: string): Packaging => ({ programs: '/usr/bin',                     home: '/var/lib/pgsql',      data: '/var/lib/pgsql/data',           unit: 'postgresql.service',      service: 'postgresql',           contrib: 'postgresql-contrib' }),
+} as const;
+
+/** The programs without which a region cannot start, or cannot take a former primary back. */
+export const serverPrograms = [
+  ...['initdb', 'pg_ctl', 'psql', 'pg_controldata', 'pg_basebackup', 'pg_verifybackup'],
+  ...['pg_rewind', 'pg_waldump', 'pg_receivewal'],
+];
+
+/** The oldest and the newest major version of PostgreSQL that the resource agent supports. */
+export const supportedVersions = { from: 13, to: 18 } as const;
+
+/** Returns the packagings of a major version, those with the version in their paths first. */
+export function listPackagings(version: number | string): readonly Packaging[] {
+  return Object.values(packagings).map((describe) => describe(String(version)));
+}
+
+/** Returns the packagings of all supported versions, the newest first, and then the one without a version in its paths. */
+export function listSupportedPackagings(): readonly Packaging[] {
+  const { from, to } = supportedVersions;
+  const versions = Array.from({ length: to - from + 1 }, (_, n) => String(to - n));
+  return [...versions.flatMap((v) => [packagings.debian(v), packagings.pgdg(v)]), packagings.appStream('')];
+}
+
+/** Returns the packaging whose programs are in this directory; AppStream's for an unknown one. */
+export function findPackaging(programs: string, version: number): Packaging {
+  return listPackagings(version).find((one) => one.programs === programs) ?? packagings.appStream('');
+}

@@ -1,0 +1,85 @@
+// Gives a node the shape of EL 9: its release files, its user postgres, and a dnf repository with PostgreSQL in AppStream's or PGDG's
+// paths. The programs are Debian's. The paths are written here again on purpose: they must not come from the table that is tested.
+import { dirname } from 'node:path';
+import { offered } from '../scenarios/packaged.ts';
+import { installPackages } from '../suite/debian-packages.ts';
+import type { Stage } from '../scenarios/stage.ts';
+import { nodeFiles } from '../testbed/layout.ts';
+import { must } from '../testbed/processes.ts';
+
+export type Shape = Readonly<{ name: string; prefix: string; programs: string; data: string; service: string }>;
+
+export const shapes = {
+  appStream: {
+    name: 'AppStream',
+    prefix: 'postgresql',
+    programs: '/usr/bin',
+    data: '/var/lib/pgsql/data',
+    service: 'postgresql',
+  },
+  pgdg: {
+    name: 'PGDG',
+    prefix: 'postgresql15',
+    programs: '/usr/pgsql-15/bin',
+    data: '/var/lib/pgsql/15/data',
+    service: 'postgresql-15',
+  },
+} as const satisfies Record<string, Shape>;
+
+const formatSpec = ({ prefix, programs, service }: Shape): string => `%global __os_install_post %{nil}
+%global _build_id_links none
+%global _binary_payload w1.gzdio
+Name: ${prefix}-server
+Version: 15
+Release: 1
+Summary: PostgreSQL
+License: PostgreSQL
+AutoReqProv: no
+%description
+%package -n ${prefix}-contrib
+Summary: PostgreSQL's other programs
+AutoReqProv: no
+%description -n ${prefix}-contrib
+%install
+mkdir -p %{buildroot}${programs} %{buildroot}/usr/lib/systemd/system
+cp %{sources_folder}/* %{buildroot}${programs}
+printf '[Service]\\nUser=postgres\\nExecStart=${programs}/postgres\\n[Install]\\nWantedBy=multi-user.target\\n' >%{buildroot}/usr/lib/systemd/system/${service}.service
+%files
+${programs}/*
+%exclude ${programs}/pg_waldump
+/usr/lib/systemd/system/*
+%files -n ${prefix}-contrib
+${programs}/pg_waldump
+`;
+
+const buildRepository = `work=$(mktemp -d); trap 'rm -rf "$work"' EXIT; cat >"$work/spec"
+rpmbuild -bb --quiet --define "_topdir $work" --define "_rpmdir $1/srv/rpms" --define "sources_folder $1/usr/lib/postgresql/15/bin" "$work/spec"
+createrepo_c --quiet "$1/srv/rpms"`;
+
+const reshape = `export DEBIAN_FRONTEND=noninteractive
+apt-get -qq update; apt-get -qq -y --no-install-recommends install dnf >/dev/null
+# PostgreSQL looks for its libraries beside the directory of its programs.
+mkdir -p "$1/lib"; ln -s /usr/lib/postgresql/15/lib/* "$1/lib"
+rm -r /usr/lib/postgresql/15/bin /etc/postgresql-common /etc/debian_version /etc/os-release
+rm -f /usr/lib/systemd/system/postgresql* /etc/init.d/postgresql /usr/bin/pg_*
+find /usr/bin -lname '*pg_wrapper' -delete
+echo 'Red Hat Enterprise Linux release 9.6 (Plow)' >/etc/redhat-release
+printf 'ID=rhel\\nVERSION_ID=9.6\\nPLATFORM_ID=platform:el9\\n' >/etc/os-release
+userdel --remove postgres 2>/dev/null; groupadd --non-unique --gid 26 postgres
+useradd --uid 26 --gid postgres --home-dir /var/lib/pgsql postgres; install -d -o postgres -g postgres -m 700 /var/lib/pgsql
+chown 26:26 /run/postgresql; rm -rf /var/lib/postgresql /var/log/postgresql
+echo 'd /run/postgresql 0755 postgres postgres' >/usr/lib/tmpfiles.d/postgresql-common.conf
+mkdir -p /etc/yum.repos.d /etc/dnf/vars; echo 9 >/etc/dnf/vars/releasever
+printf '[local]\\nname=local\\nbaseurl=file:///srv/rpms\\ngpgcheck=0\\n' >/etc/yum.repos.d/local.repo
+useradd --create-home anna; cp -r /root/.ssh /home/anna; chown -R anna: /home/anna; usermod --password '*' anna
+echo 'anna ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/anna
+echo 'PermitRootLogin no' >/etc/ssh/sshd_config.d/00-root.conf; systemctl daemon-reload; systemctl reload ssh`;
+
+/** Afterwards the node has no programs of PostgreSQL, and only `anna` can log in. */
+export async function reshapeNode(stage: Stage, node: string, shape: Shape): Promise<void> {
+  installPackages({ rpm: '/usr/bin/rpmbuild', 'createrepo-c': '/usr/bin/createrepo_c' });
+  const { root } = nodeFiles(stage.testbed.layout, node);
+  await must('sh', ['-euc', buildRepository, 'repository', root], { input: formatSpec(shape) });
+  await offered(stage, node, ['dnf']);
+  await stage.must(node, ['sh', '-euc', reshape, 'reshape', dirname(shape.programs)], { timeoutMs: 600_000 });
+}
