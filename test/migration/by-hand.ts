@@ -20,7 +20,7 @@ export function shell(stage: Stage, node: string, script: string): Promise<strin
 }
 
 /** Debian 12's ocf-shellfuncs cannot set a score of -INFINITY (crm_attribute reads "-INFINITY" as options). */
-const mendShellfuncs = `sed -i 's|{HA_SBIN_DIR}/crm_attribute -p \\$@|{HA_SBIN_DIR}/crm_attribute -p -l reboot $@|' \
+export const mendShellfuncs = `sed -i 's|{HA_SBIN_DIR}/crm_attribute -p \\$@|{HA_SBIN_DIR}/crm_attribute -p -l reboot $@|' \
   /usr/lib/ocf/lib/heartbeat/ocf-shellfuncs
 grep -q 'crm_attribute -p -l reboot' /usr/lib/ocf/lib/heartbeat/ocf-shellfuncs`;
 

@@ -2,6 +2,7 @@
 import { listCorosyncTimeouts } from '../../../bootstrap/inventory/corosync-timeouts.ts';
 import { totemUpdateArgv } from '../../../lib/pacemaker/pcs.ts';
 import { shell } from '../../endings/words.ts';
+import { mendShellfuncs } from '../../migration/by-hand.ts';
 import type { Seen } from '../../scenarios/seen.ts';
 import { begin, untilHealthy, type Stage } from '../../scenarios/stage.ts';
 import { waitUntil } from '../../scenarios/waiting.ts';
@@ -9,21 +10,25 @@ import { waitUntil } from '../../scenarios/waiting.ts';
 export const subjects = ['ours', 'pgsql', 'floor'] as const;
 export type Subject = (typeof subjects)[number];
 
-/** Pacemaker's Stateful keeps the operations, the notifications and the constraints, and ignores the parameters. */
-const replaceByStateful = `pcs resource disable postgresql-clone --wait=90
-cibadmin --query --scope resources | sed 's/provider="custom"/provider="pacemaker"/; s/type="cfpgsql"/type="Stateful"/' >/run/floor.xml
-cibadmin --replace --scope resources --xml-file /run/floor.xml
-pcs resource enable postgresql-clone`;
+const agents = { pgsql: ['heartbeat', 'pgsql'], floor: ['pacemaker', 'Stateful'] } as const;
 
-const conversions = { pgsql: 'cfha migrate postgresql --back --yes', floor: replaceByStateful } as const;
+/** Another agent keeps the operations, the notifications and the constraints. Each ignores the parameters that it does not have. */
+async function replaceAgent(stage: Stage, [provider, type]: readonly [string, string]): Promise<void> {
+  const [first] = stage.nodes;
+  await shell(stage, first, 'pcs resource disable postgresql-clone --wait=90');
+  for (const node of stage.nodes)
+    await shell(stage, node, `systemctl disable --now cfha-watcher; rm -f ~postgres/tmp/PGSQL.lock; ${mendShellfuncs}`);
+  const edit = `s/provider="custom"/provider="${provider}"/; s/type="cfpgsql"/type="${type}"/`;
+  const replace = `cibadmin --query --scope resources | sed '${edit}' | cibadmin --replace --scope resources --xml-pipe`;
+  await shell(stage, first, `${replace}; pcs resource enable postgresql-clone`);
+}
 
 /** Saves the disks of each subject that the testbed does not have yet. */
 export async function prepareSubjects(stage: Stage): Promise<void> {
   for (const subject of ['pgsql', 'floor'] as const) {
     if (stage.testbed.status().saves.includes(subject)) continue;
     await begin(stage, 'bootstrapped');
-    for (const node of stage.nodes) await shell(stage, node, 'systemctl disable --now cfha-watcher');
-    await shell(stage, stage.nodes[0], conversions[subject]);
+    await replaceAgent(stage, agents[subject]);
     const [primary = ''] = (await waitUntilReady(stage, subject)).promoted;
     for (const node of [stage.otherThan(primary), primary])
       await shell(stage, primary, `pcs cluster stop ${node} --force`);
