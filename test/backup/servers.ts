@@ -88,6 +88,8 @@ export async function untilReplayed(primary: Instance, standby: Instance): Promi
     standby,
     `select pg_last_wal_replay_lsn() >= '${end}' from pg_stat_wal_receiver where status = 'streaming'`,
   );
+  // The primary learns of a new standby a moment later.
+  await untilTrue(primary, "select bool_or(state = 'streaming' and replay_lsn is not null) from pg_stat_replication");
 }
 
 /** The primary ends without a checkpoint, when the archive and the standby have what it has completed. */

@@ -44,6 +44,7 @@ async function removeBloat(world: World): Promise<void> {
     }),
   );
   await stop(standby, 'fast');
+  await untilTrue(primary, 'select count(*) = 0 from pg_stat_replication');
   await expectJob(world, primary, { run: 'maintenance', code: 3, says: /a failover would not work/ });
   await startStandby(world, primary);
   say(await expectJob(world, primary, { run: 'maintenance', says: /kB freed/ }));

@@ -35,7 +35,7 @@ async function runWorkload(world: World): Promise<void> {
   await startStandby(world, primary);
   world.settings = {
     standbys: 1,
-    maintenance: { tables: ['miq_queue', 'metrics_*'], interval: 15, max_lag_mb: maxLagMb },
+    maintenance: { tables: ['miq_queue', 'metrics_*'], interval: 15, max_lag_mb: maxLagMb, max_commit_ms: 5000 },
   };
   const service = startJob(world, primary, ['maintenance', '--watch']);
   writeFileSync(join(world.root, 'queue.sql'), script);
