@@ -20,6 +20,9 @@ export const maxJobAges = { backup: 1.5 * day, proof: 9 * day } as const;
 
 export const buildJobAttributeName = (job: JobName): string => `cfha-${job}`;
 
+/** When bootstrap gave a node the timer of backups. A job that never ends is late from this time on. */
+export const backupStartAttribute = 'cfha-backup-since';
+
 export function formatJobResult({ endedAt, succeededAt, problem }: JobResult): string {
   return `${endedAt} ${succeededAt} ${problem === undefined ? 'ok' : `failed: ${problem}`}`;
 }
@@ -46,4 +49,10 @@ export function findNewestJobResult(
   });
   const newest = results.toSorted((a, b) => a.endedAt - b.endedAt).at(-1);
   return newest && { ...newest, succeededAt: Math.max(...results.map(({ succeededAt }) => succeededAt)) };
+}
+
+/** Returns when the first node got the timer of backups; undefined in a region without backups. */
+export function findBackupStart(nodes: readonly NodeAttributes[]): number | undefined {
+  const times = nodes.flatMap(({ attributes }) => /^\d{1,11}$/.exec(attributes[backupStartAttribute] ?? '') ?? []);
+  return times.length === 0 ? undefined : Math.min(...times.map(Number));
 }

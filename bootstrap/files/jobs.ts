@@ -2,16 +2,21 @@
 import { buildJobSandbox } from '../../lib/host/unit-sandbox.ts';
 import { jobSettingsFile, type JobSettings } from '../../lib/jobs/settings.ts';
 import { poolersFile, type Poolers } from '../../lib/postgres/client/pooler.ts';
+import { backupStartAttribute, buildJobAttributeName } from '../../meta/job-results.ts';
 import type { NodeLayout } from '../inventory/node-layout.ts';
 import { executablePath } from '../inventory/paths.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
 import { findWalArchive } from './wal-archive.ts';
 
-/** By the key of the region file: the unit that is enabled, and the results that the job publishes. */
+/** By the key of the region file: the unit that is enabled, and the node attributes that end with the key. */
 export const jobs = [
-  { key: 'backup', unit: 'cfha-backup.timer', results: ['backup', 'check', 'proof'] },
-  { key: 'maintenance', unit: 'cfha-maintenance.service', results: [] },
-  { key: 'scan', unit: 'cfha-scan.timer', results: [] },
+  {
+    key: 'backup',
+    unit: 'cfha-backup.timer',
+    attributes: [backupStartAttribute, ...(['backup', 'check', 'proof'] as const).map(buildJobAttributeName)],
+  },
+  { key: 'maintenance', unit: 'cfha-maintenance.service', attributes: [] },
+  { key: 'scan', unit: 'cfha-scan.timer', attributes: [] },
 ] as const;
 
 export const locateUnit = (name: string): string => `/etc/systemd/system/${name}`;

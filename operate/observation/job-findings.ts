@@ -1,7 +1,7 @@
 // What the results of backups, restore proofs and scans mean for the status of a region. Pure.
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import type { View } from '../../lib/pacemaker/cib/region-view.ts';
-import { findNewestJobResult, maxJobAges, readJobResult } from '../../meta/job-results.ts';
+import { findBackupStart, findNewestJobResult, maxJobAges, readJobResult } from '../../meta/job-results.ts';
 import type { Problem, Warning } from '../../meta/status-problems.ts';
 import { formatLocalTime } from '../status/pause-text.ts';
 
@@ -33,10 +33,17 @@ const backupJobs = [
   },
 ] as const;
 
+/** Returns true if the timer is older than `maxAge`, so that a job without any result is late. */
+const isStartOlder = (nodes: View['nodes'], maxAge: number, now: Date): boolean =>
+  now.getTime() / 1000 - (findBackupStart(nodes) ?? Infinity) > maxAge;
+
 export function findBackupWarnings({ nodes }: View, now: Date): readonly Warning[] {
-  return backupJobs.flatMap(({ job, code, noun, maxAge, command }) => {
+  return backupJobs.flatMap(({ job, code, noun, maxAge, command }): Warning | [] => {
     const result = findNewestJobResult(nodes, job);
-    if (result === undefined) return [];
+    if (result === undefined)
+      return isStartOlder(nodes, maxAge, now)
+        ? { code, says: `no ${noun} has ever ended`, todo: `journalctl -u cfha-backup on each node, then ${command}` }
+        : [];
     const { node, problem, succeededAt } = result;
     const todo = `journalctl -u cfha-backup, then ${command}, on ${node}`;
     if (problem !== undefined) return { code, node, says: `the last ${noun} has failed: ${cleanLine(problem)}`, todo };
@@ -46,11 +53,12 @@ export function findBackupWarnings({ nodes }: View, now: Date): readonly Warning
   });
 }
 
-/** Returns the last success of each job of backups that has ever run, in seconds since 1970, and whether its last run has failed. */
-export function listBackupResults({ nodes }: View) {
-  return backupJobs.flatMap(({ job }) => {
+/** Returns the last success of each job of backups that has ended or is late, in seconds since 1970, and whether its last run has failed. */
+export function listBackupResults({ nodes }: View, now: Date) {
+  return backupJobs.flatMap(({ job, maxAge }) => {
     const result = findNewestJobResult(nodes, job);
-    return result === undefined ? [] : { job, succeeded_at: result.succeededAt, failed: result.problem !== undefined };
+    if (result === undefined && !isStartOlder(nodes, maxAge, now)) return [];
+    return { job, succeeded_at: result?.succeededAt ?? 0, failed: result?.problem !== undefined };
   });
 }
 
@@ -58,7 +66,7 @@ export function listBackupResults({ nodes }: View) {
 export function describeBackups({ nodes }: View): readonly string[] {
   const [backup, proof] = (['backup', 'proof'] as const).map((job) => findNewestJobResult(nodes, job)?.succeededAt);
   const formatSuccess = (seconds = 0): string => (seconds === 0 ? 'never' : formatLocalTime(seconds * 1000));
-  return backup === undefined
+  return (backup ?? findBackupStart(nodes)) === undefined
     ? []
     : [`last taken ${formatSuccess(backup)}; restore last proved ${formatSuccess(proof)}`];
 }

@@ -23,7 +23,7 @@ export function formatStatusJson(view: View, facts: FactsOutsideCib, status: Reg
       todo: remedy,
     })),
     warnings,
-    backups: listBackupResults(view),
+    backups: listBackupResults(view, facts.now),
     feeds: facts.state?.slots.flatMap(({ name, active, backlogBytes }) =>
       backlogBytes === null ? [] : { slot: name, connected: active, backlog_bytes: backlogBytes },
     ),

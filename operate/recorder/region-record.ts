@@ -28,7 +28,7 @@ export function buildRegionRecord(view: View, facts: FactsOutsideCib, { node, co
     ...{ quorate: view.quorate, maintenance: view.maintenance },
     fencing: { enabled: view.stonith, devices: view.devices, last: describeFencing(facts) },
     switchover: describeSwitchover(view),
-    backups: listBackupResults(view),
+    backups: listBackupResults(view, facts.now),
     nodes: view.nodes.map((one) => buildNodeRecord(view, one, valueOfNode(addresses, one.name))),
   };
 }

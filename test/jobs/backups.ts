@@ -25,6 +25,8 @@ async function runTimers(stage: Stage, primary: string, standby: string): Promis
     primary,
     'create table queue (id int primary key); insert into queue select generate_series(1, 50000); delete from queue where id % 10 > 0; vacuum (freeze, analyze) queue; checkpoint',
   );
+  const since = Number(await shell(stage, primary, 'crm_attribute -q -N $(crm_node -n) -n cfha-backup-since'));
+  expect(since > 0 && since <= Date.now() / 1000, `bootstrap has recorded ${since} as the start of backups`);
   const client = stage.client(900);
   await untilMoreRows(stage, primary, 50);
   for (const node of [standby, primary, standby]) await runUnit(stage, node, 'cfha-backup');

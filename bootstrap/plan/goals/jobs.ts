@@ -1,6 +1,6 @@
 // The goal that each node has exactly the jobs and poolers of the region file.
 import { writeAttributeArgv } from '../../../lib/pacemaker/attributes.ts';
-import { buildJobAttributeName } from '../../../meta/job-results.ts';
+import { backupStartAttribute } from '../../../meta/job-results.ts';
 import type { RegionContext } from '../../context.ts';
 import { jobFilePaths, jobs, locateUnit } from '../../files/jobs.ts';
 import { getHostFacts, type HostFacts } from '../../look/facts.ts';
@@ -34,13 +34,21 @@ function listDifferences(context: RegionContext, host: HostFacts): readonly stri
   ];
 }
 
+const recordStartArgv = (node: string): Command['run'] => [
+  'sh',
+  '-c',
+  'crm_attribute --node="$1" --name="$2" --lifetime=forever --update="$(date +%s)"',
+  'record-start',
+  node,
+  backupStartAttribute,
+];
+
 /** The units stop first and start last, so the next run continues an interrupted one. A running backup or scan is not stopped. */
 function listCommands(context: RegionContext, host: HostFacts, on: string): readonly Command[] {
   if (listDifferences(context, host).length === 0) return [];
   const present = jobs.filter(({ unit }) => host.files[locateUnit(unit)] !== undefined);
-  const results = present
-    .flatMap((job) => (context.spec[job.key] === undefined ? job.results : []))
-    .map(buildJobAttributeName);
+  const results = present.flatMap((job) => (context.spec[job.key] === undefined ? job.attributes : []));
+  const beginsBackups = context.spec.backup !== undefined && !present.some(({ key }) => key === 'backup');
   const describe = (summary: string, run: Command['run']): Command => ({ on, summary, run });
   return [
     ...present.map(({ unit }) => describe(`stop ${unit}`, ['systemctl', 'disable', '--now', unit])),
@@ -50,6 +58,7 @@ function listCommands(context: RegionContext, host: HostFacts, on: string): read
         writeAttributeArgv({ node: on, name, lifetime: 'forever', value: undefined }),
       ),
     ),
+    ...(beginsBackups ? [describe('record the start of backups', recordStartArgv(on))] : []),
     ...listSurplus(context, host).map((path) => describe(`remove ${path}`, ['rm', '--', path])),
     ...listOutdated(context, host).map((file) => writeFileCommand(on, file)),
     ...listWantedUnits(context).map((unit) =>
