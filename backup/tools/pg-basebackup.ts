@@ -37,8 +37,12 @@ export function openPgBasebackup(job: Job, { directory, keepDays }: NonNullable<
     list: () => Promise.resolve(list()),
     take: async (parent, lineage) => {
       // Expired backups go first: a full archive could otherwise never recover.
-      const expired = selectExpiredBackups(list(), lineage, timeOfDayMs() - keepDays * dayMs);
-      if (expired.length > 0 && (await isIntact(job, directory, selectBackup(list(), lineage, { kind: 'latest' }))))
+      const atMs = timeOfDayMs() - keepDays * dayMs;
+      const expired = selectExpiredBackups(list(), lineage, atMs);
+      const ends = ([{ kind: 'time', atMs }, { kind: 'latest' }] as const).flatMap(
+        (target) => selectBackup(list(), lineage, target) ?? [],
+      );
+      if (expired.length > 0 && (await areIntact(job, directory, ends)))
         for (const { id } of expired) await removeBackup(job, directory, id);
       await takeBackup(job, directory, parent);
     },
@@ -119,11 +123,14 @@ function readBackupEnd(data: string): Pick<Backup, 'timeline' | 'end'> {
   return { timeline: last.Timeline, end: last['End-LSN'] };
 }
 
-/** Backups expire only while the newest one is intact, so a damaged one is never the last. */
-async function isIntact(job: Job, archive: string, backup: Backup | undefined): Promise<boolean> {
-  for (const id of [backup?.parent, backup?.id].filter((one) => one !== undefined))
-    if ((await tryProgram(job, verifyArgv(job, locateData(archive, id)))).code !== 0) return false;
-  return backup !== undefined;
+/** Backups expire only while the first and the last that stay are intact. An expired one may be the only way to the first promised times. */
+async function areIntact(job: Job, archive: string, backups: readonly Backup[]): Promise<boolean> {
+  for (const id of new Set(backups.flatMap(({ id, parent }) => [parent ?? id, id])))
+    if ((await tryProgram(job, verifyArgv(job, locateData(archive, id)))).code !== 0) {
+      job.progress(`no backup expires, because ${id} is damaged`);
+      return false;
+    }
+  return true;
 }
 
 /** The backup loses its name first, so an interrupted removal leaves no half backup in the catalog. */

@@ -1,6 +1,6 @@
 // Backups by pg_basebackup.
 import { existsSync, readdirSync, readFileSync, renameSync, utimesSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { readBackupCatalog } from '../../wal/archive-contents/backups.ts';
 import { ensureInstallation } from '../postgres/installations.ts';
 import { must, sql, stop, type Instance } from '../rejoin/instance.ts';
@@ -99,6 +99,20 @@ async function findDamage(world: World): Promise<void> {
   await expectJob(world, primary, { run: 'backup check', code: 3, says: /BACKUP_OLD/ });
 }
 
+async function keepBeforeDamage(world: World): Promise<void> {
+  const primary = await startPrimary(world);
+  for (let n = 0; n < 2; n++) await take(world, primary);
+  const [intact = '', damaged = ''] = listFolders(world);
+  const point = await addRow(primary);
+  passDays(world, 4);
+  flipByte(join(damaged, 'data/global/1262'), 8000);
+  for (let n = 0; n < 2; n++) await expectJob(world, primary, { run: 'backup take', says: /no backup expires/ });
+  await expectRestore(world, primary, { ...point, to: `${point.to} --from ${basename(intact)}` });
+  passDays(world, 4);
+  await take(world, primary);
+  expect(![intact, damaged].some(existsSync), 'the expired backups remain');
+}
+
 async function refuseAndInterrupt(world: World): Promise<void> {
   const primary = await startPrimary(world);
   const killed = startJob(world, primary, ['backup', 'take']);
@@ -194,6 +208,11 @@ export const cases: readonly Case<World>[] = [
     core: true,
     name: 'a changed byte in a backup or in WAL, a missing segment and an old backup are each reported',
     play: findDamage,
+  },
+  {
+    core: false,
+    name: 'an expired backup stays while the next one is damaged',
+    play: keepBeforeDamage,
   },
   {
     core: false,
