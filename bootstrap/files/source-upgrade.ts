@@ -65,7 +65,8 @@ jobs=$(nproc); [ "$jobs" -le 8 ] || jobs=8
 upgrade() { "$bindir/pg_upgrade" -b "$at" -B "$bindir" -d "$old" -D "$new" -s "$work" -o "$settings $options" -j "$jobs" "$@" >"$work/output" 2>&1; }
 explain() {
   grep . "$work/output" | tail -n 4 >&2
-  find "$new/pg_upgrade_output.d" "$work" -name '*.txt' -exec head -n 2 -- {} + >&2 2>/dev/null
+  find "$new/pg_upgrade_output.d" "$work" -name '*.txt' -exec head -n 2 -- {} + >&2 2>/dev/null || :
+  find "$new" -name 'pg_upgrade_dump_*.log' -exec grep -h -m 1 -B 1 '^pg_[a-z]*: error.*ERROR:' -- {} + >&2
   exit 1
 }
 set -- "$5"; upgrade --check "$1" || { set --; upgrade --check || explain; }
