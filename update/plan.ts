@@ -158,6 +158,7 @@ async function planForward(region: Region, procedure: Procedure, request: Proced
       ...(isRestore
         ? [`The region loses all commits after ${procedure.target.join(' ')}; they stay in ${locateFormer(procedure)}.`]
         : []),
+      'Unlogged tables lose their rows, as they do in a switchover.',
       ...(await describeFeeds(region, procedure)),
     ],
     next: `${isRestore ? '' : 'run cfha bootstrap REGION.yaml, '}take a full backup and test the application. Then --accept removes the former data, or --back returns to them`,
