@@ -43,8 +43,12 @@ function isExecutable(file: string): boolean {
  * Returns the directory with the programs of a major version, such as initdb and postgres. Installs conda-forge's build
  * once if Debian's packages are missing. Every user can run the programs, which find their libraries beside them.
  */
-export async function ensureInstallation(major: MajorVersion, say?: (line: string) => void): Promise<string> {
-  const found = findInstallation(major);
+export async function ensureInstallation(
+  major: MajorVersion,
+  say?: (line: string) => void,
+  places?: Parameters<typeof findInstallation>[1],
+): Promise<string> {
+  const found = findInstallation(major, places);
   if (found.source === 'debian') return found.bin;
   const dir = join(found.bin, '..');
   // The programs contain their own path, so they cannot be moved when the installation is complete.

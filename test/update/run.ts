@@ -1,4 +1,4 @@
-// cfha update on the testbed, while a client writes. The nodes have PostgreSQL 15, and get the programs of other versions from this machine.
+// cfha update on the testbed, while a client writes. The nodes get the programs of PostgreSQL from this machine.
 import { dirname } from 'node:path';
 import { shell } from '../endings/words.ts';
 import { applyRegionFile, runKilledAtEveryStep, runUntil, untilPrimary, withArchive } from '../jobs/stage.ts';
@@ -44,14 +44,20 @@ async function updateNodes(stage: Stage): Promise<void> {
   expect((await untilPrimary(stage)) !== primary, 'the roles are not exchanged');
 }
 
+/**
+ * All versions of an upgrade are those of conda-forge. A later minor version of Debian may write catalogs that an earlier release of the
+ * next major version refuses. conda-forge has the socket in /tmp, so initdb gets Debian's directory, and Debian's psql stays.
+ */
 async function installVersion(stage: Stage, major: MajorVersion): Promise<void> {
-  const prefix = dirname(await ensureInstallation(major, stage.say));
-  const unpack = `tar -xP; [ -e /usr/lib/postgresql/${major} ] || ln -s ${prefix} /usr/lib/postgresql/${major}`;
+  const prefix = dirname(await ensureInstallation(major, stage.say, { debian: '/nonexistent' }));
+  const unpack = `set -e; tar -xP; cd /usr/lib/postgresql; [ ! -L /usr/bin/psql ] || cp --remove-destination 15/bin/psql /usr/bin/psql
+rm -rf ${major}; ln -s ${prefix} ${major}
+printf "unix_socket_directories = \\047/var/run/postgresql\\047\\n" >>${major}/share/postgresql.conf.sample`;
   for (const node of stage.nodes)
     await shell(
       stage,
       'admin',
-      `tar -cP --ignore-failed-read ${prefix} /usr/share/postgresql/${major} | ssh -i ${stage.testbed.layout.key} root@${addressOf(node)} '${unpack}'`,
+      `tar -cP ${prefix} | ssh -i ${stage.testbed.layout.key} root@${addressOf(node)} '${unpack}'`,
     );
 }
 
@@ -72,8 +78,13 @@ async function upgradeMajor(old: Stage): Promise<void> {
   await installVersion(stage, 17);
   await sql('create table rows as select 1; create table breaks (rights aclitem)');
   await expectRefusal(/breaks\.rights/);
-  await sql('drop table breaks');
+  await sql('drop table breaks; create view outdated as select checkpoints_timed from pg_stat_bgwriter');
+  await expectRefusal(/VIEW outdated.*checkpoints_timed/);
+  await sql('drop view outdated; create unlogged table cache as select 1');
+  const plan = await stage.must('admin', [stage.cfha, ...update, '--plan']);
+  expect(plan.includes('Unlogged tables lose their rows'), plan);
   await runKilledAtEveryStep(stage, update);
+  expect((await sql('select count(*) from cache')) === '0', 'the unlogged table has rows');
   await expectState('17|1');
   await sql('insert into rows values (2)');
   await runKilledAtEveryStep(stage, [...update, '--back']);
@@ -96,7 +107,7 @@ const largeTableSql =
   "create table large with (fillfactor = 10) as select n, repeat('x', 500) from generate_series(1, 655360) n";
 
 async function upgradeTwice(plain: Stage): Promise<void> {
-  for (const major of [13, 17] as const) await installVersion(plain, major);
+  for (const major of [13, 15, 17] as const) await installVersion(plain, major);
   await applyRegionFile(plain, pinVersion(plain.region.text, 13));
   const sql = async (text: string) => sqlOn(plain, await untilPrimary(plain), text);
   await sql(largeTableSql);
@@ -124,10 +135,13 @@ const cases: readonly RegionCase[] = [
   {
     ...{
       core: false,
-      from: 'bootstrapped',
+      from: 'bare',
       name: 'major: the dry run names what breaks; the upgrade and its way back are killed at every step',
     },
-    play: (stage) => withArchive(stage, `${pinVersion(stage.region.text, 15)}backup: {}\n`, upgradeMajor),
+    play: async (stage) => {
+      await installVersion(stage, 15);
+      await withArchive(stage, `${pinVersion(stage.region.text, 15)}backup: {}\n`, upgradeMajor);
+    },
   },
   { core: false, from: 'bare', name: 'large: 5 GB go from 13 to 15 to 17 without a loss', play: upgradeTwice },
 ];
