@@ -3,6 +3,7 @@
 import { buildJobSandbox } from '../../lib/host/unit-sandbox.ts';
 import { jobSettingsFile, type JobSettings } from '../../lib/jobs/settings.ts';
 import { poolersFile, type Poolers } from '../../lib/postgres/client/pooler.ts';
+import { backupStartAttribute, buildJobAttributeName } from '../../meta/job-results.ts';
 import { watcherName } from '../../meta/watcher.ts';
 import type { NodeLayout } from '../inventory/node-layout.ts';
 import { executablePath } from '../inventory/paths.ts';
@@ -10,12 +11,16 @@ import type { RegionSpec } from '../region-file/schema.ts';
 import { findWalArchive } from './wal-archive.ts';
 import { formatWatcherService } from './watcher.ts';
 
-/** By the key of the region file: the unit that is enabled, and the results that the job publishes. */
+/** By the key of the region file: the unit that is enabled, and the node attributes that end with the key. */
 export const jobs = [
-  { key: 'backup', unit: 'cfha-backup.timer', results: ['backup', 'check', 'proof'] },
-  { key: 'maintenance', unit: 'cfha-maintenance.service', results: [] },
-  { key: 'scan', unit: 'cfha-scan.timer', results: [] },
-  { key: 'watcher', unit: `${watcherName}.service`, results: [] },
+  {
+    key: 'backup',
+    unit: 'cfha-backup.timer',
+    attributes: [backupStartAttribute, ...(['backup', 'check', 'proof'] as const).map(buildJobAttributeName)],
+  },
+  { key: 'maintenance', unit: 'cfha-maintenance.service', attributes: [] },
+  { key: 'scan', unit: 'cfha-scan.timer', attributes: [] },
+  { key: 'watcher', unit: `${watcherName}.service`, attributes: [] },
 ] as const;
 
 export function isJobWanted(spec: RegionSpec, { key }: (typeof jobs)[number]): boolean {
