@@ -1,0 +1,16 @@
+// Creates the JSON Schema of a configuration file, for editors.
+import * as z from 'zod';
+import { keyDescriptions } from './values.ts';
+
+/** Returns the JSON Schema of a file, with the description of each key. The result lacks the rules between keys. */
+export function convertToJsonSchema(schema: z.ZodType, title: string): Readonly<Record<string, unknown>> {
+  const made = z.toJSONSchema(schema, {
+    io: 'input',
+    target: 'draft-2020-12',
+    override: ({ zodSchema, jsonSchema }) => {
+      const words = keyDescriptions.get(zodSchema as unknown as z.ZodType);
+      if (words?.is !== undefined) jsonSchema.description = words.is;
+    },
+  });
+  return { title, ...made };
+}

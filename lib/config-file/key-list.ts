@@ -1,0 +1,31 @@
+// Lists all keys of a configuration file with their descriptions, for its reference page and its manual page.
+import * as z from 'zod';
+import { keyDescriptions, type KeyDescription } from './values.ts';
+
+export type FileKey = KeyDescription & { readonly path: string };
+
+/** Returns all keys of a file with this schema. A mapping comes before its inner keys. */
+export function listFileKeys(schema: z.ZodType): readonly FileKey[] {
+  return listInnerKeys(schema, '');
+}
+
+function listInnerKeys(type: z.ZodType, path: string): readonly FileKey[] {
+  const bare = unwrapType(type);
+  if (bare instanceof z.ZodArray) return listInnerKeys(bare.element as z.ZodType, `${path}[]`);
+  if (!(bare instanceof z.ZodObject)) return [];
+  return Object.entries(bare.shape as Record<string, z.ZodType>).flatMap(([name, inner]) => {
+    const here = path === '' ? name : `${path}.${name}`;
+    const must = keyDescriptions.get(unwrapType(inner))?.must ?? keyDescriptions.get(inner)?.must;
+    return [
+      { ...keyDescriptions.get(inner), ...(must === undefined ? {} : { must }), path: here },
+      ...listInnerKeys(inner, here),
+    ];
+  });
+}
+
+/** Returns the Zod type that `optional` and `default` wrap. */
+function unwrapType(type: z.ZodType): z.ZodType {
+  const wraps =
+    type instanceof z.ZodOptional || type instanceof z.ZodDefault || type instanceof z.ZodPrefault ? type : undefined;
+  return wraps === undefined ? type : unwrapType(wraps.unwrap() as z.ZodType);
+}
