@@ -71,7 +71,7 @@ export type ServerFacts = {
 
 export type NodeFacts = {
   readonly node: string;
-  /** SHA-256 of the resource agent. */
+  /** SHA-256 of the resource agent, together with the executable that it starts. */
   readonly agent: string;
   readonly versions: Values;
   readonly corosyncConf: { readonly hash: string; readonly text: string };

@@ -1,4 +1,5 @@
 // The script that collects a node's facts in one round trip. The script changes nothing. node-facts.ts parses its output.
+import { executablePath } from '../../bootstrap/inventory/paths.ts';
 import { starterScript, starterVariables } from '../../bootstrap/look/postgres-starters.ts';
 import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
 import { formatAssignments, quoted } from '../../lib/host/processes/shell.ts';
@@ -50,9 +51,10 @@ const nodeFactsScript = `
 postgres() { as_user "$user" "$@"; }
 own=$(crm_node --name 2>/dev/null)
 echo "before $(date +%s%N)"
-link=$(readlink -f "$agent")
-[ -e "$link" ] && echo "agent $(sha256sum <"$link" | cut -d ' ' -f 1)"
-[ "\${link##*/}" = cfha ] && echo "version cfha $("$link" --version 2>/dev/null | tr '\\n' ' ')"
+# cfpgsql is a script that starts the executable, so both count.
+case $agent in */cfpgsql) executable=${executablePath} ;; *) executable=/dev/null ;; esac
+[ -e "$agent" ] && echo "agent $(cat "$agent" "$executable" 2>/dev/null | sha256sum | cut -d ' ' -f 1)"
+[ -x "$executable" ] && echo "version cfha $("$executable" --version 2>/dev/null | tr '\\n' ' ')"
 echo "version pacemaker $(pacemakerd --version 2>/dev/null | sed -n 's/^Pacemaker //p')"
 echo "version corosync $(corosync -v 2>/dev/null | sed -n "s/.*version '\\([^']*\\)'.*/\\1/p")"
 echo "version postgres $(postgres "$bindir/postgres" --version 2>/dev/null | sed 's/^postgres (PostgreSQL) //')"

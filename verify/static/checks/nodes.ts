@@ -47,12 +47,12 @@ export const nodeChecks: readonly Check[] = [
   },
   {
     code: 'AGENT_ALIKE',
-    severity: 'critical',
+    severity: 'warning',
     asks: 'nodes',
     says: 'every node has the same resource agent',
     source: equalNodesSource,
     judge: ({ nodes }) => passIfEqual('SHA-256', listValuesByNode(nodes, ({ agent, versions }) => `${agent.slice(0, 16)} ${versions['cfha'] ?? ''}`.trim())),
-    remedy: 'install the same cfha on all nodes, or run cfha bootstrap REGION, which copies its own',
+    remedy: 'different versions are for the time of an upgrade only: install the same cfha on all nodes, or run cfha bootstrap REGION, which copies its own',
   },
   ...(['pacemaker', 'corosync', 'postgres'] as const).map((what): Check => ({
     code: `${what.toUpperCase()}_ALIKE`,
