@@ -86,6 +86,8 @@ export type Drill<Situation, State> = {
   readonly source: string;
   /** Returns why the drill cannot be played in this situation. */
   readonly refuse?: (situation: Situation) => string | undefined;
+  /** The administrator has named this drill, so its refusal fails the run. */
+  readonly isRequired?: boolean;
   readonly steps: (situation: Situation) => readonly DrillStep<State>[];
   readonly undo: (situation: Situation) => readonly UndoScript[];
   readonly expected: ExpectedOutcome<Situation>;

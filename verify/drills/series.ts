@@ -57,7 +57,10 @@ async function playIfHealthy<S extends DrillSituation, State>(
     return reportUnplayedDrill(drill, 'not played', { because: situation, primary: first.primary });
   const refusal = drill.refuse?.(situation);
   if (refusal !== undefined)
-    return reportUnplayedDrill(drill, 'refused', { because: refusal, primary: situation.primary });
+    return reportUnplayedDrill(drill, drill.isRequired === true ? 'not played' : 'refused', {
+      because: refusal,
+      primary: situation.primary,
+    });
   system.context.log(`-- ${drill.name}: ${drill.says}`);
   const result = judgeDrill(drill, await playDrill(drill, situation, system), { situation, limits });
   return { ...result, notes: [...result.notes, ...(system.failback?.notes(result, situation) ?? [])] };

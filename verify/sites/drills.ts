@@ -143,5 +143,6 @@ export const pairDrills: readonly PairDrill[] = [
 export function selectPairDrills(names: readonly string[]): readonly PairDrill[] | { readonly unknown: string } {
   const unknown = names.find((name) => !pairDrills.some((drill) => drill.name === name));
   if (unknown !== undefined) return { unknown };
-  return names.length === 0 ? pairDrills : pairDrills.filter(({ name }) => names.includes(name));
+  if (names.length === 0) return pairDrills;
+  return pairDrills.filter(({ name }) => names.includes(name)).map((drill) => ({ ...drill, isRequired: true }));
 }

@@ -169,7 +169,10 @@ describe('the scripts', () => {
 describe('the drills of a pair', () => {
   it('are selected by name; an unknown name is returned', () => {
     expect(selectPairDrills([])).toBe(pairDrills);
-    expect(selectPairDrills(['line', 'stop'])).toMatchObject([{ name: 'stop' }, { name: 'line' }]);
+    expect(selectPairDrills(['line', 'stop'])).toMatchObject([
+      { name: 'stop', isRequired: true },
+      { name: 'line', isRequired: true },
+    ]);
     expect(selectPairDrills(['stop', 'flood'])).toEqual({ unknown: 'flood' });
   });
 

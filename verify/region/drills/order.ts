@@ -27,5 +27,6 @@ export const regionDrills: readonly RegionDrill[] = [
 export function selectRegionDrills(names: readonly string[]): readonly RegionDrill[] | { readonly unknown: string } {
   const unknown = names.find((name) => !regionDrills.some((drill) => drill.name === name));
   if (unknown !== undefined) return { unknown };
-  return names.length === 0 ? regionDrills : regionDrills.filter(({ name }) => names.includes(name));
+  if (names.length === 0) return regionDrills;
+  return regionDrills.filter(({ name }) => names.includes(name)).map((drill) => ({ ...drill, isRequired: true }));
 }
