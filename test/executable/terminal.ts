@@ -46,7 +46,7 @@ async function asks(root: string): Promise<string[]> {
       ...judge(interrupted, { code: 130, says: '): ' }),
       ...(existsSync(file) ? ['a file, after Ctrl-C'] : []),
     ];
-    const nothing = await talk(command, [['): ', '\x04'], ['): ', '\x04']]); // prettier-ignore
+    const nothing = await talk(command, Array(4).fill(['): ', '\x04'])); // the region, and three times the nodes
     problems.push(...judge(nothing, { code: 2, says: 'cfha: ' }));
     const asked = await talk(
       command,

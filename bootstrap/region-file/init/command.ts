@@ -2,7 +2,14 @@
 import { lookup } from 'node:dns/promises';
 import { writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { buildRegionFile, questions, findInvalidAnswers, type Answers } from './questions.ts';
+import {
+  buildRegionFile,
+  questions,
+  findAnswerProblems,
+  findInvalidAnswers,
+  type Answers,
+  type Question,
+} from './questions.ts';
 import { formatCommentedFile } from './commented-file.ts';
 import type { PasswordFile } from './present-passwords.ts';
 import type { RunningCluster } from './cluster-facts.ts';
@@ -39,7 +46,7 @@ export function schemaCommand({ out }: Output): number {
 /** Writes a region file. Exit codes: 0 written, 1 the cluster does not answer, 2 an answer is missing or invalid, or the file exists. */
 export async function initCommand(options: InitOptions, terminal: InitTerminal): Promise<number> {
   if (options.fromCluster) return initFromCluster(options, terminal);
-  const answers = await readAnswers(options.answers, terminal.line);
+  const answers = await readAnswers(options.answers, terminal);
   const missing = Object.entries(questions).filter(([name]) => answers[name as keyof Answers] === '');
   if (missing.length > 0) {
     const flags = missing.map(([, { flag, example }]) => `  --${flag} '${example}'\n`);
@@ -58,15 +65,32 @@ export async function initCommand(options: InitOptions, terminal: InitTerminal):
   );
 }
 
-async function readAnswers(given: GivenAnswers, line: InitTerminal['line']): Promise<Answers> {
+async function readAnswers(given: GivenAnswers, terminal: InitTerminal): Promise<Answers> {
   const answers: Record<string, string> = {};
-  for (const [name, question] of Object.entries(questions)) {
-    const usual = 'usual' in question ? question.usual : '';
-    const flag = given[name as keyof Answers];
-    const asked = flag ?? (await line?.(`${question.asks} (${usual === '' ? `as ${question.example}` : usual}): `));
-    answers[name] = asked?.trim() ? asked.trim() : usual;
+  for (const name of Object.keys(questions) as (keyof Answers)[]) {
+    const flag = given[name];
+    answers[name] = flag === undefined ? await askQuestion(name, terminal) : addUsualAnswer(name, flag);
   }
   return answers as Answers;
+}
+
+/** How often a question is asked. The limit ends the questions when Ctrl-D gives only empty answers. */
+const maxAttempts = 3;
+
+/** Asks until the answer is valid, so that one slip does not cost the other answers. Returns the last answer. */
+async function askQuestion(name: keyof Answers, terminal: InitTerminal, attempt = 1): Promise<string> {
+  const { asks, example, usual = `as ${example}` }: Question = questions[name];
+  const typed = await terminal.line?.(`${asks} (${usual}): `);
+  const answer = addUsualAnswer(name, typed ?? '');
+  const problems = findAnswerProblems(name, answer);
+  if (typed === undefined || problems.length === 0 || attempt === maxAttempts) return answer;
+  for (const problem of problems) terminal.err(`cfha: ${problem}\n`);
+  return askQuestion(name, terminal, attempt + 1);
+}
+
+function addUsualAnswer(name: keyof Answers, answer: string): string {
+  const { usual = '' }: Question = questions[name];
+  return answer.trim() === '' ? usual : answer.trim();
 }
 
 async function initFromCluster(options: InitOptions, terminal: InitTerminal): Promise<number> {

@@ -65,3 +65,10 @@ export function findInvalidAnswers(file: unknown): readonly string[] {
   const read = regionFileSchema.safeParse(file);
   return read.success ? [] : read.error.issues.map(({ path, message }) => `${path.join('.')}: expected ${message}`);
 }
+
+/** Returns what is wrong with one answer by itself, as `findInvalidAnswers` does. */
+export function findAnswerProblems(name: keyof Answers, answer: string): readonly string[] {
+  if (answer === '') return ['this question needs an answer'];
+  const examples = Object.fromEntries(Object.entries(questions).map(([other, { example }]) => [other, example]));
+  return findInvalidAnswers(buildRegionFile({ ...(examples as Answers), [name]: answer }));
+}

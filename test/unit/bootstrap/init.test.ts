@@ -214,6 +214,14 @@ describe('cfha init', () => {
     expect(parse(said.out)).toMatchObject({ region: 'dc1', vip: { prefix: 24 } });
   });
 
+  it('asks again after an empty or invalid answer, and keeps the other answers', async () => {
+    const { said, terminal } = aTerminal(['', '10.77.0.100', '10.77.0.100/24']);
+    const wanted = { answers: { ...answers, vip: undefined }, fromCluster: false, output: undefined };
+    expect(await initCommand(wanted, terminal)).toBe(0);
+    expect(said.err).toMatch(/needs an answer\ncfha: vip\.prefix: expected/);
+    expect(parse(said.out)).toMatchObject({ vip: { address: '10.77.0.100', prefix: 24 } });
+  });
+
   it('names the flags that are missing without a terminal', async () => {
     const { said, terminal } = aTerminal();
     const wanted = { answers: { ...answers, vip: undefined }, fromCluster: false, output: undefined };
