@@ -1,6 +1,8 @@
 // Parts of the help that several commands share.
 import type { Argv } from 'yargs';
 
+export const programSummary = 'PostgreSQL high availability on two or three servers, with Pacemaker and Corosync';
+
 /** Returns the table of exit codes at the end of a command's help. */
 export function formatExitCodes(meanings: Readonly<Record<number, string>>): string {
   const rows = Object.entries(meanings).map(([code, meaning]) => `  ${code}\t  ${meaning}`);

@@ -1,25 +1,42 @@
 // The control files of the Debian package. https://www.debian.org/doc/debian-policy/ch-controlfields.html
-import { beforeRemovalScript, packageDescription, requiredLibraries, packageSummary } from './package-contents.ts';
+import {
+  beforeRemovalScript,
+  packageDescription,
+  requiredLibraries,
+  packageSummary,
+  type Release,
+} from './package-contents.ts';
 
-export type ControlValues = Readonly<{ version: string; architecture: string; installedKiB: number }>;
+export type ControlValues = Release & Readonly<{ architecture: string; installedKiB: number }>;
 
 /** Returns the control file. Pacemaker is only recommended, because a pair of sites runs without it. */
-export function formatControlFile({ version, architecture, installedKiB }: ControlValues): string {
+export function formatControlFile({ version, packager, architecture, installedKiB }: ControlValues): string {
   return `Package: cfha
 Version: ${version}
 Architecture: ${architecture}
-Maintainer: the cfha project
+Maintainer: ${packager}
 Section: database
 Priority: optional
 Installed-Size: ${installedKiB}
-Depends: libc6 (>= ${requiredLibraries.glibc}), libstdc++6 (>= ${requiredLibraries.libstdcxx})
+Depends: libc6 (>= ${requiredLibraries.glibc}), libstdc++6 (>= ${requiredLibraries.libstdcxx})${architecture === 'arm64' ? ', libatomic1' : ''}
 Recommends: pacemaker (>= 2.0), corosync (>= 3.0), pcs (>= 0.10), fence-agents, resource-agents
-Suggests: postgresql
+Suggests: postgresql, logrotate
 Description: ${packageSummary}
 ${packageDescription.map((line) => ` ${line}\n`).join('')}`;
 }
 
+/** Returns the changelog that Debian requires of every package. The text refers to CHANGELOG.md, which has the changes. */
+export function formatDebianChangelog({ version, committed, packager }: Release): string {
+  return `cfha (${version}) unstable; urgency=medium
+
+  * See /usr/share/doc/cfha/CHANGELOG.md.
+
+ -- ${packager}  ${committed.toUTCString().replace('GMT', '+0000')}
+`;
+}
+
 /** The script that dpkg runs before it removes the package. https://www.debian.org/doc/debian-policy/ch-maintainerscripts.html */
 export const prermScript = `#!/bin/sh
+set -e
 [ "$1" = remove ] || exit 0
 ${beforeRemovalScript}`;

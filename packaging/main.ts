@@ -1,165 +1,91 @@
-// Builds the .deb and .rpm packages with dpkg-deb and rpmbuild. See scripts/package --help.
-import { execFileSync, spawnSync } from 'node:child_process';
-import {
-  chmodSync,
-  copyFileSync,
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  readdirSync,
-  renameSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs';
-import { dirname, join } from 'node:path';
+// Builds the .deb and .rpm packages, and the signed archive of all. See scripts/package --help.
+import { execFileSync } from 'node:child_process';
+import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { listPackagedFiles, formatVersion, type PackagedFile, type ReleaseVersion } from './package-contents.ts';
-import { formatControlFile, prermScript } from './deb.ts';
-import { formatSpecFile } from './rpm.ts';
+import { buildRecordName, findBuildFolder, type Architecture } from './build-record.ts';
+import { makeOfflineArchive } from './offline-archive.ts';
+import type { PackageKind, Release } from './package-contents.ts';
+import { makeDeb, makeRpm, type ToolOptions } from './package-tools.ts';
+import { prepareSources, readBuildRecord } from './package-tree.ts';
+import { isPresentCommit, readRelease, repositoryFolder } from './repository.ts';
 
-const usageText = `scripts/package [deb] [rpm]
+const usageText = `scripts/package [deb] [rpm] [x64] [arm64] [--sign KEY] [--packager 'NAME <ADDRESS>'] [--quick]
 
-  Builds dist/cfha_VERSION_ARCH.deb and dist/cfha-VERSION-1.ARCH.rpm, and prints their paths. Builds dist/cfha first if
-  it is not of the present commit. The same executable always gives identical packages.`;
+  Builds packages in dist/, and prints their paths. Builds the executable first if it is not of the present commit.
+  The same executable always gives identical packages.
 
-const repositoryFolder = join(import.meta.dirname, '..');
+  deb, rpm     the kinds of packages; default: both
+  x64, arm64   the architectures; default: that of this machine. x86-64 builds for arm64 with qemu-user.
+  --sign       also build cfha-VERSION.tar with all packages, and sign it with this key of GnuPG
+  --packager   to whom users report defects; default: the author of the commit
+  --quick      compress less, for tests`;
+
 const distFolder = join(repositoryFolder, 'dist');
-const packageKinds = ['deb', 'rpm'] as const;
-type PackageKind = (typeof packageKinds)[number];
+const packageMakers = { deb: makeDeb, rpm: makeRpm } as const;
+const packageKinds: readonly PackageKind[] = ['deb', 'rpm'];
+const architectures: readonly Architecture[] = ['x64', 'arm64'];
 
-const architectures = { x64: { deb: 'amd64', rpm: 'x86_64' }, arm64: { deb: 'arm64', rpm: 'aarch64' } } as const;
-
-type PackageTree = Readonly<{
-  tree: string;
-  work: string;
-  files: readonly PackagedFile[];
-  version: string;
-  committed: Date;
+type Order = Readonly<{
+  release: Release;
+  kinds: readonly PackageKind[];
+  architectures: readonly Architecture[];
+  compression: ToolOptions['compression'];
+  key: string | undefined;
 }>;
 
-function runGit(...args: string[]): string {
-  return execFileSync('git', ['-C', repositoryFolder, ...args], { encoding: 'utf8' }).trim();
-}
-
-function readRelease(): ReleaseVersion & { committed: Date } {
-  const { version } = JSON.parse(readFileSync(join(repositoryFolder, 'package.json'), 'utf8')) as { version: string };
-  const committed = new Date(Number(runGit('log', '-1', '--format=%ct')) * 1000);
-  const released = runGit('tag', '--points-at', 'HEAD').split('\n').includes(`v${version}`);
+/** Returns undefined if the help is wanted. Throws for an invalid command line. */
+function readOrder(args: readonly string[]): Order | undefined {
+  const { values, positionals } = parseArgs({
+    args,
+    allowPositionals: true,
+    options: {
+      help: { type: 'boolean', short: 'h' },
+      quick: { type: 'boolean' },
+      sign: { type: 'string' },
+      packager: { type: 'string' },
+    },
+  });
+  if (values.help) return undefined;
+  const known: readonly string[] = [...packageKinds, ...architectures];
+  const unknown = positionals.find((word) => !known.includes(word));
+  if (unknown !== undefined) throw new Error(`unknown word ${unknown}; expected ${known.join(', ')}`);
+  const choose = <T extends string>(all: readonly T[], otherwise: readonly T[]): readonly T[] =>
+    all.some((word) => positionals.includes(word)) ? all.filter((word) => positionals.includes(word)) : otherwise;
   return {
-    version,
-    committed,
-    since: released ? undefined : { committed, commit: runGit('rev-parse', '--short=8', 'HEAD') },
+    release: readRelease(values.packager),
+    kinds: choose(packageKinds, packageKinds),
+    architectures: choose(architectures, [process.arch as Architecture]),
+    compression: values.quick ? 'fastest' : 'smallest',
+    key: values.sign,
   };
 }
 
-/** Returns the paths of all documentation files that the packages contain, with the Ansible role. */
-function listDocumentPages(): readonly string[] {
-  return ['README.md', 'CHANGELOG.md', 'SECURITY.md', ...listFiles('docs'), ...listFiles('packaging/ansible')];
+function ensureExecutable(architecture: Architecture): void {
+  const isBuilt = existsSync(join(repositoryFolder, findBuildFolder(architecture), buildRecordName));
+  if (isBuilt && isPresentCommit(readBuildRecord(architecture).commit)) return;
+  execFileSync(process.execPath, [join(repositoryFolder, 'scripts/build.ts'), architecture], { stdio: 'inherit' });
 }
 
-function listFiles(folder: string): readonly string[] {
-  return readdirSync(join(repositoryFolder, folder), { recursive: true, withFileTypes: true })
-    .filter((one) => one.isFile())
-    .map((one) => join(one.parentPath, one.name).slice(repositoryFolder.length + 1))
-    .sort();
-}
-
-function copyIntoTree(tree: string, file: PackagedFile): void {
-  const to = join(tree, file.path);
-  mkdirSync(dirname(to), { recursive: true, mode: 0o755 });
-  copyFileSync(join(repositoryFolder, file.from), to);
-  chmodSync(to, file.mode);
-}
-
-/** Copies the packaged files into a directory tree. Each file gets the time of the commit, so that equal sources give equal packages. */
-function makePackageTree(work: string): PackageTree {
-  const { committed, ...rest } = readRelease();
-  const tree = join(work, 'tree');
-  const files = listPackagedFiles(listDocumentPages());
-  files.forEach((file) => copyIntoTree(tree, file));
-  execFileSync('find', [tree, '-exec', 'touch', '-h', '-d', `@${committed.getTime() / 1000}`, '{}', '+']);
-  return { tree, work, files, version: formatVersion(rest), committed };
-}
-
-function buildEnvironment({ committed }: PackageTree): NodeJS.ProcessEnv {
-  return { ...process.env, SOURCE_DATE_EPOCH: String(committed.getTime() / 1000), LC_ALL: 'C' };
-}
-
-function findArchitecture(): (typeof architectures)['x64' | 'arm64'] {
-  const found = architectures[process.arch as 'x64' | 'arm64'] as (typeof architectures)['x64' | 'arm64'] | undefined;
-  if (found === undefined) throw new Error(`no package for ${process.arch} machines`);
-  return found;
-}
-
-function makeDeb(all: PackageTree): string {
-  const { tree, work, files, version } = all;
-  const name = `cfha_${version}_${findArchitecture().deb}.deb`;
-  const bytes = files.flatMap((file) => ('from' in file ? statSync(join(repositoryFolder, file.from)).size : []));
-  const installedKiB = Math.ceil(bytes.reduce((sum, one) => sum + one, 0) / 1024);
-  const debian = join(tree, 'DEBIAN');
-  mkdirSync(debian, { mode: 0o755 });
-  writeFileSync(
-    join(debian, 'control'),
-    formatControlFile({ version, architecture: findArchitecture().deb, installedKiB }),
-  );
-  writeFileSync(join(debian, 'prerm'), prermScript, { mode: 0o755 });
-  // -Zxz: dpkg of Debian 11 cannot unpack zstd, the default of later versions.
-  execFileSync('dpkg-deb', ['--root-owner-group', '-Zxz', '-z1', '--build', tree, join(work, name)], {
-    env: buildEnvironment(all),
-    stdio: ['ignore', 'ignore', 'inherit'],
+/** Builds everything in the folder `work`, and returns the paths. */
+function makeFiles({ release, kinds, compression, key, ...order }: Order, work: string): readonly string[] {
+  const packages = order.architectures.flatMap((architecture) => {
+    ensureExecutable(architecture);
+    const own = join(work, architecture);
+    mkdirSync(own);
+    const sources = prepareSources(release, architecture, own);
+    return kinds.map((kind) => packageMakers[kind](sources, { work: own, compression }));
   });
-  rmSync(debian, { recursive: true });
-  return join(work, name);
+  return key === undefined ? packages : [...packages, ...makeOfflineArchive(packages, { release, key, work })];
 }
 
-function makeRpm(all: PackageTree): string {
-  const { tree, work, files, version } = all;
-  const text = formatSpecFile({ version, architecture: findArchitecture().rpm, files });
-  const file = join(work, 'cfha.spec');
-  writeFileSync(file, text);
-  // rpmbuild empties its build root, so it gets a copy of the tree.
-  const buildRoot = join(work, 'buildroot');
-  execFileSync('cp', ['-a', tree, buildRoot]);
-  const defines = {
-    _topdir: join(work, 'rpm'),
-    _rpmdir: work,
-    _rpmfilename: '%{NAME}-%{VERSION}-%{RELEASE}.%{ARCH}.rpm',
-    _binary_payload: 'w1.xzdio',
-    _buildhost: 'cfha',
-    use_source_date_epoch_as_buildtime: '1',
-    clamp_mtime_to_source_date_epoch: '1',
-  };
-  const options = Object.entries(defines).flatMap(([name, value]) => ['--define', `${name} ${value}`]);
-  execFileSync('rpmbuild', ['-bb', '--quiet', '--noclean', '--buildroot', buildRoot, ...options, file], {
-    env: buildEnvironment(all),
-    stdio: ['ignore', 'ignore', 'pipe'],
-  });
-  return join(work, `cfha-${version}-1.${findArchitecture().rpm}.rpm`);
-}
-
-const packageMakers: Readonly<Record<PackageKind, (all: PackageTree) => string>> = { deb: makeDeb, rpm: makeRpm };
-
-/** Whether dist/cfha is built from the present commit, and no file has changed since. */
-function isExecutableCurrent(): boolean {
-  if (!existsSync(join(distFolder, 'cfha'))) return false;
-  const { stdout } = spawnSync(join(distFolder, 'cfha'), ['--version'], { encoding: 'utf8' });
-  return (
-    stdout.includes(`(commit ${runGit('rev-parse', '--short=12', 'HEAD')},`) &&
-    runGit('status', '--porcelain', '--untracked-files=no') === ''
-  );
-}
-
-function makePackages(wanted: readonly PackageKind[]): void {
-  if (!isExecutableCurrent())
-    execFileSync(process.execPath, [join(repositoryFolder, 'scripts/build.ts')], { stdio: 'inherit' });
+function fulfilOrder(order: Order): void {
+  process.umask(0o022); // the modes of folders in a package must not depend on the caller
+  mkdirSync(distFolder, { recursive: true });
   const work = mkdtempSync(join(distFolder, '.package-'));
   try {
-    const all = makePackageTree(work);
-    for (const kind of wanted) {
-      const file = packageMakers[kind](all);
-      const to = join(distFolder, file.slice(work.length + 1));
+    for (const file of makeFiles(order, work)) {
+      const to = join(distFolder, basename(file));
       renameSync(file, to);
       process.stdout.write(`${to}\n`);
     }
@@ -168,22 +94,11 @@ function makePackages(wanted: readonly PackageKind[]): void {
   }
 }
 
-function main(argv: readonly string[]): number {
-  try {
-    const { values, positionals } = parseArgs({
-      args: [...argv],
-      allowPositionals: true,
-      options: { help: { type: 'boolean', short: 'h' } },
-    });
-    if (values.help) return (process.stdout.write(`${usageText}\n`), 0);
-    const unknown = positionals.find((one) => !packageKinds.includes(one as PackageKind));
-    if (unknown !== undefined) throw new Error(`no kind of package: ${unknown}; expected deb or rpm`);
-    makePackages(positionals.length === 0 ? packageKinds : (positionals as PackageKind[]));
-    return 0;
-  } catch (problem) {
-    process.stderr.write(`scripts/package: ${problem instanceof Error ? problem.message : String(problem)}\n`);
-    return 1;
-  }
+try {
+  const order = readOrder(process.argv.slice(2));
+  if (order === undefined) process.stdout.write(`${usageText}\n`);
+  else fulfilOrder(order);
+} catch (problem) {
+  process.stderr.write(`scripts/package: ${problem instanceof Error ? problem.message : String(problem)}\n`);
+  process.exitCode = 1;
 }
-
-process.exitCode = main(process.argv.slice(2));

@@ -1,32 +1,81 @@
 // The files in the .deb and .rpm packages of cfha, their description, and the check before a removal.
 import { agentPath, executablePath } from '../bootstrap/inventory/paths.ts';
 
+export type PackageKind = 'deb' | 'rpm';
+
+/** `path`: where the file is installed. `from`: its source, absolute or relative to the repository. */
 export type PackagedFile = Readonly<{ path: string; from: string; mode: number }>;
 
-export const documentsFolder = '/usr/share/doc/cfha';
+/** The folders from which the files come, besides the repository. */
+export type Origins = Readonly<{
+  /** Has the executable and the agent. */
+  build: string;
+  /** Has the files of `generatedNames`. */
+  generated: string;
+  /** Has the output of scripts/share/main.ts. */
+  share: string;
+  /** Returns the files below a folder, relative to it. */
+  listFiles: (folder: string) => readonly string[];
+}>;
 
-/** Returns the files that the package installs. `pages`: paths of the documentation in the repository. */
-export function listPackagedFiles(pages: readonly string[]): readonly PackagedFile[] {
-  return [
-    { path: executablePath, from: 'dist/cfha', mode: 0o755 },
+export const generatedNames = {
+  notices: 'THIRD-PARTY-NOTICES',
+  sbom: 'sbom.cdx.json',
+  copyright: 'copyright',
+  changelog: 'changelog.gz',
+} as const;
+
+const documentsFolder = '/usr/share/doc/cfha';
+
+/**
+ * Returns the files that a package installs. The list has no unit, user or link that a command of cfha creates: their content follows from
+ * the region file or global.yaml, and the command repairs and removes them.
+ */
+export function listPackagedFiles(
+  kind: PackageKind,
+  { build, generated, share, listFiles }: Origins,
+): readonly PackagedFile[] {
+  const place = (from: string, path: string): PackagedFile => ({ path, from, mode: 0o644 });
+  const placeNames = (folder: string, to: string, names = listFiles(folder)) =>
+    names.map((name) => place(`${folder}/${name}`, `${to}/${name}`));
+  const common = [
+    { path: executablePath, from: `${build}/cfha`, mode: 0o755 },
     // cfha bootstrap writes the same file, so it finds no difference on a host with this package.
-    { path: agentPath, from: 'dist/launcher', mode: 0o755 },
-    ...pages.map((page) => ({ path: `${documentsFolder}/${page}`, from: page, mode: 0o644 })),
-    { path: `${documentsFolder}/copyright`, from: 'LICENSE', mode: 0o644 },
+    { path: agentPath, from: `${build}/launcher`, mode: 0o755 },
+    place('packaging/logrotate.conf', '/etc/logrotate.d/cfha'),
+    ...placeNames(share, '/usr/share'),
+    ...placeNames(generated, '/usr/share/cfha', [generatedNames.notices, generatedNames.sbom]),
+    ...placeNames('docs/monitoring', '/usr/share/cfha/monitoring'),
+    ...placeNames('packaging/ansible/roles', '/usr/share/ansible/roles'),
+    ...placeNames('.', documentsFolder, ['README.md', 'CHANGELOG.md', 'CONTRIBUTING.md', 'SECURITY.md']),
+    ...placeNames('docs', `${documentsFolder}/docs`),
+  ];
+  if (kind === 'rpm') return [...common, place('LICENSE', '/usr/share/licenses/cfha/LICENSE')];
+  return [
+    // Debian's zsh reads site-functions only below /usr/local.
+    ...common.map((file) => ({ ...file, path: file.path.replace('/zsh/site-functions/', '/zsh/vendor-completions/') })),
+    ...placeNames(generated, documentsFolder, [generatedNames.copyright, generatedNames.changelog]),
+    place('packaging/lintian-overrides', '/usr/share/lintian/overrides/cfha'),
   ];
 }
 
+/** Whether an upgrade keeps an administrator's changes of this file. */
+export const isConfigurationFile = ({ path }: PackagedFile): boolean => path.startsWith('/etc/');
+
 /** Returns the directories that only this package uses. Removing the package removes these directories too. */
 export function listFolders(files: readonly PackagedFile[]): readonly string[] {
-  const parents = (path: string): readonly string[] => {
+  const listOwnParents = (path: string): readonly string[] => {
     const parent = path.slice(0, path.lastIndexOf('/'));
-    return parent.startsWith(documentsFolder) ? [...parents(parent), parent] : [];
+    return parent.split('/').includes('cfha') ? [...listOwnParents(parent), parent] : [];
   };
   return [
     agentPath.slice(0, agentPath.lastIndexOf('/')),
-    ...new Set(files.flatMap(({ path }) => parents(path))),
+    ...new Set(files.flatMap(({ path }) => listOwnParents(path))),
   ].sort();
 }
+
+/** `packager` has the form `NAME <ADDRESS>`. */
+export type Release = Readonly<{ version: string; committed: Date; packager: string }>;
 
 export type ReleaseVersion = Readonly<{
   /** The version in package.json. */
@@ -42,14 +91,19 @@ export function formatVersion({ version, since }: ReleaseVersion): string {
   return `${version}~git${time}.${since.commit}`;
 }
 
-export const packageSummary = 'PostgreSQL that stays up on two or three servers, with Pacemaker and Corosync';
+export const packageSummary = 'PostgreSQL high availability with Pacemaker and Corosync';
 
 export const packageDescription: readonly string[] = [
-  'ocf:custom:cfpgsql, a resource agent for PostgreSQL with streaming replication, and cfha, which builds fenced regions,',
-  'proves them by drills and runs them from day to day. One executable that needs no Node.',
+  'The command cfha builds fenced PostgreSQL clusters of two or three servers,',
+  'tests them by drills and operates them. The resource agent ocf:custom:cfpgsql',
+  'runs PostgreSQL with streaming replication. Both are one executable, which',
+  'contains its own Node.js.',
 ];
 
-/** The oldest versions of the C and C++ libraries with which cfha runs. EL 8 and Debian 11 have these versions. */
+/**
+ * The oldest versions of the C and C++ libraries with which cfha runs. EL 8 and Debian 11 have these versions. On arm64 cfha also needs
+ * libatomic, which the build replaces only for x86-64.
+ */
 export const requiredLibraries = { glibc: '2.28', libstdcxx: '8' } as const;
 
 /**

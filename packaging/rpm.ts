@@ -5,17 +5,30 @@ import {
   listFolders,
   requiredLibraries,
   packageSummary,
+  isConfigurationFile,
   type PackagedFile,
+  type Release,
 } from './package-contents.ts';
 
-export type SpecValues = Readonly<{ version: string; architecture: string; files: readonly PackagedFile[] }>;
+export type SpecValues = Release & Readonly<{ licence: string; architecture: string; files: readonly PackagedFile[] }>;
 
-function formatFileEntry({ path, ...file }: PackagedFile): string {
-  return `%attr(${file.mode.toString(8).padStart(4, '0')}, root, root) ${path}`;
+function formatFileEntry(file: PackagedFile): string {
+  return `${findFileMark(file)}%attr(${file.mode.toString(8).padStart(4, '0')}, root, root) ${file.path}`;
+}
+
+/** rpm itself marks the files below /usr/share/doc and /usr/share/man as documentation. */
+function findFileMark(file: PackagedFile): string {
+  if (isConfigurationFile(file)) return '%config(noreplace) ';
+  return /\/(LICENSE|THIRD-PARTY-NOTICES)$/.test(file.path) ? '%license ' : '';
+}
+
+/** Returns a date as a changelog of rpm has it: Thu Dec 24 2026. */
+function formatChangelogDate(date: Date): string {
+  return date.toUTCString().replace(/^(\w+), (\d+) (\w+) (\d+).*/, '$1 $3 $2 $4');
 }
 
 /** Returns the spec file. The file prevents rpmbuild from stripping the executable, which would remove cfha's program from it. */
-export function formatSpecFile({ version, architecture, files }: SpecValues): string {
+export function formatSpecFile({ version, committed, packager, licence, architecture, files }: SpecValues): string {
   return `%global debug_package %{nil}
 %global __os_install_post %{nil}
 %global _build_id_links none
@@ -24,10 +37,11 @@ Name: cfha
 Version: ${version}
 Release: 1
 Summary: ${packageSummary}
-License: GPL-2.0-or-later
-BuildArch: ${architecture}
+License: ${licence}
+Packager: ${packager}
+Group: Applications/Databases
 AutoReqProv: no
-Requires: glibc >= ${requiredLibraries.glibc}, libstdc++ >= ${requiredLibraries.libstdcxx}
+Requires: glibc >= ${requiredLibraries.glibc}, libstdc++ >= ${requiredLibraries.libstdcxx}${architecture === 'aarch64' ? ', libatomic' : ''}
 Recommends: pacemaker >= 2.0, corosync >= 3.0, pcs >= 0.10, resource-agents
 
 %description
@@ -41,5 +55,9 @@ ${beforeRemovalScript}
 ${listFolders(files)
   .map((folder) => `%dir %attr(0755, root, root) ${folder}\n`)
   .join('')}${files.map(formatFileEntry).join('\n')}
+
+%changelog
+* ${formatChangelogDate(committed)} ${packager} - ${version}-1
+- See /usr/share/doc/cfha/CHANGELOG.md.
 `;
 }

@@ -1,19 +1,23 @@
 // Builds dist/cfha, a single executable that contains Node.js, and two scripts that Pacemaker can call as the resource agent: dist/cfpgsql
-// starts dist/cfha, dist/launcher starts the installed /usr/sbin/cfha.
+// starts dist/cfha, dist/launcher starts the installed /usr/sbin/cfha. With the argument `arm64`, an x86-64 machine builds into dist/arm64/.
 // https://nodejs.org/docs/latest-v26.x/api/single-executable-applications.html
 import { execFileSync, spawn } from 'node:child_process';
+import { hash } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readFileSync, realpathSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import type { Writable } from 'node:stream';
-import { build, type BuildOptions, type Plugin } from 'esbuild';
+import { build, type BuildOptions, type Metafile, type Plugin } from 'esbuild';
 import { executablePath } from '../bootstrap/inventory/paths.ts';
 import { buildLauncherScript } from '../meta/launcher.ts';
+import { buildRecordName, findBuildFolder, listPackageFolders, type BuildRecord } from '../packaging/build-record.ts';
 import { setUpRehearsal } from './rehearsal.ts';
 import { removeLibatomic } from './libatomic.ts';
+import { findTargetNode, type TargetNode } from './target-node.ts';
 
 const repositoryFolder = join(import.meta.dirname, '..');
-const distFolder = join(repositoryFolder, 'dist');
+const architecture = process.argv[2] ?? process.arch;
+const distFolder = join(repositoryFolder, findBuildFolder(architecture));
 
 function readCommit(): string {
   const git = (...args: string[]) =>
@@ -70,9 +74,12 @@ const lateTls: Plugin = {
 };
 
 /** Bundles the sources into two files: entry.cjs for the start-up snapshot, and cfha.cjs with all commands. */
-async function bundlePrograms(outdir: string): Promise<void> {
+async function bundlePrograms(outdir: string): Promise<BuildRecord> {
   const { version } = JSON.parse(readFileSync(join(repositoryFolder, 'package.json'), 'utf8')) as { version: string };
-  const options: BuildOptions = {
+  const commit = readCommit();
+  const options: BuildOptions & { metafile: true } = {
+    absWorkingDir: repositoryFolder,
+    metafile: true,
     outdir,
     outExtension: { '.js': '.cjs' },
     bundle: true,
@@ -88,12 +95,12 @@ async function bundlePrograms(outdir: string): Promise<void> {
       // each start.
       Response: 'undefined',
       CFHA_VERSION: JSON.stringify(version),
-      CFHA_COMMIT: JSON.stringify(readCommit()),
+      CFHA_COMMIT: JSON.stringify(commit),
     },
     banner: { js: 'const cfhaUrl=require("node:url").pathToFileURL(__filename).href;' },
     logLevel: 'warning',
   };
-  await Promise.all([
+  const results = await Promise.all([
     build({
       ...options,
       entryPoints: { entry: join(repositoryFolder, 'cli/entry.ts') },
@@ -101,21 +108,35 @@ async function bundlePrograms(outdir: string): Promise<void> {
     }),
     build({ ...options, entryPoints: { cfha: join(repositoryFolder, 'cli/main.ts') }, plugins: [lateCrypto] }),
   ]);
+  return { commit, ...describeBundles(results.flatMap(({ metafile }) => Object.entries(metafile.outputs))) };
 }
 
-function stripExecutable(from: string, to: string): void {
-  execFileSync('strip', ['-o', to, from], { stdio: 'inherit' });
+function describeBundles(outputs: readonly [string, Metafile['outputs'][string]][]): Omit<BuildRecord, 'commit'> {
+  const sources = outputs.flatMap(([, { inputs }]) => Object.entries(inputs));
+  const hashes = outputs.map(
+    ([path]) => [basename(path), hash('sha256', readFileSync(join(repositoryFolder, path)))] as const,
+  );
+  return {
+    packageFolders: listPackageFolders(sources.flatMap(([path, { bytesInOutput }]) => (bytesInOutput > 0 ? path : []))),
+    bundles: Object.fromEntries(hashes),
+  };
+}
+
+function stripExecutable({ path, strip }: TargetNode, to: string): void {
+  // Node.js leaves arbitrary bytes in the section .comment when it adds the program, and rpmlint cannot read those.
+  execFileSync(strip, ['--remove-section=.comment', '-o', to, path], { stdio: 'inherit' });
+  if (architecture !== 'x64') return;
   const bytes = readFileSync(to);
   removeLibatomic(bytes);
   writeFileSync(to, bytes);
 }
 
-async function sealExecutable(node: string): Promise<void> {
+async function sealExecutable({ command: [program, ...args] }: TargetNode): Promise<void> {
   const stage = await setUpRehearsal(workFolder);
   try {
     // Node warns that a snapshot with node:child_process is not fully verified. The tests of the executable verify it.
     const stdio = ['ignore', 'ignore', 'inherit', 'pipe'] as const;
-    const child = spawn(node, ['--no-warnings', '--build-sea', join(workFolder, 'sea.json')], {
+    const child = spawn(program, [...args, '--no-warnings', '--build-sea', join(workFolder, 'sea.json')], {
       env: stage.env,
       stdio: [...stdio],
     });
@@ -132,8 +153,8 @@ async function sealExecutable(node: string): Promise<void> {
 mkdirSync(distFolder, { recursive: true });
 const workFolder = mkdtempSync(join(distFolder, '.build-'));
 try {
-  const node = realpathSync(process.execPath);
-  await bundlePrograms(workFolder);
+  const node = findTargetNode(architecture, workFolder);
+  const record = await bundlePrograms(workFolder);
   stripExecutable(node, join(workFolder, 'node'));
   writeFileSync(
     join(workFolder, 'sea.json'),
@@ -155,6 +176,7 @@ try {
   rmSync(join(distFolder, 'cfpgsql'), { force: true });
   writeFileSync(join(distFolder, 'cfpgsql'), buildLauncherScript(join(distFolder, 'cfha')), { mode: 0o755 });
   writeFileSync(join(distFolder, 'launcher'), buildLauncherScript(executablePath), { mode: 0o755 });
+  writeFileSync(join(distFolder, buildRecordName), `${JSON.stringify(record, null, 2)}\n`);
 } finally {
   rmSync(workFolder, { recursive: true, force: true });
 }

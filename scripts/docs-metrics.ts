@@ -38,7 +38,7 @@ rule_files: [cfha.rules.yaml]
 \`\`\`
 
 The job is named \`cfha\`, and all servers of a region have the same label \`region\`. The alerts are in [cfha.rules.yaml](monitoring/cfha.rules.yaml), the dashboard for
-Grafana in [cfha-dashboard.json](monitoring/cfha-dashboard.json). The packages install both below \`/usr/share/doc/cfha/docs/monitoring\`.
+Grafana in [cfha-dashboard.json](monitoring/cfha-dashboard.json). The packages install both below \`/usr/share/cfha/monitoring\`.
 
 No label changes its value at a failover, so each series continues. A value that is unknown has no series.
 

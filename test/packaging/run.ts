@@ -10,27 +10,13 @@ import { begin, untilHealthy, type Stage } from '../scenarios/stage.ts';
 import { expect } from '../scenarios/waiting.ts';
 import { onTestbed } from '../suite/on-testbed.ts';
 import { runSuite } from '../suite/suite.ts';
-import { addressOf } from '../testbed/layout.ts';
-
-const root = join(import.meta.dirname, '../..');
-
-type Packages = Readonly<{ deb: string; rpm: string }>;
-
-function make(): Packages {
-  const made = execFileSync(join(root, 'scripts/package'), { encoding: 'utf8' }).trim().split('\n');
-  const ending = (with_: string): string => made.find((path) => path.endsWith(with_)) ?? '';
-  return { deb: ending('.deb'), rpm: ending('.rpm') };
-}
+import { makePackages, root, type Packages } from './packages.ts';
+import { copyTo, replaceWhileWriting } from './upgrade.ts';
 
 /** Debian's rpm warns on standard error that it is not Debian's way. */
 const quiet: ExecFileSyncOptions = { stdio: ['ignore', 'ignore', 'pipe'] };
 
 const hash = (file: string): string => createHash('sha256').update(readFileSync(file)).digest('hex');
-
-/** A Debian package on a node, by ssh as an administrator has it. */
-async function copyTo(stage: Stage, node: string, deb: string): Promise<void> {
-  await stage.must('admin', ['sh', '-euc', 'ssh -o BatchMode=yes "root@$1" "cat >/root/cfha.deb" <"$2"', 'sh', addressOf(node), deb]); // prettier-ignore
-}
 
 type Case = readonly [name: string, play: (stage: Stage, made: Packages) => Promise<void> | void];
 
@@ -39,7 +25,7 @@ const cases: readonly Case[] = [
     'the same executable gives the same packages',
     (_stage, made) => {
       const before = [hash(made.deb), hash(made.rpm)];
-      const again = make();
+      const again = makePackages(root);
       expect([hash(again.deb), hash(again.rpm)].join() === before.join(), 'they differ');
     },
   ],
@@ -50,10 +36,11 @@ const cases: readonly Case[] = [
       const [node] = stage.nodes;
       await copyTo(stage, node, deb);
       await shell(stage, node, 'dpkg -i /root/cfha.deb && dpkg --verify cfha');
-      await shell(stage, node, 'cfha --version && OCF_ROOT=/usr/lib/ocf /usr/lib/ocf/resource.d/custom/cfpgsql meta-data | grep -q "</resource-agent>" && dpkg -L cfha | grep -q docs/operations.md'); // prettier-ignore
-      await shell(stage, node, 'dpkg --purge cfha; ! ls -d /usr/sbin/cfha /usr/lib/ocf/resource.d/custom/cfpgsql /usr/share/doc/cfha 2>/dev/null'); // prettier-ignore
+      await shell(stage, node, 'cfha --version && OCF_ROOT=/usr/lib/ocf /usr/lib/ocf/resource.d/custom/cfpgsql meta-data | grep -q "</resource-agent>" && dpkg -L cfha | grep -q docs/operations.md && test -e /usr/share/cfha/schemas/region.schema.json'); // prettier-ignore
+      await shell(stage, node, 'dpkg --purge cfha; ! ls -d /usr/sbin/cfha /usr/lib/ocf/resource.d/custom/cfpgsql /usr/share/doc/cfha /usr/share/cfha /etc/logrotate.d/cfha 2>/dev/null | grep .'); // prettier-ignore
     },
   ],
+  ['a downgrade and an upgrade, node by node, restart no server and lose no row', replaceWhileWriting],
   [
     'a region takes it as its own, and keeps it as long as its cluster runs the agent',
     async (stage, { deb }) => {
@@ -103,7 +90,7 @@ await runSuite({
   cases: cases.map(([name, play]) => ({ name, core: true, play })),
   play: (chosen, options) => {
     // Before the stage takes the executable: the region must have the one that is in the packages.
-    const made = make();
+    const made = makePackages(root);
     const tests = chosen.map((one) => ({ ...one, play: async (stage: Stage) => one.play(stage, made) }));
     return onTestbed({ name: 'packages' })(tests, options);
   },

@@ -2,10 +2,14 @@ import { spawnSync } from 'node:child_process';
 import { describe, expect, it, test } from '@jest/globals';
 import { agentPath, executablePath } from '../../../bootstrap/inventory/paths.ts';
 import { beforeRemovalScript, listPackagedFiles, formatVersion } from '../../../packaging/package-contents.ts';
+import { listPackageFolders } from '../../../packaging/build-record.ts';
 import { formatControlFile, prermScript } from '../../../packaging/deb.ts';
 import { formatSpecFile } from '../../../packaging/rpm.ts';
 
-const files = listPackagedFiles(['README.md', 'docs/wal.md']);
+const folders: Readonly<Record<string, readonly string[]>> = { docs: ['wal.md'], share: ['zsh/site-functions/_cfha'] };
+const origins = { build: 'dist', generated: 'work', share: 'share', listFiles: (name: string) => folders[name] ?? [] };
+const files = listPackagedFiles('rpm', origins);
+const release = { version: '0.1.0', committed: new Date('2026-11-06T11:27:51Z'), packager: 'A <a@example.com>' };
 
 /** Whether dpkg sorts the first before the second. */
 const older = (a: string, b: string): boolean => spawnSync('dpkg', ['--compare-versions', a, 'lt', b]).status === 0;
@@ -30,17 +34,35 @@ describe('a package', () => {
   });
 
   it('says to dpkg what it is and needs', () => {
-    const text = formatControlFile({ version: '0.1.0', architecture: 'amd64', installedKiB: 123 });
+    const text = formatControlFile({ ...release, architecture: 'amd64', installedKiB: 123 });
     expect(text).toMatch(/^Package: cfha\nVersion: 0\.1\.0\nArchitecture: amd64\n/);
     for (const line of text.trimEnd().split('\n')) expect(line).toMatch(/^([A-Z][A-Za-z-]+: \S| \S)/);
   });
 
   it('lists for rpm each file with its mode', () => {
-    const text = formatSpecFile({ version: '0.1.0', architecture: 'x86_64', files });
+    const text = formatSpecFile({ ...release, licence: 'MIT', architecture: 'x86_64', files });
     expect(text).toContain(
-      `%attr(0755, root, root) ${executablePath}\n%attr(0755, root, root) ${agentPath}\n%attr(0644, root, root) /usr/share/doc`,
+      `%attr(0755, root, root) ${executablePath}\n%attr(0755, root, root) ${agentPath}\n%config(noreplace) %attr(0644, root, root) /etc/`,
     );
     expect(text).toContain('%global __os_install_post %{nil}');
+    expect(text).toContain('* Fri Nov 06 2026 A <a@example.com> - 0.1.0-1\n');
+  });
+
+  it('puts the completion where the zsh of each distribution looks', () => {
+    const findCompletion = (kind: 'deb' | 'rpm') =>
+      listPackagedFiles(kind, origins).find(({ path }) => path.endsWith('/_cfha'))?.path;
+    expect(findCompletion('deb')).toBe('/usr/share/zsh/vendor-completions/_cfha');
+    expect(findCompletion('rpm')).toBe('/usr/share/zsh/site-functions/_cfha');
+  });
+
+  it('names each bundled npm package once, also a nested or scoped one', () => {
+    const sources = [
+      'cli/main.ts',
+      'node_modules/a/x.js',
+      'node_modules/a/lib/y.js',
+      'node_modules/a/node_modules/@b/c/z.js',
+    ];
+    expect(listPackageFolders(sources)).toEqual(['node_modules/a', 'node_modules/a/node_modules/@b/c']);
   });
 });
 

@@ -1,0 +1,26 @@
+// What scripts/build.ts records beside an executable, for the packages.
+
+/** A processor architecture, as Node.js names it. */
+export type Architecture = 'x64' | 'arm64';
+
+export type BuildRecord = Readonly<{
+  /** As `cfha --version` prints it. */
+  commit: string;
+  /** The folders of the npm packages that have code in the executable, such as `node_modules/pg`. */
+  packageFolders: readonly string[];
+  /** The SHA-256 of each JavaScript bundle, by its name. */
+  bundles: Readonly<Record<string, string>>;
+}>;
+
+export const buildRecordName = 'build.json';
+
+/** Returns the folder of the executable, relative to the repository. */
+export function findBuildFolder(architecture: string): string {
+  return architecture === process.arch ? 'dist' : `dist/${architecture}`;
+}
+
+/** Returns the folders of the npm packages to which these source files belong, sorted. */
+export function listPackageFolders(sources: readonly string[]): readonly string[] {
+  const folders = sources.flatMap((path) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path) ?? []);
+  return [...new Set(folders)].sort();
+}

@@ -1,0 +1,75 @@
+// Collects the files of a package in a directory tree: from the repository, from the build, and generated ones.
+import { execFileSync } from 'node:child_process';
+import { chmodSync, copyFileSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { dirname, join, relative, resolve } from 'node:path';
+import { gzipSync } from 'node:zlib';
+import { buildRecordName, findBuildFolder, type Architecture, type BuildRecord } from './build-record.ts';
+import { readComponents } from './components.ts';
+import { formatDebianChangelog } from './deb.ts';
+import { combineLicences, formatCopyrightFile, formatThirdPartyNotices } from './notices.ts';
+import {
+  generatedNames,
+  listPackagedFiles,
+  type PackagedFile,
+  type PackageKind,
+  type Release,
+} from './package-contents.ts';
+import { repositoryFolder } from './repository.ts';
+import { formatSbom } from './sbom.ts';
+
+/** What the .deb and the .rpm of one architecture are made from. */
+export type PackageSources = Readonly<{
+  release: Release;
+  architecture: Architecture;
+  /** The SPDX expression of all contents. */
+  licence: string;
+  files: Readonly<Record<PackageKind, readonly PackagedFile[]>>;
+}>;
+
+export function readBuildRecord(architecture: Architecture): BuildRecord {
+  const path = join(repositoryFolder, findBuildFolder(architecture), buildRecordName);
+  return JSON.parse(readFileSync(path, 'utf8')) as BuildRecord;
+}
+
+/** Generates in the folder `work` what neither the repository nor the build has, and returns the list of all files. */
+export function prepareSources(release: Release, architecture: Architecture, work: string): PackageSources {
+  const { version, committed } = release;
+  const record = readBuildRecord(architecture);
+  const components = readComponents(record.packageFolders.map((folder) => join(repositoryFolder, folder)));
+  const contents = {
+    [generatedNames.notices]: formatThirdPartyNotices(components),
+    [generatedNames.sbom]: formatSbom({ version, committed, record, components }),
+    [generatedNames.copyright]: formatCopyrightFile(components, committed.getUTCFullYear()),
+    [generatedNames.changelog]: gzipSync(formatDebianChangelog(release), { level: 9 }),
+  };
+  for (const [name, content] of Object.entries(contents)) writeFileSync(join(work, name), content);
+  const share = join(work, 'share');
+  const edition = [version, committed.toISOString().slice(0, 10)];
+  execFileSync(process.execPath, [join(repositoryFolder, 'scripts/share/main.ts'), share, ...edition], {
+    stdio: 'inherit',
+  });
+  const origins = { build: findBuildFolder(architecture), generated: work, share, listFiles };
+  return {
+    ...{ release, architecture, licence: combineLicences(components) },
+    files: { deb: listPackagedFiles('deb', origins), rpm: listPackagedFiles('rpm', origins) },
+  };
+}
+
+/** Returns the files below a folder, relative to it. Python's caches, which a run of the Ansible role leaves, are left out. */
+function listFiles(folder: string): readonly string[] {
+  const root = resolve(repositoryFolder, folder);
+  return readdirSync(root, { recursive: true, withFileTypes: true })
+    .filter((one) => one.isFile() && !one.parentPath.endsWith('__pycache__'))
+    .map((one) => relative(root, join(one.parentPath, one.name)))
+    .sort();
+}
+
+/** Copies the files to their paths below `tree`. */
+export function copyIntoTree(tree: string, files: readonly PackagedFile[]): void {
+  for (const { path, from, mode } of files) {
+    const to = join(tree, path);
+    mkdirSync(dirname(to), { recursive: true });
+    copyFileSync(resolve(repositoryFolder, from), to);
+    chmodSync(to, mode);
+  }
+}

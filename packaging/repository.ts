@@ -1,0 +1,28 @@
+// What the packages take from git: version, time and packager. None of it depends on the machine or the time of the build.
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { formatVersion, type Release } from './package-contents.ts';
+
+export const repositoryFolder = join(import.meta.dirname, '..');
+
+function runGit(...args: string[]): string {
+  return execFileSync('git', ['-C', repositoryFolder, ...args], { encoding: 'utf8' }).trim();
+}
+
+/** Returns the release that the present commit gives. Without `packager`, the author of the commit is the packager. */
+export function readRelease(packager = runGit('log', '-1', '--format=%an <%ae>')): Release {
+  const { version } = JSON.parse(readFileSync(join(repositoryFolder, 'package.json'), 'utf8')) as { version: string };
+  const committed = new Date(Number(runGit('log', '-1', '--format=%ct')) * 1000);
+  const released = runGit('tag', '--points-at', 'HEAD').split('\n').includes(`v${version}`);
+  const since = released ? undefined : { committed, commit: runGit('rev-parse', '--short=8', 'HEAD') };
+  return { version: formatVersion({ version, since }), committed, packager };
+}
+
+/** Whether this is the present commit, and no file has changed since. */
+export function isPresentCommit(commit: string): boolean {
+  return (
+    commit === runGit('rev-parse', '--short=12', 'HEAD') &&
+    runGit('status', '--porcelain', '--untracked-files=no') === ''
+  );
+}

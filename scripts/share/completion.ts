@@ -1,0 +1,72 @@
+// Completion of commands and options for bash and zsh. The scripts contain all words, so a key press starts no process.
+import { quoted } from '../../lib/host/processes/shell.ts';
+import { findVerb, listCommands, listFlags, takesValue, type Command, type Parameter } from './commands.ts';
+
+/** https://www.gnu.org/software/bash/manual/html_node/Programmable-Completion.html */
+export function formatBashCompletion(program: Command): string {
+  const commands = listCommands(program);
+  return `# Completion of cfha for bash. Where no word fits, bash completes a file name.
+_cfha() {
+  local current=$2 previous=$3 command=cfha word words options
+  for word in "\${COMP_WORDS[@]:1:COMP_CWORD-1}"; do
+    case "$command $word" in
+      ${commands.map(({ name }) => quoted(name)).join(' | ')}) command+=" $word" ;;
+    esac
+  done
+  case $command in
+${commands.map(formatBashCase).join('\n')}
+  esac
+  if [[ $current == -* ]]; then
+    words=$options
+  elif [[ $previous != "\${command##* }" && $COMP_CWORD != 1 ]]; then
+    words=
+  fi
+  mapfile -t COMPREPLY < <(compgen -W "$words" -- "$current")
+}
+complete -o default -F _cfha cfha
+`;
+}
+
+function formatBashCase({ name, subcommands, positionals, options }: Command): string {
+  const words = [...subcommands.map(findVerb), ...(positionals[0]?.choices ?? [])];
+  const flags = [...options.flatMap(listFlags), '--help'];
+  return `    ${quoted(name)}) words=${quoted(words.join(' '))} options=${quoted(flags.join(' '))} ;;`;
+}
+
+/** https://zsh.sourceforge.io/Doc/Release/Completion-System.html#Completion-Functions */
+export function formatZshCompletion(program: Command): string {
+  return `#compdef cfha\n\n${listCommands(program).map(formatZshFunction).join('\n')}\n_cfha "$@"\n`;
+}
+
+function formatZshFunction({ name, subcommands, positionals, options }: Command): string {
+  const own = `_${name.replaceAll(' ', '-')}`;
+  const flags = [...options.flatMap(describeZshOption), '--help[Show the help]'];
+  const formatCall = (specs: readonly string[]) =>
+    ['_arguments', ...[...flags, ...specs].map(quoted)].join(' \\\n    ');
+  if (subcommands.length === 0) return `${own}() {\n  ${formatCall(positionals.map(describeZshValue))}\n}\n`;
+  const verbs = subcommands.map((one) => quoted(`${findVerb(one)}:${one.summary}`));
+  return `${own}() {
+  local context state state_descr line
+  local -A opt_args
+  local -a verbs=(
+    ${verbs.join('\n    ')}
+  )
+  ${formatCall(['1: :->verb', '*:: :->rest'])}
+  case $state in
+    verb) _describe command verbs ;;
+    rest) (( $+functions[${own}-$words[1]] )) && ${own}-$words[1] ;;
+  esac
+}
+`;
+}
+
+function describeZshOption(option: Parameter): readonly string[] {
+  const description = (option.describe ?? '').replaceAll(/[\\[\]]/g, '\\$&');
+  return listFlags(option).map(
+    (flag) => `${flag}[${description}]${takesValue(option) ? describeZshValue(option) : ''}`,
+  );
+}
+
+function describeZshValue({ name, choices }: Parameter): string {
+  return `:${name}:${choices === undefined ? '_files' : `(${choices.join(' ')})`}`;
+}

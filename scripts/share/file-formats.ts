@@ -1,0 +1,51 @@
+// The configuration files of cfha: the manual page and the JSON Schema of each.
+import type { ZodType } from 'zod';
+import { regionFileSchema } from '../../bootstrap/region-file/schema.ts';
+import { feedSchema } from '../../feed/file/schema.ts';
+import { convertToJsonSchema } from '../../lib/config-file/json-schema.ts';
+import { listFileKeys, type FileKey } from '../../lib/config-file/key-list.ts';
+import { pairSchema } from '../../sites/config/schema.ts';
+import { formatBold, formatEntry, formatProse, formatReferences, joinParagraphs, type ManualPage } from './roff.ts';
+
+/** `command` is the command of cfha that reads the file, and also the name of its page in docs/. */
+type FileFormat = Readonly<{ name: string; title: string; command: string; schema: ZodType }>;
+
+export const fileFormats: readonly FileFormat[] = [
+  { name: 'region', title: 'Region file of cfha bootstrap', command: 'bootstrap', schema: regionFileSchema },
+  { name: 'global', title: 'Configuration of a pair of sites', command: 'sites', schema: pairSchema },
+  { name: 'feed', title: 'Feed file of cfha feed', command: 'feed', schema: feedSchema },
+];
+
+export function formatFileSchema({ schema, title }: FileFormat): string {
+  return `${JSON.stringify(convertToJsonSchema(schema, title), null, 2)}\n`;
+}
+
+export function describeFileFormat({ name, title, command, schema }: FileFormat): ManualPage {
+  const description = [
+    'The file is one YAML mapping. A key `a.b` is the key `b` in the mapping `a`, and `a[]` is each entry of the list `a`.',
+    'An editor can complete and check the keys if the first line of the file is:',
+    `\`# yaml-language-server: $schema=/usr/share/cfha/schemas/${name}.schema.json\``,
+  ];
+  return {
+    name: `cfha-${name}.yaml`,
+    section: 5,
+    summary: title,
+    chapters: {
+      DESCRIPTION: joinParagraphs(description.map(formatProse)),
+      KEYS: listFileKeys(schema).map(formatKey).join('\n'),
+      'SEE ALSO': joinParagraphs([
+        formatReferences([{ name: `cfha-${command}`, section: 8 }]),
+        formatProse(`docs/${command}.md`),
+      ]),
+    },
+  };
+}
+
+function formatKey({ path, is = '', must, without = 'required' }: FileKey): string {
+  const lines = [
+    is,
+    must === undefined ? '' : `Value: ${must}`,
+    without === 'required' ? 'Required' : `If left out: ${without}`,
+  ];
+  return formatEntry(formatBold(path), ...lines.map(formatProse));
+}

@@ -1,0 +1,34 @@
+// Generates the files of the packages that follow from the declarations: manual pages, completion and JSON Schemas.
+//   scripts/with-node scripts/share/main.ts FOLDER [VERSION [DATE]]
+// FOLDER gets the layout of /usr/share, so `man -M FOLDER/man cfha` shows a page.
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { gzipSync } from 'node:zlib';
+import { describeAgent } from './agent-page.ts';
+import { describeCommands } from './command-pages.ts';
+import { recordProgram } from './commands.ts';
+import { formatBashCompletion, formatZshCompletion } from './completion.ts';
+import { describeFileFormat, fileFormats, formatFileSchema } from './file-formats.ts';
+import { formatManualPage, type Edition } from './roff.ts';
+
+function generateFiles(edition: Edition): readonly (readonly [path: string, content: string | Buffer])[] {
+  const program = recordProgram();
+  const others = [describeAgent(), ...fileFormats.map(describeFileFormat)];
+  const pages = [...describeCommands(program, others), ...others].map((page) => {
+    const content = gzipSync(formatManualPage(page, edition), { level: 9 });
+    return [`man/man${page.section}/${page.name}.${page.section}.gz`, content] as const;
+  });
+  return [
+    ...pages,
+    ...fileFormats.map((format) => [`cfha/schemas/${format.name}.schema.json`, formatFileSchema(format)] as const),
+    ['bash-completion/completions/cfha', formatBashCompletion(program)],
+    ['zsh/site-functions/_cfha', formatZshCompletion(program)],
+  ];
+}
+
+const [folder, version = 'source', date = new Date().toISOString().slice(0, 10)] = process.argv.slice(2);
+if (folder === undefined) throw new Error('usage: scripts/share/main.ts FOLDER [VERSION [DATE]]');
+for (const [path, content] of generateFiles({ version, date })) {
+  mkdirSync(dirname(join(folder, path)), { recursive: true });
+  writeFileSync(join(folder, path), content);
+}
