@@ -1,5 +1,6 @@
 // What an administrator does about each message of the agent. `cfha explain CODE` and docs/messages.md print this text. Links start in
 // docs/.
+import { defectReportAdvice } from '../meta/defect-report.ts';
 import type { reasons } from './reasons.ts';
 
 const correctParameter =
@@ -159,5 +160,5 @@ export const remedies: Readonly<Record<keyof typeof reasons, string>> = {
   DEADLINE: 'Raise the timeout of the action if the machine is that slow.',
   STEP_FAILED: repeatStep,
   NO_PROGRESS: repeatStep,
-  BUG: 'Report the message, with the log lines around it, as a defect of the agent.',
+  BUG: `The agent has a defect. ${defectReportAdvice} [Report a defect](install.md#report-a-defect) has the commands.`,
 };

@@ -1,9 +1,11 @@
 // cfha: the command line of the administrator. The code of a command is loaded when it is called.
 import { basename } from 'node:path';
 import yargs, { type Argv } from 'yargs';
+import { defectReportAdvice } from '../meta/defect-report.ts';
 import { programCommit, programVersion } from '../meta/program-version.ts';
 import { findJobByScriptName } from '../sites/paths.ts';
 import { commands } from './command-list.ts';
+import { programSummary } from './help.ts';
 import { cleanLines } from '../lib/host/foreign-text.ts';
 import { openTerminal, standardOutput } from '../lib/host/terminal.ts';
 
@@ -12,9 +14,7 @@ export async function main(): Promise<number> {
   let end = 0;
   const exitWith = (code: number): void => void (end = code);
   const args = resolveArguments(process.argv0, process.argv.slice(2));
-  const program = yargs(args)
-    .scriptName('cfha')
-    .usage('$0 COMMAND\n\nPostgreSQL high availability on two or three servers, with Pacemaker and Corosync.');
+  const program = yargs(args).scriptName('cfha').usage(`$0 COMMAND\n\n${programSummary}.`);
   const context = { terminal: openTerminal, exitWith, output: standardOutput, environment: process.env };
   await commands
     .reduce((all: Argv, add) => add(all, context), program)
@@ -31,7 +31,7 @@ export async function main(): Promise<number> {
     .parseAsync()
     .catch((bug: unknown) => {
       const text = bug instanceof Error ? (bug.stack ?? bug.message) : String(bug);
-      process.stderr.write(cleanLines(`cfha: internal error: ${text}\n`));
+      process.stderr.write(cleanLines(`cfha: internal error: ${text}\n${defectReportAdvice}\n`));
       exitWith(1);
     });
   return end;

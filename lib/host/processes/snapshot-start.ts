@@ -1,5 +1,6 @@
 // Runs the main program from Node's startup snapshot, and makes the process fail if the program cannot finish.
 
+import { defectReportAdvice } from '../../../meta/defect-report.ts';
 import { cleanLines } from '../foreign-text.ts';
 
 /**
@@ -18,7 +19,7 @@ function repairTimers(): void {
 export function runToCompletion(program: () => Promise<number>, ended: (code: number) => void): void {
   repairTimers();
   const fail = (why: string): never => {
-    process.stderr.write(cleanLines(`internal error: ${why}. Please report it.\n`));
+    process.stderr.write(cleanLines(`internal error: ${why}\n${defectReportAdvice}\n`));
     process.exit(1);
   };
   const abandoned = () => fail('nothing is left to wait for, but the work is not done');

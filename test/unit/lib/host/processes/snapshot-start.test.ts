@@ -59,6 +59,6 @@ describe('a program that wakes from a snapshot', () => {
   it('says how its work broke, without the source around it', async () => {
     const { code, stderr } = await node('breaks');
     expect(code).toBe(1);
-    expect(stderr).toMatch(/^internal error: Error: broken\n(    at .*\n?)*\. Please report it\.\n$/);
+    expect(stderr).toMatch(/^internal error: Error: broken\n(    at .*\n)*Send this message .* SECURITY\.md\.\n$/);
   });
 });

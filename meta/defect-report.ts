@@ -1,0 +1,4 @@
+// What every message about an internal error advises.
+
+export const defectReportAdvice =
+  'Send this message and the archive of cfha report to the supplier of your package. For a vulnerability, follow SECURITY.md.';
