@@ -31,16 +31,34 @@ test('every message has an anchor in the page that cfha explain names as its run
   expect(documentedMessages.filter(({ code, page }) => !read(page).includes(`<a id="${code}"></a>`))).toEqual([]);
 });
 
-test('every link in a page leads to a file', () => {
-  const pages = ['.', 'docs', 'docs/decisions'].flatMap((folder) =>
-    readdirSync(join(root, folder)).flatMap((name) => (name.endsWith('.md') ? [join(folder, name)] : [])),
-  );
+const pages = ['.', 'docs', 'docs/decisions'].flatMap((folder) =>
+  readdirSync(join(root, folder)).flatMap((name) => (name.endsWith('.md') ? [join(folder, name)] : [])),
+);
+
+/** Returns the links of a page to files of the project: the path from the root, and the anchor or an empty text. */
+function listLinks(page: string): readonly Readonly<{ target: string; anchor: string }>[] {
+  return [...read(page).matchAll(/\]\((?!https?:)([^)#]*)#?([^)]*)\)/g)].map(([, path = '', anchor = '']) => ({
+    target: path === '' ? page : join(dirname(page), path),
+    anchor,
+  }));
+}
+
+function hasAnchor(page: string, anchor: string): boolean {
+  return headingAnchors(page).includes(anchor) || read(page).includes(`<a id="${anchor}"></a>`);
+}
+
+test('every link in a page leads to a file, and to its anchor', () => {
   const broken = pages.flatMap((page) =>
-    [...read(page).matchAll(/\]\((?!https?:|#)([^)#]+)/g)].flatMap(([, link = '']) =>
-      existsSync(join(root, dirname(page), link)) ? [] : [`${page}: ${link}`],
-    ),
+    listLinks(page)
+      .filter(({ target, anchor }) => !existsSync(join(root, target)) || (anchor !== '' && !hasAnchor(target, anchor)))
+      .map(({ target, anchor }) => `${page}: ${target}#${anchor}`),
   );
   expect(broken).toEqual([]);
+});
+
+test('docs/README.md leads to every page of its folder', () => {
+  const linked = ['docs/README.md', ...listLinks('docs/README.md').map(({ target }) => target)];
+  expect(pages.filter((page) => dirname(page) === 'docs' && !linked.includes(page))).toEqual([]);
 });
 
 /** Returns the paths that a page names: code spans that start with a folder of the project, without a placeholder. */
