@@ -122,10 +122,13 @@ export const parts: readonly Part[] = [
     counting: 'by its last line',
     core: ['node', 'test/run/smoke.ts'],
   },
-  suite('packages', 'the Debian package and the RPM, made, installed and removed', {
-    minutes: [0, 15],
+  suite('packages', 'the Debian package and the RPM, made, installed, upgraded and removed', {
+    minutes: [0, 30],
     program: ['test/packaging/run.ts'],
     shared: true,
+  }),
+  suite('release', 'manual pages, completion, examples of fence agents; lintian, rpmlint, arm64, the signed archive', {
+    minutes: [15, 60],
   }),
   suite('executable', 'the executable on real servers, killed at every step', { minutes: [30, 30] }),
   suite(
