@@ -79,14 +79,15 @@ const maxAttempts = 3;
 
 /** Asks until the answer is valid, so that one slip does not cost the other answers. Returns the last answer. */
 async function askQuestion(name: keyof Answers, terminal: InitTerminal, attempt = 1): Promise<string> {
-  const { asks, example, usual = `as ${example}` }: Question = questions[name];
-  const typed = await terminal.line?.(`${asks} (${usual}): `);
+  const typed = await terminal.line?.(formatQuestion(questions[name]));
   const answer = addUsualAnswer(name, typed ?? '');
   const problems = findAnswerProblems(name, answer);
   if (typed === undefined || problems.length === 0 || attempt === maxAttempts) return answer;
   for (const problem of problems) terminal.err(`cfha: ${problem}\n`);
   return askQuestion(name, terminal, attempt + 1);
 }
+
+const formatQuestion = ({ asks, example, usual = `as ${example}` }: Question): string => `${asks} (${usual}): `;
 
 function addUsualAnswer(name: keyof Answers, answer: string): string {
   const { usual = '' }: Question = questions[name];
