@@ -72,7 +72,8 @@ function formatParameter(term: string, parameter: Parameter): string {
 }
 
 function describeDefault(parameter: Parameter): string {
-  const value = [parameter.defaultDescription ?? (parameter.default as unknown) ?? []].flat().join(' ');
+  const declared = parameter.default as string | number | boolean | string[] | undefined;
+  const value = parameter.defaultDescription ?? [declared ?? []].flat().join(' ');
   return takesValue(parameter) && value !== '' ? `Default: ${value}` : '';
 }
 
