@@ -9,7 +9,7 @@ groups:
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: no server of the region accepts writes"
           description: "Run cfha status on a node of the region. The remedy: cfha explain PRIMARY_MISSING"
-          runbook: docs/messages.md#primary_missing
+          runbook: docs/messages.md#PRIMARY_MISSING
       - alert: CfhaTwoPrimaries
         expr: "sum by (region) (cfha_server_writable * cfha_gate_open) > 1"
         for: 5s
@@ -17,7 +17,7 @@ groups:
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: two servers of the region accept writes"
           description: "Run cfha status on a node of the region. The remedy: cfha explain PRIMARIES_SEVERAL"
-          runbook: docs/messages.md#primaries_several
+          runbook: docs/messages.md#PRIMARIES_SEVERAL
       - alert: CfhaEndpointSilent
         expr: "up{job=\"cfha\"} == 0"
         for: 30s
@@ -25,7 +25,7 @@ groups:
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: cfha serve does not answer"
           description: "Run cfha status on a node of the region. The remedy: cfha explain ENDPOINT_SILENT"
-          runbook: docs/messages.md#endpoint_silent
+          runbook: docs/messages.md#ENDPOINT_SILENT
       - alert: CfhaServerSilent
         expr: "cfha_server_answers == 0"
         for: 30s
@@ -33,7 +33,7 @@ groups:
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: PostgreSQL does not answer"
           description: "Run cfha status on a node of the region. The remedy: cfha explain SERVER_SILENT"
-          runbook: docs/messages.md#server_silent
+          runbook: docs/messages.md#SERVER_SILENT
       - alert: CfhaClusterSilent
         expr: "cfha_cluster_answers == 0"
         for: 30s
@@ -41,7 +41,7 @@ groups:
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: Pacemaker does not answer"
           description: "Run cfha status on a node of the region. The remedy: cfha explain CLUSTER_SILENT"
-          runbook: docs/messages.md#cluster_silent
+          runbook: docs/messages.md#CLUSTER_SILENT
       - alert: CfhaStandbyLagging
         expr: "cfha_standby_lag_bytes > 268435456"
         for: 60s
@@ -49,7 +49,7 @@ groups:
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: a standby has more than 256 MB of WAL to replay"
           description: "Run cfha status on a node of the region. The remedy: cfha explain STANDBY_LAGGING"
-          runbook: docs/messages.md#standby_lagging
+          runbook: docs/messages.md#STANDBY_LAGGING
       - alert: CfhaStandbyNotStreaming
         expr: "cfha_standby_streams == 0"
         for: 30s
@@ -57,7 +57,7 @@ groups:
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: a standby does not stream from a primary"
           description: "Run cfha status on a node of the region. The remedy: cfha explain STANDBY_DISCONNECTED"
-          runbook: docs/messages.md#standby_disconnected
+          runbook: docs/messages.md#STANDBY_DISCONNECTED
       - alert: CfhaSlotLost
         expr: "cfha_slot_lost == 1"
         for: 0s
@@ -65,7 +65,7 @@ groups:
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: WAL that the client of a replication slot needs is removed"
           description: "Run cfha status on a node of the region. The remedy: cfha explain SLOT_LOST"
-          runbook: docs/messages.md#slot_lost
+          runbook: docs/messages.md#SLOT_LOST
       - alert: CfhaSlotNearlyLost
         expr: "cfha_slot_safe_bytes < 536870912"
         for: 60s
@@ -73,7 +73,7 @@ groups:
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: a replication slot is lost after 512 MB more WAL"
           description: "Run cfha status on a node of the region. The remedy: cfha explain SLOT_NEARLY_LOST"
-          runbook: docs/messages.md#slot_nearly_lost
+          runbook: docs/messages.md#SLOT_NEARLY_LOST
       - alert: CfhaArchiveFailing
         expr: "cfha_archive_failing == 1 and on (instance) cfha_server_primary == 1"
         for: 60s
@@ -81,7 +81,7 @@ groups:
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: WAL is not archived, and fills the disk of the primary"
           description: "Run cfha status on a node of the region. The remedy: cfha explain ARCHIVE_FAILING"
-          runbook: docs/messages.md#archive_failing
+          runbook: docs/messages.md#ARCHIVE_FAILING
       - alert: CfhaFeedStopped
         expr: "min_over_time(cfha_feed_connected[20s]) == 0"
         for: 60s
@@ -89,7 +89,7 @@ groups:
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: no subscriber reads a logical slot of the primary"
           description: "Run cfha status on a node of the region. The remedy: cfha explain FEED_STOPPED"
-          runbook: docs/messages.md#feed_stopped
+          runbook: docs/messages.md#FEED_STOPPED
       - alert: CfhaBackupOld
         expr: "cfha_backup_failed{step=\"backup\"} == 1 or time() - cfha_backup_success_timestamp_seconds{step=\"backup\"} > 129600"
         for: 15s
@@ -97,7 +97,7 @@ groups:
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: the last backup has failed or is old"
           description: "Run cfha status on a node of the region. The remedy: cfha explain BACKUP_OLD"
-          runbook: docs/messages.md#backup_old
+          runbook: docs/messages.md#BACKUP_OLD
       - alert: CfhaBackupDamaged
         expr: "cfha_backup_failed{step=\"check\"} == 1"
         for: 15s
@@ -105,7 +105,7 @@ groups:
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: a backup or its WAL is damaged"
           description: "Run cfha status on a node of the region. The remedy: cfha explain BACKUP_DAMAGED"
-          runbook: docs/messages.md#backup_damaged
+          runbook: docs/messages.md#BACKUP_DAMAGED
       - alert: CfhaRestoreUnproven
         expr: "cfha_backup_failed{step=\"proof\"} == 1 or time() - cfha_backup_success_timestamp_seconds{step=\"proof\"} > 777600"
         for: 15s
@@ -113,7 +113,7 @@ groups:
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: the last restore proof has failed or is old"
           description: "Run cfha status on a node of the region. The remedy: cfha explain RESTORE_UNPROVEN"
-          runbook: docs/messages.md#restore_unproven
+          runbook: docs/messages.md#RESTORE_UNPROVEN
       - alert: CfhaSettingsDrift
         expr: "cfha_settings_drift > 0"
         for: 15s
@@ -121,7 +121,7 @@ groups:
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: another file overrides settings of the region file"
           description: "Run cfha status on a node of the region. The remedy: cfha explain SETTINGS_DRIFT"
-          runbook: docs/messages.md#settings_drift
+          runbook: docs/messages.md#SETTINGS_DRIFT
       - alert: CfhaCertificateExpires
         expr: "cfha_certificate_expiry_timestamp_seconds - time() < 30 * 86400"
         for: 0s
@@ -129,7 +129,7 @@ groups:
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: the TLS certificate of a server expires within 30 days"
           description: "Run cfha status on a node of the region. The remedy: cfha explain CERTIFICATE_EXPIRES"
-          runbook: docs/messages.md#certificate_expires
+          runbook: docs/messages.md#CERTIFICATE_EXPIRES
       - alert: CfhaProblemChangeUnderWay
         expr: "max by (region) (cfha_problem{code=\"CHANGE_UNDER_WAY\"}) > 0"
         for: 300s
@@ -137,7 +137,7 @@ groups:
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: Pacemaker is answering a failure or a request: a failover, a promotion or a restart is not finished"
           description: "Run cfha status on a node of the region. The remedy: cfha explain CHANGE_UNDER_WAY"
-          runbook: docs/messages.md#change_under_way
+          runbook: docs/messages.md#CHANGE_UNDER_WAY
       - alert: CfhaProblemQuorumLost
         expr: "max by (region) (cfha_problem{code=\"QUORUM_LOST\"}) > 0"
         for: 15s
@@ -145,7 +145,7 @@ groups:
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: the partition of the cluster with this node has no quorum, so Pacemaker promotes and starts nothing"
           description: "Run cfha status on a node of the region. The remedy: cfha explain QUORUM_LOST"
-          runbook: docs/messages.md#quorum_lost
+          runbook: docs/messages.md#QUORUM_LOST
       - alert: CfhaProblemPromotedByHand
         expr: "max by (region) (cfha_problem{code=\"PROMOTED_BY_HAND\"}) > 0"
         for: 15s
@@ -153,7 +153,7 @@ groups:
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: a server runs as a primary that Pacemaker has not promoted; Pacemaker stops it at the end of the pause"
           description: "Run cfha status on a node of the region. The remedy: cfha explain PROMOTED_BY_HAND"
-          runbook: docs/messages.md#promoted_by_hand
+          runbook: docs/messages.md#PROMOTED_BY_HAND
       - alert: CfhaProblemMaintenance
         expr: "max by (region) (cfha_problem{code=\"MAINTENANCE\"}) > 0"
         for: 3600s
@@ -161,7 +161,7 @@ groups:
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: the region is paused or in maintenance mode, so Pacemaker answers no failure"
           description: "Run cfha status on a node of the region. The remedy: cfha explain MAINTENANCE"
-          runbook: docs/messages.md#maintenance
+          runbook: docs/messages.md#MAINTENANCE
       - alert: CfhaProblemPrimaryMissing
         expr: "max by (region) (cfha_problem{code=\"PRIMARY_MISSING\"}) > 0"
         for: 60s
@@ -169,7 +169,7 @@ groups:
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: no node is promoted, so clients cannot write"
           description: "Run cfha status on a node of the region. The remedy: cfha explain PRIMARY_MISSING"
-          runbook: docs/messages.md#primary_missing
+          runbook: docs/messages.md#PRIMARY_MISSING
       - alert: CfhaProblemPrimariesSeveral
         expr: "max by (region) (cfha_problem{code=\"PRIMARIES_SEVERAL\"}) > 0"
         for: 15s
@@ -177,7 +177,7 @@ groups:
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: Pacemaker has more than one node as promoted"
           description: "Run cfha status on a node of the region. The remedy: cfha explain PRIMARIES_SEVERAL"
-          runbook: docs/messages.md#primaries_several
+          runbook: docs/messages.md#PRIMARIES_SEVERAL
       - alert: CfhaProblemPrimaryFailed
         expr: "max by (region) (cfha_problem{code=\"PRIMARY_FAILED\"}) > 0"
         for: 60s
@@ -185,7 +185,7 @@ groups:
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: the last operation on the primary has failed, although Pacemaker still has the node as promoted"
           description: "Run cfha status on a node of the region. The remedy: cfha explain PRIMARY_FAILED"
-          runbook: docs/messages.md#primary_failed
+          runbook: docs/messages.md#PRIMARY_FAILED
       - alert: CfhaProblemPrimaryNotReady
         expr: "max by (region) (cfha_problem{code=\"PRIMARY_NOT_READY\"}) > 0"
         for: 60s
@@ -193,7 +193,7 @@ groups:
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: the promoted node has not recorded its server as the primary yet"
           description: "Run cfha status on a node of the region. The remedy: cfha explain PRIMARY_NOT_READY"
-          runbook: docs/messages.md#primary_not_ready
+          runbook: docs/messages.md#PRIMARY_NOT_READY
       - alert: CfhaProblemCommitsWait
         expr: "max by (region) (cfha_problem{code=\"COMMITS_WAIT\"}) > 0"
         for: 30s
@@ -201,7 +201,7 @@ groups:
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: commits wait for a synchronous standby that does not acknowledge them"
           description: "Run cfha status on a node of the region. The remedy: cfha explain COMMITS_WAIT"
-          runbook: docs/messages.md#commits_wait
+          runbook: docs/messages.md#COMMITS_WAIT
       - alert: CfhaProblemVipElsewhere
         expr: "max by (region) (cfha_problem{code=\"VIP_ELSEWHERE\"}) > 0"
         for: 30s
@@ -209,7 +209,7 @@ groups:
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: the virtual IP of the clients is not on the node of the primary"
           description: "Run cfha status on a node of the region. The remedy: cfha explain VIP_ELSEWHERE"
-          runbook: docs/messages.md#vip_elsewhere
+          runbook: docs/messages.md#VIP_ELSEWHERE
       - alert: CfhaProblemServerSilent
         expr: "max by (region) (cfha_problem{code=\"SERVER_SILENT\"}) > 0"
         for: 30s
@@ -217,7 +217,7 @@ groups:
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: PostgreSQL or the whole node does not answer on its port, although Pacemaker has it as running"
           description: "Run cfha status on a node of the region. The remedy: cfha explain SERVER_SILENT"
-          runbook: docs/messages.md#server_silent
+          runbook: docs/messages.md#SERVER_SILENT
       - alert: CfhaProblemNodeOffline
         expr: "max by (region) (cfha_problem{code=\"NODE_OFFLINE\"}) > 0"
         for: 60s
@@ -225,7 +225,7 @@ groups:
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: the node is not in the cluster, so a failover to it is impossible"
           description: "Run cfha status on a node of the region. The remedy: cfha explain NODE_OFFLINE"
-          runbook: docs/messages.md#node_offline
+          runbook: docs/messages.md#NODE_OFFLINE
       - alert: CfhaProblemNodeInStandby
         expr: "max by (region) (cfha_problem{code=\"NODE_IN_STANDBY\"}) > 0"
         for: 3600s
@@ -233,7 +233,7 @@ groups:
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: the node is in standby and runs no resources"
           description: "Run cfha status on a node of the region. The remedy: cfha explain NODE_IN_STANDBY"
-          runbook: docs/messages.md#node_in_standby
+          runbook: docs/messages.md#NODE_IN_STANDBY
       - alert: CfhaProblemNodeRejoining
         expr: "max by (region) (cfha_problem{code=\"NODE_REJOINING\"}) > 0"
         for: 3600s
@@ -241,7 +241,7 @@ groups:
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: the node is being rewound or cloned"
           description: "Run cfha status on a node of the region. The remedy: cfha explain NODE_REJOINING"
-          runbook: docs/messages.md#node_rejoining
+          runbook: docs/messages.md#NODE_REJOINING
       - alert: CfhaProblemFormerPrimaryLocked
         expr: "max by (region) (cfha_problem{code=\"FORMER_PRIMARY_LOCKED\"}) > 0"
         for: 60s
@@ -249,7 +249,7 @@ groups:
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: the node was the primary, and the agent cannot prove that its data are part of the present primary’s"
           description: "Run cfha status on a node of the region. The remedy: cfha explain FORMER_PRIMARY_LOCKED"
-          runbook: docs/messages.md#former_primary_locked
+          runbook: docs/messages.md#FORMER_PRIMARY_LOCKED
       - alert: CfhaProblemServerFailed
         expr: "max by (region) (cfha_problem{code=\"SERVER_FAILED\"}) > 0"
         for: 60s
@@ -257,7 +257,7 @@ groups:
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: PostgreSQL has failed on the node, and Pacemaker does not run it there now"
           description: "Run cfha status on a node of the region. The remedy: cfha explain SERVER_FAILED"
-          runbook: docs/messages.md#server_failed
+          runbook: docs/messages.md#SERVER_FAILED
       - alert: CfhaProblemServerStopped
         expr: "max by (region) (cfha_problem{code=\"SERVER_STOPPED\"}) > 0"
         for: 60s
@@ -265,7 +265,7 @@ groups:
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: PostgreSQL does not run on the node, because the configuration of the cluster prevents it"
           description: "Run cfha status on a node of the region. The remedy: cfha explain SERVER_STOPPED"
-          runbook: docs/messages.md#server_stopped
+          runbook: docs/messages.md#SERVER_STOPPED
       - alert: CfhaProblemStandbyHindered
         expr: "max by (region) (cfha_problem{code=\"STANDBY_HINDERED\"}) > 0"
         for: 60s
@@ -273,7 +273,7 @@ groups:
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: the standby runs, and cannot be promoted: its replay is paused, or a setting outranks the agent’s"
           description: "Run cfha status on a node of the region. The remedy: cfha explain STANDBY_HINDERED"
-          runbook: docs/messages.md#standby_hindered
+          runbook: docs/messages.md#STANDBY_HINDERED
       - alert: CfhaProblemStandbyDisconnected
         expr: "max by (region) (cfha_problem{code=\"STANDBY_DISCONNECTED\"}) > 0"
         for: 60s
@@ -281,7 +281,7 @@ groups:
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: the standby does not stream from the primary, so a failover would lose data"
           description: "Run cfha status on a node of the region. The remedy: cfha explain STANDBY_DISCONNECTED"
-          runbook: docs/messages.md#standby_disconnected
+          runbook: docs/messages.md#STANDBY_DISCONNECTED
       - alert: CfhaProblemDataDamaged
         expr: "max by (region) (cfha_problem{code=\"DATA_DAMAGED\"}) > 0"
         for: 15s
@@ -289,7 +289,7 @@ groups:
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: `cfha scan` has found a damaged page, index or WAL file on the node; a failover would serve the damage to clients"
           description: "Run cfha status on a node of the region. The remedy: cfha explain DATA_DAMAGED"
-          runbook: docs/messages.md#data_damaged
+          runbook: docs/messages.md#DATA_DAMAGED
       - alert: CfhaProblemFencingOff
         expr: "max by (region) (cfha_problem{code=\"FENCING_OFF\"}) > 0"
         for: 15s
@@ -297,7 +297,7 @@ groups:
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: fencing is disabled: a failover risks two primaries"
           description: "Run cfha status on a node of the region. The remedy: cfha explain FENCING_OFF"
-          runbook: docs/messages.md#fencing_off
+          runbook: docs/messages.md#FENCING_OFF
       - alert: CfhaProblemFenceDeviceMissing
         expr: "max by (region) (cfha_problem{code=\"FENCE_DEVICE_MISSING\"}) > 0"
         for: 15s
@@ -305,7 +305,7 @@ groups:
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: the cluster has no fence device"
           description: "Run cfha status on a node of the region. The remedy: cfha explain FENCE_DEVICE_MISSING"
-          runbook: docs/messages.md#fence_device_missing
+          runbook: docs/messages.md#FENCE_DEVICE_MISSING
       - alert: CfhaProblemFenceDeviceFailed
         expr: "max by (region) (cfha_problem{code=\"FENCE_DEVICE_FAILED\"}) > 0"
         for: 15s
@@ -313,7 +313,7 @@ groups:
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: a fence device does not answer, so a lost node cannot be fenced and nothing is promoted"
           description: "Run cfha status on a node of the region. The remedy: cfha explain FENCE_DEVICE_FAILED"
-          runbook: docs/messages.md#fence_device_failed
+          runbook: docs/messages.md#FENCE_DEVICE_FAILED
       - alert: CfhaProblemFenceProofFailed
         expr: "max by (region) (cfha_problem{code=\"FENCE_PROOF_FAILED\"}) > 0"
         for: 15s
@@ -321,7 +321,7 @@ groups:
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: the daily test of fencing has failed: a fence device does not report a running node as on"
           description: "Run cfha status on a node of the region. The remedy: cfha explain FENCE_PROOF_FAILED"
-          runbook: docs/messages.md#fence_proof_failed
+          runbook: docs/messages.md#FENCE_PROOF_FAILED
       - alert: CfhaProblemFencingFailed
         expr: "max by (region) (cfha_problem{code=\"FENCING_FAILED\"}) > 0"
         for: 15s
@@ -329,7 +329,7 @@ groups:
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: the last fencing has failed"
           description: "Run cfha status on a node of the region. The remedy: cfha explain FENCING_FAILED"
-          runbook: docs/messages.md#fencing_failed
+          runbook: docs/messages.md#FENCING_FAILED
       - alert: CfhaProblemCertificateExpires
         expr: "max by (region) (cfha_problem{code=\"CERTIFICATE_EXPIRES\"}) > 0"
         for: 15s
@@ -337,7 +337,7 @@ groups:
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: the TLS certificate of the server expires within 30 days; after expiry, standbys cannot verify the server"
           description: "Run cfha status on a node of the region. The remedy: cfha explain CERTIFICATE_EXPIRES"
-          runbook: docs/messages.md#certificate_expires
+          runbook: docs/messages.md#CERTIFICATE_EXPIRES
       - alert: CfhaProblemSlotsUnlimited
         expr: "max by (region) (cfha_problem{code=\"SLOTS_UNLIMITED\"}) > 0"
         for: 15s
@@ -345,7 +345,7 @@ groups:
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: replication slots retain WAL without a limit, so an absent standby can fill the disk of the primary"
           description: "Run cfha status on a node of the region. The remedy: cfha explain SLOTS_UNLIMITED"
-          runbook: docs/messages.md#slots_unlimited
+          runbook: docs/messages.md#SLOTS_UNLIMITED
       - alert: CfhaProblemSlotsUnused
         expr: "max by (region) (cfha_problem{code=\"SLOTS_UNUSED\"}) > 0"
         for: 3600s
@@ -353,7 +353,7 @@ groups:
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: logical slots of a former primary retain WAL on a standby"
           description: "Run cfha status on a node of the region. The remedy: cfha explain SLOTS_UNUSED"
-          runbook: docs/messages.md#slots_unused
+          runbook: docs/messages.md#SLOTS_UNUSED
       - alert: CfhaProblemCloneImpossible
         expr: "max by (region) (cfha_problem{code=\"CLONE_IMPOSSIBLE\"}) > 0"
         for: 15s
@@ -361,7 +361,7 @@ groups:
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: the node cannot be cloned, although the parameter `rejoin` allows it"
           description: "Run cfha status on a node of the region. The remedy: cfha explain CLONE_IMPOSSIBLE"
-          runbook: docs/messages.md#clone_impossible
+          runbook: docs/messages.md#CLONE_IMPOSSIBLE
       - alert: CfhaProblemConstraintsLeft
         expr: "max by (region) (cfha_problem{code=\"CONSTRAINTS_LEFT\"}) > 0"
         for: 3600s
@@ -369,4 +369,4 @@ groups:
         annotations:
           summary: "{{ $labels.region }} {{ $labels.instance }}: location constraints keep PostgreSQL or its promotion away from a node"
           description: "Run cfha status on a node of the region. The remedy: cfha explain CONSTRAINTS_LEFT"
-          runbook: docs/messages.md#constraints_left
+          runbook: docs/messages.md#CONSTRAINTS_LEFT
