@@ -4,8 +4,8 @@ import type { DrillSystem } from '../../../verify/drills/system.ts';
 import type { RegionDrill, RegionSituation, NodeState } from '../../../verify/region/drill.ts';
 import { selectRegionDrills } from '../../../verify/region/drills/order.ts';
 
-/** cfha runs on a node, where the drill `fence` is refused before it touches the region. */
-const first = { primary: 'db1', standby: 'db2', nodes: ['db1', 'db2'], onNode: 'db1' } as unknown as RegionSituation;
+/** The primary is a container, so the drill `panic` is refused before it touches the region. */
+const first = { primary: 'db1', containers: { db1: 'lxc' } } as unknown as RegionSituation;
 const system = {
   context: { isInterrupted: () => false },
   waitUntilHealthy: () => Promise.resolve(first),
@@ -13,9 +13,9 @@ const system = {
 
 test.each([
   ['is skipped among all drills', [], 'refused'],
-  ['fails the run if it was named', ['fence'], 'not played'],
+  ['fails the run if it was named', ['panic'], 'not played'],
 ])('an impossible drill %s', async (_name, only, verdict) => {
-  const drills = (selectRegionDrills(only) as readonly RegionDrill[]).filter(({ name }) => name === 'fence');
+  const drills = (selectRegionDrills(only) as readonly RegionDrill[]).filter(({ name }) => name === 'panic');
   const series = { first, limits: { maxGapSeconds: undefined, noLoss: false }, progress: () => undefined };
   expect(await playDrills(drills, system, series)).toMatchObject([{ verdict }]);
 });
