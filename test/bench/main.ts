@@ -16,7 +16,7 @@ import { benchServe } from './serve.ts';
 const usage = `scripts/bench NAME [--json] [--rounds 20] [--name bench] [--running] [--keep] [--case TEXT]... [--sizes 1,5,20] [--diverged 1]
 
   all          floor, then monitor
-  floor        failovers, cluster start and idle load with our agent, pgsql and an agent that returns at once (10 rounds of 12 minutes)
+  floor        failovers, cluster start and idle load with our agent, pgsql and an agent that returns at once (10 rounds of 15 minutes)
   bootstrap    from bare servers to a healthy region: seconds, goal by goal (as many rounds as --rounds, 1 if not given)
   monitor      the steady monitor: wall and CPU time on primary and standby, and processes started
   serve        the endpoint at 1000 requests a second (for as many seconds as --rounds), and while its server hangs
