@@ -63,7 +63,7 @@ async function prepareSquashedArchive(stage: Stage): Promise<void> {
       '--bounding-set=-chown,-fowner,-dac_override,-dac_read_search',
       ...changeOwnerArgv(at, '0700'),
     ]);
-  await shell(stage, node, 'install -d -o postgres -m 755 /srv/ready; install -d -o nobody /srv/foreign');
+  await shell(stage, node, 'install -d -o postgres -m 755 /srv/ready; install -d -o daemon /srv/foreign');
   const ready = await own('/srv/ready');
   expect(ready.code === 0 && (await shell(stage, node, 'stat -c %a /srv/ready')) === '700\n', ready.stderr);
   const { code, stderr } = await own('/srv/foreign');

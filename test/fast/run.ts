@@ -32,7 +32,7 @@ const signalPostmaster = (stage: Stage, node: string, signal: string) =>
 
 async function surviveWatched(stage: Stage, harm: (primary: string) => Promise<unknown>): Promise<Survived> {
   await waitForWatcher(stage);
-  const survived = await survive(stage, async (primary) => void (await harm(primary)));
+  const survived = await survive(stage, harm);
   expectKept(survived);
   return survived;
 }
@@ -128,7 +128,7 @@ async function surviveDeadWatcher(stage: Stage): Promise<void> {
   await shell(stage, primary, 'systemctl stop cfha-watcher');
   const { code, stdout } = await stage.bootstrap('--check');
   expect(code === 3 && stdout.includes('cfha-watcher.service does not run'), stdout);
-  expectKept(await survive(stage, async (node) => void (await signalPostmaster(stage, node, 'KILL'))));
+  expectKept(await survive(stage, (node) => signalPostmaster(stage, node, 'KILL')));
 }
 
 async function stopBriefly(stage: Stage, primary: string): Promise<void> {

@@ -41,7 +41,7 @@ export async function untilMoreRows(stage: Stage, node: string, more: number): P
 }
 
 /** Starts the client, does the harm to the primary, waits until the other node has taken over and serves. */
-export async function survive(stage: Stage, harm: (primary: string) => Promise<void>): Promise<Survived> {
+export async function survive(stage: Stage, harm: (primary: string) => Promise<unknown>): Promise<Survived> {
   const seenBefore = await stage.look();
   const before = seenBefore && primaryOf(seenBefore);
   if (before === undefined) throw new Error('there is no primary to begin with');

@@ -68,24 +68,31 @@ export async function measureOutage(scene: Scene, fault: Fault): Promise<Outage>
   const { stage, subject, primary } = scene;
   await fault.prepare?.(scene);
   await shell(stage, primary, 'crm_resource --wait --timeout=90s');
-  const client = subject === 'floor' ? undefined : stage.client(300);
+  if (subject === 'floor') return measureInJournals(scene, fault);
+  const client = stage.client(300);
   try {
-    if (client) await untilMoreRows(stage, primary, 50);
-    const brokenMs = Date.now();
-    await fault.cause(scene);
-    const lines = await readFailover(stage, stage.otherThan(primary), brokenMs);
-    if (fault.isPlanned) lines.push(...(await readJournal(stage, primary, brokenMs)));
-    if (client) await untilMoreRows(stage, stage.otherThan(primary), 20);
-    const beganMs = fault.isPlanned ? findDemotionStart(lines) : brokenMs;
-    const phases = findFailoverPhases({ lines, brokenMs: beganMs, firstWriteMs: undefined, vip: 'pgvip' });
-    const movedMs = phases.find(({ phase }) => phase === 'VIP moved')?.atMs ?? NaN;
-    return {
-      seconds: (await client?.stop())?.longestGap ?? (movedMs - beganMs) / 1000,
-      phases: Object.fromEntries(phases.map(({ phase, tookMs }) => [phase, tookMs / 1000])),
-    };
+    await untilMoreRows(stage, primary, 50);
+    const { phases } = await measureInJournals(scene, fault);
+    await untilMoreRows(stage, stage.otherThan(primary), 20);
+    return { seconds: (await client.stop()).longestGap, phases };
   } finally {
-    await client?.stop();
+    await client.stop();
   }
+}
+
+async function measureInJournals(scene: Scene, fault: Fault): Promise<Outage> {
+  const { stage, primary } = scene;
+  const brokenMs = Date.now();
+  await fault.cause(scene);
+  const lines = await readFailover(stage, stage.otherThan(primary), brokenMs);
+  if (fault.isPlanned) lines.push(...(await readJournal(stage, primary, brokenMs)));
+  const beganMs = fault.isPlanned ? findDemotionStart(lines) : brokenMs;
+  const phases = findFailoverPhases({ lines, brokenMs: beganMs, firstWriteMs: undefined, vip: 'pgvip' });
+  const movedMs = phases.find(({ phase }) => phase === 'VIP moved')?.atMs ?? NaN;
+  return {
+    seconds: (movedMs - beganMs) / 1000,
+    phases: Object.fromEntries(phases.map(({ phase, tookMs }) => [phase, tookMs / 1000])),
+  };
 }
 
 function findDemotionStart(lines: readonly LogLine[]): number {

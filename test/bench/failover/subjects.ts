@@ -46,7 +46,7 @@ function waitUntilReady(stage: Stage, subject: Subject): Promise<Seen> {
   if (subject !== 'floor') return untilHealthy(stage, 240);
   const look = async () => {
     const seen = await stage.look();
-    const hasRoles = seen?.promoted.length === 1 && /Unpromoted: \[/.test(seen.text);
+    const hasRoles = seen?.promoted.length === 1 && seen.text.includes('Unpromoted: [');
     return hasRoles && /IPaddr2\):\s+Started/.test(seen.text) ? seen : undefined;
   };
   return waitUntil('Stateful has both roles', look, 120);
