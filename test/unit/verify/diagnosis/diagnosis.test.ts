@@ -74,7 +74,7 @@ describe('the steps of a diagnosis', () => {
          - db1: the last attempt failed (3 failures) (ARCHIVE_WORKS)
          Run: cfha check archive, on db1
 `);
-    expect(text.endsWith('1 of 16 steps found a problem. Begin with:\n  cfha check archive, on db1\n')).toBe(true);
+    expect(text.endsWith('1 of 17 steps found a problem. Begin with:\n  cfha check archive, on db1\n')).toBe(true);
     expect(text.split('\n').filter((line) => line.length > 80)).toEqual([]);
   });
 });
