@@ -118,4 +118,6 @@ if systemctl --quiet is-enabled cfha-global-gate.service cfha-global-keeper.serv
   echo 'cfha: this host takes part in a pair of sites. First: cfha sites remove' >&2
   exit 1
 fi
+# Without the executable, systemd would restart the watcher without end. cfha bootstrap enables it again.
+if systemctl --quiet is-enabled cfha-watcher.service 2>/dev/null; then systemctl disable --now cfha-watcher.service || true; fi
 `;
