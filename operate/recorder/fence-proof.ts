@@ -81,11 +81,12 @@ export async function proveFencing(
 export async function queryPower(
   { device, plug }: PowerQuery,
   exec: Exec,
+  seconds = limitSeconds,
 ): Promise<{ power?: 'on' | 'off'; problem?: string }> {
   const { code, stderr, failure } = await exec({
-    argv: runInOwnUnitArgv([device.agent.replace('stonith:', '')], limitSeconds),
+    argv: runInOwnUnitArgv([device.agent.replace('stonith:', '')], seconds),
     input: formatFenceOptions(device, plug, 'status'),
-    timeoutMs: (limitSeconds + 10) * 1000,
+    timeoutMs: (seconds + 10) * 1000,
   });
   if (code === 0) return { power: 'on' };
   if (code === 2) return { power: 'off' };
