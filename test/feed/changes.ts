@@ -80,8 +80,8 @@ async function killRepairs(world: World): Promise<void> {
     const repair = spawn(cfha(), ['feed', 'repair', feed.file, '--region', '10', '--load', '5', '--yes']);
     repair.stdout.on('data', (text: Buffer) => text.includes(step) && setTimeout(() => repair.kill('SIGKILL'), 30));
     await once(repair, 'exit');
-    const status = await readStatus(feed);
-    expect(!status.includes('streaming'), `killed at "${step}": ${status}`);
+    // On a busy machine the repair may be complete before the signal. Only then may the feed count as streaming.
+    if ((await readStatus(feed)).includes('streaming')) await expectExit(runFeed(feed, 'verify'), 0, ' 0 rows differ');
   }
   const watch = spawn(cfha(), ['feed', 'repair', feed.file, '--watch', '1', '--yes'], { stdio: 'inherit' });
   await untilStatus(feed, /streaming/).finally(() => watch.kill());
