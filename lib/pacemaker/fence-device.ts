@@ -12,15 +12,20 @@ export type FenceProof = {
   readonly failures: readonly { readonly node: string; readonly says: string }[];
 };
 
-/** Returns the name by which a fence device identifies the node; undefined if the device does not fence it. */
-export function findNodeInDevice({ attributes }: Device, node: string): string | undefined {
+/** Returns the names by which a fence device identifies the node, one for each plug; none if the device does not fence it. */
+export function listNodePlugs({ attributes }: Device, node: string): readonly string[] {
   const map = attributes['pcmk_host_map'];
   const list = attributes['pcmk_host_list'];
   const mapped = valueOfNode(Object.fromEntries(parseHostMap(map ?? '')), node);
-  if (mapped !== undefined) return mapped.split(',')[0];
-  if (list !== undefined) return list.split(/[;,\s]+/).some((name) => isSameNode(name, node)) ? node : undefined;
+  if (mapped !== undefined) return mapped.split(',');
+  if (list !== undefined) return list.split(/[;,\s]+/).some((name) => isSameNode(name, node)) ? [node] : [];
   // Without a list, Pacemaker queries the device for its hosts, unless pcmk_host_check is static-list.
-  return map === undefined && attributes['pcmk_host_check'] !== 'static-list' ? node : undefined;
+  return map === undefined && attributes['pcmk_host_check'] !== 'static-list' ? [node] : [];
+}
+
+/** Returns the first plug of a node; undefined if the device does not fence it. */
+export function findNodeInDevice(device: Device, node: string): string | undefined {
+  return listNodePlugs(device, node)[0];
 }
 
 /** Returns the options that a fence agent reads from standard input, without Pacemaker's own. */

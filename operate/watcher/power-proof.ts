@@ -1,10 +1,9 @@
 // Decides which answers of fence devices prove that a machine is off, and when the watcher may switch it on again.
 import { descendants } from '../../lib/pacemaker/cib/element.ts';
 import { readPrimitive, type Cib } from '../../lib/pacemaker/cib/sections.ts';
-import { findNodeInDevice } from '../../lib/pacemaker/fence-device.ts';
+import { listNodePlugs } from '../../lib/pacemaker/fence-device.ts';
 import type { FenceEvent } from '../../lib/pacemaker/fence-history.ts';
-import { parseHostMap } from '../../lib/pacemaker/fence-host-map.ts';
-import { isSameNode, valueOfNode } from '../../lib/pacemaker/node-name.ts';
+import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { listPowerQueries, type PowerQuery } from '../recorder/fence-proof.ts';
 
 /**
@@ -13,14 +12,12 @@ import { listPowerQueries, type PowerQuery } from '../recorder/fence-proof.ts';
  */
 export function listProvingQueries(cib: Cib, node: string): readonly PowerQuery[] {
   const { 'stonith-action': former = 'reboot', 'fencing-action': action = former } = cib.properties;
-  const devices = descendants(cib.resources, 'primitive')
+  const plugs = descendants(cib.resources, 'primitive')
     .map(readPrimitive)
-    .filter((one) => one.agent.startsWith('stonith:') && findNodeInDevice(one, node) !== undefined);
-  const hasSeveralPlugs = devices.some(({ attributes }) =>
-    valueOfNode(Object.fromEntries(parseHostMap(attributes['pcmk_host_map'] ?? '')), node)?.includes(','),
-  );
+    .flatMap((one) => (one.agent.startsWith('stonith:') ? listNodePlugs(one, node) : []));
+  // A query covers the first plug of a device that reports its power.
   const queries = listPowerQueries(cib, [node]);
-  return action === 'reboot' && !hasSeveralPlugs && queries.length === devices.length ? queries : [];
+  return action === 'reboot' && queries.length === plugs.length ? queries : [];
 }
 
 const recentMs = 60_000;
