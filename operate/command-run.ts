@@ -10,7 +10,7 @@ import { queryCibArgv } from '../lib/pacemaker/cib/state.ts';
 import type { Move, CommandPlan, CommandProgress, RegionCommand } from './region-command.ts';
 import { readRegionView, type View } from '../lib/pacemaker/cib/region-view.ts';
 import { readPoolers } from '../lib/postgres/client/pooler.ts';
-import { createPoolerSwitch } from './switchover/pooler-pause.ts';
+import { checkpointBeforePause, createPoolerSwitch } from './switchover/pooler-pause.ts';
 
 export type RegionCommandOptions = {
   readonly resource: string | undefined;
@@ -52,6 +52,8 @@ export function calculateConstraintEnd(): Date {
 }
 
 const pollIntervalMs = 250;
+/** The interval while poolers are paused, whose clients wait for the next look. */
+const pausedPollIntervalMs = 100;
 
 /** Prints the plan, asks the administrator, and takes the steps until the region has the intended state. */
 export async function performRegionCommand(
@@ -118,33 +120,39 @@ type PerformContext = {
 };
 
 /** Takes the steps. The poolers are paused at most once, and run again at the end, also after an error. */
-function performWithPoolers(
+async function performWithPoolers(
   command: RegionCommand,
   before: View,
   context: PerformContext,
 ): Promise<RegionCommandExitCode> {
   const { pausesPoolers } = command;
   const poolers = context.options.pause === false ? undefined : readPoolers();
-  if (pausesPoolers === undefined || poolers === undefined) return performSteps(command, before, context);
+  if (pausesPoolers === undefined || poolers === undefined)
+    return performSteps(command, before, { ...context, beforeStep: () => Promise.resolve(pollIntervalMs) });
+  await checkpointBeforePause(before, context.world.exec, context.printer.poolers);
   const setPaused = createPoolerSwitch(poolers, context.world.exec, context.printer.poolers);
   let isPaused = true;
-  const beforeStep: StepPreparation = (view, progress) => setPaused((isPaused &&= pausesPoolers(view, progress)));
+  const beforeStep: StepPreparation = async (view, progress) => {
+    await setPaused((isPaused &&= pausesPoolers(view, progress)));
+    return isPaused ? pausedPollIntervalMs : pollIntervalMs;
+  };
   return performSteps(command, before, { ...context, beforeStep }).finally(() => setPaused(false));
 }
 
-type StepPreparation = (view: View, progress: CommandProgress) => Promise<void>;
+/** Returns the ms until the next look, if the step is a wait. */
+type StepPreparation = (view: View, progress: CommandProgress) => Promise<number>;
 
 async function performSteps(
   command: RegionCommand,
   before: View,
-  { options, world, printer, beforeStep }: PerformContext & { readonly beforeStep?: StepPreparation },
+  { options, world, printer, beforeStep }: PerformContext & { readonly beforeStep: StepPreparation },
 ): Promise<RegionCommandExitCode> {
   let progress: CommandProgress = { before, done: [], sinceMs: 0, quietMs: 0, nowMs: timeOfDayMs(), stopping: false };
   let since = monotonicMs();
   let news = { for: '', at: since };
   let view = before;
   for (;;) {
-    await beforeStep?.(view, progress);
+    const waitMs = await beforeStep(view, progress);
     const now = monotonicMs();
     const times = { sinceMs: now - since, quietMs: now - news.at, nowMs: timeOfDayMs() };
     const step = command.next(view, { ...progress, ...times, stopping: world.stopping() });
@@ -155,7 +163,7 @@ async function performSteps(
       await runStep(step, world.exec);
       progress = { ...progress, done: [...progress.done, step.mark] };
       since = monotonicMs();
-    } else await new Promise((resolve) => setTimeout(resolve, pollIntervalMs));
+    } else await new Promise((resolve) => setTimeout(resolve, waitMs));
     view = (await readRegionIfAnswering(world.exec, options.resource)) ?? view;
   }
 }

@@ -3,13 +3,10 @@ import { readActionCall, type ActionContext } from '../agent/context.ts';
 import { readOwnPidFile } from '../agent/look/files.ts';
 import { buildServerTarget } from '../agent/look/local-connection.ts';
 import { monotonicMs } from '../lib/host/clock.ts';
-import { UnreadableAnswer, type Exec } from '../lib/host/processes/exec.ts';
-import { spawnExec } from '../lib/host/processes/spawn.ts';
+import type { Exec } from '../lib/host/processes/exec.ts';
 import { findUser } from '../lib/host/identity.ts';
 import { query, type QueryResult, type Row } from '../lib/postgres/client/session.ts';
 import type { View } from '../lib/pacemaker/cib/region-view.ts';
-import { readRegion } from './command-run.ts';
-import { readShutdownBlockers, shutdownBlockersSql, listKnownReceivers } from './switchover/shutdown-blockers.ts';
 
 /** Returns the first row of the result; undefined if no PostgreSQL server answers on this node. */
 export async function queryLocalServer(sql: string, view: View, exec: Exec): Promise<Row | undefined> {
@@ -32,16 +29,4 @@ export async function createMonitorContext(view: View, exec: Exec): Promise<Acti
   const { call } = await readActionCall('monitor', { ...environment, OCF_RESOURCE_INSTANCE: view.resource }, exec);
   const user = await findUser(call.parameters.pgdba, exec);
   return user && { action: 'monitor', call, user, exec, deadline: monotonicMs() + 4000 };
-}
-
-/** Returns what would delay a shutdown of the primary; empty unless this node is the primary and its server answers. */
-export async function findShutdownBlockers(resource: string | undefined): Promise<readonly string[]> {
-  const exec = spawnExec();
-  try {
-    const view = await readRegion(exec, resource);
-    return readShutdownBlockers(await queryLocalServer(shutdownBlockersSql, view, exec), listKnownReceivers(view));
-  } catch (error) {
-    if (error instanceof UnreadableAnswer) return []; // performRegionCommand reports this error
-    throw error;
-  }
 }

@@ -54,7 +54,7 @@ export function addSwitchover(program: Argv, { terminal, environment, exitWith }
         const sudoUser = environment['SUDO_USER'];
         return exitWith(await scheduleSwitchoverCommand({ ...options, at, to, sudoUser }, terminal()));
       }
-      const { findShutdownBlockers } = await import('../../operate/local-query.ts');
+      const { findShutdownBlockers } = await import('../../operate/switchover/blocker-query.ts');
       const { calculateConstraintEnd, performRegionCommand } = await import('../../operate/command-run.ts');
       const { exchangeRoles } = await import('../../operate/switchover/switchover.ts');
       const blockers = force === true ? undefined : await findShutdownBlockers(options.resource);

@@ -1,19 +1,37 @@
 // Pauses the poolers of a region during a switchover, so that their clients wait and see no error.
 // A paused pooler is an outage. So a guard starts first: a unit that waits for this process's lock, and then resumes the poolers.
+import { runCheckpoint } from '../../agent/act/server.ts';
+import { monotonicMs } from '../../lib/host/clock.ts';
 import { takeFileLock } from '../../lib/host/files/file-lock.ts';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { UnreadableAnswer, type Exec } from '../../lib/host/processes/exec.ts';
 import { getInvokedPath } from '../../lib/host/processes/own-executable.ts';
 import type { Output } from '../../lib/host/terminal.ts';
+import { readLocalName } from '../../lib/pacemaker/attributes.ts';
+import { findNode, primaryOf, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { describeSessionFailure } from '../../lib/postgres/client/failure.ts';
 import { readPoolers, withConsole, type Poolers } from '../../lib/postgres/client/pooler.ts';
 import type { Session } from '../../lib/postgres/client/session.ts';
 import { quoteIdentifier } from '../../lib/postgres/sql/quoting.ts';
+import { createMonitorContext } from '../local-query.ts';
 
 const lockFile = '/run/cfha-poolers/pause.lock';
 const guardUnit = 'cfha-resume-poolers.service';
 /** After this time the guard resumes the poolers, although cfha still has the lock. */
 const maxPauseSeconds = 100;
+
+/** The agent gives a checkpoint a third of this time. */
+const checkpointDeadlineMs = 180_000;
+
+/** Writes a checkpoint if this node is the primary, for at most a minute. Paused clients then need not wait for the demotion's one. */
+export async function checkpointBeforePause(view: View, exec: Exec, report: (line: string) => void): Promise<void> {
+  const isPrimaryHere = findNode(view, await readLocalName(exec)) === primaryOf(view);
+  const context = isPrimaryHere ? await createMonitorContext(view, exec) : undefined;
+  if (context === undefined)
+    return report('clients of the poolers also wait for the checkpoint; on the primary, this command writes it first');
+  report('write a checkpoint while clients continue');
+  await runCheckpoint({ ...context, deadline: monotonicMs() + checkpointDeadlineMs });
+}
 
 /** Returns a function that pauses or resumes the poolers. The function throws `UnreadableAnswer` if a pause fails; the caller then resumes. */
 export function createPoolerSwitch(

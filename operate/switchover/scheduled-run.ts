@@ -9,7 +9,7 @@ import type { Terminal } from '../../lib/host/terminal.ts';
 import { readLocalName } from '../../lib/pacemaker/attributes.ts';
 import { recordResultArgv, type ScheduledSwitchover } from '../../lib/pacemaker/cib/schedule.ts';
 import type { View } from '../../lib/pacemaker/cib/region-view.ts';
-import { findShutdownBlockers } from '../local-query.ts';
+import { findShutdownBlockers } from './blocker-query.ts';
 import { calculateConstraintEnd, performRegionCommand, readRegion } from '../command-run.ts';
 import { findDueSchedule, removeTimerArgv } from './schedule.ts';
 import { readRegionStatus } from '../status.ts';

@@ -58,7 +58,8 @@ async function switchBehindPooler(stage: Stage, start: (argv: readonly string[])
     );
   await untilAllWrite();
   for (let n = 0; n < 10; n++) {
-    await stage.must(await untilPrimary(stage), ['cfha', 'switchover', '--yes']);
+    const output = await stage.must(await untilPrimary(stage), ['cfha', 'switchover', '--yes']);
+    expect(/write a checkpoint[^]*pause the poolers/.test(output), output);
     await untilAllWrite();
   }
   stage.say(`     10 switchovers, no failed transaction; seconds without a commit: ${await sql(gapsSql)} (goal 3)`);
