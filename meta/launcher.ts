@@ -6,8 +6,21 @@
  */
 export const prefetchVariableName = 'CFPGSQL_ASKED';
 
-/** The notifications at which the agent does nothing. Clients wait for two of them in a failover, so the script ends at once. */
-const ignoredNotifications = ['pre-start', 'pre-stop', 'pre-demote'] as const;
+/**
+ * Ends the script for a notification at which the agent does nothing (selectNotifyQueries). Clients wait for most of them in a
+ * failover. A call without the node's name goes to the agent.
+ */
+const notificationFilter = `has_this_node() { [[ " $* " == *" $OCF_RESKEY_CRM_meta_on_node "* ]]; }
+case $1/\${OCF_RESKEY_CRM_meta_on_node:+$OCF_RESKEY_CRM_meta_notify_type-$OCF_RESKEY_CRM_meta_notify_operation} in
+  notify/pre-start | notify/pre-stop | notify/pre-demote) exit 0 ;;
+  # Only the primary records its standbys.
+  notify/post-start | notify/post-stop)
+    has_this_node "$OCF_RESKEY_CRM_meta_notify_master_uname" "$OCF_RESKEY_CRM_meta_notify_promoted_uname" || exit 0 ;;
+  # Only the other nodes publish their positions.
+  notify/post-demote) has_this_node "$OCF_RESKEY_CRM_meta_notify_demote_uname" && exit 0 ;;
+  # Only a synchronous region of three or more nodes compares those positions.
+  notify/pre-promote) [[ $OCF_RESKEY_rep_mode == sync && $OCF_RESKEY_node_list =~ ([^[:space:]]+[[:space:]]+){2}[^[:space:]] ]] || exit 0 ;;
+esac`;
 
 /**
  * Returns the resource agent as a bash script, which replaces itself by the executable with the agent's name. For a recurring monitor it
@@ -17,9 +30,7 @@ const ignoredNotifications = ['pre-start', 'pre-stop', 'pre-demote'] as const;
 export function buildLauncherScript(executable: string): string {
   return `#!/bin/bash
 # The resource agent ocf:custom:cfpgsql is ${executable}, called by this name.
-case $1/$OCF_RESKEY_CRM_meta_notify_type-$OCF_RESKEY_CRM_meta_notify_operation in
-  ${ignoredNotifications.map((name) => `notify/${name}`).join(' | ')}) exit 0 ;;
-esac
+${notificationFilter}
 # For a recurring monitor of a replicated database, cibadmin reads the CIB while the executable starts. cibadmin gets none of the resource's
 # parameters, which may include a password.
 if [[ $1 == monitor && \${OCF_RESKEY_CRM_meta_interval:-0} != 0 && $OCF_RESKEY_rep_mode == *sync ]]; then

@@ -24,15 +24,17 @@ export function selectQueries(action: Action, call: AgentCall): RequiredQueries 
     : { session: needed.session, cluster: call.parameters.check_wal_receiver && needed.cluster };
 }
 
+const selectAllIf = (isNeeded: boolean): RequiredQueries => (isNeeded ? serverAndClusterQueries : emptyQueries);
+
 function selectNotifyQueries(call: AgentCall): RequiredQueries {
   if (call.notification === undefined || !isReplicated(call)) return emptyQueries;
-  const { type, operation, promoted } = call.notification;
+  const { type, operation, promoted, demoting } = call.notification;
   switch (`${type}-${operation}` as const) {
     case 'post-start':
     case 'post-stop':
-      return promoted[0] === call.node ? serverAndClusterQueries : emptyQueries;
+      return selectAllIf(promoted[0] === call.node);
     case 'post-demote':
-      return serverAndClusterQueries;
+      return selectAllIf(!demoting.includes(call.node));
     case 'post-promote':
       return { session: false, cluster: true };
     case 'pre-promote':

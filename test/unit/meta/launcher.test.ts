@@ -3,6 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { spawnSync } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
+import { readAgentCall, readParameters } from '../../../agent/invocation.ts';
+import { selectQueries } from '../../../agent/look/required-queries.ts';
 import { notificationRules } from '../../../agent/rules/notify.ts';
 import { prefetchVariableName, buildLauncherScript } from '../../../meta/launcher.ts';
 
@@ -24,29 +26,66 @@ beforeAll(() => {
 });
 afterAll(() => rmSync(folder, { recursive: true }));
 
-function called(action: string, { interval = '4000', mode = 'async', notification = '' } = {}) {
-  const [type, operation] = notification.split('-');
+function called(action: string, { interval = '4000', mode = 'async', variables = {} } = {}) {
   const env = {
     PATH: `${folder}:/usr/bin:/bin`,
     HA_SBIN_DIR: '/usr/sbin',
     OCF_RESKEY_CRM_meta_interval: interval,
-    OCF_RESKEY_CRM_meta_notify_type: type,
-    OCF_RESKEY_CRM_meta_notify_operation: operation,
     OCF_RESKEY_rep_mode: mode,
     OCF_RESKEY_monitor_password: 'secret',
+    ...variables,
   };
   const { pid, stdout, stderr, status } = spawnSync(agent, [action], { env, encoding: 'utf8' });
   return { pid, stdout, stderr, status };
 }
 
+/** Regions and roles in which the node db1 gets a notification. Pacemaker ends each name with a blank. */
+const situations = [
+  { mode: 'async', nodes: 'db1 db2 db3', promoted: 'db1 ', demoting: ' ' },
+  { mode: 'sync', nodes: 'db1 db2 db3', promoted: 'db10 ', demoting: 'db10 ' },
+  { mode: 'sync', nodes: ' db1  db2 ', promoted: ' ', demoting: 'db2 db1 ' },
+  { mode: 'sync', nodes: 'db1\tdb2  db3 db4', promoted: ' ', demoting: 'db1 ' },
+];
+
+function describeNotification(
+  name: string,
+  { mode, nodes, promoted, demoting }: (typeof situations)[number],
+  key: string,
+) {
+  const [type, operation] = name.split('-');
+  return {
+    OCF_RESKEY_rep_mode: mode,
+    OCF_RESKEY_node_list: nodes,
+    OCF_RESKEY_CRM_meta_on_node: 'db1',
+    OCF_RESKEY_CRM_meta_notify_type: type,
+    OCF_RESKEY_CRM_meta_notify_operation: operation,
+    OCF_RESKEY_CRM_meta_notify_demote_uname: demoting,
+    [`OCF_RESKEY_CRM_meta_notify_${key}_uname`]: promoted,
+  };
+}
+
 describe('the launcher', () => {
-  it.each(Object.entries(notificationRules))(
-    'starts the executable for %s only if its rule does something',
-    (notification, rule) => {
-      const { pid, stdout, status } = called('notify', { notification });
-      expect([status, stdout]).toEqual([0, rule.name === 'doNothing' ? '' : `${pid} args notify\n`]);
+  it.each(Object.keys(notificationRules))(
+    'starts the executable for %s only if the agent queries something',
+    (name) => {
+      for (const variables of situations.flatMap((one) =>
+        ['master', 'promoted'].map((key) => describeNotification(name, one, key)),
+      )) {
+        const call = { ...readAgentCall(variables, readParameters(variables).parameters, 0), node: 'db1' };
+        const { pid, stdout, status } = called('notify', { variables });
+        expect([variables, status, stdout]).toEqual([
+          variables,
+          0,
+          selectQueries('notify', call).cluster ? `${pid} args notify\n` : '',
+        ]);
+      }
     },
   );
+
+  it('starts the executable for a notification without the name of the node', () => {
+    const variables = { OCF_RESKEY_CRM_meta_notify_type: 'post', OCF_RESKEY_CRM_meta_notify_operation: 'start' };
+    expect(called('notify', { variables }).stdout).toContain('args notify');
+  });
 
   it('becomes the executable, and asks the cluster before the steady monitor, without the parameters', () => {
     const { pid, stdout, stderr } = called('monitor');
