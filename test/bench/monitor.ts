@@ -1,6 +1,7 @@
 // Our steady monitor and upstream's: same node, same state, same call, in turn.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { watcherName } from '../../meta/watcher.ts';
 import type { Stage } from '../scenarios/stage.ts';
 import { captureMonitor, ofUpstream, type Call } from './captured-call.ts';
 import { figure, median, type Figure, type Goal, type Report } from './figures.ts';
@@ -11,7 +12,7 @@ type Both<T> = Readonly<{ ours: T; upstream: T }>;
 const tracedCalls = 3;
 
 const wallGoal = (most: number): Goal => ({ text: `ratio at most ${most}`, met: ({ ratio }) => ratio <= most });
-const wallGoals = { primary: wallGoal(0.15), standby: wallGoal(0.3) } as const;
+const wallGoals = { primary: wallGoal(0.1), standby: wallGoal(0.25) } as const;
 const processGoal: Goal = { text: 'ours at most 2', met: ({ ours }) => ours <= 2 };
 
 /** The exit code of a steady monitor. */
@@ -37,29 +38,39 @@ async function measureOn(stage: Stage, { role, node, rounds }: Place): Promise<r
   const call = await captureMonitor(stage, node);
   const calls = { ours: call, upstream: ofUpstream(call) };
   stage.say(`${role} (${node}): ${rounds} calls of each agent in turn`);
-  const times = await measure(stage, { node, calls, rounds });
-  checkCodes(role, times);
-  const started = {
-    ours: await processes(stage, node, calls.ours),
-    upstream: await processes(stage, node, calls.upstream),
-  };
-  const [wall, cpu] = [(m: Measured) => m.wall, (m: Measured) => m.cpu];
-  return [
-    figure(
-      { name: `${role} monitor wall`, unit: 's', goal: wallGoals[role] },
-      times.ours.map(wall),
-      times.upstream.map(wall),
-    ),
-    figure({ name: `${role} monitor cpu`, unit: 's' }, times.ours.map(cpu), times.upstream.map(cpu)),
-    figure({ name: `${role} monitor processes`, unit: 'processes', goal: processGoal }, started.ours, started.upstream),
-  ];
+  const cgroup = await stage.must(node, ['sh', '-c', findWatcherCgroup]);
+  const watched = await measure(stage, { node, calls, rounds, cgroup: cgroup.trim() });
+  await stage.must(node, ['systemctl', 'stop', watcherName]);
+  try {
+    const alone = await measure(stage, { node, calls, rounds });
+    for (const times of [watched, alone]) checkCodes(role, times);
+    const started = [await processes(stage, node, calls.ours), await processes(stage, node, calls.upstream)] as const;
+    const compare = (what: Parameters<typeof figure>[0], { ours, upstream }: typeof alone, key: 'wall' | 'cpu') =>
+      figure(
+        what,
+        ours.map((one) => one[key]),
+        upstream.map((one) => one[key]),
+      );
+    return [
+      compare({ name: `${role} monitor wall`, unit: 's', goal: wallGoals[role] }, watched, 'wall'),
+      compare({ name: `${role} monitor cpu`, unit: 's' }, watched, 'cpu'),
+      compare({ name: `${role} monitor wall, no watcher`, unit: 's' }, alone, 'wall'),
+      compare({ name: `${role} monitor cpu, no watcher`, unit: 's' }, alone, 'cpu'),
+      figure({ name: `${role} monitor processes`, unit: 'processes', goal: processGoal }, ...started),
+    ];
+  } finally {
+    await stage.must(node, ['systemctl', 'start', watcherName]);
+  }
 }
 
-type Task = Readonly<{ node: string; calls: Both<Call>; rounds: number }>;
+/** Prints the directory of the watcher's cgroup. The watcher's CPU time counts as that of the monitor. */
+const findWatcherCgroup = `echo "$(findmnt -nft cgroup2 -o TARGET)$(systemctl show --value -p ControlGroup ${watcherName})"`;
 
-async function measure(stage: Stage, { node, calls, rounds }: Task): Promise<Both<readonly Measured[]>> {
+type Task = Readonly<{ node: string; calls: Both<Call>; rounds: number; cgroup?: string }>;
+
+async function measure(stage: Stage, { node, calls, rounds, cgroup }: Task): Promise<Both<readonly Measured[]>> {
   const program = readFileSync(join(import.meta.dirname, 'measure.py'), 'utf8');
-  const input = JSON.stringify({ rounds, programs: calls });
+  const input = JSON.stringify({ rounds, programs: calls, cgroup });
   return JSON.parse(await stage.must(node, ['python3', '-c', program], { input })) as Both<readonly Measured[]>;
 }
 
