@@ -174,6 +174,7 @@ export default tseslint.config(
       ...[
         'lib/host/files/disk.ts',
         'lib/host/files/directories.ts',
+        'lib/host/files/named-pipe.ts',
         'lib/host/files/bounded-read.ts',
         'lib/pacemaker/failure-log.ts',
         'wal/disk.ts',

@@ -1,4 +1,6 @@
 // The script that Pacemaker calls as the resource agent. docs/decisions/0011 has the measured times.
+import { exitCodes } from './exit-codes.ts';
+import { answerSeconds, locateMonitorChannel, watcherDirectory } from './watcher.ts';
 
 /**
  * The environment variable by which the script tells the agent of a running CIB query: the file descriptor of its output, and the pid of
@@ -22,18 +24,37 @@ case $1/\${OCF_RESKEY_CRM_meta_on_node:+$OCF_RESKEY_CRM_meta_notify_type-$OCF_RE
   notify/pre-promote) [[ $OCF_RESKEY_rep_mode == sync && $OCF_RESKEY_node_list =~ ([^[:space:]]+[[:space:]]+){2}[^[:space:]] ]] || exit 0 ;;
 esac`;
 
+/** From this timeout on, the agent's margin (calculateMarginMs) is twice the wait for the watcher. */
+const minWatchedTimeoutMs = 20_000 * answerSeconds;
+
 /**
  * Returns the resource agent as a bash script, which replaces itself by the executable with the agent's name. For a recurring monitor it
- * first starts the CIB query (cibadmin(8), this node's copy), which takes half as long as the start of the executable. A link to the
- * executable works too, but takes some milliseconds longer.
+ * first asks the watcher, if one runs. Then it starts the CIB query (cibadmin(8), this node's copy), which takes half as long as the start
+ * of the executable. A link to the executable works too, but takes longer.
  */
-export function buildLauncherScript(executable: string): string {
+export function buildLauncherScript(executable: string, directory = watcherDirectory): string {
+  const { requests, replies, program } = locateMonitorChannel(directory, '${OCF_RESOURCE_INSTANCE%%:*}');
   return `#!/bin/bash
 # The resource agent ocf:custom:cfpgsql is ${executable}, called by this name.
 ${notificationFilter}
-# For a recurring monitor of a replicated database, cibadmin reads the CIB while the executable starts. cibadmin gets none of the resource's
-# parameters, which may include a password.
+# Exits if the watcher reports a healthy server for which the agent has nothing to do. Returns in all other cases.
+ask_watcher() {
+  local ticket=$$-$RANDOM answered code
+  # An unread request shows that the watcher hangs. More requests would fill the pipe, and block this script.
+  read -r -t 0 -u 3 && return
+  echo "$ticket" >&3
+  while read -r -t ${answerSeconds} -u 4 answered code; do
+    [[ $answered == "$ticket" ]] || continue
+    [[ $code == ${exitCodes.success.code} || $code == ${exitCodes.promoted.code} ]] && exit "$code"
+    return
+  done
+}
 if [[ $1 == monitor && \${OCF_RESKEY_CRM_meta_interval:-0} != 0 && $OCF_RESKEY_rep_mode == *sync ]]; then
+  # Only a watcher of this executable has the rules of this agent.
+  if [[ "${program}" -ef ${executable} ]] && [ "\${OCF_RESKEY_CRM_meta_timeout:-0}" -ge ${minWatchedTimeoutMs} ] 2>/dev/null; then
+    ask_watcher 2>/dev/null 3<>"${requests}" 4<>"${replies}"
+  fi
+  # cibadmin reads the CIB while the executable starts. cibadmin gets none of the resource's parameters, which may include a password.
   exec {asked}< <(unset "\${!OCF_RESKEY_@}"; LC_ALL=C exec cibadmin --query --local 2>/dev/null)
   export ${prefetchVariableName}="$asked $!"
 fi

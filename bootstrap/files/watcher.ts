@@ -1,5 +1,6 @@
 // The systemd unit of the key `cluster.watcher`.
 import { buildWatcherSandbox } from '../../lib/host/unit-sandbox.ts';
+import { watcherName } from '../../meta/watcher.ts';
 import { executablePath } from '../inventory/paths.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
 
@@ -19,7 +20,7 @@ Restart=always
 RestartSec=3
 TimeoutStopSec=5
 SuccessExitStatus=130
-${buildWatcherSandbox()}
+${buildWatcherSandbox(watcherName)}
 [Install]
 WantedBy=multi-user.target
 `;

@@ -12,7 +12,8 @@ export function addWatcher(program: Argv, { output, exitWith }: CommandContext):
         .option('resource', {
           type: 'string',
           requiresArg: true,
-          describe: 'The id of the PostgreSQL resource, if the cluster has several',
+          describe:
+            'The id of the PostgreSQL resource. With it, the watcher also answers the monitors of a healthy server',
         })
         .option('report-only', {
           type: 'boolean',

@@ -75,11 +75,13 @@ export function buildReaderSandbox(runtimeDirectory: string): string {
 }
 
 /** Returns the directives for the watcher, which reads the cluster as root, and inspects and kills processes of PostgreSQL's user. */
-export function buildWatcherSandbox(): string {
+export function buildWatcherSandbox(runtimeDirectory: string): string {
   return joinLines([
     'CapabilityBoundingSet=CAP_SETUID CAP_SETGID CAP_DAC_OVERRIDE CAP_KILL CAP_SYS_PTRACE',
     'ProtectSystem=strict',
     'ProtectHome=read-only',
+    `RuntimeDirectory=${runtimeDirectory}`,
+    'RuntimeDirectoryMode=0700',
     ...commonDirectives,
   ]);
 }

@@ -5,6 +5,8 @@ import { waitForStopSignal } from '../../lib/host/processes/signals.ts';
 import { spawnExec } from '../../lib/host/processes/spawn.ts';
 import { repeatTask } from '../../lib/host/task-loop.ts';
 import type { Output } from '../../lib/host/terminal.ts';
+import { locateMonitorChannel, watcherDirectory } from '../../meta/watcher.ts';
+import { answerMonitors, judgeLauncherCall, paceJudge } from './monitors.ts';
 import { watchPeer } from './peer.ts';
 import { watchPostmaster } from './postmaster.ts';
 import { createRegionReader } from './region.ts';
@@ -28,6 +30,11 @@ export async function runWatcher({ resource, reportOnly }: WatcherOptions, { out
   const repeat = (task: () => Promise<void>) => repeatTask(task, () => retryMs, { log, signal });
   await Promise.all([
     repeat(() => watchPostmaster(context, !reportOnly)),
+    resource === undefined
+      ? undefined
+      : repeat(() =>
+          answerMonitors(locateMonitorChannel(watcherDirectory, resource), paceJudge(judgeLauncherCall), context),
+        ),
     reportOnly ? undefined : repeat(() => watchPeer(context)),
     waitForStopSignal().then(() => stopped.abort()),
   ]);

@@ -1,6 +1,8 @@
 // The watcher and the short timeouts: each failure is answered early, and nothing else is taken for a failure.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { totemUpdateArgv } from '../../lib/pacemaker/pcs.ts';
+import { watcherDirectory } from '../../meta/watcher.ts';
+import { captureMonitor, type Call } from '../bench/captured-call.ts';
 import { data, shell } from '../endings/words.ts';
 import { waitForPower, waitForPrimary } from '../endings/until.ts';
 import { stallDisk, giveOwnDisks, takeAllConnections } from '../saturation/loads.ts';
@@ -147,6 +149,36 @@ async function surviveSlowness(stage: Stage): Promise<void> {
   await expectNoAction(stage, (primary) => stopBriefly(stage, primary));
 }
 
+/** Calls the monitor as Pacemaker does. Returns true if it reports a primary, and the agent has not started. */
+async function isAnsweredByWatcher(stage: Stage, node: string, { argv, env }: Call): Promise<boolean> {
+  const variables = Object.entries(env).map(([name, value]) => `${name}=${value}`);
+  const { code, stderr } = await stage.on(node, ['env', '-i', ...variables, 'bash', '-x', ...argv]);
+  return code === 8 && !stderr.includes('exec -a');
+}
+
+async function answerMonitors(stage: Stage, primary: string): Promise<void> {
+  const call = await captureMonitor(stage, primary);
+  const status = 'crm_attribute --lifetime reboot --name postgresql-status';
+  const expectRepair = async (): Promise<void> => {
+    await shell(stage, primary, `${status} --delete`);
+    const isRepaired = async () =>
+      (await shell(stage, primary, `${status} --query --quiet --default=`)).trim() === 'PRI';
+    await waitUntil('the agent repairs its attribute', isRepaired, 45);
+  };
+  const waitForAnswer = () => waitUntil('the watcher answers', () => isAnsweredByWatcher(stage, primary, call), 120);
+  await waitForAnswer();
+  await expectRepair();
+  await shell(stage, primary, 'systemctl kill --signal=STOP cfha-watcher');
+  expect(!(await isAnsweredByWatcher(stage, primary, call)), 'a stopped watcher has answered');
+  await expectRepair();
+  await shell(stage, primary, 'systemctl kill --signal=CONT cfha-watcher');
+  await waitForAnswer();
+  await shell(stage, primary, 'cp -p /usr/sbin/cfha /usr/sbin/cfha.new && mv /usr/sbin/cfha.new /usr/sbin/cfha');
+  expect(!(await isAnsweredByWatcher(stage, primary, call)), 'the watcher of a replaced executable has answered');
+  const { code } = await stage.on(primary, ['runuser', '-u', 'postgres', '--', 'ls', watcherDirectory]);
+  expect(code !== 0, `postgres can enter ${watcherDirectory}`);
+}
+
 const cases: readonly RegionCase[] = [
   {
     core: true,
@@ -154,6 +186,12 @@ const cases: readonly RegionCase[] = [
     mode: 'sync',
     name: 'killed: the watcher reports a dead postmaster, once',
     play: reportDeath,
+  },
+  {
+    core: false,
+    failover: 'safe',
+    name: 'monitors: the watcher answers them, and the agent runs for a step, a stopped watcher and a new executable',
+    play: (stage) => expectNoAction(stage, (primary) => answerMonitors(stage, primary)),
   },
   { core: false, name: 'frozen: the watcher kills a stopped primary, and no node is fenced', play: killFrozenServer },
   { core: false, name: 'plug: a machine that is off is fenced once, without the delay', play: skipDelay },

@@ -17,6 +17,7 @@ import {
   renameSync,
   rmSync,
   statSync,
+  symlinkSync,
   writeFileSync,
   writeSync,
 } from 'node:fs';
@@ -117,6 +118,12 @@ export function createFile(file: string, content: string, as: FileOwner & { read
     rmSync(part, { force: true });
     syncDirectory(dirname(file));
   }
+}
+
+/** Replaces a file by a symbolic link. Between both steps the name is missing. */
+export function replaceLink(link: string, target: string): void {
+  deleteFile(link);
+  symlinkSync(target, link);
 }
 
 /** Removes a file. Does nothing if the file is missing. */

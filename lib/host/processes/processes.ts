@@ -30,9 +30,12 @@ export function readProcessState({ pid, startTicks }: Process): string | undefin
   return parseProcessStat(pid, text)?.startTicks === startTicks ? splitProcessStat(text)[0] : undefined;
 }
 
-/** Returns true if root runs a program that was called by this name. */
+/** Returns true if root runs a program or a bash script that was called by this name. */
 export function isProgramRunning(name: string): boolean {
-  return listPids().some((pid) => basename(readArguments(pid)[0] ?? '') === name && isUserProcess(pid, 0));
+  return listPids().some((pid) => {
+    const [program, script] = readArguments(pid).map((argument) => basename(argument));
+    return (program === 'bash' ? script : program) === name && isUserProcess(pid, 0);
+  });
 }
 
 /** Returns true while this process runs. A later one with the same pid does not count. */
@@ -185,4 +188,12 @@ function readOrUndefined<T>(look: () => T): T | undefined {
 /** Returns the arguments with which a process was started; none if they cannot be read. */
 export function readArguments(pid: number): readonly string[] {
   return (readOrUndefined(() => readFileSync(`/proc/${pid}/cmdline`, 'utf8')) ?? '').split('\0').slice(0, -1);
+}
+
+/** Returns the environment with which a process was started; no variables if it cannot be read. */
+export function readEnvironment(pid: number): Readonly<Record<string, string>> {
+  const text = readOrUndefined(() => readFileSync(`/proc/${pid}/environ`, 'utf8')) ?? '';
+  return Object.fromEntries(
+    [...text.matchAll(/([^=\0]+)=([^\0]*)\0/g)].map(([, name = '', value = '']) => [name, value]),
+  );
 }

@@ -1,0 +1,58 @@
+// Decides a recurring monitor that needs no step, for the watcher. The look and the rules are the agent's. docs/decisions/0030.
+import { monotonicMs } from '../lib/host/clock.ts';
+import { findUser, getOwnIdentity } from '../lib/host/identity.ts';
+import type { Exec } from '../lib/host/processes/exec.ts';
+import { queryCibArgv } from '../lib/pacemaker/cib/state.ts';
+import { parameters as declared } from '../meta/parameters.ts';
+import { calculateDeadline, readActionCall, readNodeFacts, type ActionContext } from './context.ts';
+import { decide } from './decide.ts';
+import type { Decision } from './decision.ts';
+import { isReplicated, type AgentCall, type Environment } from './invocation.ts';
+import { createNodeInterface } from './node-interface.ts';
+import { validateAction } from './rules/validate.ts';
+
+/** The result of a monitor of a healthy standby, and of a healthy primary. */
+export type SteadyExit = 'success' | 'promoted';
+
+/**
+ * Returns the result of a recurring monitor if the agent would change nothing and log nothing; undefined if the agent must run. The function
+ * changes nothing. `environment` is that of Pacemaker's call.
+ */
+export async function findSteadyExit(environment: Environment, exec: Exec): Promise<SteadyExit | undefined> {
+  const started = monotonicMs();
+  const { call, problems } = await readActionCall('monitor', environment, exec);
+  const user = await findUser(call.parameters.pgdba, exec);
+  if (user === undefined || problems.length > 0 || !isRepeatable(call)) return undefined;
+  if (validateAction('monitor', call, readNodeFacts(call, user, getOwnIdentity().uid)) !== undefined) return undefined;
+  const decision = await decideByOneLook({
+    action: 'monitor',
+    call,
+    user,
+    exec,
+    deadline: calculateDeadline(call, started),
+  });
+  return decision && selectSteadyExit(decision);
+}
+
+/** Returns true if the agent may repeat the look without an effect. An administrator's monitor_sql may write. */
+function isRepeatable(call: AgentCall): boolean {
+  return !call.probe && isReplicated(call) && call.parameters.monitor_sql === declared.monitor_sql.default;
+}
+
+/** Returns undefined if the look needs another program than cibadmin, which might fail only in the watcher's sandbox. */
+async function decideByOneLook(context: ActionContext): Promise<Decision | undefined> {
+  const refused: string[] = [];
+  const exec: Exec = (command) => {
+    if (command.argv === queryCibArgv) return context.exec(command);
+    refused.push(command.argv[0]);
+    return Promise.resolve({ code: undefined, failure: 'not found', stdout: '', stderr: '' });
+  };
+  const snapshot = await createNodeInterface({ ...context, exec }, () => undefined).look();
+  return refused.length === 0 ? decide('monitor', snapshot, context.call) : undefined;
+}
+
+/** Returns the exit of a decision that has neither a step nor a reason, and reports a running server; otherwise undefined. */
+export function selectSteadyExit({ steps, then, because }: Decision): SteadyExit | undefined {
+  const isSilent = steps.length === 0 && because === undefined;
+  return isSilent && (then === 'success' || then === 'promoted') ? then : undefined;
+}

@@ -1,0 +1,18 @@
+// Creates named pipes, through which a shell script talks to a service without starting a program. https://man7.org/linux/man-pages/man7/fifo.7.html
+import { constants, openSync, rmSync } from 'node:fs';
+import { Socket } from 'node:net';
+import { UnreadableAnswer, type Exec } from '../processes/exec.ts';
+import { expectWritableByRootOnly } from './as-owner.ts';
+
+/**
+ * Replaces a file by a named pipe that only its owner can use, and returns one end of it. The pipe stays open between two scripts, and no
+ * call on it blocks. Throws if mkfifo fails, and if other users than root can change the directory.
+ */
+export async function createNamedPipe(file: string, end: 'read' | 'write', exec: Exec): Promise<Socket> {
+  expectWritableByRootOnly(file);
+  rmSync(file, { force: true });
+  const { code, stderr } = await exec({ argv: ['mkfifo', '--mode=600', '--', file], timeoutMs: 10_000 });
+  if (code !== 0) throw new UnreadableAnswer(`the pipe ${file} was not created: ${stderr}`);
+  const fd = openSync(file, constants.O_RDWR | constants.O_NONBLOCK);
+  return new Socket({ fd, readable: end === 'read', writable: end === 'write' });
+}

@@ -1,0 +1,68 @@
+// Answers the recurring monitors of a healthy server, for which the launcher (meta/launcher.ts) then starts no agent. docs/decisions/0030.
+import { createInterface } from 'node:readline';
+import { buildPacemakerEnvironment } from '../../agent/context.ts';
+import { findSteadyExit, type SteadyExit } from '../../agent/steady-monitor.ts';
+import { monotonicMs } from '../../lib/host/clock.ts';
+import { deleteFile, replaceLink } from '../../lib/host/files/disk.ts';
+import { createNamedPipe } from '../../lib/host/files/named-pipe.ts';
+import { getOwnPid, readEnvironment } from '../../lib/host/processes/processes.ts';
+import { spawnExec } from '../../lib/host/processes/spawn.ts';
+import { exitCodes } from '../../meta/exit-codes.ts';
+import { answerSeconds, type MonitorChannel } from '../../meta/watcher.ts';
+import type { WatcherContext } from './region.ts';
+
+/** Returns the result of the monitor that a launcher with this pid was called for; undefined if the agent must run. */
+export type MonitorJudge = (pid: number) => Promise<SteadyExit | undefined>;
+
+/** The agent itself runs a monitor this often, which limits the effect of any difference between it and the watcher. */
+const agentIntervalMs = 60_000;
+/** The pause after a look without a result. During a failover, a second look would only delay each monitor. */
+const pauseMs = 10_000;
+
+/** Answers each request of a launcher, until the signal is aborted. Throws if the pipes cannot be created. */
+export async function answerMonitors(
+  channel: MonitorChannel,
+  judge: MonitorJudge,
+  { exec, signal }: Pick<WatcherContext, 'exec' | 'signal'>,
+): Promise<void> {
+  deleteFile(channel.program);
+  const replies = await createNamedPipe(channel.replies, 'write', exec);
+  try {
+    const requests = await createNamedPipe(channel.requests, 'read', exec);
+    try {
+      replaceLink(channel.program, `/proc/${getOwnPid()}/exe`);
+      for await (const ticket of createInterface({ input: requests, signal }))
+        void judge(Number.parseInt(ticket)).then((exit) => {
+          if (replies.writable) replies.write(`${ticket} ${exit === undefined ? 'agent' : exitCodes[exit].code}\n`);
+        });
+    } finally {
+      requests.destroy();
+    }
+  } finally {
+    replies.destroy();
+  }
+}
+
+/** Looks at the server with the parameters of the launcher's call. After an error the agent runs, and reports that error. */
+export function judgeLauncherCall(pid: number): Promise<SteadyExit | undefined> {
+  const environment = readEnvironment(pid);
+  const exec = spawnExec(() => buildPacemakerEnvironment(environment));
+  return findSteadyExit(environment, exec).catch(() => undefined);
+}
+
+/** Returns a judge that leaves a monitor to the agent once a minute, during another look, and after a look without a timely result. */
+export function paceJudge(judge: MonitorJudge, readClockMs: () => number = monotonicMs): MonitorJudge {
+  let [agentDueMs, resumeMs] = [0, 0];
+  return async (pid) => {
+    const startMs = readClockMs();
+    if (startMs < resumeMs || startMs >= agentDueMs) {
+      agentDueMs = startMs + agentIntervalMs;
+      return undefined;
+    }
+    resumeMs = Infinity;
+    const exit = await judge(pid);
+    const isUseful = exit !== undefined && readClockMs() - startMs < answerSeconds * 1000;
+    resumeMs = isUseful ? 0 : readClockMs() + pauseMs;
+    return exit;
+  };
+}
