@@ -15,6 +15,7 @@ import {
   type FileSystem,
 } from './disk.ts';
 import { readArchiveMark } from './archive-contents/mark.ts';
+import { queueInheritedSegments } from './inherited-segments.ts';
 import { getErrorCode, ExpectedError, formatError, type WalOutcome } from './outcome.ts';
 
 export type ArchiveRequest = {
@@ -35,6 +36,7 @@ export function archiveFile(request: ArchiveRequest, disk: FileSystem): WalOutco
   try {
     const named = parseWalName(request.name);
     if (named === undefined) throw new ExpectedError(`${request.name} is not the name of a WAL file`);
+    if (named.kind === 'history') queueInheritedSegments(request.path, request.directory, disk);
     placeInArchive(request, readCheckedHeader(request, named, disk), disk);
     return { code: 0 };
   } catch (error) {

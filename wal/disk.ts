@@ -14,6 +14,7 @@ export type FileSystem = Pick<
   | 'renameSync'
   | 'unlinkSync'
   | 'readFileSync'
+  | 'readdirSync'
   | 'existsSync'
 >;
 

@@ -1,10 +1,11 @@
 import { type PathLike, mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
+import { buildSegmentName } from '../../../lib/postgres/wal/timeline-history.ts';
 import { archiveFile, type ArchiveRequest } from '../../../wal/archive.ts';
 import { nodeFileSystem } from '../../../wal/disk.ts';
 import type { WalOutcome } from '../../../wal/outcome.ts';
-import { failing, fault, first, place, remove, seen, segment, type Place } from './archive-of.ts';
+import { failing, fault, first, place, remove, seen, segment, segmentBytes, type Place } from './archive-of.ts';
 
 let at: Place;
 beforeEach(() => void (at = place()));
@@ -164,5 +165,38 @@ describe('of two writers at the same time', () => {
       says: expect.stringContaining('differs'),
     });
     expect(readFileSync(join(at.directory, first)).equals(segment('b'))).toBe(true);
+  });
+});
+
+describe('the history of a promoted standby', () => {
+  const name = (timeline: number, number: number) =>
+    buildSegmentName(timeline, BigInt(number * segmentBytes), segmentBytes);
+  const history = '00000004.history';
+
+  /** Timeline 1 ends in segment 3, and timeline 3 at the start of segment 5. Timeline 2 is no ancestor. */
+  function listQueued(directory: string): readonly string[] {
+    const status = join(at.data, 'archive_status');
+    mkdirSync(status);
+    archived();
+    for (const one of [first, name(1, 2), name(1, 3), name(2, 3), name(3, 3), name(3, 4), name(3, 5)]) {
+      put(at.data, one, segment('a'));
+      put(status, `${one}.done`, '');
+    }
+    put(status, `${name(1, 0)}.done`, '');
+    put(at.data, history, '1\t0/300100\tpromoted\n3\t0/500000\tpromoted\n');
+    expect(archiveFile({ ...request(history), directory }, nodeFileSystem).code).toBe(
+      directory === at.directory ? 0 : 1,
+    );
+    return readdirSync(status)
+      .flatMap((one) => (one.endsWith('.ready') ? one.slice(0, 24) : []))
+      .sort();
+  }
+
+  it('queues the complete segments of its ancestors that the archive lacks', () => {
+    expect(listQueued(at.directory)).toEqual([name(1, 2), name(3, 3), name(3, 4)]);
+  });
+
+  it('queues all of them while the archive is away, so that no checkpoint removes them', () => {
+    expect(listQueued(join(at.root, 'away'))).toEqual([first, name(1, 2), name(3, 3), name(3, 4)]);
   });
 });

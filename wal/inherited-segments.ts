@@ -1,0 +1,31 @@
+// Closes the gap that a failover leaves in the archive. A standby marks each streamed segment as archived, although the primary may be lost
+// before it has archived that segment. PostgreSQL: walreceiver.c, XLogArchiveForceDone.
+import { dirname, join } from 'node:path';
+import { buildSegmentName, parseHistoryFile, type EarlierTimeline } from '../lib/postgres/wal/timeline-history.ts';
+import { parseWalName } from '../lib/postgres/wal/wal-names.ts';
+import { readSize, type FileSystem } from './disk.ts';
+import { getErrorCode } from './outcome.ts';
+
+/**
+ * Makes PostgreSQL archive the segments of earlier timelines that are in pg_wal and not in the archive. PostgreSQL then also retains them,
+ * while the archive is away. `history`: the path of the new timeline's history in pg_wal, the first file that a promoted server archives.
+ */
+export function queueInheritedSegments(history: string, archive: string, disk: FileSystem): void {
+  const wal = dirname(history);
+  const status = join(wal, 'archive_status');
+  if (!disk.existsSync(status)) return;
+  const ancestors = parseHistoryFile(disk.readFileSync(history, 'utf8'));
+  for (const name of disk.readdirSync(status).flatMap((one) => /^(\w{24})\.done$/.exec(one)?.[1] ?? []))
+    try {
+      if (isBeforePromotion(name, readSize(disk, join(wal, name)), ancestors) && !disk.existsSync(join(archive, name)))
+        disk.renameSync(join(status, `${name}.done`), join(status, `${name}.ready`));
+    } catch (error) {
+      if (getErrorCode(error) !== 'ENOENT') throw error; // a checkpoint has removed the segment
+    }
+}
+
+/** Returns true if a segment ends before its timeline does. The segment with a promotion is archived under the new timeline's name. */
+function isBeforePromotion(name: string, bytes: number, ancestors: readonly EarlierTimeline[]): boolean {
+  const ancestor = ancestors.find(({ timeline }) => timeline === parseWalName(name)?.timeline);
+  return ancestor !== undefined && bytes > 0 && name < buildSegmentName(ancestor.timeline, ancestor.until, bytes);
+}
