@@ -111,7 +111,7 @@ export async function checkBackups(job: Job): Promise<0 | 3> {
     job.progress('reading the backups and their WAL');
     return {
       usable,
-      damage: [...(await tool.checkBackups()), ...((usable[0] && (await tool.checkWal?.(usable[0], lineage))) ?? [])],
+      damage: [...(await tool.checkBackups()), ...((usable[0] && (await tool.checkWal(usable[0], lineage))) ?? [])],
     };
   });
   const findings = [...damage, ...findOldBackup(usable.at(-1))];

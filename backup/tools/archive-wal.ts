@@ -1,8 +1,11 @@
-// Tests the WAL in the archive of `cfha wal`. A recovery takes a missing or damaged segment for the end of the WAL, and reports no error.
-import { join } from 'node:path';
+// Tests the archived WAL. A recovery takes a missing or damaged segment for the end of the WAL, and reports no error.
+import { basename, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { readByteRange } from '../../lib/host/files/bounded-read.ts';
 import type { Job } from '../../lib/jobs/job.ts';
 import { locateProgram, readLastLines, tryProgram } from '../../lib/jobs/programs.ts';
+import { queryServer } from '../../lib/jobs/server.ts';
+import { readCount, requireRow } from '../../lib/postgres/client/row.ts';
 import {
   findFailedSegment,
   listSegmentRuns,
@@ -10,35 +13,76 @@ import {
   type SegmentRun,
 } from '../../lib/postgres/wal/segment-runs.ts';
 import { readWalHeader, walHeaderBytes } from '../../lib/postgres/wal/wal-header.ts';
-import { calculateSegmentNumber } from '../../lib/postgres/wal/wal-names.ts';
+import { calculateSegmentNumber, parseWalName } from '../../lib/postgres/wal/wal-names.ts';
 import type { Backup } from '../../wal/archive-contents/backups.ts';
-import { getWalPosition, listArchive } from '../../wal/archive-contents/listing.ts';
+import { listArchive } from '../../wal/archive-contents/listing.ts';
 import type { Lineage } from '../rules/target.ts';
 import type { Damage } from './tool.ts';
 
-type WalRange = { readonly directory: string; readonly backup: Backup; readonly lineage: Lineage };
+type WalRange = { readonly backup: Backup; readonly lineage: Lineage };
 
 /** Reads all WAL from the end of a backup to the last archived segment of a timeline. */
-export async function checkArchivedWal(job: Job, { directory, backup, lineage }: WalRange): Promise<readonly Damage[]> {
-  const segments = listArchive(directory).files.filter(({ wal }) => wal.kind === 'segment');
-  const last = segments.findLast(({ wal }) => wal.timeline === lineage.timeline) ?? segments.at(-1);
+export async function checkArchivedWal(
+  job: Job,
+  { directory, ...range }: WalRange & { readonly directory: string },
+): Promise<readonly Damage[]> {
+  const names = listArchive(directory).files.flatMap(({ name, wal }) => (wal.kind === 'segment' ? name : []));
+  const last = findLastSegment(names, range.lineage) ?? names.at(-1);
   if (last === undefined) return [];
   const header = readWalHeader(
-    readByteRange(join(directory, last.name), { from: 0, to: walHeaderBytes }) ?? Buffer.alloc(0),
+    readByteRange(join(directory, last), { from: 0, to: walHeaderBytes }) ?? Buffer.alloc(0),
   );
-  if (header === undefined) return [{ code: 'BACKUP_DAMAGED', says: `${last.name} in ${directory} is no WAL segment` }];
-  const { segmentBytes, systemId } = header;
-  // A timeline without a segment has only just started.
-  const end =
-    last.wal.timeline === lineage.timeline
-      ? (calculateSegmentNumber(getWalPosition(last), segmentBytes) + 1n) * BigInt(segmentBytes)
-      : 0n;
-  const start = backup.end - (backup.end % BigInt(segmentBytes));
-  const archive = { directory, segmentBytes, present: new Set(segments.map(({ name }) => name)) };
+  if (header === undefined) return [{ code: 'BACKUP_DAMAGED', says: `${last} in ${directory} is no WAL segment` }];
+  const archive = { directory, segmentBytes: header.segmentBytes, present: new Set(names) };
   const damage: Damage[] = [];
-  for (const run of listSegmentRuns({ ...lineage, systemId, end }, start, segmentBytes))
+  for (const run of listNeededRuns(names, range, header.segmentBytes))
     damage.push(...(await checkRun(job, run, archive)));
   return damage;
+}
+
+/** A tool that archives in parallel closes a gap at its end within this time. */
+const settleMs = 5000;
+
+/** Finds missing segments in the archive of another tool. `listFiles` returns the paths of its WAL files, whose names may have suffixes. */
+export async function findMissingSegments(
+  job: Job,
+  range: WalRange,
+  listFiles: () => Promise<readonly string[]>,
+): Promise<readonly Damage[]> {
+  const listNames = async () =>
+    (await listFiles())
+      .flatMap((path) => /^[\dA-F]{24}(?!\.partial|\.\w{8}\.backup)/.exec(basename(path))?.[0] ?? [])
+      .sort();
+  const [row] = await queryServer(
+    job.settings.data,
+    "select setting::int as bytes from pg_settings where name = 'wal_segment_size'",
+  );
+  const names = await listNames();
+  const needed = listNeededRuns(names, range, readCount(requireRow(row), 'bytes')).flatMap((run) => run.names);
+  if (findGap(needed, new Set(names), 'the archive').length === 0) return [];
+  await sleep(settleMs);
+  return findGap(needed, new Set(await listNames()), 'the archive');
+}
+
+const findLastSegment = (names: readonly string[], { timeline }: Lineage): string | undefined =>
+  names.findLast((name) => parseWalName(name)?.timeline === timeline);
+
+/** Returns the WAL from the end of a backup to the last of these sorted segments on the timeline. */
+function listNeededRuns(
+  names: readonly string[],
+  { backup, lineage }: WalRange,
+  segmentBytes: number,
+): readonly SegmentRun[] {
+  const [last, size] = [findLastSegment(names, lineage), BigInt(segmentBytes)];
+  // A timeline without a segment has only just started.
+  const end = last === undefined ? 0n : (calculateSegmentNumber(last.slice(8), segmentBytes) + 1n) * size;
+  return listSegmentRuns({ ...lineage, systemId: '', end }, backup.end - (backup.end % size), segmentBytes);
+}
+
+function findGap(needed: readonly string[], present: ReadonlySet<string>, place: string): readonly Damage[] {
+  const [missing, ...more] = needed.filter((name) => !present.has(name));
+  const rest = more.length > 0 ? ` and ${more.length} later segments` : '';
+  return missing === undefined ? [] : [{ code: 'BACKUP_DAMAGED', says: `${place} lacks ${missing}${rest}` }];
 }
 
 type ArchivedSegments = {
@@ -52,14 +96,8 @@ async function checkRun(
   run: SegmentRun,
   { directory, segmentBytes, present }: ArchivedSegments,
 ): Promise<readonly Damage[]> {
-  const [missing, ...more] = run.names.filter((name) => !present.has(name));
-  if (missing !== undefined)
-    return [
-      {
-        code: 'BACKUP_DAMAGED',
-        says: `${directory} lacks ${missing}${more.length > 0 ? ` and ${more.length} later segments` : ''}`,
-      },
-    ];
+  const gap = findGap(run.names, present, directory);
+  if (gap.length > 0) return gap;
   const result = await tryProgram(job, readRunArgv(locateProgram(job, 'pg_waldump'), directory, run));
   if (result.code === 0) return [];
   return [

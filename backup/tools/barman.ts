@@ -1,10 +1,12 @@
 // Backups by Barman on the nodes, whose own configuration has the directory and the retention. https://docs.pgbarman.org/
+import { readdir } from 'node:fs/promises';
 import * as z from 'zod';
 import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
 import type { Job } from '../../lib/jobs/job.ts';
 import { readLastLines, runProgram, tryProgram } from '../../lib/jobs/programs.ts';
 import { parseJson } from '../../lib/json.ts';
 import { lsnSchema, type Backup } from '../../wal/archive-contents/backups.ts';
+import { findMissingSegments } from './archive-wal.ts';
 import type { BackupTool, Damage } from './tool.ts';
 
 const listSchema = z.array(z.object({ backup_id: z.string().regex(/^\d{8}T\d{6}$/), status: z.string() }));
@@ -60,6 +62,11 @@ export function openBarman(job: Job, server: string): BackupTool {
       }
       return damage;
     },
+    checkWal: (backup, lineage) =>
+      findMissingSegments(job, { backup, lineage }, async () => {
+        const { wals_directory: directory } = await query(z.object({ wals_directory: z.string() }), 'show-servers');
+        return readdir(directory, { recursive: true });
+      }),
     fetch: ({ id }, into) => run('recover', '--get-wal', server, id, into),
     fetchWalArgv: (name, path) => ['sh', '-c', 'barman get-wal "$0" "$1" >"$2"', server, name, path],
   };

@@ -1,6 +1,7 @@
 // Stores backups of pg_basebackup in the archive of `cfha wal`. A backup gets its name when it is complete, verified and on disk.
+import { statSync } from 'node:fs';
 import { hostname } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import * as z from 'zod';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { readTail } from '../../lib/host/files/bounded-read.ts';
@@ -8,7 +9,7 @@ import { listDirectory, renameFile, syncDirectory } from '../../lib/host/files/d
 import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
 import { getInvokedPath } from '../../lib/host/processes/own-executable.ts';
 import { describeError, type Job } from '../../lib/jobs/job.ts';
-import { locateProgram, readLastLines, runProgram, tryProgram } from '../../lib/jobs/programs.ts';
+import { locateProgram, maxProgramHours, readLastLines, runProgram, tryProgram } from '../../lib/jobs/programs.ts';
 import { listConnectionOptions, queryServer } from '../../lib/jobs/server.ts';
 import type { JobSettings } from '../../lib/jobs/settings.ts';
 import { parseJson } from '../../lib/json.ts';
@@ -28,22 +29,16 @@ import { dayMs, selectExpiredBackups } from '../rules/retention.ts';
 import { expectRoom, withWorkDirectory, writePrivateFile } from '../work-directory.ts';
 import { checkArchivedWal } from './archive-wal.ts';
 import type { BackupTool, Damage } from './tool.ts';
-import { selectBackup } from '../rules/target.ts';
+import { selectBackup, type Lineage } from '../rules/target.ts';
 
 export function openPgBasebackup(job: Job, { directory, keepDays }: NonNullable<JobSettings['archive']>): BackupTool {
   readArchiveMark(nodeFileSystem, directory);
-  const list = () => readBackupCatalog(directory).backups;
   return {
-    list: () => Promise.resolve(list()),
+    list: () => Promise.resolve(readBackupCatalog(directory).backups),
     take: async (parent, lineage) => {
       // Expired backups go first: a full archive could otherwise never recover.
-      const atMs = timeOfDayMs() - keepDays * dayMs;
-      const expired = selectExpiredBackups(list(), lineage, atMs);
-      const ends = ([{ kind: 'time', atMs }, { kind: 'latest' }] as const).flatMap(
-        (target) => selectBackup(list(), lineage, target) ?? [],
-      );
-      if (expired.length > 0 && (await areIntact(job, directory, ends)))
-        for (const { id } of expired) await removeBackup(job, directory, id);
+      for (const name of listAbandonedCopies(directory)) await removeBackup(job, directory, name);
+      await removeExpired(job, { directory, keepDays }, lineage);
       await takeBackup(job, directory, parent);
     },
     checkBackups: () => checkBackups(job, directory),
@@ -121,6 +116,38 @@ function readBackupEnd(data: string): Pick<Backup, 'timeline' | 'end'> {
     .at(-1);
   if (last === undefined) throw new UnreadableAnswer(`${data}/backup_manifest has no range of WAL`);
   return { timeline: last.Timeline, end: last['End-LSN'] };
+}
+
+/** A backup without a description retains all WAL, so it expires with the readable ones of its time. */
+async function removeExpired(
+  job: Job,
+  { directory, keepDays }: NonNullable<JobSettings['archive']>,
+  lineage: Lineage,
+): Promise<void> {
+  const { backups, unreadable } = readBackupCatalog(directory);
+  const atMs = timeOfDayMs() - keepDays * dayMs;
+  const [first, last] = ([{ kind: 'time', atMs }, { kind: 'latest' }] as const).map((target) =>
+    selectBackup(backups, lineage, target),
+  );
+  if (first === undefined) return;
+  const expired = [
+    ...selectExpiredBackups(backups, lineage, atMs).map(({ id }) => id),
+    ...unreadable
+      .map((folder) => basename(folder))
+      .filter((id) => id < first.id && !backups.some(({ parent }) => parent === id)),
+  ];
+  if (expired.length > 0 && (await areIntact(job, directory, [first, last ?? first])))
+    for (const id of expired) await removeBackup(job, directory, id);
+}
+
+/** Returns the names of the unfinished backups that other nodes have started before the time limit of a backup. Such a node was lost. */
+function listAbandonedCopies(archive: string): readonly string[] {
+  const sinceMs = timeOfDayMs() - maxProgramHours * 3_600_000;
+  return listDirectory(locateBackups(archive)).filter((name) => {
+    const path = join(locateBackups(archive), name);
+    const isOthers = name.startsWith('unfinished-') && path !== locateUnfinished(archive);
+    return isOthers && (statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? Infinity) < sinceMs;
+  });
 }
 
 /** Backups expire only while the first and the last that stay are intact. An expired one may be the only way to the first promised times. */

@@ -5,11 +5,13 @@ import type { Job } from '../../lib/jobs/job.ts';
 import { runProgram, tryProgram } from '../../lib/jobs/programs.ts';
 import { parseJson } from '../../lib/json.ts';
 import { lsnSchema, type Backup } from '../../wal/archive-contents/backups.ts';
+import { findMissingSegments } from './archive-wal.ts';
 import type { BackupTool } from './tool.ts';
 
 const infoSchema = z.tuple([
   z.object({
     db: z.array(z.object({ id: z.number() })).min(1),
+    archive: z.array(z.object({ id: z.string().regex(/^[\d.]+-\d+$/) })),
     backup: z.array(
       z.object({
         label: z.string().regex(/^\d[\w-]+$/),
@@ -39,6 +41,13 @@ export function openPgbackrest(job: Job, stanza: string): BackupTool {
       const says = `pgbackrest verify: ${`${stdout} ${stderr}`.replaceAll(/\s+/g, ' ').trim()}`;
       return code === 0 && !stdout.includes('status: error') ? [] : [{ code: 'BACKUP_DAMAGED', says }];
     },
+    // verify accepts a gap in the WAL.
+    checkWal: (backup, lineage) =>
+      findMissingSegments(job, { backup, lineage }, async () => {
+        const { archive } = parseInfo(await runProgram(job, argv('info', '--output=json')), stanza);
+        const folder = `archive/${stanza}/${archive.at(-1)?.id ?? ''}`;
+        return (await runProgram(job, ['pgbackrest', 'repo-ls', '--recurse', folder])).split('\n');
+      }),
     // Neither command may use the spool of the running server: a restore empties it.
     fetch: ({ id }, into) =>
       runProgram(
@@ -58,12 +67,17 @@ export function openPgbackrest(job: Job, stanza: string): BackupTool {
   };
 }
 
-function readInfo(json: string, stanza: string): readonly Backup[] {
+function parseInfo(json: string, stanza: string): z.infer<typeof infoSchema>[0] {
   const [info] = infoSchema.safeParse(parseJson(json)).data ?? [];
   if (info === undefined)
     throw new UnreadableAnswer(
       `pgBackRest reports no stanza ${stanza}. On the primary, as postgres: pgbackrest --stanza=${stanza} stanza-create`,
     );
+  return info;
+}
+
+function readInfo(json: string, stanza: string): readonly Backup[] {
+  const info = parseInfo(json, stanza);
   return info.backup
     .filter(({ database }) => database.id === info.db.at(-1)?.id)
     .map(({ label, prior, archive, lsn, timestamp, info: { size } }) => ({

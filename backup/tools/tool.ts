@@ -13,8 +13,8 @@ export type BackupTool = {
   readonly take: (parent: Backup | undefined, lineage: Lineage) => Promise<unknown>;
   /** Reads the files of all backups. */
   readonly checkBackups: () => Promise<readonly Damage[]>;
-  /** Reads the archived WAL after a backup. A tool without this function checks its WAL with the backups. */
-  readonly checkWal?: (backup: Backup, lineage: Lineage) => Promise<readonly Damage[]>;
+  /** Tests the archived WAL after a backup, at least for gaps. */
+  readonly checkWal: (backup: Backup, lineage: Lineage) => Promise<readonly Damage[]>;
   /** Creates a data directory from a backup. */
   readonly fetch: (backup: Backup, directory: string) => Promise<unknown>;
   /** Returns the command that copies a file from the archive. Exit code 1: the archive lacks the file. `directory`: of the restored data. */

@@ -3,7 +3,7 @@ import { existsSync, readdirSync, readFileSync, renameSync, utimesSync, writeFil
 import { basename, join } from 'node:path';
 import { readBackupCatalog } from '../../wal/archive-contents/backups.ts';
 import { ensureInstallation } from '../postgres/installations.ts';
-import { must, sql, stop, type Instance } from '../rejoin/instance.ts';
+import { must, promote, sql, stop, type Instance } from '../rejoin/instance.ts';
 import { expect, waitUntil } from '../scenarios/waiting.ts';
 import { pick, seeded } from '../simulation/random.ts';
 import { say, type Case } from '../suite/case.ts';
@@ -13,11 +13,13 @@ import {
   expectJob,
   failOver,
   flipByte,
+  makeFolder,
   readValue,
   startJob,
   startPrimary,
   startStandby,
   untilReplayed,
+  untilTrue,
   type World,
 } from './servers.ts';
 
@@ -55,6 +57,25 @@ async function restoreAcrossFailover(world: World): Promise<void> {
     says: /with which timeline 2 begins/,
   });
   expect(!existsSync(join(world.archive, '00000003.history')), 'a restored server has archived its timeline');
+}
+
+async function restoreUnarchived(world: World): Promise<void> {
+  const primary = await startPrimary(world);
+  const standby = await startStandby(world, primary);
+  await take(world, primary);
+  await sql(primary, "alter system set archive_command = 'false'");
+  await sql(primary, 'select pg_reload_conf()');
+  await sql(primary, 'create table filler as select generate_series(1, 50000)');
+  await untilTrue(primary, 'select failed_count > 0 from pg_stat_archiver');
+  const point = await addRow(primary);
+  await addRow(primary);
+  await sql(primary, 'select pg_switch_wal()');
+  await addRow(primary);
+  await untilReplayed(primary, standby);
+  await stop(primary, 'immediate');
+  expect(await promote(standby), 'the standby is not promoted');
+  await expectRestore(world, standby, point);
+  await expectJob(world, standby, { run: 'backup check' });
 }
 
 /** Makes the backups and the archived files older. */
@@ -109,8 +130,16 @@ async function keepBeforeDamage(world: World): Promise<void> {
   for (let n = 0; n < 2; n++) await expectJob(world, primary, { run: 'backup take', says: /no backup expires/ });
   await expectRestore(world, primary, { ...point, to: `${point.to} --from ${basename(intact)}` });
   passDays(world, 4);
+  writeFileSync(join(damaged, 'backup.json'), 'unreadable');
+  const [abandoned, running] = ['lost', 'busy'].map((node) => join(world.archive, `backups/unfinished-${node}`)) as [
+    string,
+    string,
+  ];
+  for (const folder of [abandoned, running]) makeFolder(folder);
+  utimesSync(abandoned, 1, 1);
   await take(world, primary);
-  expect(![intact, damaged].some(existsSync), 'the expired backups remain');
+  expect(![intact, damaged, abandoned].some(existsSync), 'expired, unreadable or abandoned backups remain');
+  expect(existsSync(running), 'the running backup of another node was removed');
 }
 
 async function refuseAndInterrupt(world: World): Promise<void> {
@@ -203,6 +232,11 @@ export const cases: readonly Case<World>[] = [
     core: true,
     name: 'a restore by time, name, LSN or to the end has exactly the earlier rows, also across a failover',
     play: restoreAcrossFailover,
+  },
+  {
+    core: true,
+    name: 'the new primary archives the segments that the lost one had not archived',
+    play: restoreUnarchived,
   },
   {
     core: true,

@@ -1,7 +1,7 @@
 // Backups by pgBackRest and Barman, with the configurations of docs/backup.md.
 import { execFileSync } from 'node:child_process';
-import { globSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { globSync, renameSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Instance } from '../rejoin/instance.ts';
 import { say, type Case } from '../suite/case.ts';
@@ -59,6 +59,11 @@ async function restoreWithTool(world: World, name: string, tool: Tool): Promise<
   for (const point of [before, after]) await expectRestore(world, standby, point);
   for (const command of ['take', 'prove', 'check', 'list'])
     say(await expectJob(world, standby, { run: `backup ${command}` }));
+  const segment = globSync(`${store}/**/0000000200000000/00000002*`).sort()[0] ?? '';
+  renameSync(segment, join(world.root, 'away'));
+  const says = new RegExp(`lacks ${basename(segment).slice(0, 24)}`);
+  say(await expectJob(world, standby, { run: 'backup check', code: 3, says }));
+  renameSync(join(world.root, 'away'), segment);
   flipByte(globSync(`${store}/**/2*/*/global/1262`)[0] ?? '', 8000);
   say(await expectJob(world, standby, { run: 'backup check', code: 3, says: /BACKUP_DAMAGED/ }));
 }
