@@ -64,9 +64,10 @@ hot_standby_feedback = on
 }
 
 function formatBackupSettings({ backup, postgres: { archive, version = 0 } }: RegionSpec): string {
-  return backup !== undefined && archive?.directory !== undefined && version >= 17
-    ? '# For incremental backups.\nsummarize_wal = on\n'
-    : '';
+  if (backup === undefined) return '';
+  const summaries =
+    archive?.directory !== undefined && version >= 17 ? '# For incremental backups.\nsummarize_wal = on\n' : '';
+  return `# The archive lacks at most an hour, also while a long backup delays the hourly marker.\narchive_timeout = '1h'\n${summaries}`;
 }
 
 const logSettings = {
