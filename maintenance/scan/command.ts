@@ -6,6 +6,7 @@ import { lowerPriority } from '../../lib/jobs/programs.ts';
 import { listDatabases, queryServerStatus } from '../../lib/jobs/server.ts';
 import { scanSchema } from '../../lib/jobs/settings.ts';
 import { scanIndexes } from './indexes.ts';
+import { scanPageHeaders } from './page-headers.ts';
 import { scanPages, type ScanResult } from './pages.ts';
 import { scanWal } from './wal.ts';
 
@@ -36,6 +37,7 @@ async function runScans(job: Job): Promise<ScanResult> {
   const steps = [
     ['the WAL', () => scanWal(job)] as const,
     ['all pages', () => scanPages(job, scan.rate_mb)] as const,
+    ['the headers of all pages', () => scanPageHeaders(job, scan.rate_mb)] as const,
     ...(await listDatabases(data)).map(
       (database) => [`the indexes of ${cleanLine(database)}`, () => scanIndexes(job, database)] as const,
     ),
@@ -52,7 +54,7 @@ async function runScans(job: Job): Promise<ScanResult> {
       return { damage: [], skipped: [`${object}: ${describeError(error)}`] };
     });
     all.isIncomplete ||= isIncomplete;
-    all.damage.push(...damage);
+    all.damage.push(...damage.filter((one) => !all.damage.includes(one)));
     all.skipped.push(...skipped);
   }
   return all;

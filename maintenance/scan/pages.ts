@@ -47,13 +47,18 @@ export async function scanPages(job: Job, rateMb: number): Promise<ScanResult> {
     ],
   ]);
   const failures = result.stderr.matchAll(/(?:checksum verification failed in|could not read) file "\.\/([^"]+)"/g);
-  const files = [...new Set([...failures].map(([, file = '']) => file))].slice(0, maxNamedFiles);
+  const files = [...new Set([...failures].map(([, file = '']) => file))];
   if (files.length === 0 && result.code !== 0)
     throw new UnreadableAnswer(`pg_basebackup failed: ${readLastLines(result)}`);
+  return { damage: await describeDamagedFiles(data, files), skipped: [] };
+}
+
+/** Returns a sentence for each of the first files, whose paths are relative to the data directory. */
+export async function describeDamagedFiles(data: string, files: readonly string[]): Promise<readonly string[]> {
   const damage: string[] = [];
-  for (const file of files)
+  for (const file of files.slice(0, maxNamedFiles))
     damage.push(`${await nameRelation(data, file).catch(() => 'a relation')} has a damaged page in ${file}`);
-  return { damage, skipped: [] };
+  return damage;
 }
 
 /** Throws if the file is outside a database, or if the catalogs are damaged too. */

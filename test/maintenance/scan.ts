@@ -38,6 +38,8 @@ async function findDamage(world: World): Promise<void> {
   const changes = [
     [segment, readFileSync(segment).indexOf('needle'), new RegExp(`${name} is damaged`)],
     [await locate('vms'), 16_000, /postgres\.public\.vms has a damaged page/],
+    // The highest byte of a page's LSN. pg_basebackup takes such a page for one that was changed during the backup.
+    [await locate('vms'), 8192 + 3, /postgres\.public\.vms has a damaged page/],
     [await locate('vms_pkey'), 16_000, /postgres\.public\.vms_pkey has a damaged page/],
   ] as const;
   for (const [file, at, says] of changes) {
