@@ -8,12 +8,12 @@ import { describeError, type Job } from '../lib/jobs/job.ts';
 import { queryServerStatus, withSession } from '../lib/jobs/server.ts';
 import { maintenanceSchema } from '../lib/jobs/settings.ts';
 import { dropLeftovers } from './index-records.ts';
-import { createLoadMeter } from './look/region-load.ts';
+import { createLoadMeter, isBlockingSession } from './look/region-load.ts';
 import { listAgedObjects, measureRelations } from './look/relations.ts';
 import { listAdvice, type Advice } from './rules/advice.ts';
-import { findObstacle } from './rules/governor.ts';
+import { blockedSessionObstacle, findObstacle } from './rules/governor.ts';
 import { nameTask, planTasks, type Task } from './rules/tasks.ts';
-import { runTask, type Governor } from './task-run.ts';
+import { runGoverned, runTask, type Governor } from './task-run.ts';
 
 const getLimits = ({ settings }: Job) => settings.maintenance ?? maintenanceSchema.parse({});
 const hasPrimary = async ({ settings }: Job): Promise<boolean> =>
@@ -71,8 +71,14 @@ export async function maintainOnce(job: Job): Promise<0 | 3> {
   return remains === undefined ? 0 : 3;
 }
 
+/** The drop gives way only to a session that waits for it, and also runs after an interruption. */
 async function cleanUp(job: Job): Promise<void> {
-  for (const index of await dropLeftovers(job.settings.data))
+  const { data } = job.settings;
+  const governor: Governor = async (pid) => ((await isBlockingSession(data, pid)) ? blockedSessionObstacle : undefined);
+  const uninterrupted = { ...job, signal: new AbortController().signal };
+  for (const index of await dropLeftovers(data, (session, sql) =>
+    runGoverned(uninterrupted, { session, sql }, governor),
+  ))
     job.print(cleanLine(`dropped ${index}, the invalid index of an interrupted rebuild`), { dropped: index });
 }
 

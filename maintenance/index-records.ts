@@ -74,7 +74,10 @@ const leftoversSql = `select nspname, relname from pg_index join pg_class c on c
  * Drops the invalid indexes of interrupted rebuilds, and returns their names. Each write would update such an index for ever.
  * The caller has the lock of maintenance, so a session with the worker's name is that of a killed run.
  */
-export async function dropLeftovers(data: string): Promise<readonly string[]> {
+export async function dropLeftovers(
+  data: string,
+  run: (session: Session, sql: string) => Promise<void>,
+): Promise<readonly string[]> {
   await queryServer(
     data,
     'select pg_terminate_backend(pid) from pg_stat_activity where application_name = $1 and usename = current_user',
@@ -85,10 +88,10 @@ export async function dropLeftovers(data: string): Promise<readonly string[]> {
     (one) => one.rebuilding !== null,
   )) {
     if ((await listDatabases(data)).includes(database))
-      await withSession({ data, database, settings: { lock_timeout: lockTimeout } }, async ({ query }) => {
-        for (const row of await query(leftoversSql, [rebuilding, spared])) {
+      await withSession({ data, database, settings: { lock_timeout: lockTimeout } }, async (session) => {
+        for (const row of await session.query(leftoversSql, [rebuilding, spared])) {
           const index = quoteRelation({ schema: readText(row, 'nspname'), name: readText(row, 'relname') });
-          await query(`drop index concurrently if exists ${index}`);
+          await run(session, `drop index concurrently if exists ${index}`);
           dropped.push(index);
         }
       });

@@ -5,6 +5,7 @@ import { describeError, type Job } from '../lib/jobs/job.ts';
 import { maxProgramHours } from '../lib/jobs/programs.ts';
 import { queryServer, withSession } from '../lib/jobs/server.ts';
 import { readCount, readText, requireRow } from '../lib/postgres/client/row.ts';
+import type { Session } from '../lib/postgres/client/session.ts';
 import { lockTimeout, recordFreshSize, recordRebuild, workerName } from './index-records.ts';
 import { formatTaskSql, type Task } from './rules/tasks.ts';
 
@@ -27,17 +28,25 @@ export function runTask(job: Job, task: Task, governor: Governor): Promise<numbe
     timeoutMs: maxProgramHours * 3_600_000,
   };
   return withSession(request, async (session) => {
-    const pid = readCount(requireRow((await session.query('select pg_backend_pid() as pid'))[0]), 'pid');
     if (task.action === 'reindex') await recordRebuild(data, task, session);
-    const running = session.query(formatTaskSql(task));
-    const obstacle = await watchTask(job, { pid, running }, governor);
-    if (obstacle !== undefined) {
-      await queryServer(data, 'select pg_terminate_backend($1)', [pid]);
-      await running.catch(() => undefined);
-      throw new Error(obstacle);
-    }
+    await runGoverned(job, { session, sql: formatTaskSql(task) }, governor);
     return task.action === 'reindex' ? task.bytes - (await recordFreshSize(data, task, session)) : 0;
   });
+}
+
+/** Runs a statement, and ends its session as soon as the governor finds an obstacle. Throws if it fails, or with that obstacle. */
+export async function runGoverned(
+  job: Job,
+  { session, sql }: { readonly session: Session; readonly sql: string },
+  governor: Governor,
+): Promise<void> {
+  const pid = readCount(requireRow((await session.query('select pg_backend_pid() as pid'))[0]), 'pid');
+  const running = session.query(sql);
+  const obstacle = await watchTask(job, { pid, running }, governor);
+  if (obstacle === undefined) return;
+  await queryServer(job.settings.data, 'select pg_terminate_backend($1)', [pid]);
+  await running.catch(() => undefined);
+  throw new Error(obstacle);
 }
 
 const progressSql = `select format('%s, %s of %s blocks', phase, blocks_done, blocks_total) as says from pg_stat_progress_create_index where pid = $1

@@ -1,16 +1,19 @@
 // Measures on the primary what the governor judges.
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
+import { queryServer } from '../../lib/jobs/server.ts';
 import { readStatusRecord } from '../../lib/pacemaker/status-record.ts';
 import { readBoolean, readCount, readOptionalNumber, requireRow } from '../../lib/postgres/client/row.ts';
 import type { Session } from '../../lib/postgres/client/session.ts';
 import type { RegionLoad } from '../rules/governor.ts';
+
+const blocksSql = `exists (select from pg_stat_activity where case when wait_event = 'relation' and backend_type = 'client backend' then $1 = any (pg_blocking_pids(pid)) end)`;
 
 // A standby replays WAL and belongs to no database, unlike a subscriber or pg_receivewal.
 const loadSql = `select count(*) filter (where r.state = 'streaming')::int as standbys,
  greatest(max(pg_current_wal_lsn() - replay_lsn), 0)::float8 as lag,
  (select count(*) from pg_ls_archive_statusdir() where name like '%.ready')::int as archive,
  (select min(safe_wal_size) from pg_replication_slots)::float8 as safe,
- exists (select from pg_stat_activity where case when wait_event = 'relation' and backend_type = 'client backend' then $1 = any (pg_blocking_pids(pid)) end) as blocks
+ ${blocksSql} as blocks
  from pg_stat_replication r join pg_stat_activity a using (pid) where replay_lsn is not null and datid is null`;
 
 /** A transaction with WAL of its own waits for the disk and for synchronous standbys, as that of a client does. */
@@ -38,6 +41,11 @@ export function createLoadMeter({ query }: Session, expectedStandbys: number): (
       blocksSession: readBoolean(row, 'blocks'),
     };
   };
+}
+
+/** Returns true if a client waits for a lock of this process. */
+export async function isBlockingSession(data: string, pid: number): Promise<boolean> {
+  return readBoolean(requireRow((await queryServer(data, `select ${blocksSql} as blocks`, [pid]))[0]), 'blocks');
 }
 
 /** Returns the code of the first problem that `cfha status` reports. Only a region with `monitoring` has this record. */

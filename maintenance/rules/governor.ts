@@ -21,6 +21,8 @@ export type RegionLoad = {
 /** Each check comes after some more WAL, so the work stops before the lag reaches its limit. */
 const lagShare = 0.5;
 
+export const blockedSessionObstacle = 'another session waits for the table';
+
 /** Returns why no task may run now; undefined if one may. */
 export function findObstacle(load: RegionLoad, limits: MaintenanceSettings): string | undefined {
   const { failoverProblem = '', lagBytes, archiveFiles, safeBytes = Infinity } = load;
@@ -38,7 +40,7 @@ export function findObstacle(load: RegionLoad, limits: MaintenanceSettings): str
     ],
     [safeBytes < warningLimits.safeBytes, 'a replication slot is close to max_slot_wal_keep_size'],
     [slowCommits.length === 3, `commits take more than ${limits.max_commit_ms} ms (maintenance.max_commit_ms)`],
-    [load.blocksSession, 'another session waits for the table'],
+    [load.blocksSession, blockedSessionObstacle],
   ] as const;
   return rules.find(([holds]) => holds)?.[1];
 }

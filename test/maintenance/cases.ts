@@ -57,6 +57,19 @@ async function startRebuild(world: World, primary: Instance): Promise<RunningJob
   return job;
 }
 
+/** The drop of an invalid index waits for a long reader, and a migration waits for that drop. */
+async function interruptDrop(world: World, primary: Instance): Promise<void> {
+  const reader = sql(primary, 'select pg_sleep(600) from queue limit 1').catch(() => undefined);
+  await untilTrue(primary, "select true from pg_stat_activity where wait_event = 'PgSleep'");
+  const job = startJob(world, primary, ['maintenance']);
+  await untilTrue(primary, "select true from pg_stat_activity where wait_event = 'virtualxid'");
+  await sql(primary, 'create index on queue (id)');
+  await job.ended;
+  expect(job.output().includes('another session waits'), job.output());
+  await sql(primary, "select pg_cancel_backend(pid) from pg_stat_activity where wait_event = 'PgSleep'");
+  await reader;
+}
+
 async function interruptRebuilds(world: World): Promise<void> {
   const [primary, standby] = await startBloated(world);
   await sql(primary, 'vacuum queue');
@@ -85,6 +98,7 @@ async function interruptRebuilds(world: World): Promise<void> {
   (await startRebuild(world, primary)).child.kill('SIGKILL');
   await failOver(primary, standby);
   expect((await readValue(standby, invalidSql)).includes('x_ccnew'), 'the rebuild has left no invalid index');
+  await interruptDrop(world, standby);
   await expectJob(world, standby, { run: 'maintenance', code: 3, says: /dropped/ });
   expect(
     (await readValue(standby, invalidSql)) === 'foreign_ccnew',
