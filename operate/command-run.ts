@@ -86,10 +86,19 @@ async function askForConsent(
   { options, world }: PerformContext,
 ): Promise<View | undefined> {
   if (!(await confirmPlan(world))) return undefined;
+  return readIfPlanHolds(command, plan, { options, world });
+}
+
+/** Returns the region as it is after a wait; undefined if it needs another plan by then. */
+async function readIfPlanHolds(
+  command: RegionCommand,
+  plan: CommandPlan,
+  { options, world }: Omit<PerformContext, 'printer'>,
+): Promise<View | undefined> {
   const present = await readRegion(world.exec, options.resource);
   if (isDeepStrictEqual(command.plan(present), plan)) return present;
   world.err(
-    'cfha: the region has changed since the question, and needs another plan; nothing was changed. Run the same command again\n',
+    'cfha: the region has changed meanwhile, and needs another plan; nothing was changed. Run the same command again\n',
   );
   return undefined;
 }
@@ -130,13 +139,15 @@ async function performWithPoolers(
   if (pausesPoolers === undefined || poolers === undefined)
     return performSteps(command, before, { ...context, beforeStep: () => Promise.resolve(pollIntervalMs) });
   await checkpointBeforePause(before, context.world.exec, context.printer.poolers);
+  const present = await readIfPlanHolds(command, command.plan(before), context);
+  if (present === undefined) return 2;
   const setPaused = createPoolerSwitch(poolers, context.world.exec, context.printer.poolers);
-  let isPaused = true;
+  let isPaused = !context.world.stopping();
   const beforeStep: StepPreparation = async (view, progress) => {
     await setPaused((isPaused &&= pausesPoolers(view, progress)));
     return isPaused ? pausedPollIntervalMs : pollIntervalMs;
   };
-  return performSteps(command, before, { ...context, beforeStep }).finally(() => setPaused(false));
+  return performSteps(command, present, { ...context, beforeStep }).finally(() => setPaused(false));
 }
 
 /** Returns the ms until the next look, if the step is a wait. */
