@@ -6,7 +6,7 @@ import { spawnExec } from '../../lib/host/processes/spawn.ts';
 import { repeatTask } from '../../lib/host/task-loop.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import { locateMonitorChannel, watcherDirectory } from '../../meta/watcher.ts';
-import { answerMonitors, judgeLauncherCall, paceJudge } from './monitors.ts';
+import { answerMonitors, createLauncherJudge, paceJudge } from './monitors.ts';
 import { watchPeer } from './peer.ts';
 import { watchPostmaster } from './postmaster.ts';
 import { createRegionReader } from './region.ts';
@@ -33,7 +33,11 @@ export async function runWatcher({ resource, reportOnly }: WatcherOptions, { out
     resource === undefined
       ? undefined
       : repeat(() =>
-          answerMonitors(locateMonitorChannel(watcherDirectory, resource), paceJudge(judgeLauncherCall), context),
+          answerMonitors(
+            locateMonitorChannel(watcherDirectory, resource),
+            paceJudge(createLauncherJudge(log)),
+            context,
+          ),
         ),
     reportOnly ? undefined : repeat(() => watchPeer(context)),
     waitForStopSignal().then(() => stopped.abort()),

@@ -43,11 +43,18 @@ export async function answerMonitors(
   }
 }
 
-/** Looks at the server with the parameters of the launcher's call. After an error the agent runs, and reports that error. */
-export function judgeLauncherCall(pid: number): Promise<SteadyExit | undefined> {
-  const environment = readEnvironment(pid);
-  const exec = spawnExec(() => buildPacemakerEnvironment(environment));
-  return findSteadyExit(environment, exec).catch(() => undefined);
+/** Returns a judge that looks at the server with the parameters of the launcher's call. A repeated error is logged once. */
+export function createLauncherJudge(log: WatcherContext['log']): MonitorJudge {
+  let lastProblem = '';
+  return (pid) => {
+    const environment = readEnvironment(pid);
+    const exec = spawnExec(() => buildPacemakerEnvironment(environment));
+    return findSteadyExit(environment, exec).catch((error: unknown) => {
+      if (String(error) !== lastProblem) log(`a look has failed, so the agent runs the monitor: ${String(error)}`);
+      lastProblem = String(error);
+      return undefined;
+    });
+  };
 }
 
 /** Returns a judge that leaves a monitor to the agent once a minute, during another look, and after a look without a timely result. */

@@ -167,6 +167,11 @@ async function answerMonitors(stage: Stage, primary: string): Promise<void> {
   };
   const waitForAnswer = () => waitUntil('the watcher answers', () => isAnsweredByWatcher(stage, primary, call), 120);
   await waitForAnswer();
+  for (const [name, value] of Object.entries({ monitor_sql: 'select 2', pgport: 'none', pgctl: '/nonexistent' })) {
+    const changed = { ...call, env: { ...call.env, [`OCF_RESKEY_${name}`]: value } };
+    expect(!(await isAnsweredByWatcher(stage, primary, changed)), `the watcher has answered with ${name}=${value}`);
+    await waitForAnswer();
+  }
   await expectRepair();
   await shell(stage, primary, 'systemctl kill --signal=STOP cfha-watcher');
   expect(!(await isAnsweredByWatcher(stage, primary, call)), 'a stopped watcher has answered');

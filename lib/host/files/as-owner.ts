@@ -77,12 +77,12 @@ function resolveTarget(path: string): string {
   }
 }
 
-const cachedGroups = new Map<string, readonly number[]>();
+const cachedGroups = new WeakMap<User, readonly number[]>();
 
-/** Returns the groups of a user. The groups are cached, because they do not change during an action, and /etc/group may be long. */
+/** Returns the groups of a user. /etc/group may be long, so it is read once for each result of findUser. */
 function listCachedGroups(user: User): readonly number[] {
-  const found = cachedGroups.get(user.name) ?? listGroups(user);
-  cachedGroups.set(user.name, found);
+  const found = cachedGroups.get(user) ?? listGroups(user);
+  cachedGroups.set(user, found);
   return found;
 }
 
