@@ -22,9 +22,8 @@ async function whileWriting(stage: Stage, work: () => Promise<unknown>): Promise
     throw error;
   }
   const { missing, acknowledged, gaps } = await client.stop();
-  stage.say(
-    `     ${missing} of ${acknowledged} rows lost; gaps: ${gaps.map(({ seconds }) => `${seconds.toFixed(1)} s`).join(', ')}`,
-  );
+  const longest = Math.max(0, ...gaps.map(({ seconds }) => seconds));
+  stage.say(`     ${missing} of ${acknowledged} rows lost; the longest gap is ${longest.toFixed(1)} s`);
   expect(missing === 0, 'acknowledged rows are lost');
 }
 
