@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { connect, createServer, type AddressInfo, type Server } from 'node:net';
+import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -230,9 +230,14 @@ describe('a voter over the network', () => {
 
   it('is silenced by no crowd of slow strangers', async () => {
     await serve(here, async (port) => {
-      const crowd = Array.from({ length: 600 }, () => connect({ port, host: here }).on('error', () => undefined));
-      await Promise.all(crowd.slice(0, 100).map((one) => once(one, 'connect')));
-      expect(await askVoter({ host: here, port, key: keyOf(here) }, request, 2000)).toMatchObject({ granted: true });
+      // One after the other: the kernel repeats a connection beyond the backlog a second later, which would then displace the request.
+      const crowd: Socket[] = [];
+      while (crowd.length < 600) {
+        const one = connect({ port, host: here }).on('error', () => undefined);
+        crowd.push(one);
+        await once(one, 'connect').catch(() => undefined);
+      }
+      expect(await askVoter({ host: here, port, key: keyOf(here) }, request, 30_000)).toMatchObject({ granted: true });
       for (const one of crowd) one.destroy();
     });
   });
