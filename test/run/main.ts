@@ -10,7 +10,7 @@ const usage = `scripts/test [--fast | --only NAME | --full | --list]
 scripts/test SUITE [--case TEXT] [--core] [--keep] [--seed N]...
 
   (nothing)    every fast part, and the core of every other part that has one: about an hour on two cores
-  --fast       the parts that need no testbed: three minutes
+  --fast       the parts that need no testbed: three to eight minutes
   --only NAME  one part, whole, with the parts NAME-…; may be given more than once
   --full       every part, whole, however long
   --list       the names of the parts

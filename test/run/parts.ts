@@ -18,7 +18,7 @@ type Commands =
 export type Part = Readonly<{
   name: string;
   title: string;
-  /** Fast parts need no testbed and together take three minutes on two cores. */
+  /** Fast parts need no testbed and together take three to eight minutes on two cores. */
   fast: boolean;
   counting: Counting;
   needsRoot?: true;
