@@ -73,7 +73,7 @@ async function planRecovery(job: Job, { target, from, timeline }: RestoreRequest
       : undefined;
   const store = await openStore(job, timeline);
   const backup = requireBackup(store, { target, from });
-  const [damage] = target.kind === 'latest' ? ((await store.tool.checkWal?.(backup, store.lineage)) ?? []) : [];
+  const [damage] = target.kind === 'latest' ? await store.tool.checkWal(backup, store.lineage) : [];
   if (damage !== undefined)
     throw new UnreadableAnswer(
       `[${damage.code}] ${damage.says}. The restore would lose all later commits. Name an earlier time or LSN with --to`,
