@@ -5,7 +5,7 @@ import { readByteRange } from '../../lib/host/files/bounded-read.ts';
 import type { Job } from '../../lib/jobs/job.ts';
 import { locateProgram, readLastLines, tryProgram } from '../../lib/jobs/programs.ts';
 import { queryServer } from '../../lib/jobs/server.ts';
-import { readCount, requireRow } from '../../lib/postgres/client/row.ts';
+import { readCount } from '../../lib/postgres/client/row.ts';
 import {
   findFailedSegment,
   listSegmentRuns,
@@ -56,9 +56,11 @@ export async function findMissingSegments(
   const [row] = await queryServer(
     job.settings.data,
     "select setting::int as bytes from pg_settings where name = 'wal_segment_size'",
-  );
+  ).catch(() => []);
+  // A restore must work while the server is broken. Without the size of a segment, no gap is known.
+  if (row === undefined) return [];
   const names = await listNames();
-  const needed = listNeededRuns(names, range, readCount(requireRow(row), 'bytes')).flatMap((run) => run.names);
+  const needed = listNeededRuns(names, range, readCount(row, 'bytes')).flatMap((run) => run.names);
   if (findGap(needed, new Set(names), 'the archive').length === 0) return [];
   await sleep(settleMs);
   return findGap(needed, new Set(await listNames()), 'the archive');
