@@ -3,9 +3,7 @@ import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { readByteRange } from '../../lib/host/files/bounded-read.ts';
 import type { Job } from '../../lib/jobs/job.ts';
-import { locateProgram, readLastLines, tryProgram } from '../../lib/jobs/programs.ts';
-import { queryServer } from '../../lib/jobs/server.ts';
-import { readCount } from '../../lib/postgres/client/row.ts';
+import { locateProgram, readLastLines, runProgram, tryProgram } from '../../lib/jobs/programs.ts';
 import {
   findFailedSegment,
   listSegmentRuns,
@@ -17,7 +15,8 @@ import { calculateSegmentNumber, parseWalName } from '../../lib/postgres/wal/wal
 import type { Backup } from '../../wal/archive-contents/backups.ts';
 import { listArchive } from '../../wal/archive-contents/listing.ts';
 import type { Lineage } from '../rules/target.ts';
-import type { Damage } from './tool.ts';
+import { withTemporaryDirectory } from '../work-directory.ts';
+import type { BackupTool, Damage } from './tool.ts';
 
 type WalRange = { readonly backup: Backup; readonly lineage: Lineage };
 
@@ -29,38 +28,48 @@ export async function checkArchivedWal(
   const names = listArchive(directory).files.flatMap(({ name, wal }) => (wal.kind === 'segment' ? name : []));
   const last = findLastSegment(names, range.lineage) ?? names.at(-1);
   if (last === undefined) return [];
-  const header = readWalHeader(
-    readByteRange(join(directory, last), { from: 0, to: walHeaderBytes }) ?? Buffer.alloc(0),
-  );
-  if (header === undefined) return [{ code: 'BACKUP_DAMAGED', says: `${last} in ${directory} is no WAL segment` }];
-  const archive = { directory, segmentBytes: header.segmentBytes, present: new Set(names) };
+  const segmentBytes = readSegmentBytes(join(directory, last));
+  if (segmentBytes === undefined)
+    return [{ code: 'BACKUP_DAMAGED', says: `${last} in ${directory} is no WAL segment` }];
+  const archive = { directory, segmentBytes, present: new Set(names) };
   const damage: Damage[] = [];
-  for (const run of listNeededRuns(names, range, header.segmentBytes))
-    damage.push(...(await checkRun(job, run, archive)));
+  for (const run of listNeededRuns(names, range, segmentBytes)) damage.push(...(await checkRun(job, run, archive)));
   return damage;
 }
+
+/** Returns the size that the header of a segment states; undefined if the file is missing or is no segment. */
+const readSegmentBytes = (path: string): number | undefined =>
+  readWalHeader(readByteRange(path, { from: 0, to: walHeaderBytes }) ?? Buffer.alloc(0))?.segmentBytes;
 
 /** A tool that archives in parallel closes a gap at its end within this time. */
 const settleMs = 5000;
 
-/** Finds missing segments in the archive of another tool. `listFiles` returns the paths of its WAL files, whose names may have suffixes. */
+/** `listFiles` returns the paths of the tool's WAL files. */
+type ToolArchive = Pick<BackupTool, 'fetchWalArgv'> & { readonly listFiles: () => Promise<readonly string[]> };
+
+/** pgBackRest appends a checksum to the name of a segment, and both tools the suffix of their compression. */
+const toolSuffix = /(-[\da-f]{40})?(\.(gz|bz2|lz4|zst|xz))?$/;
+
+/** Finds missing segments in the archive of another tool. The function needs no server, because a restore may have none. */
 export async function findMissingSegments(
   job: Job,
   range: WalRange,
-  listFiles: () => Promise<readonly string[]>,
+  { listFiles, fetchWalArgv }: ToolArchive,
 ): Promise<readonly Damage[]> {
   const listNames = async () =>
     (await listFiles())
-      .flatMap((path) => /^[\dA-F]{24}(?!\.partial|\.\w{8}\.backup)/.exec(basename(path))?.[0] ?? [])
+      .map((path) => basename(path).replace(toolSuffix, ''))
+      .filter((name) => parseWalName(name)?.kind === 'segment')
       .sort();
-  const [row] = await queryServer(
-    job.settings.data,
-    "select setting::int as bytes from pg_settings where name = 'wal_segment_size'",
-  ).catch(() => []);
-  // A restore must work while the server is broken. Without the size of a segment, no gap is known.
-  if (row === undefined) return [];
   const names = await listNames();
-  const needed = listNeededRuns(names, range, readCount(row, 'bytes')).flatMap((run) => run.names);
+  const last = findLastSegment(names, range.lineage) ?? names.at(-1);
+  if (last === undefined) return [{ code: 'BACKUP_DAMAGED', says: 'the archive has no WAL segment' }];
+  const segmentBytes = await withTemporaryDirectory(async (folder) => {
+    await runProgram(job, fetchWalArgv(last, join(folder, last), job.settings.data));
+    return readSegmentBytes(join(folder, last));
+  });
+  if (segmentBytes === undefined) return [{ code: 'BACKUP_DAMAGED', says: `${last} in the archive is no WAL segment` }];
+  const needed = listNeededRuns(names, range, segmentBytes).flatMap((run) => run.names);
   if (findGap(needed, new Set(names), 'the archive').length === 0) return [];
   await sleep(settleMs);
   return findGap(needed, new Set(await listNames()), 'the archive');

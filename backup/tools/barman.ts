@@ -35,6 +35,18 @@ export function openBarman(job: Job, server: string): BackupTool {
       .filter(({ status }) => status === 'DONE')
       .map(({ backup_id: id }) => id)
       .sort();
+  const listFiles = async () => {
+    const { wals_directory: directory } = await query(z.object({ wals_directory: z.string() }), 'show-servers');
+    return readdir(directory, { recursive: true });
+  };
+  const fetchWalArgv: BackupTool['fetchWalArgv'] = (name, path) => [
+    'sh',
+    '-c',
+    'barman get-wal "$0" "$1" >"$2"',
+    server,
+    name,
+    path,
+  ];
   return {
     list: async () => {
       // Barman hands out WAL only after it has moved the file from its directory `incoming`.
@@ -62,12 +74,8 @@ export function openBarman(job: Job, server: string): BackupTool {
       }
       return damage;
     },
-    checkWal: (backup, lineage) =>
-      findMissingSegments(job, { backup, lineage }, async () => {
-        const { wals_directory: directory } = await query(z.object({ wals_directory: z.string() }), 'show-servers');
-        return readdir(directory, { recursive: true });
-      }),
+    checkWal: (backup, lineage) => findMissingSegments(job, { backup, lineage }, { listFiles, fetchWalArgv }),
     fetch: ({ id }, into) => run('recover', '--get-wal', server, id, into),
-    fetchWalArgv: (name, path) => ['sh', '-c', 'barman get-wal "$0" "$1" >"$2"', server, name, path],
+    fetchWalArgv,
   };
 }

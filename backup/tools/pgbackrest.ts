@@ -28,6 +28,13 @@ const infoSchema = z.tuple([
 
 export function openPgbackrest(job: Job, stanza: string): BackupTool {
   const argv = (...words: readonly string[]): Argv => ['pgbackrest', `--stanza=${stanza}`, ...words];
+  const listFiles = async () => {
+    const { archive } = parseInfo(await runProgram(job, argv('info', '--output=json')), stanza);
+    const folder = `archive/${stanza}/${archive.at(-1)?.id ?? ''}`;
+    return (await runProgram(job, ['pgbackrest', 'repo-ls', '--recurse', folder])).split('\n');
+  };
+  const fetchWalArgv: BackupTool['fetchWalArgv'] = (name, path, directory) =>
+    argv('archive-get', '--no-archive-async', `--pg1-path=${directory}`, name, path);
   return {
     list: async () => readInfo(await runProgram(job, argv('info', '--output=json')), stanza),
     take: (parent) =>
@@ -42,12 +49,7 @@ export function openPgbackrest(job: Job, stanza: string): BackupTool {
       return code === 0 && !stdout.includes('status: error') ? [] : [{ code: 'BACKUP_DAMAGED', says }];
     },
     // verify accepts a gap in the WAL.
-    checkWal: (backup, lineage) =>
-      findMissingSegments(job, { backup, lineage }, async () => {
-        const { archive } = parseInfo(await runProgram(job, argv('info', '--output=json')), stanza);
-        const folder = `archive/${stanza}/${archive.at(-1)?.id ?? ''}`;
-        return (await runProgram(job, ['pgbackrest', 'repo-ls', '--recurse', folder])).split('\n');
-      }),
+    checkWal: (backup, lineage) => findMissingSegments(job, { backup, lineage }, { listFiles, fetchWalArgv }),
     // Neither command may use the spool of the running server: a restore empties it.
     fetch: ({ id }, into) =>
       runProgram(
@@ -62,8 +64,7 @@ export function openPgbackrest(job: Job, stanza: string): BackupTool {
           `--tablespace-map-all=${into}/tablespaces`,
         ),
       ),
-    fetchWalArgv: (name, path, directory) =>
-      argv('archive-get', '--no-archive-async', `--pg1-path=${directory}`, name, path),
+    fetchWalArgv,
   };
 }
 

@@ -3,11 +3,12 @@ import { execFileSync } from 'node:child_process';
 import { globSync, renameSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Instance } from '../rejoin/instance.ts';
+import { start, stop, type Instance } from '../rejoin/instance.ts';
 import { say, type Case } from '../suite/case.ts';
 import { installPackages } from '../suite/debian-packages.ts';
 import { addRow, expectRestore } from './points.ts';
 import {
+  addServer,
   asPostgres,
   expectJob,
   failOver,
@@ -39,6 +40,16 @@ const tools: Readonly<Record<string, Tool>> = {
   },
 };
 
+/** Hides the first segment after the failover. The check and a restore must report that, also without a server. */
+async function expectGap(world: World, server: Instance, store: string): Promise<void> {
+  const segment = globSync(`${store}/**/0000000200000000/00000002*`).sort()[0] ?? '';
+  renameSync(segment, join(world.root, 'away'));
+  const says = new RegExp(`lacks ${basename(segment).slice(0, 24)}`);
+  say(await expectJob(world, server, { run: 'backup check', code: 3, says }));
+  await expectJob(world, server, { run: `backup restore --to latest --into ${addServer(world).data}`, code: 1, says });
+  renameSync(join(world.root, 'away'), segment);
+}
+
 async function restoreWithTool(world: World, name: string, tool: Tool): Promise<void> {
   installPackages({ rsync: '/usr/bin/rsync', [name]: `/usr/bin/${name}` });
   const [store, file] = [join(world.root, 'store'), join(world.root, 'tool.conf')];
@@ -55,15 +66,14 @@ async function restoreWithTool(world: World, name: string, tool: Tool): Promise<
   await failOver(primary, standby);
   writeFileSync(file, tool.configuration(store, standby));
   const after = await addRow(standby);
-  await addRow(standby);
+  const last = await addRow(standby);
   for (const point of [before, after]) await expectRestore(world, standby, point);
+  await stop(standby, 'fast');
+  await expectRestore(world, standby, { ...last, to: 'latest' });
+  await expectGap(world, standby, store);
+  await start(standby);
   for (const command of ['take', 'prove', 'check', 'list'])
     say(await expectJob(world, standby, { run: `backup ${command}` }));
-  const segment = globSync(`${store}/**/0000000200000000/00000002*`).sort()[0] ?? '';
-  renameSync(segment, join(world.root, 'away'));
-  const says = new RegExp(`lacks ${basename(segment).slice(0, 24)}`);
-  say(await expectJob(world, standby, { run: 'backup check', code: 3, says }));
-  renameSync(join(world.root, 'away'), segment);
   flipByte(globSync(`${store}/**/2*/*/global/1262`)[0] ?? '', 8000);
   say(await expectJob(world, standby, { run: 'backup check', code: 3, says: /BACKUP_DAMAGED/ }));
 }
