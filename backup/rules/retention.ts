@@ -5,12 +5,23 @@ import { isOnLineage, selectBackup, type Lineage } from './target.ts';
 
 export const dayMs = 86_400_000;
 
-/** Returns the backups that no time since `sinceMs` needs. The newest comes first, so an interrupted removal leaves none without its parent. */
-export function selectExpiredBackups(backups: readonly Backup[], lineage: Lineage, sinceMs: number): readonly Backup[] {
+/** The IDs of the backups to remove, and the backups that must be intact before that: the first and the last that stay. */
+export type Expiry = { readonly expired: readonly string[]; readonly mustBeIntact: readonly Backup[] };
+
+/** `unreadable`: the IDs of backups without a description. Such a backup retains all WAL, so it expires with the readable ones of its time. */
+export function planExpiry(
+  { backups, unreadable }: { readonly backups: readonly Backup[]; readonly unreadable: readonly string[] },
+  lineage: Lineage,
+  sinceMs: number,
+): Expiry {
   const first = selectBackup(backups, lineage, { kind: 'time', atMs: sinceMs });
-  if (first === undefined) return [];
+  if (first === undefined) return { expired: [], mustBeIntact: [] };
   const needed = backups.slice(backups.indexOf(first));
-  return backups.filter(({ id }) => !needed.some((one) => one.id === id || one.parent === id)).toReversed();
+  const isNeeded = (id: string): boolean => needed.some((one) => one.id === id || one.parent === id);
+  // The newest goes first, so an interrupted removal leaves no backup without its parent.
+  const older = [...unreadable.filter((id) => id < first.id), ...backups.map(({ id }) => id)].toReversed();
+  const last = selectBackup(backups, lineage, { kind: 'latest' }) ?? first;
+  return { expired: older.filter((id) => !isNeeded(id)), mustBeIntact: [first, last] };
 }
 
 /** Returns the full backup on which the next one may build; undefined if none has ended since `sinceMs`. */

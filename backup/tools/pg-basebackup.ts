@@ -25,11 +25,11 @@ import {
 } from '../../wal/archive-contents/backups.ts';
 import { readArchiveMark } from '../../wal/archive-contents/mark.ts';
 import { nodeFileSystem } from '../../wal/disk.ts';
-import { dayMs, selectExpiredBackups } from '../rules/retention.ts';
+import { dayMs, planExpiry } from '../rules/retention.ts';
 import { expectRoom, withWorkDirectory, writePrivateFile } from '../work-directory.ts';
 import { checkArchivedWal } from './archive-wal.ts';
 import type { BackupTool, Damage } from './tool.ts';
-import { selectBackup, type Lineage } from '../rules/target.ts';
+import type { Lineage } from '../rules/target.ts';
 
 export function openPgBasebackup(job: Job, { directory, keepDays }: NonNullable<JobSettings['archive']>): BackupTool {
   readArchiveMark(nodeFileSystem, directory);
@@ -118,25 +118,15 @@ function readBackupEnd(data: string): Pick<Backup, 'timeline' | 'end'> {
   return { timeline: last.Timeline, end: last['End-LSN'] };
 }
 
-/** A backup without a description retains all WAL, so it expires with the readable ones of its time. */
 async function removeExpired(
   job: Job,
   { directory, keepDays }: NonNullable<JobSettings['archive']>,
   lineage: Lineage,
 ): Promise<void> {
   const { backups, unreadable } = readBackupCatalog(directory);
-  const atMs = timeOfDayMs() - keepDays * dayMs;
-  const [first, last] = ([{ kind: 'time', atMs }, { kind: 'latest' }] as const).map((target) =>
-    selectBackup(backups, lineage, target),
-  );
-  if (first === undefined) return;
-  const expired = [
-    ...selectExpiredBackups(backups, lineage, atMs).map(({ id }) => id),
-    ...unreadable
-      .map((folder) => basename(folder))
-      .filter((id) => id < first.id && !backups.some(({ parent }) => parent === id)),
-  ];
-  if (expired.length > 0 && (await areIntact(job, directory, [first, last ?? first])))
+  const catalog = { backups, unreadable: unreadable.map((folder) => basename(folder)) };
+  const { expired, mustBeIntact } = planExpiry(catalog, lineage, timeOfDayMs() - keepDays * dayMs);
+  if (expired.length > 0 && (await areIntact(job, directory, mustBeIntact)))
     for (const id of expired) await removeBackup(job, directory, id);
 }
 

@@ -1,6 +1,6 @@
 // Random histories of backups, failovers and prunes: each time of the last days can be restored, and the archive does not grow for ever.
 import { expect, it } from '@jest/globals';
-import { dayMs, selectExpiredBackups, selectParent } from '../../../backup/rules/retention.ts';
+import { dayMs, planExpiry, selectParent } from '../../../backup/rules/retention.ts';
 import { selectBackup, type Lineage } from '../../../backup/rules/target.ts';
 import { buildSegmentName } from '../../../lib/postgres/wal/timeline-history.ts';
 import type { Backup } from '../../../wal/archive-contents/backups.ts';
@@ -46,8 +46,8 @@ function takeBackup(world: World, source: WalFile): void {
     end: toLsn(world.line.length) - 8n,
     bytes: 1,
   };
-  const expired = selectExpiredBackups(backups, lineage, nowMs - keepDays * dayMs);
-  world.backups = [...backups.filter((one) => !expired.includes(one)), backup];
+  const { expired } = planExpiry({ backups, unreadable: [] }, lineage, nowMs - keepDays * dayMs);
+  world.backups = [...backups.filter((one) => !expired.includes(one.id)), backup];
   world.sources.set(backup, source);
 }
 
@@ -121,3 +121,9 @@ it('1000 histories break no promise, and most of their WAL is removed', () => {
 });
 
 it('a prune that ignores the catalog breaks it', () => expect(playHistory(1, false)).toBeUndefined());
+
+it('an unreadable backup expires with those of its time, but not while a needed one builds on it', () => {
+  const backup = { id: '3', parent: '2', endedMs: 3, timeline: 1, end: 1n, bytes: 1 };
+  const catalog = { backups: [backup], unreadable: ['1', '2', '4'] };
+  expect(planExpiry(catalog, { timeline: 1, ancestors: [] }, 5).expired).toEqual(['1']);
+});
