@@ -42,6 +42,13 @@ function refuseIfPrimaryExists(primary: NodeView | undefined, to: string): Comma
     : refusePlan(`${primary.name} is the primary`, `cfha switchover --to ${to}`);
 }
 
+function describeSlotLoss(view: View, node: NodeView | undefined, loss: string | undefined): readonly string[] {
+  const slots = node && valueOf(view, node, 'logicalSlots');
+  return loss !== 'all' || slots === undefined
+    ? []
+    : [`logical slots are dropped, because their subscribers may be ahead: ${slots}`];
+}
+
 function describeFailover(view: View, node: NodeView | undefined, loss: string | undefined): CommandPlan {
   const may = findPossibleLosses(view, node);
   const name = nameOf(node);
@@ -59,6 +66,7 @@ function describeFailover(view: View, node: NodeView | undefined, loss: string |
     plan: [
       ...may.map((line) => `may be lost: ${line}`),
       ...(loss === undefined ? [] : [`accepted loss: ${loss === 'all' ? 'any' : `${loss} bytes`}`]),
+      ...describeSlotLoss(view, node, loss),
       `${name} is promoted`,
     ],
     wait: 'until the promotion, as they do already',

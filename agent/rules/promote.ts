@@ -171,11 +171,11 @@ export function finishPromotion(snapshot: Snapshot, call: AgentCall): Decision {
     ...setOwnAttribute(snapshot, call, { key: 'lineage', value: undefined }),
     // The attribute `handover` is the end of WAL at this node's last demotion. New WAL makes the published end obsolete.
     ...setOwnAttribute(snapshot, call, { key: 'handover', value: undefined }),
+    ...slots.steps, // they depend on the consent
     ...setOwnAttribute(snapshot, call, { key: 'acceptLoss', value: undefined }),
     ...deleteStandbyObstacle(snapshot, call),
     ...electThisNode({ snapshot, call }),
     ...setOwnAttribute(snapshot, call, { key: 'status', value: 'PRI' }),
-    ...slots.steps,
   ];
   return exitAfter('success', steps, slots.because);
 }

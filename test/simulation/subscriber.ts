@@ -44,6 +44,13 @@ function receive(world: World): void {
   server.slot ??= createSlot(world, primary);
   if (server.slot.confirmed > subscriber.rows.length)
     return broken(world, rules.skipped, `${primary.name} sends from ${server.slot.confirmed}, not ${subscriber.rows.length}`); // prettier-ignore
+  const last = subscriber.rows.length - 1;
+  if (subscriber.rows[last] !== server.wal[last])
+    return broken(
+      world,
+      rules.ahead,
+      `the subscriber continues with the slot of ${primary.name}, which lacks its rows`,
+    );
   const until = findSendLimit(world, primary);
   for (let position = subscriber.rows.length; position < until; position++)
     subscriber.rows.push(server.wal[position] ?? 0);
@@ -125,8 +132,7 @@ export function checkSubscriber(world: World, node: Node): void {
   const last = subscriber?.rows.length ?? 0;
   if (subscriber === undefined || last === 0 || node.server.wal[last - 1] === subscriber.rows[last - 1]) return;
   const isAccepted = node.copy.nodes[node.name]?.attributes.reboot['pg-accept-loss'] !== undefined;
-  if (!isAccepted) return broken(world, rules.ahead, `the subscriber has ${last} records, ${node.name} lacks some`);
-  node.server.slot = undefined; // the loss was accepted, and the subscriber is compared
+  if (!isAccepted) broken(world, rules.ahead, `the subscriber has ${last} records, ${node.name} lacks some`);
 }
 
 /** What the agent finds of the slots. */

@@ -7,6 +7,7 @@ import type { Reason } from '../../reasons.ts';
 import { findPromotedNode, type Snapshot } from '../../snapshot.ts';
 import type { Step } from '../../steps.ts';
 import { findNode, setAttribute, readAttribute, setOwnAttribute } from '../attributes.ts';
+import { readAcceptedLoss } from '../election/lag.ts';
 import { buildSlotName } from '../settings/primary-conninfo.ts';
 
 /** Returns the steps that create missing slots of the other nodes. If one fails, the next monitor tries again. */
@@ -143,11 +144,15 @@ export function deleteSlotRecords({ snapshot, call }: RuleArguments): readonly S
  */
 export function takeOverLogicalSlots(answer: ServerStatus | undefined, { snapshot, call }: RuleArguments): SlotCleanup {
   if (answer?.logicalSlots === undefined) return { steps: [] };
-  const { failover } = answer.logicalSlots;
+  // A subscriber may be ahead of a node whose record was overridden. With its slot, it would skip the next commits without an error.
+  const isOverridden = readAcceptedLoss(snapshot, call) === Infinity;
+  const dropped = isOverridden ? answer.logicalSlots.failover.filter((name) => slotNamePattern.test(name)) : [];
+  const failover = answer.logicalSlots.failover.filter((name) => !dropped.includes(name));
   const before = listPeers(call).flatMap((peer) => readSlotNames(peer, { snapshot, call }));
-  const names = [...new Set(before.filter((name) => !failover.includes(name)))].join(', ');
+  const names = [...new Set([...before, ...dropped].filter((name) => !failover.includes(name)))].join(', ');
   const steps = [
-    ...recordLogicalSlots(answer, { snapshot, call }),
+    ...dropped.map((name): Step => ({ do: 'drop slot', name, evenActive: true })),
+    ...recordLogicalSlots({ ...answer, logicalSlots: { ...answer.logicalSlots, failover } }, { snapshot, call }),
     ...listPeers(call).flatMap((node) => setAttribute(snapshot, call, { node, key: 'logicalSlots', value: undefined })),
   ];
   return names === '' ? { steps } : { steps, because: { code: 'LOGICAL_SLOTS_LOST', names } };

@@ -170,6 +170,18 @@ describe('the names of the slots', () => {
     expect(because).toEqual({ code: 'LOGICAL_SLOTS_LOST', names: 'other' });
     expect(region.story).toContain('delete logicalSlots of db2');
   });
+
+  it('are dropped by a node whose record was overridden, because their subscribers may be ahead', async () => {
+    const cluster = {
+      nodes: { db1: aNode('db1', { dataStatus: 'LATEST', status: 'PRI', acceptLoss: 'all' }) },
+      quorate: true,
+      fencing: true,
+    };
+    const region = aRegion({ more: { cluster } });
+    const { because } = await runAction('promote', aCall(wanted), region);
+    expect(because).toEqual({ code: 'LOGICAL_SLOTS_LOST', names: 'feed' });
+    expect(region.story.join()).toMatch(/drop[^,]* feed.*delete acceptLoss/);
+  });
 });
 
 describe('a slot that a former primary has left', () => {
