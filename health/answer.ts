@@ -46,9 +46,9 @@ function describeLag(state: HealthState | undefined) {
   return { lag: { bytes: state.lagBytes ?? null, seconds: state.lagSeconds ?? null } };
 }
 
-/** Returns true if the server accepts writes, whether or not clients may reach it through the gate of its site. */
+/** Returns true if the server accepts writes, whether or not clients may use it. */
 export function isWritable(finding: HealthFinding): boolean {
-  return findObjection(primaryQuestion, { ...finding, gateOpen: true }) === undefined;
+  return findObjection(primaryQuestion, { ...finding, gateOpen: true, record: undefined }) === undefined;
 }
 
 const primaryQuestion: RoleQuestion = { asks: 'role', primary: true, standby: undefined };
@@ -96,10 +96,22 @@ function findRoleObjection(
     : (findStandbyObjection(state, standby) ?? findSyncObjection(standby, finding));
 }
 
-function findPrimaryObjection({ mayWrite }: HealthState, { written, gateOpen }: HealthFinding): Objection | undefined {
+function findPrimaryObjection(
+  { mayWrite }: HealthState,
+  { written, gateOpen, record }: HealthFinding,
+): Objection | undefined {
   if (!mayWrite) return buildObjection('READ_ONLY', 'transactions are read-only (default_transaction_read_only)');
   if (!written) return buildObjection('NOT_WRITTEN', 'the test write has not succeeded');
-  return gateOpen ? undefined : buildObjection('GATE_CLOSED', 'the gate of this site is closed');
+  return gateOpen ? findRogueObjection(record) : buildObjection('GATE_CLOSED', 'the gate of this site is closed');
+}
+
+/** In maintenance mode Pacemaker promotes no node, and stops no rogue primary. At other times the record may be older than a promotion. */
+function findRogueObjection(record: StatusRecord | undefined): Objection | undefined {
+  const region = selectRegion(record);
+  const primary = region?.maintenance === true ? region.nodes.find(({ role }) => role === 'primary') : undefined;
+  return primary === undefined || primary === findOwnNode(region)
+    ? undefined
+    : buildObjection('PROMOTED_BY_HAND', `Pacemaker has ${primary.name} as the primary, and will stop this server`);
 }
 
 function findStandbyObjection(state: HealthState, condition: StandbyCondition): Objection | undefined {

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { buildAnswer, type HealthFinding } from '../../../health/answer.ts';
 import { parseQuestion, type HealthQuestion } from '../../../health/paths.ts';
 import { readHealthState } from '../../../lib/postgres/server/health-state.ts';
-import { findingWith, primaryState, standbyState } from './states.ts';
+import { findingWith, primaryState, regionRecord, standbyState } from './states.ts';
 
 const question = (url: string): HealthQuestion => {
   const read = parseQuestion(url);
@@ -11,6 +11,7 @@ const question = (url: string): HealthQuestion => {
   return read;
 };
 const hung = { code: 'HUNG', says: 'the session has not answered for 0.8 s' } as const;
+const recordOn = (node: string, maintenance: boolean) => ({ at: 0, region: { ...regionRecord, node, maintenance } });
 
 describe('the answer', () => {
   const cases: readonly { url: string; of: string; found: HealthFinding; status: number; body: object }[] = [
@@ -21,6 +22,9 @@ describe('the answer', () => {
     { url: '/primary', of: 'a primary that has not written', found: findingWith(primaryState, { written: false }), status: 503, body: { reason: 'NOT_WRITTEN' } },
     { url: '/primary', of: 'a primary behind a closed gate', found: findingWith(primaryState, { gateOpen: false }), status: 503, body: { reason: 'GATE_CLOSED', writable: true, gate: 'closed' } },
     { url: '/primary', of: 'a primary that hangs in a write', found: findingWith(primaryState, { written: false, failure: hung }), status: 503, body: { reason: 'HUNG', writable: false } },
+    { url: '/primary', of: 'a standby that was promoted in a pause', found: findingWith(primaryState, { record: recordOn('db2', true) }), status: 503, body: { reason: 'PROMOTED_BY_HAND', writable: true } },
+    { url: '/primary', of: 'the primary in a pause', found: findingWith(primaryState, { record: recordOn('db1', true) }), status: 200, body: { ok: true } },
+    { url: '/primary', of: 'a primary whose record is older than its promotion', found: findingWith(primaryState, { record: recordOn('db2', false) }), status: 200, body: { ok: true } },
     { url: '/health', of: 'a standby', found: findingWith(standbyState), status: 200, body: { role: 'replica', lag: { bytes: 2048, seconds: 3.5 } } },
     { url: '/health', of: 'no server', found: findingWith(undefined, { failure: { code: 'ABSENT', says: 'no' } }), status: 503, body: { reason: 'ABSENT', role: 'unknown' } },
     { url: '/health', of: 'a primary behind a closed gate', found: findingWith(primaryState, { gateOpen: false }), status: 200, body: { gate: 'closed' } },
