@@ -1,4 +1,5 @@
 // Reads the region from the CIB, and performs a command that changes it: prints the plan, asks the administrator, and takes the steps.
+import { isPromotionPlan } from './history/signs.ts';
 import { isDeepStrictEqual } from 'node:util';
 import { monotonicMs, timeOfDayMs } from '../lib/host/clock.ts';
 import { cleanLine } from '../lib/host/foreign-text.ts';
@@ -105,7 +106,7 @@ async function readIfPlanHolds(
 
 /** Writes who has confirmed which plan to the journal of this host, for `cfha history`. A failure does not matter. */
 async function recordConsent(plan: readonly string[], { exec, caller }: PerformContext['world']): Promise<void> {
-  const line = plan.find((one) => one.includes(' is promoted')) ?? plan[0] ?? '';
+  const line = plan.find(isPromotionPlan) ?? plan[0] ?? '';
   if (caller !== undefined)
     await exec({
       argv: ['logger', '--tag', 'cfha', '--', cleanLine(`confirmed by ${caller}: ${line}`)],

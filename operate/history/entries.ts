@@ -3,7 +3,7 @@ import { reasons } from '../../agent/reasons.ts';
 import { sameHistoryStart } from '../../agent/rules/rejoin/divergence.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { reportedFailure } from '../../meta/watcher.ts';
-import type { LoggedEvent } from './signs.ts';
+import { isPromotionPlan, type LoggedEvent } from './signs.ts';
 
 export type PhaseName = 'last write' | 'noticed' | 'membership' | 'fenced' | 'demoted' | 'promoted' | 'address';
 
@@ -84,10 +84,17 @@ function describePromotion(promotion: Promotion, around: PromotionContext): Hist
     ['promoted', atMs],
     ['address', address],
   ]);
-  const { beganMs, isPlanned, cause, by } = trigger;
+  const { beganMs, isPlanned, cause } = trigger;
+  const by = findLaterInitiator(around.during, beganMs) ?? trigger.by;
   const common = { atMs: beganMs, node, from: around.from, cause, by, phases };
   if (isSameNode(around.from, node)) return { kind: 'restart', ...common };
   return { kind: isPlanned ? 'switchover' : 'failover', ...common, loss: findLoss(node, around.from, around) };
+}
+
+/** Returns the administrator who has chosen the node after the end of the previous primary, with `cfha failover`. */
+function findLaterInitiator(during: readonly LoggedEvent[], endMs: number): string | undefined {
+  const request = findRequest(during, undefined);
+  return request !== undefined && request.beganMs > endMs ? request.by : undefined;
 }
 
 type KnownPhase = readonly [phase: PhaseName, atMs: number | undefined];
@@ -108,7 +115,8 @@ function findFirstPhases({ during }: PromotionContext, { beganMs, isPlanned }: T
 /** Returns when the former primary left the membership, was fenced and was demoted. */
 function findPrimaryPhases({ from, during }: PromotionContext, { beganMs }: Trigger): readonly KnownPhase[] {
   const own = during.filter((sign) => sign.atMs >= beganMs && 'node' in sign && isSameNode(sign.node, from ?? ''));
-  const timeOf = (kind: LoggedEvent['kind']) => own.find((sign) => sign.kind === kind)?.atMs;
+  const timeOf = (kind: LoggedEvent['kind']) =>
+    own.find((sign) => sign.kind === kind && !('ok' in sign && !sign.ok))?.atMs;
   return [
     ['membership', timeOf('lost')],
     ['fenced', timeOf('fenced')],
@@ -129,14 +137,11 @@ function findTrigger({ from = '', during }: PromotionContext): Trigger | undefin
   return { beganMs: isSilent ? silence.atMs : own.atMs, by: automaticInitiator, ...describeEnd(own, from) };
 }
 
-/** The recorded line of the plans of `cfha switchover`, and of `cfha standby` for the primary. */
-const movesPrimary = /becomes the primary|promot/;
-
 /** Returns the last plan that an administrator has confirmed before the end of the previous primary, and shortly before the promotion. */
 function findRequest(during: readonly LoggedEvent[], end: LoggedEvent | undefined): Trigger | undefined {
   const lastMs = during.at(-1)?.atMs ?? 0;
   const request = during.findLast(
-    (sign) => sign.kind === 'requested' && movesPrimary.test(sign.plan) && lastMs - sign.atMs < requestMs,
+    (sign) => sign.kind === 'requested' && isPromotionPlan(sign.plan) && lastMs - sign.atMs < requestMs,
   );
   if (request?.kind !== 'requested' || request.atMs > (end?.atMs ?? Infinity)) return undefined;
   return { beganMs: request.atMs, isPlanned: true, cause: request.plan, by: request.by };
@@ -272,20 +277,27 @@ const refusalCodes = [
   'VOTERS_MISSING',
   'CLONE_REFUSED',
   'COPY_FAILS',
+  'FOREIGN_DATA',
 ];
 
 /** The messages of the agent that the history reads. */
 export const historyCodes = [...rejoinCodes, ...refusalCodes, 'PROMOTING'];
 
-/** A message that the agent repeats within this time belongs to the same event. */
+/** A message that the agent repeats within this time, without a promotion between, belongs to the same event. */
 const repetitionMs = 600_000;
+
+function classifyMessage(code: string): 'rejoin' | 'refusal' | undefined {
+  if (rejoinCodes.includes(code)) return 'rejoin';
+  return refusalCodes.includes(code) ? 'refusal' : undefined;
+}
 
 function findMessages(signs: readonly LoggedEvent[]): readonly HistoryEntry[] {
   const last = new Map<string, number>();
   return signs.flatMap((sign) => {
+    if (sign.kind === 'promoted') last.clear();
     if (sign.kind !== 'message') return [];
     const { node, code, text: cause, atMs } = sign;
-    const kind = rejoinCodes.includes(code) ? 'rejoin' : refusalCodes.includes(code) ? 'refusal' : undefined;
+    const kind = classifyMessage(code);
     const key = `${node.toLowerCase()} ${code}`;
     const isRepeated = atMs - (last.get(key) ?? -Infinity) < repetitionMs;
     if (kind !== undefined) last.set(key, atMs);

@@ -1,5 +1,6 @@
 // The log lines from which the history of a region is read, as data: what each of them shows.
 import type { ClusterLogLine } from '../../lib/pacemaker/cluster-log.ts';
+import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 
 export type LoggedEvent = { readonly atMs: number } & (
   | { readonly kind: 'promoted' | 'demoted' | 'lost' | 'shut down' | 'in standby' | 'address'; readonly node: string }
@@ -94,6 +95,9 @@ const eventReaders: readonly (readonly [RegExp, EventReader])[] = [
   ],
 ];
 
+/** Returns true for the line of a plan that names the next primary: of `cfha switchover`, `failover` and `standby`. */
+export const isPromotionPlan = (line: string): boolean => /^\S+ (is promoted|becomes the primary)/.test(line);
+
 /** Returns the line by which the recorder saves the time of the last commit before a promotion. */
 export const createLastWriteLine = (atMs: number): ClusterLogLine => ({
   atMs,
@@ -168,7 +172,14 @@ export function readLoggedEvents(
   const isExplainedElsewhere = (sign: LoggedEvent): boolean =>
     sign.kind === 'failed' && sign.because === undefined && explained.some((other) => isSameEvent(other, sign));
   const sorted = [...others, ...read].filter((sign) => !isExplainedElsewhere(sign)).toSorted((a, b) => a.atMs - b.atMs);
-  return sorted.filter((sign, n) => !sorted.slice(Math.max(0, n - 20), n).some((other) => isSameEvent(other, sign)));
+  return sorted.filter((sign, n) => !isRepetition(sign, sorted.slice(Math.max(0, n - 20), n)));
+}
+
+/** A node that has resigned since its promotion is promoted again, however soon. */
+function isRepetition(sign: LoggedEvent, earlier: readonly LoggedEvent[]): boolean {
+  const isResignation = (other: LoggedEvent): boolean =>
+    sign.kind === 'promoted' && other.kind === 'resigned' && isSameNode(other.node, sign.node);
+  return earlier.slice(earlier.findLastIndex(isResignation) + 1).some((other) => isSameEvent(other, sign));
 }
 
 const sameMs = 1500;

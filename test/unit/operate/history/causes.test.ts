@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals';
 import { findHistoryEntries } from '../../../../operate/history/entries.ts';
-import type { LoggedEvent } from '../../../../operate/history/signs.ts';
+import { readLoggedEvents, type LoggedEvent } from '../../../../operate/history/signs.ts';
 
 const of = (
   kind: 'promoted' | 'lost' | 'resigned' | 'found primary' | 'in standby',
@@ -34,4 +34,38 @@ it.each<[string, readonly LoggedEvent[], string]>([
 ])('the cause of a promotion is right if %s', (_, signs, expected) => {
   const entries = findHistoryEntries([...signs, of('promoted', 9000, 'db2')]);
   expect(entries.map(({ kind, atMs }) => `${kind} at ${atMs / 1000}`).at(-1)).toBe(expected);
+});
+
+const findLastEntry = (...signs: readonly LoggedEvent[]) =>
+  findHistoryEntries([of('promoted', 0), ...signs, of('promoted', 9000, 'db2')]).findLast(({ from }) => from === 'db1');
+
+it('a pause is no request for a promotion', () => {
+  const pause = { ...request, plan: 'no failure is answered, and no standby is promoted' };
+  expect(findLastEntry(pause, of('in standby', 8990))).toMatchObject({
+    by: 'Pacemaker',
+    cause: 'db1 was put into standby',
+  });
+});
+
+it('a promotion that an administrator orders after a crash has both the crash and the administrator', () =>
+  expect(findLastEntry(of('lost', 8800), request)).toMatchObject({ kind: 'failover', by: 'anna on db2' }));
+
+it('a failed fencing is no phase', () => {
+  const fenced = (atMs: number, ok: boolean) =>
+    ({ kind: 'fenced', node: 'db1', by: 'db2', client: 'c', ok, atMs }) as const;
+  const { phases } = findLastEntry(of('lost', 8800), fenced(8_810_000, false), fenced(8_990_000, true)) ?? {};
+  expect(phases?.find(({ phase }) => phase === 'fenced')?.atMs).toBe(8_990_000);
+});
+
+it('three promotions within seconds are three entries', () => {
+  const signs = [
+    of('promoted', 0),
+    of('promoted', 2),
+    of('resigned', 4),
+    of('promoted', 6, 'db2'),
+    of('resigned', 9, 'db2'),
+    of('promoted', 12),
+  ];
+  const entries = findHistoryEntries(readLoggedEvents([], { resource: 'postgresql', vip: undefined }, signs));
+  expect(entries.map(({ node }) => node)).toEqual(['db1', 'db2', 'db1']);
 });

@@ -87,7 +87,7 @@ describe('the history of a region', () => {
     const signs = readLoggedEvents(
       [
         line('db1', 0, 'Result of promote operation for pg on db1: ok'),
-        line('db2', 100_000, 'confirmed by anna on db2: forbid the promotion of db1'),
+        line('db2', 100_000, 'confirmed by anna on db2: db2 is promoted when it has all WAL of db1'),
         line('db1', 101_000, 'Result of demote operation for pg on db1: ok'),
         line('db2', 102_500, 'Result of promote operation for pg on db2: ok'),
         line('db2', 103_000, 'Result of start operation for vip on db2: ok'),
