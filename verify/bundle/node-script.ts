@@ -75,7 +75,7 @@ done
 echo end
 `;
 
-const units = ['corosync', 'pacemaker', 'pcsd', 'cfha-serve', 'cfha-status', 'cfha-switchover', 'postgresql@*'];
+const units = ['corosync', 'pacemaker', 'pcsd', 'cfha-*', 'postgresql@*'];
 
 export function createBundleScript(cib: CibFacts, spans: LogSpans): string {
   const { logfile = parameters.logfile.default } = cib.postgres.attributes;

@@ -1,5 +1,6 @@
 // Removes secrets from the texts of a report: those whose values are known, and whatever has the form of one. Pure.
 import { maskSecrets, secretName } from '../../lib/host/log.ts';
+import { decodeEntities } from '../../lib/pacemaker/cib/xml-parser.ts';
 
 const mask = '***';
 
@@ -7,7 +8,7 @@ const mask = '***';
 const corosyncToken = String.raw`token\w{0,40}: \d{1,6}\b`;
 
 /** A value in quotes, or up to the next blank. */
-const value = String.raw`(?:''[^']+''|"(?:[^"\\]|\\.)*"|'(?:[^'\\]|''|\\.)*'|[^\s'"<>,;]+)`;
+const value = String.raw`(?:''[^']+''|"(?:[^"\\]|\\.)*"|'(?:[^'\\]|''|\\.)*'|[^\s'"<>]+)`;
 
 /** Each form of a secret, and what remains of it. */
 const secretForms: readonly (readonly [form: RegExp, rest: string])[] = [
@@ -18,6 +19,8 @@ const secretForms: readonly (readonly [form: RegExp, rest: string])[] = [
   [/(\b[a-z][a-z0-9+.-]{0,30}:\/\/[^\s:/@]*:)[^\s/]+@/gi, `$1${mask}@`],
   // <nvpair name="password" value="…"/>
   [new RegExp(`(\\bname="${secretName}"\\s+value=)"[^"]*"`, 'gi'), `$1"${mask}"`],
+  // A change in Pacemaker's log: nvpair[@id='fencing-instance_attributes-password']:  @value=…
+  [new RegExp(String.raw`(\[@id='[^']{0,200}-${secretName}'\]:\s+@value=).*`, 'gi'), `$1${mask}`],
   // password = …, "password": "…", --password=…
   [new RegExp(`(\\b(?!${corosyncToken})${secretName}["']?\\s*[=:]\\s*)${value}`, 'gi'), `$1${mask}`],
   // ALTER ROLE … PASSWORD '…', E'…' or $tag$…$tag$; inside another text ''…''
@@ -49,5 +52,5 @@ export function readSecretFile(text: string): readonly string[] {
 /** Returns the passwords in a configuration of Pacemaker. */
 export function listConfiguredSecrets(cib: string): readonly string[] {
   const pattern = new RegExp(`\\bname="${secretName}"\\s+value="([^"]+)"`, 'gi');
-  return [...cib.matchAll(pattern)].map(([, secret = '']) => secret);
+  return [...cib.matchAll(pattern)].map(([, secret = '']) => decodeEntities(secret));
 }

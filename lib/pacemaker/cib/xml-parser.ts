@@ -79,7 +79,8 @@ function readOpeningTag(reader: ScanPosition): { readonly element: UnfinishedEle
   return { element: { name, attributes, children: [] }, empty: end[1] === '/' };
 }
 
-function decodeEntities(value: string): string {
+/** Returns the text that the value of an XML attribute stands for. */
+export function decodeEntities(value: string): string {
   return value.includes('&') ? value.replace(entityPattern, decodeEntity) : value;
 }
 

@@ -10,6 +10,8 @@ import { facts } from '../pretend-nodes.ts';
 /** Lines of files and logs with a secret, `canary`, whose value cfha does not know. */
 const planted = [
   'password = canary',
+  "CONNECTION 'host=db1 password=a,canary;canary port=5432'",
+  "+  /cib/configuration/resources/primitive[@id='f']/nvpair[@id='f-instance_attributes-password']:  @value=my canary",
   "primary_conninfo = 'host=db1 user=replicator password=canary port=5432'",
   `primary_conninfo = 'host=db1 password=''canary'' port=5432'`,
   "execute 'alter role app password ''my canary'''",
@@ -44,9 +46,9 @@ describe('a report', () => {
     const known = [...readSecretFile('# comment\n*:5432:*:replicator:co\\:lon\n'), ...readSecretFile('fence me\n')];
     expect(known).toEqual(['co:lon', 'fence me']);
     expect(redactSecrets('argv co:lon, fence%20me', known)).toBe('argv ***, ***');
-    expect(listConfiguredSecrets('<nvpair id="a" name="passwd" value="x1"/><nvpair name="ip" value="y"/>')).toEqual([
-      'x1',
-    ]);
+    expect(
+      listConfiguredSecrets('<nvpair id="a" name="passwd" value="x&amp;1"/><nvpair name="ip" value="y"/>'),
+    ).toEqual(['x&1']);
   });
 
   it.each([
