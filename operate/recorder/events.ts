@@ -54,9 +54,12 @@ export type EventFacts = {
 const lastingMs = 30_000;
 const maxEntryAgeMs = 7 * 86_400_000;
 
+/** Warnings that every node finds. */
+const regionWarnings = ['STANDBY_LAGGING', 'BACKUP_OLD', 'BACKUP_DAMAGED', 'RESTORE_UNPROVEN'];
+
 /** Problems that only their own node finds. */
 const localCodes = [
-  ...Object.keys(statusWarnings).filter((code) => code !== 'STANDBY_LAGGING'),
+  ...Object.keys(statusWarnings).filter((code) => !regionWarnings.includes(code)),
   'CERTIFICATE_EXPIRES',
   'CLONE_IMPOSSIBLE',
   'FENCE_PROOF_FAILED',
