@@ -31,15 +31,19 @@ function createRepair(file: FeedFile, options: VerifyOptions, surroundings: Surr
     const [stream] = await readStreams(file);
     if (stream?.subscriber === undefined || 'silent' in stream.publisher) return 0;
     const { region, state, reason } = judgeStream(stream);
-    if (state !== 'lost') excess = undefined;
-    if (!['lost', 'incomplete'].includes(state)) return 0;
+    if (!['lost', 'incomplete'].includes(state)) {
+      excess = undefined;
+      return 0;
+    }
     refuseRepair(
       region,
       excess ??
         findRepairObstacle(listContinuityFacts(stream.subscriber, stream.publisher), stream.subscriber.isEnabled),
     );
     surroundings.report('gap', { region, state, reason }, `region ${region}: ${String(reason)}`);
-    const beforeDeletion = (rows: number): void => {
+    let rows = 0;
+    const beforeDeletion = (more: number): void => {
+      rows += more;
       if (rows > maxDeletedRows) excess = `the repair would delete ${rows} rows of the global database`;
       refuseRepair(region, excess);
     };

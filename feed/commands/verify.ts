@@ -16,20 +16,14 @@ import {
 } from '../look/comparison.ts';
 import { withSession } from '../look/connections.ts';
 import { buildGlobalLogin, buildRegionLogin, buildSecrets, readFeedFacts, type FeedFacts } from '../look/feed-facts.ts';
-import { readGlobalFacts, readSubscriptionConninfo } from '../look/global-facts.ts';
-import { createFeedRecord, findFeedGap, formatRecordSql } from '../rules/continuity.ts';
+import { readSubscriptionConninfo } from '../look/global-facts.ts';
+import { findFeedGap, isPromotedSince } from '../rules/continuity.ts';
 import { listComparableTables } from '../rules/comparison.ts';
-import {
-  confirmsEarly,
-  findSubscription,
-  findUnsubscribedTable,
-  type Subscription,
-  type Table,
-} from '../rules/facts.ts';
+import { findSubscription, findUnsubscribedTable, type Table } from '../rules/facts.ts';
 import { formatNames, type Candidate } from '../rules/findings.ts';
 import { getSlotName, planSlotCreation, planSlotRemoval } from '../rules/slot-renewal.ts';
 import { createReporter, openFeedFile, performSteps, type FeedOptions, type Surroundings } from './feed-command.ts';
-import type { Session } from '../../lib/postgres/client/session.ts';
+import { beginRepair, endRepair } from './repair-record.ts';
 
 export type VerifyOptions = FeedOptions & {
   /** True if differing rows are copied again. */
@@ -39,7 +33,7 @@ export type VerifyOptions = FeedOptions & {
   readonly tables: readonly string[];
   /** The part of the time in which the servers read, in percent. */
   readonly load: number;
-  /** Is called with the number of rows that the renewal of a slot is about to delete, and may throw. */
+  /** Is called with the number of rows that the repair is about to delete, and may throw. */
   readonly beforeDeletion?: (rows: number) => void;
 };
 
@@ -124,27 +118,16 @@ async function compareRegion(comparison: Comparison, region: RegionSpec): Promis
       for (const session of [source, global]) await session.query(comparisonSettingsSql);
       const feed = { region: source, global, slot: getSlotName(candidate, facts.global), number: region.number };
       if (isLost) await renewSlot(feed, candidate, comparison);
-      const before = findSubscription(await readGlobalFacts(global), candidate.name);
-      await compareTables(feed, candidate, comparison);
-      if (repairsAll(comparison.options) && !surroundings.stopping()) await recordRepair(global, candidate, before);
+      await (comparison.options.repair ? repairTables : compareTables)(feed, candidate, comparison);
     }),
   );
 }
 
-/** Records that the feed is complete. Throws `UnreadableAnswer` if a new gap was recorded since `before`. */
-async function recordRepair(
-  session: Session,
-  { name, number, facts }: Candidate,
-  before: Subscription | undefined,
-): Promise<void> {
-  const global = await readGlobalFacts(session);
-  const { record, synchronousCommit = 'off' } = findSubscription(global, name) ?? {};
-  if (record?.cause !== before?.record?.cause)
-    throw new UnreadableAnswer(
-      `region ${number}: skip or apply-ddl has run during the repair. Run the same command again`,
-    );
-  const standbys = confirmsEarly(synchronousCommit) ? 'asynchronous' : global.standbys;
-  await session.query(formatRecordSql(name, createFeedRecord(facts, { ...global, standbys })));
+async function repairTables(feed: ComparedFeed, candidate: Candidate, comparison: Comparison): Promise<void> {
+  const record = await beginRepair(feed, candidate);
+  await compareTables(feed, candidate, comparison);
+  if (!comparison.surroundings.stopping())
+    await endRepair(feed, candidate, { record, isWhole: repairsAll(comparison.options) });
 }
 
 const repairsAll = ({ repair, tables }: VerifyOptions): boolean => repair && tables.length === 0;
@@ -172,7 +155,8 @@ function needsNewSlot({ name, number, facts: region }: Candidate, { facts: { glo
       `region ${number}: ${gap.reason}. Compare all tables: cfha feed repair --region ${number}`,
     );
   }
-  if (subscription?.isEnabled === true) return false;
+  // A slot that has survived a promotion may be behind its subscriber, or lack the slot of a table's copy.
+  if (subscription?.isEnabled === true) return repairsAll(options) && isPromotedSince(subscription.record, region);
   throw new UnreadableAnswer(`the feed of region ${number} is paused. Run cfha feed resume --region ${number} first`);
 }
 
@@ -254,6 +238,7 @@ async function compareTables(feed: ComparedFeed, candidate: Candidate, compariso
     const beganMs = monotonicMs();
     const { differences, busyBlocks, open } = await compareTable(feed, table, filter);
     await sleep((monotonicMs() - beganMs) * (100 / options.load - 1));
+    options.beforeDeletion?.(differences.filter(({ kind }) => kind === 'not in the region').length);
     reportRows(differences, feed.number, comparison);
     if (options.repair)
       totals.foreignIds += await replaceRows(feed, table, {

@@ -9,6 +9,7 @@ import {
   confirmDifferences,
   formatBlocksSql,
   formatIdBlocksSql,
+  formatOwnRows,
   formatRowsSql,
   listDifferentBlocks,
   type Blocks,
@@ -147,7 +148,7 @@ const maxBatchBytes = 8_000_000;
 
 /** Halves the rows until they fit into one answer. */
 async function replaceInBatches(feed: ComparedFeed, table: Table, { ids, filter }: RowChoice): Promise<void> {
-  const sql = `select sum(octet_length(row(t.*)::text)) > ${maxBatchBytes} as large from public.${quoteIdentifier(table.name)} t where id = any ($1::bigint[])`;
+  const sql = `select sum(octet_length(row(t.*)::text)) > ${maxBatchBytes} as large from ${formatOwnRows(table)} t where id = any ($1::bigint[])`;
   const [row] = await feed.region.query(sql, [`{${ids.join()}}`]);
   if (row?.['large'] !== true || ids.length === 1) return replaceBatch(feed, table, { ids, filter });
   for (const half of [ids.slice(0, ids.length / 2), ids.slice(ids.length / 2)])
@@ -156,6 +157,7 @@ async function replaceInBatches(feed: ComparedFeed, table: Table, { ids, filter 
 
 async function replaceBatch(feed: ComparedFeed, table: Table, { ids, filter = 'true' }: RowChoice): Promise<void> {
   const name = `public.${quoteIdentifier(table.name)}`;
+  const own = formatOwnRows(table);
   const columns = Object.keys(table.columns).map(quoteIdentifier).join(', ');
   await feed.global.query('begin');
   try {
@@ -163,11 +165,11 @@ async function replaceBatch(feed: ComparedFeed, table: Table, { ids, filter = 't
     await feed.global.query(
       "set local session_replication_role = replica; set local lock_timeout = '30s'; set local idle_in_transaction_session_timeout = '30s'",
     );
-    await feed.global.query(`lock table ${name} in share row exclusive mode`);
+    await feed.global.query(`lock table ${own} in share row exclusive mode`);
     const list = `{${ids.join()}}`;
-    const sql = `select coalesce(json_agg(r), '[]')::text as rows from (select ${columns} from ${name} where id = any ($1::bigint[]) and (${filter})) r`;
+    const sql = `select coalesce(json_agg(r), '[]')::text as rows from (select ${columns} from ${own} where id = any ($1::bigint[]) and (${filter})) r`;
     const [row] = await feed.region.query(sql, [list]);
-    await feed.global.query(`delete from ${name} where id = any ($1::bigint[])`, [list]);
+    await feed.global.query(`delete from ${own} where id = any ($1::bigint[])`, [list]);
     await feed.global.query(
       `insert into ${name} (${columns}) overriding system value select ${columns} from json_populate_recordset(null::${name}, $1::json) where id = any ($2::bigint[])`,
       [row?.['rows'], list],

@@ -7,7 +7,7 @@ import { getRowFilters, getSubscriptionName, listExcludedTables, type FeedFile }
 import type { RegionSpec } from '../file/schema.ts';
 import type { GlobalFacts, MergeFacts, RegionFacts } from '../rules/facts.ts';
 import type { Candidate } from '../rules/findings.ts';
-import type { Secrets } from '../rules/init-steps.ts';
+import { failoverOptions, type Secrets } from '../rules/init-steps.ts';
 import { findTableChanges, hasNumericId, selectTables } from '../rules/publication.ts';
 import { formatIdCondition } from '../rules/region-ids.ts';
 import { findServerPassword, withSession, type Login } from './connections.ts';
@@ -41,10 +41,7 @@ export function buildSecrets({ spec, passwords }: FeedFile, region: RegionSpec, 
     ...(ca === undefined ? {} : { sslmode: 'verify-full', sslrootcert: ca }),
     // libpq has require_auth from 16 on. md5 stays possible, because the role may be one that ManageIQ has created.
     ...(version >= 160_000 ? addRequireAuth({}, 'md5') : {}),
-    // After a failover the virtual IP leads to another server, which resets the old connection at the first packet.
-    ...{ connect_timeout: '5', keepalives_idle: '2', keepalives_interval: '2', keepalives_count: '5' },
-    // No keepalive is sent while a packet is unacknowledged, and TCP doubles the pause before each repetition.
-    tcp_user_timeout: '8000',
+    ...failoverOptions,
   });
   return { conninfo, verifier: createVerifier(password) };
 }

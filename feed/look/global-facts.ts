@@ -8,9 +8,13 @@ import type { GlobalFacts } from '../rules/facts.ts';
 import { optional, readFactsRow, tableSchema, tablesSql } from './table-facts.ts';
 import { recordSchema, recordSql, timelineSql } from './continuity-facts.ts';
 
+/** Options cannot be appended to a URI. */
+const lacksKeepalivesSql = `subconninfo !~ '^postgres(ql)?://|keepalives'`;
+
 /** The subscriptions of this database. `to_jsonb` reads `subfailover`, which PostgreSQL has from 17 on, and never the connection string. */
 const subscriptionsSql = `(select coalesce(json_agg(json_build_object('name', subname, 'isEnabled', subenabled, 'slot', subslotname,
-  'publications', to_json(subpublications), 'failover', to_jsonb(s)->'subfailover', 'synchronousCommit', subsynccommit, 'record', ${recordSql},
+  'publications', to_json(subpublications), 'failover', to_jsonb(s)->'subfailover', 'synchronousCommit', subsynccommit,
+  'lacksKeepalives', ${lacksKeepalivesSql}, 'record', ${recordSql},
   'tables', (select coalesce(json_object_agg(c.relname, r.srsubstate), '{}') from pg_subscription_rel r
    join pg_class c on c.oid = r.srrelid where r.srsubid = s.oid)) order by subname), '[]')
  from pg_subscription s where subdbid = (select oid from pg_database where datname = current_database()))`;
@@ -20,7 +24,11 @@ const uniqueWithoutIdSql = `(select coalesce(json_object_agg(name, indexes), '{}
  where c.relnamespace = 'public'::regnamespace and i.indisunique and not exists (select from pg_attribute a
   where a.attrelid = c.oid and a.attname = 'id' and a.attnum = any (i.indkey)) group by c.relname) u)`;
 
-const standbysSql = `case when current_setting('synchronous_standby_names') <> '' then 'synchronous'
+/** One asynchronous standby suffices to lose rows, as that of another site does. */
+const standbysSql = `case when exists (select from pg_stat_replication where state = 'streaming' and sync_state = 'async'
+  and application_name <> all ('{pg_receivewal, pg_basebackup, barman_receive_wal}')
+  and pid not in (select active_pid from pg_get_replication_slots() where slot_type = 'logical' and active)) then 'asynchronous'
+ when current_setting('synchronous_standby_names') <> '' then 'synchronous'
  when exists (select from pg_get_replication_slots() where slot_type = 'physical') or exists (select from pg_stat_get_wal_senders() w
   where state = 'streaming' and pid not in (select active_pid from pg_get_replication_slots() where active_pid is not null)) then 'asynchronous'
  else 'none' end`;
@@ -39,6 +47,7 @@ const subscriptionSchema = z.object({
   publications: z.array(z.string()),
   failover: optional(z.boolean()),
   synchronousCommit: z.string(),
+  lacksKeepalives: z.boolean(),
   record: recordSchema,
   tables: z.record(z.string(), z.enum(['i', 'd', 'f', 's', 'r'])),
 });

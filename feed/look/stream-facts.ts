@@ -60,6 +60,7 @@ const publisherSql = (version: number): string => `select json_build_object(${li
    'backlogSeconds', coalesce((select extract(epoch from w.replay_lag) from pg_stat_get_wal_senders() w where w.pid = s.active_pid),
     extract(epoch from now() - (to_jsonb(s)->>'inactive_since')::timestamptz)))
   from pg_get_replication_slots() s where slot_name = $1),
+ 'hasCopySlot', exists (select from pg_get_replication_slots() where slot_name ~ '^pg_[0-9]+_sync_'),
  'tables', (select coalesce(json_agg(tablename), '[]') from pg_publication_tables where pubname = $2),
  'standbys', (select coalesce(json_agg(json_build_object('name', a.application_name, 'address', host(a.client_addr))), '[]')
   from pg_stat_get_wal_senders() w, pg_stat_get_activity(w.pid) a where w.state = 'streaming' and a.client_addr is not null
@@ -71,6 +72,7 @@ const publisherSchema = z.object({
   ...lineageShape,
   version: z.number(),
   mayMonitor: z.boolean(),
+  hasCopySlot: z.boolean(),
   tables: z.array(z.string()),
   walLimitBytes: optional(z.number()),
   walBytesPerSecond: optional(z.number()),

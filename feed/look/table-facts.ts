@@ -9,7 +9,7 @@ export const optional = <T extends z.ZodType>(type: T) => type.nullable().transf
 
 /** Selects a JSON array of tables. A partition belongs to its partitioned table, and an unlogged table is never replicated. */
 export const tablesSql = `(select coalesce(json_agg(json_build_object(
- 'name', c.relname, 'isOwned', pg_has_role(c.relowner, 'USAGE'), 'bytes', pg_table_size(c.oid),
+ 'name', c.relname, 'isParent', c.relkind = 'r' and c.relhassubclass, 'isOwned', pg_has_role(c.relowner, 'USAGE'), 'bytes', pg_table_size(c.oid),
  'hasIdentity', case c.relreplident when 'f' then true when 'n' then false when 'i' then true
   else exists (select from pg_index i where i.indrelid = c.oid and i.indisprimary) end,
  'columns', (select coalesce(json_object_agg(a.attname, format_type(a.atttypid, a.atttypmod)), '{}') from pg_attribute a
@@ -21,6 +21,7 @@ export const tablesSql = `(select coalesce(json_agg(json_build_object(
 
 export const tableSchema = z.object({
   name: z.string(),
+  isParent: z.boolean(),
   isOwned: z.boolean(),
   bytes: z.number(),
   hasIdentity: z.boolean(),

@@ -31,6 +31,10 @@ export function listComparableTables(region: readonly Table[], global: readonly 
   });
 }
 
+/** Returns the table for FROM, DELETE and LOCK, without the rows of tables that inherit from it. */
+export const formatOwnRows = ({ name, isParent }: Table): string =>
+  `${isParent ? 'only ' : ''}public.${quoteIdentifier(name)}`;
+
 /** The checksum of a row, the same on all servers. The session needs fixed forms of output, and the time zone UTC. */
 function formatChecksum({ columns }: Table): string {
   const names = Object.keys(columns).toSorted().map(quoteIdentifier);
@@ -40,13 +44,13 @@ function formatChecksum({ columns }: Table): string {
 /** Selects the columns `block` and `checksum`. `condition`: the rows of the region. */
 export function formatBlocksSql(table: Table, condition: string): string {
   return `select (id / ${idsPerBlock})::text as block, count(*) || ' ' || sum(${formatChecksum(table)}) as checksum
- from public.${quoteIdentifier(table.name)} where ${condition} group by id / ${idsPerBlock}`;
+ from ${formatOwnRows(table)} where ${condition} group by id / ${idsPerBlock}`;
 }
 
 /** Selects the same columns with a checksum of the IDs alone, which is several times faster. */
-export function formatIdBlocksSql({ name }: Table, condition: string): string {
+export function formatIdBlocksSql(table: Table, condition: string): string {
   return `select (id / ${idsPerBlock})::text as block, count(*) || ' ' || sum(hashint8extended(id, 0)) as checksum
- from public.${quoteIdentifier(name)} where ${condition} group by id / ${idsPerBlock}`;
+ from ${formatOwnRows(table)} where ${condition} group by id / ${idsPerBlock}`;
 }
 
 /**
@@ -55,7 +59,7 @@ export function formatIdBlocksSql({ name }: Table, condition: string): string {
  */
 export function formatRowsSql(table: Table, condition: string, block: bigint): string {
   return `select id::text, (${formatChecksum(table)})::text as checksum, xmin::text as version
- from public.${quoteIdentifier(table.name)} where (${condition}) and id >= ${block} * ${idsPerBlock}::bigint and id < (${block} + 1) * ${idsPerBlock}::bigint`;
+ from ${formatOwnRows(table)} where (${condition}) and id >= ${block} * ${idsPerBlock}::bigint and id < (${block} + 1) * ${idsPerBlock}::bigint`;
 }
 
 /** Returns the blocks that differ, also those that only one side has. */

@@ -74,6 +74,10 @@ function findSlotLoss({ record, region, slot }: ContinuityFacts): string | undef
   return `the slot is from timeline ${record.timeline}, and the region was promoted since then`;
 }
 
+/** Returns true if the region was promoted after the last repair of all tables. */
+export const isPromotedSince = (record: FeedRecord | undefined, region: Lineage): boolean =>
+  record !== undefined && record.timeline !== region.timeline;
+
 /** Returns why only an administrator may start the repair; undefined if `cfha feed repair --watch` may. A repair deletes rows. */
 export function findRepairObstacle({ record, region }: ContinuityFacts, isEnabled: boolean): string | undefined {
   if (record === undefined) return 'the subscription has no record of its region';

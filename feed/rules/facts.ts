@@ -11,6 +11,8 @@ export type Table = {
   readonly hasIdentity: boolean;
   /** True if the role with which cfha logs in may change the table. */
   readonly isOwned: boolean;
+  /** True if other tables inherit from this one. Each of them is published by itself. */
+  readonly isParent: boolean;
   readonly bytes: number;
 };
 
@@ -62,6 +64,8 @@ export type Subscription = {
   readonly failover: boolean | undefined;
   /** `off` or `local`: the global server confirms a change to the region before its standbys have it. */
   readonly synchronousCommit: string;
+  /** True if the connection string has no keepalives, so that a power loss of the region is noticed only after a minute. */
+  readonly lacksKeepalives?: boolean;
   /** Undefined until `cfha feed init` has seen the subscription. */
   readonly record: FeedRecord | undefined;
   readonly tables: Readonly<Record<string, TableState>>;

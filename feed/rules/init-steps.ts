@@ -1,5 +1,6 @@
 // Decides the statements that create the feed of a region. A run that was interrupted continues when it is called again: each step leaves a
 // state that the next look recognises.
+import { formatConninfo } from '../../lib/postgres/client/conninfo.ts';
 import { quoteIdentifier, quoteLiteral } from '../../lib/postgres/sql/quoting.ts';
 import { withoutRecordsSql } from '../../lib/postgres/sql/secret-statements.ts';
 import { confirmsEarly, findSubscription, type GlobalFacts, type Subscription } from './facts.ts';
@@ -21,6 +22,14 @@ export type Step = {
 /** Marks what `cfha feed remove` may drop. */
 export const creationComment = 'created by cfha feed';
 
+/** The options of a connection by which the global server notices a failover of the region within seconds. */
+export const failoverOptions = {
+  // After a failover the virtual IP leads to another server, which resets the old connection at the first packet.
+  ...{ connect_timeout: '5', keepalives_idle: '2', keepalives_interval: '2', keepalives_count: '5' },
+  // No keepalive is sent while a packet is unacknowledged, and TCP doubles the pause before each repetition.
+  tcp_user_timeout: '8000',
+} as const;
+
 export type Secrets = {
   /** The connection string with which the global server logs in at the region. */
   readonly conninfo: string;
@@ -38,7 +47,7 @@ export function planFeed(region: Candidate, global: GlobalFacts, secrets: Secret
           ...planPublication(region),
           planSubscription(region, global, secrets),
         ]
-      : [...planFailoverSlot(region, existing), ...planConfirmation(existing, global)];
+      : [...planFailoverSlot(region, existing), ...planConfirmation(existing, global), ...planKeepalives(existing)];
   return steps.map((step) => ({ ...step, region: region.number }));
 }
 
@@ -162,4 +171,13 @@ function planConfirmation({ name, synchronousCommit }: Subscription, global: Glo
       statements: [`alter subscription ${quoteIdentifier(name)} set (${confirmedByStandbys})`],
     },
   ];
+}
+
+/** The server appends the options, so the password in the connection string does not leave it. */
+function planKeepalives({ name, lacksKeepalives }: Subscription): readonly PlannedStep[] {
+  if (lacksKeepalives !== true) return [];
+  const block = `begin execute (select format('alter subscription %I connection %L', subname, subconninfo || ${quoteLiteral(` ${formatConninfo(failoverOptions)}`)})
+ from pg_subscription where subname = ${quoteLiteral(name)} and subdbid = (select oid from pg_database where datname = current_database())); end`;
+  const summary = `add keepalives to the connection of ${name}, so that it follows a failover within seconds`;
+  return [{ on: 'global', summary, statements: [withoutRecordsSql, `do ${quoteLiteral(block)}`] }];
 }

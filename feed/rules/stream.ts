@@ -1,6 +1,13 @@
 // Judges the feed of a region: its state, its backlog, and whether it would survive a failover of the region.
 import { findUnsubscribedTable, type TableState } from './facts.ts';
-import { findFeedGap, type ContinuityFacts, type FeedRecord, type Lineage } from './continuity.ts';
+import {
+  findFeedGap,
+  isPromotedSince,
+  type ContinuityFacts,
+  type FeedGap,
+  type FeedRecord,
+  type Lineage,
+} from './continuity.ts';
 
 /** The subscription in the global database. */
 export type SubscriberFacts = {
@@ -30,6 +37,8 @@ export type PublisherFacts = Lineage & {
   /** The published tables. */
   readonly tables: readonly string[];
   readonly slot: PublisherSlot | undefined;
+  /** True if the region has a slot for the first copy of a table. */
+  readonly hasCopySlot?: boolean;
   readonly walLimitBytes: number | undefined;
   /** The average since the statistics were reset; undefined before PostgreSQL 14. */
   readonly walBytesPerSecond: number | undefined;
@@ -162,7 +171,7 @@ function judgeState({ region, subscription, subscriber, publisher }: StreamFacts
     };
   if ('silent' in publisher)
     return { state: 'unknown', reason: publisher.silent, todo: 'repair the region: cfha status on one of its nodes' };
-  const gap = findFeedGap(listContinuityFacts(subscriber, publisher));
+  const gap = findGap(subscriber, publisher);
   const repair = gap && {
     state: gap.state,
     reason: `${gap.reason}: rows may be missing in the global database`,
@@ -170,6 +179,18 @@ function judgeState({ region, subscription, subscriber, publisher }: StreamFacts
   };
   if (repair?.state === 'lost') return repair;
   return findStop(region, subscriber, publisher) ?? repair ?? judgeTables(subscriber, publisher);
+}
+
+const findGap = (subscriber: SubscriberFacts, publisher: PublisherFacts): FeedGap | undefined =>
+  findLostCopy(subscriber, publisher) ?? findFeedGap(listContinuityFacts(subscriber, publisher));
+
+/** A copied table in the state `f` catches up by a slot of its own. Without that slot, its worker fails for ever. */
+function findLostCopy({ tables, errors = 1, record }: SubscriberFacts, publisher: PublisherFacts): FeedGap | undefined {
+  const table = Object.keys(tables).find((name) => tables[name] === 'f');
+  const isLost = publisher.hasCopySlot === false && errors > 0 && isPromotedSince(record, publisher);
+  return isLost && table !== undefined
+    ? { state: 'lost', reason: `the region was promoted during the copy of ${table}` }
+    : undefined;
 }
 
 export function listContinuityFacts({ record, timeline }: SubscriberFacts, region: PublisherFacts): ContinuityFacts {

@@ -90,6 +90,32 @@ async function killRepairs(world: World): Promise<void> {
   expect((await readValue(feed.global, 'select count(*) from pg_subscription')) === '2', 'a subscription is left over');
 }
 
+async function expectWatchRefusal(feed: Feed): Promise<void> {
+  const watch = spawn(cfha(), ['feed', 'repair', feed.file, '--watch', '1', '--yes'], { timeout: 120_000 });
+  const exit = once(watch, 'exit');
+  const refusal = String(await Promise.race([once(watch.stderr, 'data'), exit]).finally(() => watch.kill()));
+  await exit;
+  expect(refusal.includes('would delete 11020 rows'), refusal);
+  expect((await readValue(feed.global, 'select count(*) from t1')) === '11040', 'rows were deleted');
+}
+
+async function repairInheritedRows(world: World): Promise<void> {
+  const feed = await startStreaming(world);
+  const create = 'set role cloudforms; create table t1_old (primary key (id)) inherits (t1)';
+  for (const server of [feed.global, ...feed.regions]) await sql(server, create);
+  await sql(feed.first, "insert into t1_old values (10000000700000, 'child')");
+  await mustFeed(feed, 'add-table t1_old', '--yes');
+  await sql(
+    feed.global,
+    "update t1_old set name = 'planted'; update only t1 set name = null where id = 10000000000001",
+  );
+  await expectExit(runFeed(feed, 'repair', '--yes'), 0, ' 2 rows repaired');
+  expect(
+    (await readValue(feed.global, "select count(*) from t1 where name = 'child'")) === '1',
+    'a row is there twice',
+  );
+}
+
 async function protectGlobalRows(world: World): Promise<void> {
   const feed = await startStreaming(world);
   await sql(
@@ -99,17 +125,20 @@ async function protectGlobalRows(world: World): Promise<void> {
   await sql(feed.first, 'truncate t1; delete from t3');
   await untilTrue(feed.global, 'the deletion has arrived', 'select count(*) = 20 from t3');
   await sql(feed.global, 'update t2 set name = null where id < 2e13');
-  await promoteAgain(feed.first);
-  const watch = spawn(cfha(), ['feed', 'repair', feed.file, '--watch', '1', '--yes'], { timeout: 120_000 });
-  const refusal = String(
-    await Promise.race([once(watch.stderr, 'data'), once(watch, 'exit')]).finally(() => watch.kill()),
+  await sql(
+    feed.global,
+    `do $$ begin execute format('comment on subscription region_10_subscription is %L', (select replace(obj_description(oid, 'pg_subscription'), 'true', 'false')
+ from pg_subscription where subname = 'region_10_subscription')); end $$`,
   );
-  expect(refusal.includes('would delete 11020 rows'), refusal);
-  expect((await readValue(feed.global, 'select count(*) from t1')) === '11040', 'rows were deleted');
+  await untilStatus(feed, /incomplete/);
+  await expectWatchRefusal(feed);
+  await promoteAgain(feed.first);
+  await expectWatchRefusal(feed);
   await expectExit(runFeed(feed, 'repair', '--yes'), 0, '11040 rows repaired');
 }
 
 export const changeCases: readonly Case<World>[] = [
+  { core: false, name: 'repair copies a row of an inheriting table only into that table', play: repairInheritedRows },
   {
     core: true,
     name: 'neither a TRUNCATE nor repair --watch empties a global table; repair copies 20 MB of wide rows',

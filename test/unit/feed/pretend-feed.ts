@@ -8,6 +8,7 @@ export const vms: Table = {
   required: ['id'],
   hasIdentity: true,
   isOwned: true,
+  isParent: false,
   bytes: 8192,
 };
 

@@ -26,6 +26,12 @@ const publisher: PublisherFacts = {
   standbys: [{ name: 'db2', address: '10.1.0.12', slot: synced }],
 };
 const subscriber = { isEnabled: true, hasWorker: true, tables: { vms: 'r' }, errors: 0, conflicts: {}, failure: undefined, slot: 'region_10_subscription', record: undefined, timeline: 1 } as const; // prettier-ignore
+const stalledCopy = {
+  ...subscriber,
+  tables: { vms: 'f' },
+  errors: 3,
+  record: { system: '7001', timeline: 2, isCompared: true },
+} as const;
 const facts: StreamFacts = { region: 10, subscription: 'region_10_subscription', subscriber, publisher };
 const withStandby = (standby: object): StreamFacts => {
   return { ...facts, publisher: { ...publisher, standbys: [{ name: 'db2', address: '10.1.0.12', ...standby }] } };
@@ -55,6 +61,8 @@ describe('the state of a feed', () => {
     ['lost', { ...facts, publisher: { ...publisher, slot: undefined } }],
     ['lost', { ...facts, publisher: { ...publisher, slot: { ...slot, walStatus: 'lost' } } }],
     ['schema', { ...facts, publisher: { ...publisher, tables: ['vms', 'disks'] } }],
+    ['lost', { ...facts, subscriber: stalledCopy, publisher: { ...publisher, hasCopySlot: false } }],
+    ['copying', { ...facts, subscriber: stalledCopy, publisher: { ...publisher, hasCopySlot: true } }],
     ['absent', { ...facts, subscriber: undefined }],
     ['unknown', { ...facts, publisher: { silent: 'timeout expired' } }],
   ] as const)('is %s', (state, given) => expect(judgeStream(given).state).toBe(state));
