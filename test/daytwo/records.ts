@@ -1,12 +1,11 @@
 // What a region records of its past: the history, events, and the archive for a colleague.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { playEnding } from '../endings/ending.ts';
-import { endings } from '../endings/endings.ts';
 import { waitForPrimary } from '../endings/until.ts';
 import { data, shell } from '../endings/words.ts';
 import { sqlOn } from '../scenarios/several.ts';
 import { expect } from '../scenarios/waiting.ts';
+import { isPromotionSince, parseLines } from './history.ts';
 import {
   eventCommand,
   getPath,
@@ -18,67 +17,7 @@ import {
   type Monitored,
 } from './stage.ts';
 
-type Entry = Readonly<{
-  event: string;
-  at: string;
-  cause: string;
-  duration_ms: number;
-  phases: readonly { phase: string; took_ms: number }[];
-}>;
-
-const parseLines = (text: string): readonly Entry[] =>
-  text
-    .split('\n')
-    .filter(Boolean)
-    .map((line) => JSON.parse(line) as Entry);
-const isPromotionSince =
-  (since: string) =>
-  ({ event, at }: Entry) =>
-    at >= since && /over|start/.test(event);
 const cfha = (region: Monitored, ...words: readonly string[]) => region.on('admin', [region.cfha, ...words]);
-
-/** The entry of each ending that promotes once, by the name of the ending. */
-const expectedEntries: Readonly<Record<string, RegExp>> = {
-  'cfha switchover': /^switchover: .* is promoted when/,
-  'the primary’s node is stopped and started': /^switchover: Pacemaker was stopped on/,
-  'both nodes are stopped, the standby first': /^restart: Pacemaker was stopped on/,
-  'both servers are rebooted': /^(restart|switchover): Pacemaker was stopped on/,
-  'pcs cluster stop --all, start --all': /^(restart|switchover): Pacemaker was stopped on/,
-  'the resource is disabled and enabled': /^(restart|switchover): .* was demoted/,
-  'the primary’s node is put into standby and back': /^switchover: .* becomes the primary/,
-  'the primary’s node is banned and cleared': /^switchover: .* was demoted/,
-  'the primary’s postmaster is killed': /^failover: PostgreSQL failed on/,
-  'the primary’s postmaster is frozen': /^failover: PostgreSQL failed on/,
-  'the primary’s plug is pulled': /^failover: .* was lost/,
-  'the primary’s network is cut and healed': /^failover: .* was lost/,
-};
-
-const historyCases = Object.entries(expectedEntries).map(([name, expected]) =>
-  monitoredCase(`history: ${name}`, async (region) => {
-    const ending = endings.find((one) => one.name === name);
-    expect(ending !== undefined, 'there is no such ending');
-    const since = new Date().toISOString();
-    const { client, wrong } = await playEnding(region, ending);
-    expect(client !== undefined, wrong.join('\n'));
-    const primary = (await untilGreen(region))?.primary ?? '';
-    const served = async () =>
-      (JSON.parse(await getPath(region, primary, '/events')) as Entry[]).filter(isPromotionSince(since));
-    const [own] = await untilFits('the endpoint has the entry', served, (all) => all.length === 1);
-    const [entry, ...more] = parseLines((await cfha(region, 'history', region.region.path, '--json')).stdout).filter(
-      isPromotionSince(since),
-    );
-    expect(entry !== undefined && more.length === 0, `not one entry: ${JSON.stringify([entry, ...more])}`);
-    const difference = entry.duration_ms / 1000 - client.longestGap;
-    region.say(
-      `     ${entry.event}: ${entry.cause}\n     ${entry.phases.map((one) => `${one.phase} ${one.took_ms}`).join(', ')}: ${difference.toFixed(2)} s more than the client's gap`,
-    );
-    expect(
-      expected.test(`${entry.event}: ${entry.cause}`) && own?.event === entry.event,
-      `expected ${expected.source}; the endpoint has ${JSON.stringify(own)}`,
-    );
-    expect(Math.abs(difference) <= 0.5, 'the phases do not add up to the gap');
-  }),
-);
 
 async function deliverEvents(region: Monitored): Promise<void> {
   const { primary, standby } = region;
@@ -179,6 +118,7 @@ async function makeReports(region: Monitored): Promise<void> {
     const seconds = ((performance.now() - began) / 1000).toFixed(1);
     const content = await region.must('admin', ['tar', '-xzOf', path]);
     const found = secrets.filter((secret) => content.includes(secret));
+    expect(Number(seconds) < 30 || name !== 'of two nodes', `the report took ${seconds} s`);
     region.say(`     report ${name}: ${seconds} s, ${found.length} of ${secrets.length} secrets`);
     expect(found.length === 0 && content.includes('planted ***'), `secrets in the report: ${found.join()}`);
     return path;
@@ -210,5 +150,4 @@ export const recordCases = [
     'report: no planted secret is in it, four commands read it, and a dead node does not prevent it',
     makeReports,
   ),
-  ...historyCases,
 ];

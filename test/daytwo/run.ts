@@ -4,13 +4,14 @@ import { onTestbed } from '../suite/on-testbed.ts';
 import { runSuite } from '../suite/suite.ts';
 import { balancerCases } from './balancers.ts';
 import { fleetCase } from './fleet.ts';
+import { historyCases } from './history.ts';
 import { patroniCase } from './patroni.ts';
 import { stateCases } from './provoked.ts';
 import { recordCases } from './records.ts';
 import { encryptedCase } from './encrypted.ts';
 
 await runSuite({
-  cases: [encryptedCase, ...recordCases, ...stateCases, patroniCase, ...balancerCases, fleetCase],
+  cases: [encryptedCase, ...recordCases, ...historyCases, ...stateCases, patroniCase, ...balancerCases, fleetCase],
   play: (cases, options) => {
     installPackages({ prometheus: '/usr/bin/prometheus', haproxy: '/usr/sbin/haproxy', curl: '/usr/bin/curl' });
     return onTestbed()(cases, options);
