@@ -36,6 +36,10 @@ export const statusProblems = {
     'the promoted node has not recorded its server as the primary yet',
     'Wait for its next monitor. If this lasts, run `cfha explain` on that node.',
   ],
+  PRIMARY_READ_ONLY: [
+    'the primary refuses writes, because `default_transaction_read_only` is on',
+    "Remove the setting from its file, and reload. `select sourcefile from pg_settings where name = 'default_transaction_read_only'` names the file.",
+  ],
   COMMITS_WAIT: [
     'commits wait for a synchronous standby that does not acknowledge them',
     'Bring that standby back, or wait until the primary has a proof that it can continue alone.',
@@ -170,7 +174,7 @@ export const statusWarnings = {
     'Repair the receiver; `journalctl -t cfha-status` has its error. `systemctl restart cfha-status` tries again at once.',
   ],
   ENDPOINT_SILENT: [
-    'the endpoint of a node does not answer: the node is off, `cfha serve` does not run, or the host was not named',
+    'the endpoint of a node does not answer: the node is off, `cfha serve` does not run, ssh fails, or the host was not named',
     'Run `systemctl status cfha-serve` on that node.',
   ],
   CLUSTER_SILENT: [

@@ -6,6 +6,7 @@ import { monotonicMs } from '../lib/host/clock.ts';
 import type { Exec } from '../lib/host/processes/exec.ts';
 import { findUser } from '../lib/host/identity.ts';
 import { query, type QueryResult, type Row } from '../lib/postgres/client/session.ts';
+import type { SessionSettings } from '../lib/postgres/client/session-settings.ts';
 import type { View } from '../lib/pacemaker/cib/region-view.ts';
 
 /** Returns the first row of the result; undefined if no PostgreSQL server answers on this node. */
@@ -17,8 +18,12 @@ export async function queryLocalServer(sql: string, view: View, exec: Exec): Pro
 }
 
 /** Runs statements in one session, until one fails. */
-export function queryInContext(context: ActionContext, statements: readonly string[]): Promise<readonly QueryResult[]> {
-  return query(buildServerTarget(context, readOwnPidFile(context)), (rows) => statements[rows.length]);
+export function queryInContext(
+  context: ActionContext,
+  statements: readonly string[],
+  settings: SessionSettings = {},
+): Promise<readonly QueryResult[]> {
+  return query({ ...buildServerTarget(context, readOwnPidFile(context)), settings }, (rows) => statements[rows.length]);
 }
 
 /** Returns the call, the user and the deadline of a monitor on this node; undefined if the service user does not exist. */

@@ -194,6 +194,14 @@ groups:
           summary: "{{ $labels.region }} {{ $labels.instance }}: the promoted node has not recorded its server as the primary yet"
           description: "Run cfha status on a node of the region. The remedy: cfha explain PRIMARY_NOT_READY"
           runbook: docs/messages.md#PRIMARY_NOT_READY
+      - alert: CfhaProblemPrimaryReadOnly
+        expr: "max by (region) (cfha_problem{code=\"PRIMARY_READ_ONLY\"}) > 0"
+        for: 15s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }} {{ $labels.instance }}: the primary refuses writes, because `default_transaction_read_only` is on"
+          description: "Run cfha status on a node of the region. The remedy: cfha explain PRIMARY_READ_ONLY"
+          runbook: docs/messages.md#PRIMARY_READ_ONLY
       - alert: CfhaProblemCommitsWait
         expr: "max by (region) (cfha_problem{code=\"COMMITS_WAIT\"}) > 0"
         for: 30s

@@ -145,6 +145,7 @@ const problemDrills: Readonly<Record<ProblemCode, readonly [seconds: number, dri
   PRIMARIES_SEVERAL: [15, 'turn off fencing, then cut the network between the nodes'],
   PRIMARY_FAILED: [60, 'ban the standby, then kill the postmaster of the primary'],
   PRIMARY_NOT_READY: [60, 'stop the postmaster with SIGSTOP during its promotion'],
+  PRIMARY_READ_ONLY: [15, 'alter system set default_transaction_read_only = on, then reload'],
   COMMITS_WAIT: [30, 'with rep_mode=sync, stop the WAL receiver of the standby with SIGSTOP'],
   VIP_ELSEWHERE: [30, 'add the virtual IP on the standby by hand'],
   SERVER_SILENT: [30, 'stop the postmaster with SIGSTOP'],

@@ -27,7 +27,8 @@ export type SilentEndpoint = { readonly host: string; readonly problem: string }
 /** `answers` has at least one element. */
 export function combineStatus(answers: readonly NodeStatus[], silent: readonly SilentEndpoint[]): StatusObject {
   const writers = answers.filter(({ server }) => server.writable);
-  const records = [...writers, ...answers].flatMap(({ region }) => region ?? []);
+  const primaries = answers.filter(({ server }) => server.role === 'primary');
+  const records = [...writers, ...primaries, ...answers].flatMap(({ region }) => region ?? []);
   const base = records[0] ?? describeWithoutCluster(answers, writers[0]);
   const outage = base.writable && writers.length === 0 ? describeOutage(base, answers, silent) : {};
   const problems = removeRepeated([

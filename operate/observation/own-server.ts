@@ -31,7 +31,9 @@ const driftSql = `with lines as materialized (select lower(name) as name, settin
 export async function readOwnServer(context: ActionContext): Promise<OwnServer> {
   const { node, parameters } = context.call;
   const statements = [localReplicationSql, healthStateSql, ...(parameters.monitor_user === '' ? [driftSql] : [])];
-  const answers = await queryInContext(context, statements);
+  // The state has the server's own default_transaction_read_only. A role for monitoring may be read-only on purpose.
+  const settings = parameters.monitor_user === '' ? { default_transaction_read_only: undefined } : {};
+  const answers = await queryInContext(context, statements, settings);
   const state = readAnswer(answers[1], readHealthState);
   const drift = readAnswer(answers[2], (row) => String(row?.['names']).split(' ').filter(Boolean));
   return {

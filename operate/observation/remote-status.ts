@@ -81,7 +81,20 @@ async function queryNodes({ names, run }: SshNodes, options: readonly string[]):
   const pending = names.map((node) => ask(node).then((report) => reports.push(report)));
   await Promise.any(pending).catch(() => undefined);
   await Promise.race([Promise.allSettled(pending), sleep(waitsMs[reports[0]?.code ?? 4], undefined, { ref: false })]);
-  return reports.toSorted((a, b) => b.code - a.code)[0] ?? { code: 1, problem: problems.join('; ') };
+  const [worst] = reports.toSorted((a, b) => b.code - a.code);
+  if (worst === undefined) return { code: 1, problem: problems.join('; ') };
+  const silent = names.find((name) => !reports.some(({ node }) => node === name));
+  return worst.code === 0 && silent !== undefined ? addSilentNode(worst, silent, options.length > 0) : worst;
+}
+
+/** The healthy report of one node lacks the warnings of the others, such as a failing archive. */
+function addSilentNode({ node, stdout }: Report, silent: string, json: boolean): Report {
+  const [says, todo] = [`${silent} sends no report over ssh`, `ssh ${silent} cfha status`];
+  const warnings = [{ code: 'ENDPOINT_SILENT', node: silent, says, todo }];
+  const text = json
+    ? JSON.stringify({ ...parseObject(stdout), code: 3, warnings, todo })
+    : `${stdout}Warning: ${says}, so its warnings are missing. Run: ${todo}\n`;
+  return { code: 3, node, stdout: text };
 }
 
 function formatJsonLine(region: string, answer: RemoteAnswer): string {

@@ -15,7 +15,7 @@ import {
   type View,
 } from '../../lib/pacemaker/cib/region-view.ts';
 import { describeLostPrimary, predictReaction, type ServerStates } from './pause-end.ts';
-import { judgeWritability, type Writability } from './writability.ts';
+import { findReadOnlyPrimary, judgeWritability, type Writability } from './writability.ts';
 import type { FenceProof } from '../../lib/pacemaker/fence-device.ts';
 import type { HealthState } from '../../lib/postgres/server/health-state.ts';
 import { describeBackups, findBackupWarnings, findDamagedNodes } from '../observation/job-findings.ts';
@@ -93,7 +93,7 @@ export function judgeRegion(view: View, facts: FactsOutsideCib): RegionStatus {
     failover: problems.length === 0 ? [describeReadyFailover(view, facts)] : problems.map(({ says }) => says),
     nodes: view.nodes.map((node) => formatNode(view, node, facts.lags)),
     rejoins: listRejoins(view, facts.now),
-    todo: selectAdvice(code === 4 ? problems : [...problems, ...warnings], code),
+    todo: write.todo ?? selectAdvice(code === 4 ? problems : [...problems, ...warnings], code),
   };
 }
 
@@ -114,13 +114,13 @@ function selectAdvice(problems: readonly (Problem | Warning)[], code: StatusExit
   return worst?.todo ?? (code === 0 ? 'nothing' : 'cfha explain, on the node of the primary');
 }
 
-function judgeRegionWritability(view: View, { servers, local, now, silent = {} }: FactsOutsideCib): Writability {
+function judgeRegionWritability(view: View, { servers, local, state, now, silent = {} }: FactsOutsideCib): Writability {
   const lost = servers && describeLostPrimary(view, servers);
   if (lost !== undefined) return { yes: false, code: 'PRIMARY_FAILED', says: lost };
   const primary = nameOf(primaryOf(view));
   const because = silent[primary];
   return because === undefined
-    ? judgeWritability(view, local, now)
+    ? (findReadOnlyPrimary(state) ?? judgeWritability(view, local, now))
     : { yes: false, code: 'SERVER_SILENT', says: `no: the server on ${primary} does not answer (${because})` };
 }
 

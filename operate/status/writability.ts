@@ -1,14 +1,15 @@
 // Decides whether clients can write: by the records of the primary, its last monitor, and its server if that runs on this node.
 import { isSynchronousStatus } from '../../meta/attributes.ts';
 import type { ProblemCode } from '../../meta/status-problems.ts';
+import type { HealthState } from '../../lib/postgres/server/health-state.ts';
 import { readExitReason } from './exit-reason.ts';
 import type { LocalReplication } from './local-server.ts';
 import { primaryOf, valueOf, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
 
-/** `code`: what prevents clients from writing; undefined if they can write. */
-export type Writability =
-  | { readonly yes: true; readonly says: string; readonly code?: undefined }
-  | { readonly yes: false; readonly says: string; readonly code: ProblemCode };
+/** `code`: what prevents clients from writing; undefined if they can write. `todo`: a remedy that no problem of the region has. */
+export type Writability = { readonly says: string; readonly todo?: string } & (
+  { readonly yes: true; readonly code?: undefined } | { readonly yes: false; readonly code: ProblemCode }
+);
 
 /** A commit that waits longer than this waits for a standby that does not acknowledge. */
 const longestCommitSeconds = 5;
@@ -23,6 +24,13 @@ export function judgeWritability(view: View, local: LocalReplication | undefined
   return waits === undefined
     ? checkVirtualIp(view, primary)
     : notWritable('COMMITS_WAIT', `reads only, at ${formatClientAddress(view, primary)}: ${waits}`);
+}
+
+/** Returns undefined unless the server on this node is a primary that refuses writes. The agent's monitor only reads, and succeeds. */
+export function findReadOnlyPrimary(state: HealthState | undefined): Writability | undefined {
+  if (state?.inRecovery !== false || state.mayWrite) return undefined;
+  const says = 'reads only: default_transaction_read_only is on';
+  return { ...notWritable('PRIMARY_READ_ONLY', says), todo: 'remove that setting on the primary, and reload' };
 }
 
 function formatClientAddress({ vip }: View, { name }: NodeView): string {

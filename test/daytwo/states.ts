@@ -3,7 +3,7 @@ import { waitForPrimary } from '../endings/until.ts';
 import { bin, data, pcs, shell, stopNode } from '../endings/words.ts';
 import { sqlOn } from '../scenarios/several.ts';
 import { switchAddress, vipAddress } from '../testbed/layout.ts';
-import { untilGreen, untilStatus, type Monitored } from './stage.ts';
+import { getPath, untilFits, untilGreen, untilStatus, type Monitored } from './stage.ts';
 
 type Act = (region: Monitored) => Promise<unknown>;
 
@@ -92,6 +92,16 @@ const ofServers: readonly ProvokedState[] = [
       reconnect,
     ],
     undo: [sh('primary', `sed -i 1d ${data}/pg_hba.conf`), set('primary')],
+  },
+  {
+    ...{
+      name: 'the primary is read-only',
+      status: [4, 'PRIMARY_READ_ONLY'],
+      check: ['writable', 2],
+      alerts: ['ProblemPrimaryReadOnly'],
+    },
+    provoke: [set('primary', 'default_transaction_read_only = on')],
+    undo: [reset('primary')],
   },
   {
     ...{
@@ -328,7 +338,16 @@ const ofCluster: readonly ProvokedState[] = [
       check: ['failover', 1],
       alerts: ['TwoPrimaries', 'ProblemPromotedByHand'],
     },
-    provoke: [pause, sql('standby', 'select pg_promote()')],
+    provoke: [
+      pause,
+      sql('standby', 'select pg_promote()'),
+      (region) =>
+        untilFits(
+          '/primary refuses the rogue',
+          () => getPath(region, region.standby, '/primary'),
+          (text) => text.includes('PROMOTED_BY_HAND'),
+        ),
+    ],
     undo: [sh('standby', `runuser -u postgres -- ${bin}/pg_ctl -D ${data} stop`), resume],
   },
   {

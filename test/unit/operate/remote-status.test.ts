@@ -48,6 +48,14 @@ describe('cfha status with region files', () => {
   it('prefers a report with a warning to a healthy one', async () =>
     expect((await show([region('dc1', { db1: answer(0, ''), db2: answer(3, '') })])).code).toBe(3));
 
+  it('is not healthy while a node sends no report', async () => {
+    const { code, out } = await show([region('dc1', { db1: answer(0, healthy), db2: dark })], true);
+    expect([code, JSON.parse(out)]).toMatchObject([
+      3,
+      { code: 3, warnings: [{ code: 'ENDPOINT_SILENT', node: 'db2' }] },
+    ]);
+  });
+
   it('names the cause if no node answers', async () => {
     const found = await show([region('dc1', { db1: dark, db2: answer(255, '', 'Connection refused\n') })]);
     expect(found).toMatchObject({ code: 1, out: '' });
