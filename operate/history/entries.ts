@@ -5,7 +5,8 @@ import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { reportedFailure } from '../../meta/watcher.ts';
 import { isPromotionPlan, type LoggedEvent } from './signs.ts';
 
-export type PhaseName = 'last write' | 'noticed' | 'membership' | 'fenced' | 'demoted' | 'promoted' | 'address';
+export type PhaseName =
+  'last write' | 'noticed' | 'stopping' | 'membership' | 'fenced' | 'demoted' | 'promoted' | 'address';
 
 /** `tookMs`: the time since the previous phase; 0 for the first one. */
 export type Phase = { readonly phase: PhaseName; readonly atMs: number; readonly tookMs: number };
@@ -106,8 +107,14 @@ const unnoticedMs = 180_000;
 function findFirstPhases({ during }: PromotionContext, { beganMs, isPlanned }: Trigger): readonly KnownPhase[] {
   const writtenMs = during.findLast(({ kind }) => kind === 'last write')?.atMs ?? -Infinity;
   if (writtenMs >= beganMs) return [['last write', writtenMs]];
+  const stoppingMs = during.findLast(({ kind }) => kind === 'stopping')?.atMs ?? -Infinity;
+  if (isPlanned && stoppingMs >= beganMs) return [['stopping', stoppingMs]];
+  return findNoticePhases(beganMs, isPlanned ? -Infinity : writtenMs);
+}
+
+function findNoticePhases(beganMs: number, writtenMs: number): readonly KnownPhase[] {
   return [
-    ['last write', isPlanned || beganMs - writtenMs > unnoticedMs ? undefined : writtenMs],
+    ['last write', beganMs - writtenMs > unnoticedMs ? undefined : writtenMs],
     ['noticed', beganMs],
   ];
 }

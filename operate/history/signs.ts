@@ -4,8 +4,8 @@ import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 
 export type LoggedEvent = { readonly atMs: number } & (
   | { readonly kind: 'promoted' | 'demoted' | 'lost' | 'shut down' | 'in standby' | 'address'; readonly node: string }
-  /** What the other nodes log of a node: it is the primary when they join, or it no longer is. */
-  | { readonly kind: 'found primary' | 'resigned'; readonly node: string }
+  /** What the other nodes log of a node: it is the primary when they join, it is about to stop its server, or it has done so. */
+  | { readonly kind: 'found primary' | 'stopping' | 'resigned'; readonly node: string }
   /** The last commit of the former primary that a promoted node has. */
   | { readonly kind: 'last write' }
   /** An operation of PostgreSQL has failed on the node. Only that node logs the reason. */
@@ -68,6 +68,11 @@ const eventReaders: readonly (readonly [RegExp, EventReader])[] = [
     ([name, node = '', change = ''], { atMs }, { resource }) =>
       name === resource ? { kind: change.startsWith('PRI') ? 'resigned' : 'found primary', node, atMs } : undefined,
   ],
+  // The agent of the primary withdraws its promotion score just before it stops the server.
+  [
+    /^Setting master-(\S+)\[(\S+)\](?: in \S+)?: 1000 -> -INFINITY/,
+    ([name, node = ''], { atMs }, { resource }) => (name === resource ? { kind: 'stopping', node, atMs } : undefined),
+  ],
   [
     /^Setting fail-count-(\S+)#([a-z]+)_\d+\[(\S+)\](?: in \S+)?: \S+ -> [1-9I]/,
     ([name, operation = '', node = ''], { atMs }, { resource }) =>
@@ -119,6 +124,7 @@ export const loggedEventPatterns = [
   'Actions: Fence ',
   "Operation '(reboot|off)' targeting",
   'Setting (standby|shutdown|.*-status|fail-count-.*)\\[',
+  'Setting master-.*: 1000 -> -INF',
   'error output \\[ (INFO|WARNING|ERROR): \\[[A-Z]',
   'link: host: .* is down',
   'Token has not been received',

@@ -69,3 +69,8 @@ it('three promotions within seconds are three entries', () => {
   const entries = findHistoryEntries(readLoggedEvents([], { resource: 'postgresql', vip: undefined }, signs));
   expect(entries.map(({ node }) => node)).toEqual(['db1', 'db2', 'db1']);
 });
+
+it('a planned change without a known last commit starts when the server is stopped, not at the request', () => {
+  const { phases } = findLastEntry(request, { kind: 'stopping', node: 'db1', atMs: 8_998_000 }) ?? {};
+  expect(phases?.[0]).toMatchObject({ phase: 'stopping', atMs: 8_998_000 });
+});
