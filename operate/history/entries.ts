@@ -105,10 +105,12 @@ const unnoticedMs = 180_000;
 
 /** Returns the phases with which the gap of the clients begins. In a planned change clients still write after the request. */
 function findFirstPhases({ during }: PromotionContext, { beganMs, isPlanned }: Trigger): readonly KnownPhase[] {
-  const writtenMs = during.findLast(({ kind }) => kind === 'last write')?.atMs ?? -Infinity;
+  const findLastMs = (wanted: LoggedEvent['kind']) => during.findLast(({ kind }) => kind === wanted)?.atMs ?? -Infinity;
+  const [writtenMs, stoppingMs] = [findLastMs('last write'), findLastMs('stopping')];
+  // Without a request, the first sign of a planned change is the end of its demotion.
+  if (isPlanned && beganMs - stoppingMs < requestMs)
+    return [writtenMs >= Math.min(beganMs, stoppingMs) ? ['last write', writtenMs] : ['stopping', stoppingMs]];
   if (writtenMs >= beganMs) return [['last write', writtenMs]];
-  const stoppingMs = during.findLast(({ kind }) => kind === 'stopping')?.atMs ?? -Infinity;
-  if (isPlanned && stoppingMs >= beganMs) return [['stopping', stoppingMs]];
   return findNoticePhases(beganMs, isPlanned ? -Infinity : writtenMs);
 }
 

@@ -7,6 +7,7 @@ import { getPath, monitoredCase, untilFits, untilGreen, type Monitored } from '.
 type Entry = Readonly<{
   event: string;
   at: string;
+  node: string;
   cause: string;
   code?: string | null;
   duration_ms: number;
@@ -78,10 +79,10 @@ async function readEntries(region: Monitored, ending: Ending) {
     judge: () => ((times.until = new Date().toISOString()), []),
   });
   expect(client !== undefined && wrong.length === 0, wrong.join('\n'));
-  const primary = (await untilGreen(region))?.primary ?? '';
+  await untilGreen(region);
   const printed = await region.must('admin', [region.cfha, 'history', region.region.path, '--json']);
   const entries = parseLines(printed).filter(({ at }) => at >= times.since && at <= times.until);
-  return { primary, entries, since: times.since, gap: client.longestGap };
+  return { entries, since: times.since, gap: client.longestGap };
 }
 
 const formatEntry = ({ event, cause, code }: Entry): string => `${[event, code].filter(Boolean).join(' ')}: ${cause}`;
@@ -90,7 +91,7 @@ async function checkHistory(region: Monitored, ending: Ending): Promise<void> {
   const expectation = expectations[ending.name];
   expect(expectation !== undefined, 'the ending has no expectation');
   const { promotions: expected = [], other } = expectation;
-  const { primary, entries, since, gap } = await readEntries(region, ending);
+  const { entries, since, gap } = await readEntries(region, ending);
   for (const entry of entries)
     region.say(
       `     ${formatEntry(entry).slice(0, 100)}  ${entry.phases.map((one) => `${one.phase} ${one.took_ms}`).join(', ')}`,
@@ -102,10 +103,11 @@ async function checkHistory(region: Monitored, ending: Ending): Promise<void> {
     `expected the promotions ${expected.join(' ')}`,
   );
   expect(other === undefined || entries.map(formatEntry).some((text) => other.test(text)), `expected ${String(other)}`);
-  if (promotions.length === 0) return;
-  const served = async () => JSON.parse(await getPath(region, primary, '/events')) as Entry[];
+  const last = promotions.at(-1);
+  if (last === undefined) return;
+  const served = async () => JSON.parse(await getPath(region, last.node, '/events')) as Entry[];
   await untilFits('the endpoint has the entry', served, (all) =>
-    all.filter(isPromotionSince(since)).some(({ event }) => event === promotions.at(-1)?.event),
+    all.filter(isPromotionSince(since)).some(({ event }) => event === last.event),
   );
   const difference = Math.max(...promotions.map((one) => one.duration_ms)) / 1000 - gap;
   region.say(`     the longest entry lasts ${difference.toFixed(2)} s more than the client's longest gap`);
@@ -115,5 +117,6 @@ async function checkHistory(region: Monitored, ending: Ending): Promise<void> {
 /** The endings of the standby's data and of disks change settings and mounts. */
 export const historyCases = endings.map((ending) => ({
   ...monitoredCase(`history: ${ending.name}`, (region) => checkHistory(region, ending)),
+  parameters: { rejoin: 'rewind,clone' },
   ...(/WAL$|WAL that|disk/.test(ending.name) ? { ends: 'otherwise' as const } : {}),
 }));

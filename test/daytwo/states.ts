@@ -99,6 +99,7 @@ const ofServers: readonly ProvokedState[] = [
       status: [4, 'PRIMARY_READ_ONLY'],
       check: ['writable', 2],
       alerts: ['ProblemPrimaryReadOnly'],
+      diagnosis: 'READ_ONLY',
     },
     provoke: [set('primary', 'default_transaction_read_only = on')],
     undo: [reset('primary')],

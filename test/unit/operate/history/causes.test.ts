@@ -74,3 +74,8 @@ it('a planned change without a known last commit starts when the server is stopp
   const { phases } = findLastEntry(request, { kind: 'stopping', node: 'db1', atMs: 8_998_000 }) ?? {};
   expect(phases?.[0]).toMatchObject({ phase: 'stopping', atMs: 8_998_000 });
 });
+
+it('a demotion without a request starts when the server is stopped, too', () => {
+  const { phases } = findLastEntry({ kind: 'stopping', node: 'db1', atMs: 8_997_000 }, of('resigned', 8999)) ?? {};
+  expect(phases?.[0]).toMatchObject({ phase: 'stopping', atMs: 8_997_000 });
+});
