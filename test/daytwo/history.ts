@@ -1,8 +1,9 @@
 // The history of each ending: its entries, their causes, and phases that add up to the gap of a client.
 import { playEnding, type Ending } from '../endings/ending.ts';
 import { endings } from '../endings/endings.ts';
+import { sqlOn } from '../scenarios/several.ts';
 import { expect } from '../scenarios/waiting.ts';
-import { getPath, monitoredCase, untilFits, untilGreen, type Monitored } from './stage.ts';
+import { getPath, monitoredCase, untilFits, type Monitored } from './stage.ts';
 
 type Entry = Readonly<{
   event: string;
@@ -79,7 +80,8 @@ async function readEntries(region: Monitored, ending: Ending) {
     judge: () => ((times.until = new Date().toISOString()), []),
   });
   expect(client !== undefined && wrong.length === 0, wrong.join('\n'));
-  await untilGreen(region);
+  // Some endings limit the WAL, which the status reports as a drift.
+  for (const node of region.nodes) await sqlOn(region, node, 'alter system reset all; select pg_reload_conf()');
   const printed = await region.must('admin', [region.cfha, 'history', region.region.path, '--json']);
   const entries = parseLines(printed).filter(({ at }) => at >= times.since && at <= times.until);
   return { entries, since: times.since, gap: client.longestGap };
@@ -114,9 +116,9 @@ async function checkHistory(region: Monitored, ending: Ending): Promise<void> {
   expect(Math.abs(difference) <= 0.5, 'the phases do not add up to the gap');
 }
 
-/** The endings of the standby's data and of disks change settings and mounts. */
+/** A full disk leaves a mount behind. */
 export const historyCases = endings.map((ending) => ({
   ...monitoredCase(`history: ${ending.name}`, (region) => checkHistory(region, ending)),
   parameters: { rejoin: 'rewind,clone' },
-  ...(/WAL$|WAL that|disk/.test(ending.name) ? { ends: 'otherwise' as const } : {}),
+  ...(ending.name.includes('disk') ? { ends: 'otherwise' as const } : {}),
 }));
