@@ -36,7 +36,7 @@ export async function takeBaseBackup(
     run: async (argv) => {
       const progress = createProgressWriter('clone', context, bytes);
       const result = await withPrimaryClient(context, (primary) =>
-        primary.run(argv, { timeoutMs: timeLeftMs(context), follow: progress.follow }),
+        primary.run(argv, { timeoutMs: timeLeftMs(context), onErrorOutput: progress.follow }),
       );
       await progress.settled();
       return result;

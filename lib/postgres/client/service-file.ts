@@ -3,7 +3,7 @@
 import { basename, dirname, join } from 'node:path';
 import { createTemporaryDirectory, removeDirectoryTree } from '../../host/files/directories.ts';
 import { listDirectory } from '../../host/files/disk.ts';
-import type { Argv, Exec, Result } from '../../host/processes/exec.ts';
+import type { Argv, Command, Exec, Result } from '../../host/processes/exec.ts';
 import { asUserArgv, type User } from '../../host/identity.ts';
 import { isPidInUse, getOwnPid, listProcessesUnder, sendSignal } from '../../host/processes/processes.ts';
 import { asPathOwner } from '../../host/files/as-owner.ts';
@@ -15,10 +15,7 @@ import { addFixedSettings } from './session-settings.ts';
 export type ServiceClient = {
   /** A temporary directory that belongs to the user. */
   readonly folder: string;
-  readonly run: (
-    argv: Argv,
-    options?: { input?: string; timeoutMs?: number; follow?: (text: string) => void },
-  ) => Promise<Result>;
+  readonly run: (argv: Argv, options?: Pick<Command, 'input' | 'timeoutMs' | 'onErrorOutput'>) => Promise<Result>;
 };
 
 export type ServiceOptions = {

@@ -79,7 +79,7 @@ export async function runRewind(
   { psql, checkpointMs, timeoutMs, follow }: RewindRun,
 ): Promise<Result> {
   await waitForCheckpoint(primary, { psql, left: checkpointMs });
-  return primary.run(argv, { timeoutMs: timeoutMs(), ...(follow === undefined ? {} : { follow }) });
+  return primary.run(argv, { timeoutMs: timeoutMs(), ...(follow === undefined ? {} : { onErrorOutput: follow }) });
 }
 
 /** Copies WAL segments between two directories of the service user. Each copy is atomic. */

@@ -3,6 +3,7 @@ import { chownSync, existsSync, mkdirSync, readFileSync, readdirSync, rmSync, st
 import { basename, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
 import { isRoot, makeServicePlace, serviceUser } from '../../../service-user.ts';
+import type { Exec } from '../../../../../lib/host/processes/exec.ts';
 import { withServiceClient, type ServiceClient } from '../../../../../lib/postgres/client/service-file.ts';
 
 let place: string;
@@ -55,6 +56,16 @@ describe('a query of another server', () => {
       ({ run }) => run(['psql']),
     );
     expect(seen).toEqual([expect.stringMatching(/^-c geqo=off -c search_path= /)]);
+  });
+
+  it('passes the progress of a program on while it runs', async () => {
+    const parts: string[] = [];
+    const exec: Exec = ({ onErrorOutput }) => (onErrorOutput?.('1/2 kB'), Promise.resolve(answer));
+    await withServiceClient(
+      { prefix: join(place, 'ask-'), user: serviceUser, exec, services, passwords: 'scram-sha-256' },
+      ({ run }) => run(['pg_basebackup'], { onErrorOutput: (text) => parts.push(text) }),
+    );
+    expect(parts).toEqual(['1/2 kB']);
   });
 
   it('removes the file after a failure', async () => {
