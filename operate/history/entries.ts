@@ -292,6 +292,10 @@ const refusalCodes = [
 /** The messages of the agent that the history reads. */
 export const historyCodes = [...rejoinCodes, ...refusalCodes, 'PROMOTING'];
 
+/** Returns a text that the repetitions of a message share. A clone or a rewind for another reason is another event. */
+export const identifyMessage = ({ node, code, text }: Message): string =>
+  [node.toLowerCase(), code, ...(['CLONING', 'REWINDING'].includes(code) ? [text] : [])].join(' ');
+
 /** A message that the agent repeats within this time, without a promotion between, belongs to the same event. */
 const repetitionMs = 600_000;
 
@@ -307,7 +311,7 @@ function findMessages(signs: readonly LoggedEvent[]): readonly HistoryEntry[] {
     if (sign.kind !== 'message') return [];
     const { node, code, text: cause, atMs } = sign;
     const kind = classifyMessage(code);
-    const key = `${node.toLowerCase()} ${code}`;
+    const key = identifyMessage(sign);
     const isRepeated = atMs - (last.get(key) ?? -Infinity) < repetitionMs;
     if (kind !== undefined) last.set(key, atMs);
     return kind === undefined || isRepeated ? [] : [{ kind, atMs, node, code, cause, by: 'the agent', phases: [] }];

@@ -125,7 +125,7 @@ export const loggedEventPatterns = [
   "Operation '(reboot|off)' targeting",
   'Setting (standby|shutdown|.*-status|fail-count-.*)\\[',
   'Setting master-.*: 1000 -> -INF',
-  'error output \\[ (INFO|WARNING|ERROR): \\[[A-Z]',
+  'error output \\[ ((INFO|WARNING|ERROR): |ocf-exit-reason:)\\[[A-Z]',
   'link: host: .* is down',
   'Token has not been received',
   'A processor failed',

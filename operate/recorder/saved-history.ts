@@ -9,7 +9,7 @@ import type { ClusterLogLine } from '../../lib/pacemaker/cluster-log.ts';
 import type { TimelineEnd } from '../../lib/pacemaker/status-record.ts';
 import type { HealthState } from '../../lib/postgres/server/health-state.ts';
 import { buildHistoryName, parseHistoryFile } from '../../lib/postgres/wal/timeline-history.ts';
-import { findHistoryEntries, historyCodes, type HistoryEntry } from '../history/entries.ts';
+import { findHistoryEntries, historyCodes, identifyMessage, type HistoryEntry } from '../history/entries.ts';
 import { buildHistoryScript, readNodeRecords, removeRepeatedLines, savedLinesFile } from '../history/node-script.ts';
 import { createLastWriteLine, createPrimaryLine, readLoggedEvents, type RegionResources } from '../history/signs.ts';
 import { queryLocalServer } from '../local-query.ts';
@@ -66,9 +66,12 @@ export function selectLines(
     const [sign] = readLoggedEvents([{ ...line, node: '' }], resources);
     if (sign?.kind === 'promoted') lastMs.clear();
     if (sign?.kind !== 'message') return sign !== undefined;
-    if (!historyCodes.includes(sign.code) || line.atMs - (lastMs.get(sign.code) ?? -Infinity) < repetitionMs)
+    if (
+      !historyCodes.includes(sign.code) ||
+      line.atMs - (lastMs.get(identifyMessage(sign)) ?? -Infinity) < repetitionMs
+    )
       return false;
-    lastMs.set(sign.code, line.atMs);
+    lastMs.set(identifyMessage(sign), line.atMs);
     return true;
   };
   return removeRepeatedLines(lines)

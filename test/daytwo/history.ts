@@ -116,9 +116,8 @@ async function checkHistory(region: Monitored, ending: Ending): Promise<void> {
   expect(Math.abs(difference) <= 0.5, 'the phases do not add up to the gap');
 }
 
-/** A full disk leaves a mount behind. */
+/** A full disk leaves pg_wal on a mount behind, with which the status warns that no clone is possible. */
 export const historyCases = endings.map((ending) => ({
   ...monitoredCase(`history: ${ending.name}`, (region) => checkHistory(region, ending)),
-  parameters: { rejoin: 'rewind,clone' },
-  ...(ending.name.includes('disk') ? { ends: 'otherwise' as const } : {}),
+  ...(ending.name.includes('disk') ? { ends: 'otherwise' as const } : { parameters: { rejoin: 'rewind,clone' } }),
 }));

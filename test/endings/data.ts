@@ -131,7 +131,7 @@ export const standbyDataEndings: readonly Ending[] = [
           pair.standby,
           `cd /; cp ${data}/*.conf /tmp; find ${data} -mindepth 1 -delete; runuser -u postgres -- ${bin}/initdb -D ${data} >/dev/null; cp -p /tmp/*.conf ${data}; chown postgres: ${data}/*.conf`,
         ),
-      ).then(() => waitForRefusal(stage, pair.primary, 'the data directory is of system')),
+      ).then(() => waitForRefusal(stage, pair.primary, '[FOREIGN_DATA]')),
   },
   {
     name: 'cfha rejoin --clone of a standby',
