@@ -116,8 +116,9 @@ async function checkHistory(region: Monitored, ending: Ending): Promise<void> {
   expect(Math.abs(difference) <= 0.5, 'the phases do not add up to the gap');
 }
 
-/** A full disk leaves pg_wal on a mount behind, with which the status warns that no clone is possible. */
+// A full disk leaves pg_wal on a mount, with which no clone is possible. The history takes a second clone of empty data for a repetition.
 export const historyCases = endings.map((ending) => ({
   ...monitoredCase(`history: ${ending.name}`, (region) => checkHistory(region, ending)),
-  ...(ending.name.includes('disk') ? { ends: 'otherwise' as const } : { parameters: { rejoin: 'rewind,clone' } }),
+  ...(ending.name.includes('disk') ? {} : { parameters: { rejoin: 'rewind,clone' } }),
+  ...(/disk|base backup|emptied/.test(ending.name) ? { ends: 'otherwise' as const } : {}),
 }));
