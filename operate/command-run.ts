@@ -1,5 +1,4 @@
 // Reads the region from the CIB, and performs a command that changes it: prints the plan, asks the administrator, and takes the steps.
-import { isPromotionPlan } from './history/signs.ts';
 import { isDeepStrictEqual } from 'node:util';
 import { monotonicMs, timeOfDayMs } from '../lib/host/clock.ts';
 import { cleanLine } from '../lib/host/foreign-text.ts';
@@ -11,6 +10,7 @@ import { queryCibArgv } from '../lib/pacemaker/cib/state.ts';
 import type { Move, CommandPlan, CommandProgress, RegionCommand } from './region-command.ts';
 import { readRegionView, type View } from '../lib/pacemaker/cib/region-view.ts';
 import { readPoolers } from '../lib/postgres/client/pooler.ts';
+import { isPromotionPlan } from './history/signs.ts';
 import { checkpointBeforePause, createPoolerSwitch } from './switchover/pooler-pause.ts';
 
 export type RegionCommandOptions = {

@@ -15,7 +15,15 @@ import {
   refuseIf,
 } from './region-command.ts';
 import { listCandidateLosses, isRecordedEligible, listPossibleLosses } from './status/promotion-loss.ts';
-import { nameOf, findNode, primaryOf, valueOf, type NodeView, type View } from '../lib/pacemaker/cib/region-view.ts';
+import {
+  nameOf,
+  findNode,
+  listLogicalSlots,
+  primaryOf,
+  valueOf,
+  type NodeView,
+  type View,
+} from '../lib/pacemaker/cib/region-view.ts';
 
 const promotionLimitSeconds = 120;
 
@@ -43,10 +51,10 @@ function refuseIfPrimaryExists(primary: NodeView | undefined, to: string): Comma
 }
 
 function describeSlotLoss(view: View, node: NodeView | undefined, loss: string | undefined): readonly string[] {
-  const slots = node && valueOf(view, node, 'logicalSlots');
-  return loss !== 'all' || slots === undefined
+  const slots = listLogicalSlots(view, node);
+  return loss !== 'all' || slots.length === 0
     ? []
-    : [`logical slots are dropped, because their subscribers may be ahead: ${slots}`];
+    : [`logical slots are dropped, because their subscribers may be ahead: ${slots.join(' ')}`];
 }
 
 function describeFailover(view: View, node: NodeView | undefined, loss: string | undefined): CommandPlan {

@@ -20,6 +20,7 @@ import {
   findNode,
   primaryOf,
   isStreaming,
+  listLogicalSlots,
   valueOf,
   type NodeView,
   type View,
@@ -74,10 +75,6 @@ function refuseIfSubscribersStop(plan: CommandPlan, view: View, to: string | und
         'let the subscribers run until their slots advance; drop a slot without a subscriber; or accept it: cfha switchover --force',
       )
     : plan;
-}
-
-function listLogicalSlots(view: View, node: NodeView | undefined): readonly string[] {
-  return (node === undefined ? '' : (valueOf(view, node, 'logicalSlots') ?? '')).split(' ').filter(Boolean);
 }
 
 /** The node to promote; undefined if it is unknown, or not named and there is not exactly one standby. */

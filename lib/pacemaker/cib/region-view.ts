@@ -188,6 +188,11 @@ export function valueOf(view: View, node: NodeView | undefined, key: AttributeKe
   return node?.attributes[attributes[key].name(view.resource)];
 }
 
+/** Returns the logical slots that a failover to this node would preserve; on the primary, those that it should preserve. */
+export function listLogicalSlots(view: View, node: NodeView | undefined): readonly string[] {
+  return (valueOf(view, node, 'logicalSlots') ?? '').split(' ').filter(Boolean);
+}
+
 /** Returns the name of a node; empty without a node. */
 export function nameOf(node: NodeView | undefined): string {
   return node?.name ?? '';
