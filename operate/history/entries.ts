@@ -105,21 +105,21 @@ const unnoticedMs = 180_000;
 
 /** Returns the phases with which the gap of the clients begins. In a planned change clients still write after the request. */
 function findFirstPhases({ during }: PromotionContext, { beganMs, isPlanned }: Trigger): readonly KnownPhase[] {
-  const findLastMs = (wanted: LoggedEvent['kind']) => during.findLast(({ kind }) => kind === wanted)?.atMs ?? -Infinity;
-  const [writtenMs, stoppingMs] = [findLastMs('last write'), findLastMs('stopping')];
+  const [writtenMs, stoppingMs] = [findLastMs(during, 'last write'), findLastMs(during, 'stopping')];
   // Without a request, the first sign of a planned change is the end of its demotion.
   if (isPlanned && beganMs - stoppingMs < requestMs)
     return [writtenMs >= Math.min(beganMs, stoppingMs) ? ['last write', writtenMs] : ['stopping', stoppingMs]];
   if (writtenMs >= beganMs) return [['last write', writtenMs]];
-  return findNoticePhases(beganMs, isPlanned ? -Infinity : writtenMs);
-}
-
-function findNoticePhases(beganMs: number, writtenMs: number): readonly KnownPhase[] {
+  const isWriteRecent = !isPlanned && beganMs - writtenMs <= unnoticedMs;
   return [
-    ['last write', beganMs - writtenMs > unnoticedMs ? undefined : writtenMs],
+    ['last write', isWriteRecent ? writtenMs : undefined],
     ['noticed', beganMs],
   ];
 }
+
+/** Returns the time of the last sign of a kind; -Infinity without one. */
+const findLastMs = (signs: readonly LoggedEvent[], wanted: LoggedEvent['kind']): number =>
+  signs.findLast(({ kind }) => kind === wanted)?.atMs ?? -Infinity;
 
 /** Returns when the former primary left the membership, was fenced and was demoted. */
 function findPrimaryPhases({ from, during }: PromotionContext, { beganMs }: Trigger): readonly KnownPhase[] {
@@ -167,10 +167,8 @@ const primaryEndKinds: readonly LoggedEvent['kind'][] = [
 
 /** A standby that is cut off logs the primary as lost. The standby finds that primary again at its return, and has later commits of it. */
 function removeSurvivedLosses(signs: readonly LoggedEvent[]): readonly LoggedEvent[] {
-  const findLastMs = (wanted: LoggedEvent['kind']): number =>
-    signs.findLast(({ kind }) => kind === wanted)?.atMs ?? -Infinity;
   // If only Corosync's network is cut, commits arrive until the fencing.
-  const aliveMs = Math.max(findLastMs('found primary'), findLastMs('last write') - 2 * silenceMs);
+  const aliveMs = Math.max(findLastMs(signs, 'found primary'), findLastMs(signs, 'last write') - 2 * silenceMs);
   return signs.filter(({ kind, atMs }) => kind !== 'lost' || atMs > aliveMs);
 }
 
@@ -296,7 +294,7 @@ export const historyCodes = [...rejoinCodes, ...refusalCodes, 'PROMOTING'];
 export const identifyMessage = ({ node, code, text }: Message): string =>
   [node.toLowerCase(), code, ...(['CLONING', 'REWINDING'].includes(code) ? [text] : [])].join(' ');
 
-/** A message that the agent repeats within this time, without a promotion between, belongs to the same event. */
+/** A message that the agent repeats within this time belongs to the same event, unless a node was promoted or this one has streamed since. */
 const repetitionMs = 600_000;
 
 function classifyMessage(code: string): 'rejoin' | 'refusal' | undefined {
@@ -305,15 +303,19 @@ function classifyMessage(code: string): 'rejoin' | 'refusal' | undefined {
 }
 
 function findMessages(signs: readonly LoggedEvent[]): readonly HistoryEntry[] {
-  const last = new Map<string, number>();
+  const last = new Map<string, Message>();
   return signs.flatMap((sign) => {
-    if (sign.kind === 'promoted') last.clear();
-    if (sign.kind !== 'message') return [];
+    if (sign.kind !== 'message') {
+      for (const [key, { node }] of last) if (endsEvents(sign, node)) last.delete(key);
+      return [];
+    }
     const { node, code, text: cause, atMs } = sign;
     const kind = classifyMessage(code);
-    const key = identifyMessage(sign);
-    const isRepeated = atMs - (last.get(key) ?? -Infinity) < repetitionMs;
-    if (kind !== undefined) last.set(key, atMs);
+    const isRepeated = atMs - (last.get(identifyMessage(sign))?.atMs ?? -Infinity) < repetitionMs;
+    last.set(identifyMessage(sign), sign);
     return kind === undefined || isRepeated ? [] : [{ kind, atMs, node, code, cause, by: 'the agent', phases: [] }];
   });
 }
+
+const endsEvents = (sign: LoggedEvent, node: string): boolean =>
+  sign.kind === 'promoted' || (sign.kind === 'streaming' && isSameNode(sign.node, node));

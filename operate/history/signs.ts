@@ -1,11 +1,14 @@
 // The log lines from which the history of a region is read, as data: what each of them shows.
 import type { ClusterLogLine } from '../../lib/pacemaker/cluster-log.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
+import { attributes, type PromotionScore } from '../../meta/attributes.ts';
 
 export type LoggedEvent = { readonly atMs: number } & (
   | { readonly kind: 'promoted' | 'demoted' | 'lost' | 'shut down' | 'in standby' | 'address'; readonly node: string }
   /** What the other nodes log of a node: it is the primary when they join, it is about to stop its server, or it has done so. */
   | { readonly kind: 'found primary' | 'stopping' | 'resigned'; readonly node: string }
+  /** The primary has recorded that the standby on the node streams. */
+  | { readonly kind: 'streaming'; readonly node: string }
   /** The last commit of the former primary that a promoted node has. */
   | { readonly kind: 'last write' }
   /** An operation of PostgreSQL has failed on the node. Only that node logs the reason. */
@@ -35,6 +38,9 @@ type EventLine = ClusterLogLine & {
   readonly node: string;
 };
 type EventReader = (found: readonly string[], line: EventLine, resources: RegionResources) => LoggedEvent | undefined;
+
+/** The agent of the primary withdraws its promotion score just before it stops the server. */
+const scoreWithdrawal: `${PromotionScore} -> ${PromotionScore}` = '1000 -> -INFINITY';
 
 /**
  * Each pattern with the function that reads its match. The first word of each pattern is a fixed text, so that grep can select the lines on
@@ -68,10 +74,14 @@ const eventReaders: readonly (readonly [RegExp, EventReader])[] = [
     ([name, node = '', change = ''], { atMs }, { resource }) =>
       name === resource ? { kind: change.startsWith('PRI') ? 'resigned' : 'found primary', node, atMs } : undefined,
   ],
-  // The agent of the primary withdraws its promotion score just before it stops the server.
   [
-    /^Setting master-(\S+)\[(\S+)\](?: in \S+)?: 1000 -> -INFINITY/,
-    ([name, node = ''], { atMs }, { resource }) => (name === resource ? { kind: 'stopping', node, atMs } : undefined),
+    /^Setting (\S+)-status\[(\S+)\](?: in \S+)?: \S+ -> HS:(?:sync|async|potential)\b/,
+    ([name, node = ''], { atMs }, { resource }) => (name === resource ? { kind: 'streaming', node, atMs } : undefined),
+  ],
+  [
+    new RegExp(String.raw`^Setting (\S+)\[(\S+)\](?: in \S+)?: ${scoreWithdrawal}`),
+    ([name, node = ''], { atMs }, { resource }) =>
+      name === attributes.score.name(resource) ? { kind: 'stopping', node, atMs } : undefined,
   ],
   [
     /^Setting fail-count-(\S+)#([a-z]+)_\d+\[(\S+)\](?: in \S+)?: \S+ -> [1-9I]/,
@@ -124,7 +134,7 @@ export const loggedEventPatterns = [
   'Actions: Fence ',
   "Operation '(reboot|off)' targeting",
   'Setting (standby|shutdown|.*-status|fail-count-.*)\\[',
-  'Setting master-.*: 1000 -> -INF',
+  `Setting ${attributes.score.name('.*')}: ${scoreWithdrawal}`,
   'error output \\[ ((INFO|WARNING|ERROR): |ocf-exit-reason:)\\[[A-Z]',
   'link: host: .* is down',
   'Token has not been received',

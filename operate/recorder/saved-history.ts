@@ -64,8 +64,9 @@ export function selectLines(
   const lastMs = new Map<string, number>();
   const isNeeded = (line: ClusterLogLine): boolean => {
     const [sign] = readLoggedEvents([{ ...line, node: '' }], resources);
-    if (sign?.kind === 'promoted') lastMs.clear();
-    if (sign?.kind !== 'message') return sign !== undefined;
+    if (sign === undefined) return false;
+    if (sign.kind === 'promoted' || sign.kind === 'streaming') lastMs.clear();
+    if (sign.kind !== 'message') return true;
     if (
       !historyCodes.includes(sign.code) ||
       line.atMs - (lastMs.get(identifyMessage(sign)) ?? -Infinity) < repetitionMs

@@ -77,6 +77,7 @@ async function readEntries(region: Monitored, ending: Ending) {
   const { client, wrong } = await playEnding(region, {
     ...ending,
     disrupt: (...words) => ((times.since = new Date().toISOString()), ending.disrupt(...words)),
+    // The suite `endings` judges the length of the gaps.
     judge: () => ((times.until = new Date().toISOString()), []),
   });
   expect(client !== undefined && wrong.length === 0, wrong.join('\n'));
@@ -116,9 +117,9 @@ async function checkHistory(region: Monitored, ending: Ending): Promise<void> {
   expect(Math.abs(difference) <= 0.5, 'the phases do not add up to the gap');
 }
 
-// A full disk leaves pg_wal on a mount, with which no clone is possible. The history takes a second clone of empty data for a repetition.
+// A full disk leaves pg_wal on a mount, with which no clone is possible.
 export const historyCases = endings.map((ending) => ({
   ...monitoredCase(`history: ${ending.name}`, (region) => checkHistory(region, ending)),
   ...(ending.name.includes('disk') ? {} : { parameters: { rejoin: 'rewind,clone' } }),
-  ...(/disk|base backup|emptied/.test(ending.name) ? { ends: 'otherwise' as const } : {}),
+  ...(/disk|base backup/.test(ending.name) ? { ends: 'otherwise' as const } : {}),
 }));

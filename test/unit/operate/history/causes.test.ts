@@ -79,3 +79,14 @@ it('a demotion without a request starts when the server is stopped, too', () => 
   const { phases } = findLastEntry({ kind: 'stopping', node: 'db1', atMs: 8_997_000 }, of('resigned', 8999)) ?? {};
   expect(phases?.[0]).toMatchObject({ phase: 'stopping', atMs: 8_997_000 });
 });
+
+it.each([
+  ['db2', 2],
+  ['db1', 1],
+])('two clones of db2 for one reason, between which %s has streamed, are %d entries', (streaming, count) => {
+  const clone = (atMs: number) => ({ kind: 'message', node: 'db2', code: 'CLONING', text: 'no data', atMs }) as const;
+  const text = `Setting postgresql-status[${streaming}]: HS:alone -> HS:async`;
+  const line = { atMs: 20_000, program: 'pacemaker-attrd', node: 'db1', text };
+  const signs = readLoggedEvents([line], { resource: 'postgresql', vip: undefined }, [clone(0), clone(40_000)]);
+  expect(findHistoryEntries(signs)).toHaveLength(count);
+});
