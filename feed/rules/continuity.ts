@@ -70,7 +70,7 @@ function findSlotLoss({ record, region, slot }: ContinuityFacts): string | undef
   if (record === undefined) return undefined;
   if (record.timeline === 0) return 'a repair has not finished replacing the slot';
   if (record.system !== region.system) return 'the region has another database system than before';
-  if (record.timeline === region.timeline || slot.isCarried) return undefined;
+  if (!isPromotedSince(record, region) || slot.isCarried) return undefined;
   return `the slot is from timeline ${record.timeline}, and the region was promoted since then`;
 }
 

@@ -65,7 +65,7 @@ export type Subscription = {
   /** `off` or `local`: the global server confirms a change to the region before its standbys have it. */
   readonly synchronousCommit: string;
   /** True if the connection string has no keepalives, so that a power loss of the region is noticed only after a minute. */
-  readonly lacksKeepalives?: boolean;
+  readonly lacksKeepalives: boolean;
   /** Undefined until `cfha feed init` has seen the subscription. */
   readonly record: FeedRecord | undefined;
   readonly tables: Readonly<Record<string, TableState>>;

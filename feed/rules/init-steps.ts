@@ -175,7 +175,7 @@ function planConfirmation({ name, synchronousCommit }: Subscription, global: Glo
 
 /** The server appends the options, so the password in the connection string does not leave it. */
 function planKeepalives({ name, lacksKeepalives }: Subscription): readonly PlannedStep[] {
-  if (lacksKeepalives !== true) return [];
+  if (!lacksKeepalives) return [];
   const block = `begin execute (select format('alter subscription %I connection %L', subname, subconninfo || ${quoteLiteral(` ${formatConninfo(failoverOptions)}`)})
  from pg_subscription where subname = ${quoteLiteral(name)} and subdbid = (select oid from pg_database where datname = current_database())); end`;
   const summary = `add keepalives to the connection of ${name}, so that it follows a failover within seconds`;

@@ -38,7 +38,7 @@ export type PublisherFacts = Lineage & {
   readonly tables: readonly string[];
   readonly slot: PublisherSlot | undefined;
   /** True if the region has a slot for the first copy of a table. */
-  readonly hasCopySlot?: boolean;
+  readonly hasCopySlot: boolean;
   readonly walLimitBytes: number | undefined;
   /** The average since the statistics were reset; undefined before PostgreSQL 14. */
   readonly walBytesPerSecond: number | undefined;
@@ -187,7 +187,7 @@ const findGap = (subscriber: SubscriberFacts, publisher: PublisherFacts): FeedGa
 /** A copied table in the state `f` catches up by a slot of its own. Without that slot, its worker fails for ever. */
 function findLostCopy({ tables, errors = 1, record }: SubscriberFacts, publisher: PublisherFacts): FeedGap | undefined {
   const table = Object.keys(tables).find((name) => tables[name] === 'f');
-  const isLost = publisher.hasCopySlot === false && errors > 0 && isPromotedSince(record, publisher);
+  const isLost = !publisher.hasCopySlot && errors > 0 && isPromotedSince(record, publisher);
   return isLost && table !== undefined
     ? { state: 'lost', reason: `the region was promoted during the copy of ${table}` }
     : undefined;

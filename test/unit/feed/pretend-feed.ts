@@ -50,6 +50,7 @@ export const aSubscription: GlobalFacts['subscriptions'][number] = {
   publications: ['miq'],
   failover: undefined,
   synchronousCommit: 'off',
+  lacksKeepalives: false,
   record: undefined,
   tables: { vms: 'r' },
 };

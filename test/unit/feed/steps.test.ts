@@ -62,6 +62,13 @@ describe('a global database with standbys', () => {
   });
 });
 
+it('a subscription that is taken over gets keepalives, and its password stays in the server', () => {
+  const subscriptions = [{ ...aSubscription, lacksKeepalives: true }];
+  const sql = statements(planFeed(aCandidate({ facts: { slots } }), { ...aGlobal, subscriptions }, secrets));
+  expect(sql).toMatch(/subconninfo \|\| .*keepalives/);
+  expect(sql).not.toContain('password');
+});
+
 describe('cfha feed skip', () => {
   it('enables the subscription again after an error too, unless it was paused', () => {
     const [step] = planSkip(10, aSubscription, '0/1530C38');

@@ -21,6 +21,7 @@ const publisher: PublisherFacts = {
   mayMonitor: true,
   tables: ['vms'],
   slot,
+  hasCopySlot: false,
   walLimitBytes: 4e9,
   walBytesPerSecond: 1e6,
   standbys: [{ name: 'db2', address: '10.1.0.12', slot: synced }],
