@@ -75,12 +75,14 @@ function buildStatusUrl(endpoint: string, defaultScheme: string): URL {
 
 /** An endpoint answers within 0.7 s, also if its server hangs. */
 const answerMs = 950;
+/** A host without power is recognised sooner. The longest round trip over land and sea is about 0.35 s. */
+const connectMs = 500;
 
 async function queryEndpoint(
   { href, hostname: host }: URL,
   tls: ClientTls | undefined,
 ): Promise<NodeStatus | SilentEndpoint> {
-  const answer = await sendRequest(href, { timeoutMs: answerMs, tls });
+  const answer = await sendRequest(href, { timeoutMs: answerMs, connectMs, tls });
   if ('problem' in answer) return { host, ...answer };
   return (
     nodeStatusSchema.safeParse(parseJson(answer.text)).data ?? { host, problem: 'the answer is no status of cfha' }

@@ -81,7 +81,8 @@ export const fleetCase: RegionCase = {
       const { code, stdout } = await stage.on('admin', status);
       seconds.push((performance.now() - began) / 1000);
       expect(
-        code === 1 && /^global +healthy.*\ndc1 +healthy.*\ndc2 +healthy.*\ndc3 +NO ANSWER/.test(stdout),
+        code === 1 &&
+          /^global +healthy.*\ndc1 +healthy.*\ndc2 +healthy.*\ndc3 +NO ANSWER.*(within 0.5 s|UNREACH)/.test(stdout),
         `exit code ${code}\n${stdout}`,
       );
     }

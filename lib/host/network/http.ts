@@ -1,6 +1,7 @@
 // Sends one HTTP request, with limits for its whole time and for the size of the answer. Redirects are not followed.
 import { request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
+import { isIP, type Socket } from 'node:net';
 import { cleanLine } from '../foreign-text.ts';
 
 /** The CA of the server, and the client's certificate and key, in PEM form. By default the CAs of Node.js apply. */
@@ -12,6 +13,8 @@ export type ClientTls = {
 
 type HttpRequest = {
   readonly timeoutMs: number;
+  /** A shorter limit for the TCP handshake, which the kernel of a running host completes whatever its load. */
+  readonly connectMs?: number;
   /** The body of a POST; undefined for a GET. */
   readonly json?: string;
   readonly tls?: ClientTls | undefined;
@@ -22,7 +25,7 @@ export type HttpAnswer = { readonly text: string } | { readonly problem: string 
 const maxAnswerChars = 1024 * 1024;
 
 /** Returns the body of an answer with a status of 2xx, or the problem. A problem never has the URL, which may contain a token. */
-export function sendRequest(url: string, { timeoutMs, json, tls }: HttpRequest): Promise<HttpAnswer> {
+export function sendRequest(url: string, { timeoutMs, connectMs, json, tls }: HttpRequest): Promise<HttpAnswer> {
   const signal = AbortSignal.timeout(timeoutMs);
   const post = json === undefined ? {} : { method: 'POST', headers: { 'content-type': 'application/json' } };
   return new Promise<HttpAnswer>((resolve, reject) => {
@@ -32,6 +35,7 @@ export function sendRequest(url: string, { timeoutMs, json, tls }: HttpRequest):
       signal,
       agent: false,
     });
+    if (connectMs !== undefined) request.on('socket', (socket) => limitHandshake(socket, request.host, connectMs));
     request.on('error', reject).end(json);
     request.on('response', (response) => {
       const { statusCode = 0 } = response;
@@ -48,6 +52,23 @@ export function sendRequest(url: string, { timeoutMs, json, tls }: HttpRequest):
     });
   }).catch((error: unknown) => {
     const { message, code = '' } = error as NodeJS.ErrnoException;
-    return { problem: signal.aborted ? `no answer within ${timeoutMs / 1000} s` : cleanLine(message || code, 200) };
+    return { problem: signal.aborted ? describeSilence(timeoutMs) : cleanLine(message || code, 200) };
   });
+}
+
+const describeSilence = (ms: number): string => `no answer within ${ms / 1000} s`;
+
+/** Each address of a name has the whole time. The event loop polls once more before the end, because this process may have been the slow one. */
+function limitHandshake(socket: Socket, host: string, ms: number): void {
+  const endIfSilent = (): void => {
+    if (socket.connecting) socket.destroy(new Error(describeSilence(ms)));
+  };
+  let timer: NodeJS.Timeout | undefined;
+  const restartTimer = (): void => {
+    clearTimeout(timer);
+    timer = setTimeout(() => setImmediate(endIfSilent), ms).unref();
+  };
+  socket.on('connectionAttempt', restartTimer);
+  // Without a name to resolve, the attempt has started already.
+  if (isIP(host) !== 0) restartTimer();
 }
