@@ -1,6 +1,12 @@
 // Starts the HTTP server of the health endpoint, which limits the size and the duration of requests and answers.
 // https://nodejs.org/api/http.html
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import {
+  createServer,
+  type IncomingMessage,
+  type OutgoingHttpHeaders,
+  type Server,
+  type ServerResponse,
+} from 'node:http';
 import { createServer as createHttpsServer } from 'node:https';
 import type { Socket } from 'node:net';
 import { hostname } from 'node:os';
@@ -41,21 +47,14 @@ export function createHealthServer(
   server.on('request', (request, response) => {
     const { socket } = request;
     connections.begin(socket);
-    const deadline = setTimeout(() => socket.destroy(), answerTimeoutMs);
-    response.once('close', () => {
-      clearTimeout(deadline);
-      connections.end(socket);
-    });
     limitBody(request);
-    answerRequest(request, find).then(
-      (answer) => sendAnswer(request, response, answer),
-      // After an internal error the status is 503, so that a load balancer sends no clients.
-      (bug: unknown) =>
-        sendAnswer(
-          request,
-          response,
-          formatJsonAnswer({ status: 503, body: { ok: false, reason: 'BUG', says: cleanLine(String(bug)) } }),
-        ),
+    const send = (answer: TextAnswer): void => {
+      sendAnswer(request, response, answer);
+      limitDelivery(socket, response, connections.end);
+    };
+    // After an internal error the status is 503, so that a load balancer sends no clients.
+    answerRequest(request, find).then(send, (bug: unknown) =>
+      send(formatJsonAnswer({ status: 503, body: { ok: false, reason: 'BUG', says: cleanLine(String(bug)) } })),
     );
   });
   server.on('clientError', refuseRequest);
@@ -71,8 +70,19 @@ function createEncryptedServer(identity: TlsIdentity): Server {
   );
 }
 
+/** Calls `done` when the answer has left this process, and closes the connection if that takes too long. Most answers leave at once. */
+function limitDelivery(socket: Socket, response: ServerResponse, done: (socket: Socket) => void): void {
+  if (response.writableLength === 0) return done(socket);
+  const deadline = setTimeout(() => socket.destroy(), answerTimeoutMs);
+  response.once('close', () => {
+    clearTimeout(deadline);
+    done(socket);
+  });
+}
+
 /** Discards the body of a request, and closes the connection if it is too long. */
 function limitBody(request: IncomingMessage): void {
+  if (!request.rawHeaders.some((name) => /^(content-length|transfer-encoding)$/i.test(name))) return;
   let bytes = 0;
   request.on('data', (data: Buffer) => {
     bytes += data.length;
@@ -80,10 +90,21 @@ function limitBody(request: IncomingMessage): void {
   });
 }
 
-type TextAnswer = { readonly status: number; readonly text: string; readonly type: string };
+type TextAnswer = { readonly status: number; readonly text: string; readonly headers: OutgoingHttpHeaders };
+
+const allowHeader = { allow: allowedMethods.join(', ') };
+
+function formatTextAnswer(status: number, text: string, type: string): TextAnswer {
+  const headers = {
+    'content-type': type,
+    'cache-control': 'no-store',
+    'content-length': String(Buffer.byteLength(text)),
+  };
+  return { status, text, headers: status === 405 ? { ...headers, ...allowHeader } : headers };
+}
 
 function formatJsonAnswer({ status, body }: HealthAnswer): TextAnswer {
-  return { status, text: `${JSON.stringify(body)}\n`, type: 'application/json' };
+  return formatTextAnswer(status, `${JSON.stringify(body)}\n`, 'application/json');
 }
 
 async function answerRequest(
@@ -110,7 +131,7 @@ function formatAnswer(question: HealthQuestion, finding: HealthFinding, socket: 
   const { timelines = [], events = [] } = finding.record ?? {};
   switch (question.asks) {
     case 'metrics':
-      return { status: 200, text: formatMetrics(finding), type: metricsContentType };
+      return formatTextAnswer(200, formatMetrics(finding), metricsContentType);
     case 'status':
       return formatJsonAnswer({ status: 200, body: describeNodeStatus(finding, own.host) });
     case 'history':
@@ -126,14 +147,8 @@ function formatAnswer(question: HealthQuestion, finding: HealthFinding, socket: 
 function sendAnswer(
   { method = '' }: IncomingMessage,
   response: ServerResponse,
-  { status, text, type }: TextAnswer,
+  { status, text, headers }: TextAnswer,
 ): void {
-  const hasBody = method !== 'HEAD' && method !== 'OPTIONS';
-  response.writeHead(status, {
-    'content-type': type,
-    'cache-control': 'no-store',
-    'content-length': method === 'OPTIONS' ? 0 : Buffer.byteLength(text),
-    ...(method === 'OPTIONS' || status === 405 ? { allow: allowedMethods.join(', ') } : {}),
-  });
-  response.end(hasBody ? text : undefined);
+  response.writeHead(status, method === 'OPTIONS' ? { ...headers, 'content-length': '0', ...allowHeader } : headers);
+  response.end(method === 'HEAD' || method === 'OPTIONS' ? undefined : text);
 }
