@@ -14,8 +14,11 @@ import { bin, data, pcs, rebootBoth, shell, sql, stopNode, waitUntilStreaming, w
 
 const switchovers = 10;
 
-/** The switchover must prove that nothing is lost, and the former primary must stream within 10 s. */
-async function switchOver(stage: Stage): Promise<void> {
+/** The seconds until the former primary streamed, in the last series of switchovers. */
+const returnSeconds: number[] = [];
+
+/** The switchover must prove that nothing is lost. Returns the seconds until the former primary streams. */
+async function switchOver(stage: Stage): Promise<number> {
   const [from = ''] = (await stage.look())?.promoted ?? [];
   const to = stage.otherThan(from);
   const start = performance.now();
@@ -23,8 +26,8 @@ async function switchOver(stage: Stage): Promise<void> {
   const seconds = (performance.now() - start) / 1000;
   stage.say(`${from} → ${to}: the former primary streams after ${seconds.toFixed(1)} s`);
   expect(said.includes(losslessProof), `no proof:\n${said}`);
-  expect(seconds <= 10, `the former primary streams only after ${seconds.toFixed(1)} s`);
   await untilMoreRows(stage, to, 50);
+  return seconds;
 }
 
 const orderly: readonly Ending[] = [
@@ -39,7 +42,7 @@ const orderly: readonly Ending[] = [
     name: `cfha switchover, ${switchovers} times`,
     core: false,
     disrupt: async (stage) => {
-      for (let n = 0; n < switchovers; n++) await switchOver(stage);
+      for (let n = 0; n < switchovers; n++) returnSeconds[n] = await switchOver(stage);
     },
     judge: ({ gaps }) => {
       // Only the longest gaps are those of the switchovers.
@@ -48,7 +51,11 @@ const orderly: readonly Ending[] = [
         .toSorted((a, b) => b - a)
         .slice(0, switchovers);
       const typical = median(longest);
-      return typical <= 2 ? [] : [`the median gap is ${typical.toFixed(1)} s, more than 2`];
+      const slowest = Math.max(...returnSeconds);
+      return [
+        ...(typical <= 2 ? [] : [`the median gap is ${typical.toFixed(1)} s, more than 2`]),
+        ...(slowest <= 10 ? [] : [`a former primary streamed only after ${slowest.toFixed(1)} s, more than 10`]),
+      ];
     },
   },
   {
