@@ -173,6 +173,10 @@ export const statusWarnings = {
     'the command or the URL of `monitoring.events` does not accept an event, so later events wait',
     'Repair the receiver; `journalctl -t cfha-status` has its error. `systemctl restart cfha-status` tries again at once.',
   ],
+  NODE_REPORTS: [
+    'another node has found a problem that is visible only there, such as a failing archive on the primary',
+    'Run `cfha status` on that node, which has the details and the remedy.',
+  ],
   ENDPOINT_SILENT: [
     'the endpoint of a node does not answer: the node is off, `cfha serve` does not run, ssh fails, or the host was not named',
     'Run `systemctl status cfha-serve` on that node.',

@@ -4,6 +4,8 @@ import { UnreadableAnswer, type Exec } from '../lib/host/processes/exec.ts';
 import { spawnExec } from '../lib/host/processes/spawn.ts';
 import { fenceHistoryArgv, readFenceHistory } from '../lib/pacemaker/fence-history.ts';
 import { checkSwapSpace } from '../lib/postgres/data/data-directory.ts';
+import { readLocalName } from '../lib/pacemaker/attributes.ts';
+import { addNodeReports } from './observation/node-reports.ts';
 import { readOwnServer } from './observation/own-server.ts';
 import { readFenceProof } from './recorder/fence-proof.ts';
 import { formatStatus } from './status/status-text.ts';
@@ -30,7 +32,8 @@ export async function statusCommand(
   const exec = spawnExec();
   try {
     const view = await readRegion(exec, resource);
-    const facts = await collectStatusFacts(view, exec);
+    const [own, node] = await Promise.all([collectStatusFacts(view, exec), readLocalName(exec)]);
+    const facts = addNodeReports(view, own, node);
     const status = judgeRegion(view, facts);
     out(json ? `${formatStatusJson(view, facts, status)}\n` : formatStatus(status));
     return selectExitCode(status);

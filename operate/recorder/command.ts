@@ -5,7 +5,7 @@ import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { isDirectory, readText, replaceFile } from '../../lib/host/files/disk.ts';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { getOwnIdentity } from '../../lib/host/identity.ts';
-import { UnreadableAnswer, type Exec } from '../../lib/host/processes/exec.ts';
+import { UnreadableAnswer, type Argv, type Exec } from '../../lib/host/processes/exec.ts';
 import { waitForStopSignal } from '../../lib/host/processes/signals.ts';
 import { spawnExec } from '../../lib/host/processes/spawn.ts';
 import { repeatTask } from '../../lib/host/task-loop.ts';
@@ -25,6 +25,7 @@ import type { Warning } from '../../meta/status-problems.ts';
 import { queryCib } from '../command-run.ts';
 import type { HistoryEntry } from '../history/entries.ts';
 import { describeEntry } from '../history/report.ts';
+import { planReport, publishReportArgv } from '../observation/node-reports.ts';
 import { collectStatusFacts } from '../status.ts';
 import type { EventFacts } from './events.ts';
 import { createFenceProver, listPowerQueries } from './fence-proof.ts';
@@ -37,6 +38,8 @@ import { judgeRegion } from '../status/region-status.ts';
 const intervalMs = 5000;
 /** During a failover the status changes faster. */
 const changeIntervalMs = 1000;
+/** The time limit for a write of the report. The next turn repeats a failed one. */
+const reportMs = 2000;
 const hourMs = 3_600_000;
 const maxRecordedEvents = 50;
 
@@ -44,6 +47,8 @@ type Observation = HistorySource & {
   readonly cib: Cib;
   readonly region: RegionRecord;
   readonly warnings: readonly Warning[];
+  /** The command that updates this node's report to the others; undefined if the report is current. */
+  readonly report: Argv | undefined;
 };
 
 /** What the tasks share. */
@@ -68,6 +73,8 @@ export async function recordStatusCommand(resource: string | undefined, { out, e
     findings.present = await observeRegion(resource, exec);
     writeRecord(findings, at);
     outbox.collect(listEventFacts(findings), readCorosync()?.name ?? '');
+    const argv = 'report' in findings.present ? findings.present.report : undefined;
+    if (argv !== undefined) await exec({ argv, timeoutMs: reportMs });
   };
   const stopped = new AbortController();
   const repeat = (task: () => Promise<void>, selectPause = () => intervalMs) =>
@@ -84,6 +91,7 @@ export async function recordStatusCommand(resource: string | undefined, { out, e
     ),
     waitForStopSignal().then(() => stopped.abort()),
   ]);
+  if ('node' in findings.present) await exec({ argv: publishReportArgv(findings.present.node), timeoutMs: reportMs });
   return 0;
 }
 
@@ -98,7 +106,8 @@ async function observeRegion(resource: string | undefined, exec: Exec): Promise<
     const view = buildRegionView(cib, resource, timeOfDayMs());
     const [facts, node] = await Promise.all([collectStatusFacts(view, exec), readLocalName(exec)]);
     const region = buildRegionRecord(view, facts, { node, corosync: readCorosync() });
-    return { cib, view, node, region, state: facts.state, warnings: judgeRegion(view, facts).warnings };
+    const { warnings } = judgeRegion(view, facts);
+    return { cib, view, node, region, state: facts.state, warnings, report: planReport(view, facts, node) };
   } catch (error) {
     if (!(error instanceof UnreadableAnswer)) throw error;
     return { problem: error.message };

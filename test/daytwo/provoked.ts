@@ -23,6 +23,11 @@ async function expectCommands(
       (found) => found.code === wanted && found.stdout.includes(text),
     );
   await expectOutput(node, ['cfha', 'status', '--json'], [exit, `"${code}"`]);
+  await untilFits(
+    'the status on the other node is not green',
+    () => region.on(region.otherThan(node), ['cfha', 'status']),
+    (found) => found.code !== 0,
+  );
   await expectOutput(node, ['cfha', 'check', check[0]], [check[1], '']);
   await expectOutput('admin', [region.cfha, 'diagnose', region.region.path, '--json'], [1, `"${diagnosis}"`]);
 }

@@ -1,0 +1,51 @@
+// Some problems are visible only on one node, such as a failing archive on the primary. The recorder of that node publishes their codes
+// in a node attribute, so that `cfha status` is not green on the other nodes. Pure.
+import type { Argv } from '../../lib/host/processes/exec.ts';
+import { writeAttributeArgv } from '../../lib/pacemaker/attributes.ts';
+import { findNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import { isSameNode } from '../../lib/pacemaker/node-name.ts';
+import type { Warning } from '../../meta/status-problems.ts';
+import { judgeRegion, type FactsOutsideCib, type RegionStatus } from '../status/region-status.ts';
+
+const reportAttribute = 'cfha-reports';
+
+const listCodes = ({ notWritable, problems, warnings }: RegionStatus): readonly string[] => [
+  ...new Set([notWritable ?? [], [...problems, ...warnings].map(({ code }) => code)].flat()),
+];
+
+/** Returns the command that publishes the codes of a node; without codes it deletes the attribute. */
+export function publishReportArgv(node: string, codes = ''): Argv {
+  return writeAttributeArgv({
+    node,
+    name: reportAttribute,
+    lifetime: 'reboot',
+    value: codes === '' ? undefined : codes,
+  });
+}
+
+/** Returns the command that updates the report of this node; undefined if it is current, or during a failover, which a write would delay. */
+export function planReport(view: View, facts: FactsOutsideCib, node: string): Argv | undefined {
+  const status = judgeRegion(view, facts);
+  const { fencing, servers, now } = facts;
+  const silent = Object.fromEntries(Object.entries(facts.silent ?? {}).filter(([name]) => !isSameNode(name, node)));
+  const visible = listCodes(judgeRegion(view, { local: undefined, fencing, silent, servers, now }));
+  const codes = listCodes(status)
+    .filter((code) => !visible.includes(code))
+    .join(' ');
+  const own = findNode(view, node);
+  if (own === undefined || status.change !== undefined) return undefined;
+  return codes === (own.attributes[reportAttribute] ?? '') ? undefined : publishReportArgv(node, codes);
+}
+
+/** Returns the facts with a warning for each other node that reports a code which this node does not find. */
+export function addNodeReports(view: View, facts: FactsOutsideCib, ownNode: string): FactsOutsideCib {
+  const known = listCodes(judgeRegion(view, facts));
+  const reports = view.nodes.flatMap(({ name: node, online, attributes }): Warning | [] => {
+    const published = attributes[reportAttribute]?.match(/[A-Z_]{1,40}/g) ?? [];
+    const codes = published.filter((code) => !known.includes(code)).slice(0, 10);
+    return online && codes.length > 0 && !isSameNode(node, ownNode)
+      ? { code: 'NODE_REPORTS', node, says: `${node} reports ${codes.join(', ')}`, todo: `cfha status, on ${node}` }
+      : [];
+  });
+  return { ...facts, warnings: [...(facts.warnings ?? []), ...reports] };
+}
