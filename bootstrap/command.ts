@@ -18,6 +18,7 @@ export type BootstrapOptions = {
   readonly json: boolean;
   readonly accept: readonly string[];
   readonly adoption?: Adoption;
+  readonly replace?: string | undefined;
 };
 
 /** The process that runs the command: its output, its identity, and whether an administrator interrupted it. */
@@ -30,7 +31,7 @@ export type BootstrapTerminal = Pick<PrinterOutput, 'out' | 'err'> & {
 
 /** Reads the region file, builds or compares the region, and returns the exit code. */
 export async function bootstrapCommand(
-  { file, plan, check, restart, switchover = false, removeForeign, json, accept, adoption }: BootstrapOptions,
+  { file, plan, check, restart, switchover = false, removeForeign, json, accept, adoption, replace }: BootstrapOptions,
   terminal: BootstrapTerminal,
 ): Promise<ExitCode> {
   const printer = createPrinter({ ...terminal, json });
@@ -49,6 +50,7 @@ export async function bootstrapCommand(
     switchover,
     removeForeign,
     adoption,
+    replaced: replace,
     administrator: `${userInfo().username} on ${hostname()}, process ${terminal.pid}, since ${new Date().toISOString()}`,
     acceptedCodes: accept,
     executable: path === undefined ? undefined : await fingerprintFile(path),

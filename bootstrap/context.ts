@@ -71,6 +71,8 @@ export type RegionContext = {
   readonly switchover?: boolean | undefined;
   /** `adopt`: bootstrap takes over a running cluster that it has not built. `release`: it restores that cluster's configuration. */
   readonly adoption?: Adoption | undefined;
+  /** The node whose machine is new (--replace). `layout.first` is then another node. */
+  readonly replaced?: string | undefined;
   /** The settings of `cfha wal`, and the systemd service and timer that prune the WAL archive. */
   readonly archiveFiles: readonly WantedFile[];
   /** The settings of the recorder; none without `monitoring` in the region file. */
@@ -81,7 +83,7 @@ export type RegionContext = {
 
 type ContextParts = Pick<
   RegionContext,
-  'spec' | 'layout' | 'passwords' | 'dialect' | 'executable' | 'removeForeign' | 'switchover' | 'adoption'
+  'spec' | 'layout' | 'passwords' | 'dialect' | 'executable' | 'removeForeign' | 'switchover' | 'adoption' | 'replaced'
 > & {
   readonly certificates?: Certificates;
 };

@@ -19,6 +19,8 @@ export type BootstrapRequest = {
   readonly removeForeign: boolean;
   /** Whether the run adopts a running cluster, or releases it (`cfha adopt`); undefined for `cfha bootstrap`. */
   readonly adoption: Adoption | undefined;
+  /** The node whose machine is new (--replace). */
+  readonly replaced: string | undefined;
   /** Who runs this bootstrap. A second run prints this text in the message HOST_LOCKED. */
   readonly administrator: string;
   /** Codes of the preflight warnings that the administrator accepts. */

@@ -1,6 +1,6 @@
 // cfha bootstrap: read the region file, survey the nodes, run the preflight, then print the plan or reach the goals.
 import type { BootstrapRequest, BootstrapRunContext } from './request.ts';
-import { selectUsableHosts, buildContextFromSurveys } from './preflight/usable-hosts.ts';
+import { selectUsableHosts, buildContextFromSurveys, listSurvivorsFirst } from './preflight/usable-hosts.ts';
 import { issueCertificates } from './certificates/authority.ts';
 import { listCertificateFiles, type RegionContext } from './context.ts';
 import { measureSchedulingDelays, testSettings, readClocks, probeNodes, testPorts } from './look/preflight-scripts.ts';
@@ -23,6 +23,7 @@ import { connectHosts, type Hosts } from './hosts/connections.ts';
 import { surveyAndInstall } from './apply/package-installation.ts';
 import { lockNodes } from './hosts/nodes-lock.ts';
 import { selectServerVersion } from './inventory/node-layout.ts';
+import { isRegionCluster } from './plan/goals/cluster.ts';
 import { listGoals } from './plan/plan.ts';
 import { isRegionBuilt, regionFindings, type PreflightInput } from './preflight/preflight.ts';
 import { reachGoals } from './apply/goal-loop.ts';
@@ -39,13 +40,12 @@ export async function bootstrapRegion(request: BootstrapRequest): Promise<ExitCo
     request.printer.problems(request.file.name, read.problems);
     return 2;
   }
-  const unknown = request.acceptedCodes.filter((code) => !isAcceptable(code));
-  if (unknown.length > 0) {
-    const expected = 'the code of a warning (docs/messages.md)';
-    request.printer.problems(
-      request.file.name,
-      unknown.map((given) => ({ path: '--accept', given, expected })),
-    );
+  const problems = findOptionProblems(
+    request,
+    read.spec.nodes.map(({ name }) => name),
+  );
+  if (problems.length > 0) {
+    request.printer.problems(request.file.name, problems);
     return 2;
   }
   const hosts = connectHosts(read.spec, request.file.folder);
@@ -54,6 +54,17 @@ export async function bootstrapRegion(request: BootstrapRequest): Promise<ExitCo
   } finally {
     await hosts.close();
   }
+}
+
+function findOptionProblems({ acceptedCodes, replaced }: BootstrapRequest, nodes: readonly string[]) {
+  return [
+    ...acceptedCodes
+      .filter((code) => !isAcceptable(code))
+      .map((given) => ({ path: '--accept', given, expected: 'the code of a warning (docs/messages.md)' })),
+    ...(replaced === undefined || nodes.includes(replaced)
+      ? []
+      : [{ path: '--replace', given: replaced, expected: `one of ${nodes.join(', ')}` }]),
+  ];
 }
 
 async function surveyAndRun(
@@ -84,6 +95,7 @@ async function surveyAndRun(
       removeForeign: request.removeForeign,
       switchover: request.switchover,
       adoption: request.adoption,
+      replaced: request.replaced,
     },
     usable,
   );
@@ -104,7 +116,7 @@ async function surveyAndRun(
       stopping: request.shouldStop,
       mayRestart: request.mayRestart || request.switchover,
     },
-    usable.map((s) => s.host),
+    listSurvivorsFirst(context).flatMap(({ name }) => (usable.some(({ host }) => host === name) ? name : [])),
   );
   try {
     return await runPreflight({ request, locateKey, certificates, context, hosts, world, log }, findings);
@@ -188,7 +200,7 @@ async function collectFindings(
     mode === 'check'
       ? none
       : isRegionBuilt(context, facts)
-        ? await probeAdoptedNodes(context, hosts, names)
+        ? await probeRunningCluster(context, hosts, facts)
         : await probeAndCheckPorts(context, hosts, facts);
   return [
     ...clockFindings(offsets),
@@ -205,13 +217,23 @@ async function collectFindings(
   ];
 }
 
-/** Tests the fence devices of a running cluster before `cfha adopt` changes their options. A region has been tested when it was built. */
-async function probeAdoptedNodes(
+/** A region has been tested when it was built. So this tests only the fence devices that `cfha adopt` changes, and a new machine. */
+async function probeRunningCluster(
   context: RegionContext,
   hosts: Hosts,
-  names: readonly string[],
+  facts: Facts,
 ): Promise<Pick<PreflightInput, 'probes' | 'ports'>> {
-  return { probes: context.adoption === 'adopt' ? await probeNodes(context, hosts, names) : {}, ports: {} };
+  const { adoption, replaced = '' } = context;
+  if (adoption === 'adopt') return { probes: await probeNodes(context, hosts, Object.keys(facts.hosts)), ports: {} };
+  const machine = facts.hosts[replaced];
+  if (machine === undefined || isRegionCluster(context, machine.corosync)) return { probes: {}, ports: {} };
+  const { probes, ports } = await probeAndCheckPorts(context, hosts, facts);
+  // The Corosync of a remaining node does not answer the test.
+  const inbound = Object.entries(ports).map(
+    ([from, all]) =>
+      [from, all === undefined || 'untried' in all ? all : all.filter(({ to }) => to === replaced)] as const,
+  );
+  return { probes, ports: Object.fromEntries(inbound) };
 }
 
 async function probeAndCheckPorts(

@@ -76,7 +76,7 @@ export function createActions({
   return {
     act: async (command) => {
       const startedMs = performance.now();
-      const result = await hosts.run(command.on, commandInput(command));
+      const result = await runCommand(hosts, command);
       const seconds = (performance.now() - startedMs) / 1000;
       const failed = result.code === 0 ? undefined : maskSecrets(summarizeError(result), secrets);
       log.write('command', {
@@ -101,8 +101,15 @@ export function createActions({
   };
 }
 
-function commandInput({ run: argv, input, inputFile }: Command) {
-  return { argv, ...(input === undefined ? {} : { input }), ...(inputFile === undefined ? {} : { inputFile }) };
+async function runCommand(hosts: Hosts, { on, run: argv, input, inputFile, inputFrom }: Command): Promise<Result> {
+  if (inputFrom === undefined)
+    return hosts.run(on, {
+      argv,
+      ...(input === undefined ? {} : { input }),
+      ...(inputFile === undefined ? {} : { inputFile }),
+    });
+  const source = await hosts.run(inputFrom.on, { argv: inputFrom.run });
+  return source.code === 0 ? hosts.run(on, { argv, input: source.stdout }) : { ...source, stdout: '' };
 }
 
 /** Returns the last six lines of a program's error output. Fewer would lack the cause: pcs prints advice after it. */

@@ -1,4 +1,5 @@
 // The facts that bootstrap collects about each node: files, units, data directory, PostgreSQL, cluster.
+import { isLoopback } from '../../lib/host/network/address.ts';
 import type { Cluster } from '../../lib/pacemaker/cib/state.ts';
 import type { CorosyncConf } from '../../lib/pacemaker/corosync-conf.ts';
 import type { OperationTime } from '../../lib/pacemaker/cib/operations.ts';
@@ -147,7 +148,13 @@ export function getHostFacts(facts: Facts, name: string): HostFacts {
   return host;
 }
 
-/** Returns state and configuration of the cluster, from the first node whose Pacemaker answers; undefined if none does. */
+/** Whether corosync.conf is the default that Debian's package installs: a cluster "debian" with one node. */
+export function isDefaultCluster(found: CorosyncFacts | undefined): boolean {
+  return found?.name === 'debian' && found.nodes.every(({ address }) => isLoopback(address));
+}
+
+/** Returns state and configuration of the cluster, from the first node whose Pacemaker answers; undefined if none does. A default cluster does not count. */
 export function findClusterFacts(facts: Facts): HostFacts['cluster'] {
-  return Object.values(facts.hosts).find((host) => host.cluster !== undefined)?.cluster;
+  return Object.values(facts.hosts).find((host) => host.cluster !== undefined && !isDefaultCluster(host.corosync))
+    ?.cluster;
 }

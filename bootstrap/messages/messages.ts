@@ -87,9 +87,17 @@ export const preflightErrors = {
     `PostgreSQL of this cluster is the resource ${r.found}, not ${r.wanted}`,
     `Set cluster.resources.postgresql to ${r.found} in the region file. Two resources for the same data would stop each other’s server.`,
   ],
-  CLUSTER_INCOMPLETE: (_: HostDetails): MessageText => [
+  REPLACED_IS_MEMBER: (r: HostDetails): MessageText => [
+    'this node is a member of the running cluster, so it is not replaced',
+    `If only its data are lost, run cfha rejoin ${r.host} --clone on a node. If the former machine still runs, switch it off.`,
+  ],
+  REPLACED_WITHOUT_PRIMARY: (_: HostDetails): MessageText => [
+    'no other node is the primary, so this machine cannot get its data',
+    'Run cfha status on a remaining node, and follow its remedy. A node that starts alone needs pcs quorum unblock.',
+  ],
+  CLUSTER_INCOMPLETE: (r: HostDetails): MessageText => [
     'this host is not a member of the region, which already runs',
-    'cfha bootstrap only builds new regions. Add the node with pcs cluster node add, or find out why its corosync.conf is missing.',
+    `If this machine replaces a lost one, add --replace ${r.host}. Otherwise find out why its corosync.conf is missing.`,
   ],
   HOST_FOREIGN_DATA: (r: HostDetails & { data: string }): MessageText => [
     `${r.data} contains files that cfha bootstrap did not create`,
@@ -105,7 +113,7 @@ export const preflightErrors = {
   ],
   HOST_DATA_MISSING: (r: HostDetails & { data: string }): MessageText => [
     `${r.data} contains no instance, although the region has been built before`,
-    'cfha bootstrap does not create an empty one. Restore the data, or copy them from another node (pg_basebackup).',
+    `Check the mounts. To copy the primary’s data, add --replace ${r.host} for a new machine, or run cfha rejoin ${r.host} --clone for a member.`,
   ],
   VIP_USED: (r: HostDetails & { address: string }): MessageText => [
     `another host already answers at ${r.address}`,

@@ -15,14 +15,14 @@ import { secondRingPresent, quorumDevicePresent } from './goals/quorum.ts';
 import * as provision from './goals/storage-and-routes.ts';
 import * as server from './goals/server.ts';
 import { regionHealthy } from './goals/region.ts';
+import { replacementCloned, replacementJoined } from './goals/replacement.ts';
 import { monitoringRunning } from './goals/monitoring.ts';
 import { jobsInstalled } from './goals/jobs.ts';
 
 /** Returns all goals of a region, in the order in which bootstrap reaches them. */
 export function listGoals(context: RegionContext): Goal[] {
   if (context.adoption === 'release') return [agentReleased(context), regionHealthy(context)];
-  // Adopted servers have their data, so no goal may create or copy an instance. The first goal is `adopt/roles`.
-  const unlessAdopted = (goal: (context: RegionContext) => Goal) => (context.adoption === undefined ? [goal] : []);
+  const { instance, copies, handover, membership, configured } = selectOriginGoals(context);
   const goals = [
     nodes.executableInstalled,
     nodes.namesResolved,
@@ -36,18 +36,17 @@ export function listGoals(context: RegionContext): Goal[] {
     provision.routesPresent,
     provision.archiveMounted,
     archivePrepared,
-    ...unlessAdopted(instanceInitialised),
+    ...instance,
     archiveReady,
-    ...unlessAdopted(postgres.standbysCloned),
+    ...copies,
     server.settingsWritten,
     accessWritten,
     server.logRotated,
-    postgres.serversManagedByCluster,
+    ...handover,
     provision.dataLabelled,
     nodes.pcsdRunning,
     cluster.defaultClusterRemoved,
-    cluster.nodesAuthenticated,
-    cluster.clusterCreated,
+    ...membership,
     cluster.clusterStarted,
     cluster.clusterEnabled,
     cluster.nodesOnline,
@@ -55,13 +54,44 @@ export function listGoals(context: RegionContext): Goal[] {
     secondRingPresent,
     quorumDevicePresent,
     agentAdopted,
-    configuration.resourcesConfigured,
+    ...configured,
     configuration.resourceParametersSet,
     regionHealthy,
-    ...unlessAdopted(databasesPresent),
+    ...(context.adoption === undefined ? [databasesPresent] : []),
     server.settingsInForce,
     monitoringRunning,
     jobsInstalled,
   ];
   return goals.flatMap((goal) => goal(context));
+}
+
+type OriginGoals = Record<
+  'instance' | 'copies' | 'handover' | 'membership' | 'configured',
+  readonly ((context: RegionContext) => Goal)[]
+>;
+
+/** Returns the goals that depend on what exists already: nothing, a cluster to adopt, or a region that has lost a node. */
+function selectOriginGoals({ adoption, replaced }: RegionContext): OriginGoals {
+  const goals: OriginGoals = {
+    instance: [instanceInitialised],
+    copies: [postgres.standbysCloned],
+    handover: [postgres.serversManagedByCluster],
+    membership: [cluster.nodesAuthenticated, cluster.clusterCreated],
+    configured: [configuration.resourcesConfigured],
+  };
+  // Adopted servers have their data, so no goal may create or copy an instance.
+  if (adoption !== undefined) return { ...goals, instance: [], copies: [] };
+  if (replaced === undefined) return goals;
+  // The region serves clients, so no goal may start or stop a server. The fence device must have the new machine before that joins.
+  return {
+    instance: [],
+    copies: [(context) => replacementCloned(context, replaced)],
+    handover: [],
+    membership: [
+      configuration.resourcesConfigured,
+      (context) => replacementJoined(context, replaced),
+      cluster.nodesAuthenticated,
+    ],
+    configured: [],
+  };
 }

@@ -11,6 +11,7 @@ import {
   clusterFindings,
   configurationFindings,
 } from './findings/cluster.ts';
+import { replacementFindings } from './findings/replacement.ts';
 import { databaseFindings } from './findings/databases.ts';
 import { dataFindings, spaceFindings } from './findings/data.ts';
 import { nameFindings, portFindings, probeFindings } from './findings/network.ts';
@@ -33,6 +34,8 @@ export type PreflightInput = {
 /** Returns the findings about the nodes, their data, the cluster and the network. */
 export function regionFindings(context: RegionContext, { facts, probes, ports }: PreflightInput): Message[] {
   const inUse = isRegionBuilt(context, facts);
+  const isInUse = (host: string): boolean => inUse && host !== context.replaced;
+  const isEmptyReplacement = (host: string, { data }: HostFacts): boolean => !isInUse(host) && data.state !== 'ours';
   const hosts = Object.entries(facts.hosts);
   const manual = context.adoption === undefined ? manualClusterFindings(context, facts) : [];
   const foreign = manual.length > 0 ? manual : resourceIdFindings(context, facts);
@@ -40,8 +43,8 @@ export function regionFindings(context: RegionContext, { facts, probes, ports }:
   return [
     ...hosts.flatMap(([host, found]) => [
       ...nameFindings(context.spec, host, found),
-      ...clusterFindings(context, host, { found, inUse }),
-      ...dataFindings(context, host, { found, inUse, facts }),
+      ...clusterFindings(context, host, { found, inUse: isInUse(host) }),
+      ...dataFindings(context, host, { found, inUse: isInUse(host), facts }),
       ...provisionFindings(context, host, found),
       ...databaseFindings(context, host, found),
     ]),
@@ -53,13 +56,14 @@ export function regionFindings(context: RegionContext, { facts, probes, ports }:
         ...updateFindings(context, host, probe),
         ...(found.data.state === 'ours' ? [] : sourceFindings(context, host, probe?.source)),
         // The free space is not checked before bootstrap has created and mounted the storage.
-        ...(probe === undefined || inUse || isStorageUnmounted(found)
+        ...(probe === undefined || isStorageUnmounted(found) || (inUse && !isEmptyReplacement(host, found))
           ? []
           : spaceFindings(context.spec, host, probe.space)),
         // With `firewall` in the region file, bootstrap opens the ports after the preflight.
         ...(context.spec.firewall === undefined ? portCheckFindings(host, ports[host]) : []),
       ];
     }),
+    ...replacementFindings(context, facts),
     ...adoptionFindings(context, facts, inUse),
     ...accessFindings(context, facts),
     ...(inUse ? [...configurationFindings(context, facts), ...timeoutFindings(context, facts)] : []),

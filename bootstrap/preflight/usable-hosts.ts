@@ -28,6 +28,7 @@ type ContextRequest = {
   readonly switchover?: boolean;
   readonly removeForeign?: boolean;
   readonly adoption?: Adoption | undefined;
+  readonly replaced?: string | undefined;
 };
 
 /** Returns the region's context, or the message NO_SERVER if the hosts have no common version of PostgreSQL. */
@@ -35,9 +36,14 @@ export function buildContextFromSurveys(
   { executable, ...given }: ContextRequest,
   usable: UsableHosts,
 ): RegionContext | Message {
-  const installed = findInstalledSoftware(given.spec, usable);
+  const installed = findInstalledSoftware({ ...given.spec, nodes: listSurvivorsFirst(given) }, usable);
   if ('code' in installed) return installed;
   return buildRegionContext({ ...given, ...installed, executable: executable ?? { path: '', bytes: 0, sha256: '' } });
+}
+
+/** Returns the nodes with the replaced one last. The first node answers and acts for the whole cluster, which a new machine cannot. */
+export function listSurvivorsFirst({ spec, replaced }: Pick<RegionContext, 'spec' | 'replaced'>): RegionSpec['nodes'] {
+  return spec.nodes.toSorted((a, b) => Number(a.name === replaced) - Number(b.name === replaced));
 }
 
 /** Returns PostgreSQL's directories and the syntax of pcs on the hosts, or the message NO_SERVER. */

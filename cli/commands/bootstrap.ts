@@ -32,11 +32,17 @@ export function addBootstrap(program: Argv, { terminal, exitWith }: CommandConte
           describe:
             'Remove settings and lines of pg_hba.conf that are not from the region file; a copy of each file stays',
         })
+        .option('replace', {
+          type: 'string',
+          requiresArg: true,
+          describe: 'A lost node whose name and address a new machine has: copy the data to it, and let it join',
+        })
         .option('accept', planOptions.accept)
         .option('json', planOptions.json)
         .example('$0 bootstrap region.yaml --plan', 'see the steps')
         .example('$0 bootstrap region.yaml', 'build the region; after an interruption, run the command again')
         .example('$0 bootstrap region.yaml --check', 'compare a running region with its file')
+        .example('$0 bootstrap region.yaml --replace db2', 'db2 is lost for good, and a new machine takes its place')
         .epilogue(
           formatExitCodes({
             0: 'done',
@@ -46,10 +52,13 @@ export function addBootstrap(program: Argv, { terminal, exitWith }: CommandConte
             130: 'interrupted',
           }),
         ),
-    async ({ file, plan, check, restart, switchover, removeForeign, json, accept }) => {
+    async ({ file, plan, check, restart, switchover, removeForeign, json, accept, replace }) => {
       const { bootstrapCommand } = await import('../../bootstrap/command.ts');
       exitWith(
-        await bootstrapCommand({ file, plan, check, restart, switchover, removeForeign, json, accept }, terminal()),
+        await bootstrapCommand(
+          { file, plan, check, restart, switchover, removeForeign, json, accept, replace },
+          terminal(),
+        ),
       );
     },
   );

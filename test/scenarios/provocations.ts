@@ -210,3 +210,6 @@ export const ofPrograms = ['AUTOMATIC_UPDATES'] as const;
 
 /** Findings about a server with TLS: provoked in test/access/tls.ts. */
 export const ofTls = ['ACCESS_CLEAR_TEXT'] as const;
+
+/** Findings about `--replace`: provoked in replacement.ts. */
+export const ofReplacement = ['REPLACED_IS_MEMBER', 'REPLACED_WITHOUT_PRIMARY'] as const;

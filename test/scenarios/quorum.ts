@@ -6,6 +6,7 @@ import { addressOf } from '../testbed/layout.ts';
 import { offered } from './packaged.ts';
 import type { RegionCase } from '../suite/on-testbed.ts';
 import { exposed, placesWith, secretsOf, watchCommandLines } from './secrets.ts';
+import { replaceNode } from './replacement.ts';
 import { primaryOf } from './seen.ts';
 import { begin, untilHealthy, type Stage } from './stage.ts';
 import { expect, waitUntil } from './waiting.ts';
@@ -101,10 +102,13 @@ async function play(stage: Stage): Promise<void> {
   const again = await pair.bootstrap();
   expect(again.stdout.includes('nothing was executed'), `second run:\n${again.stdout}${again.stderr}`);
   await lives(pair, third);
+  const [, second] = pair.nodes;
+  await replaceNode(pair, second, () => offered(stage, second, ['corosync-qdevice']));
+  await untilVotes({ ...pair, nodes: [second, pair.nodes[0]] }, 3);
 }
 
 export const quorumDevice: RegionCase = {
-  name: 'a quorum device: refused until its host is prepared as the message says, then its vote counts, and no password is seen',
+  name: 'a quorum device: refused until its host is prepared as the message says, then its vote counts, also for a replaced node, and no password is seen',
   from: 'bare',
   core: false,
   ends: 'otherwise',

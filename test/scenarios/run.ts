@@ -6,6 +6,7 @@ import { bootstrapScenarios, inOneGo } from './bootstrap.ts';
 import { pausedScenarios } from './paused.ts';
 import { quorumDevice } from './quorum.ts';
 import { regionScenarios } from './region.ts';
+import { replacedNode } from './replacement.ts';
 import { scheduledScenarios } from './scheduled.ts';
 
 const onRelease = (suite: string): readonly RegionCase[] =>
@@ -13,7 +14,14 @@ const onRelease = (suite: string): readonly RegionCase[] =>
 
 const parts: Readonly<Record<string, readonly RegionCase[]>> = {
   region: [...regionScenarios, ...pausedScenarios, ...scheduledScenarios],
-  bootstrap: [...bootstrapScenarios, ipv6Alone, bothFamilies, namesOfAnyCase, { ...quorumDevice, nodes: 3 }],
+  bootstrap: [
+    ...bootstrapScenarios,
+    ipv6Alone,
+    bothFamilies,
+    namesOfAnyCase,
+    replacedNode,
+    { ...quorumDevice, nodes: 3 },
+  ],
   releases: [...onRelease('bullseye'), ...onRelease('trixie')],
 };
 

@@ -64,6 +64,16 @@ export async function load(layout: Layout, name: string): Promise<void> {
   );
 }
 
+/** Pulls the plug of one node, and gives it the disk it had at the save. */
+export async function loadDisk(layout: Layout, name: string, node: string): Promise<void> {
+  const layers = (readJson(fileOf(layout, name)) as Save | undefined)?.[node];
+  if (!layers) throw noSuchSave(layout, name);
+  await whileLocked(layout.lock, async () => {
+    await powerOff(layout, node);
+    await replaceDisk(layout, node, layers);
+  });
+}
+
 /** Removes a save, and what of the disks only it needed. */
 export async function forget(layout: Layout, name: string): Promise<void> {
   await whileLocked(layout.lock, () => {

@@ -1,27 +1,26 @@
 // Goals for the cluster: Corosync and Pacemaker are configured, enabled and running on all nodes.
-import { isLoopback, isSameAddress } from '../../../lib/host/network/address.ts';
+import { isSameAddress } from '../../../lib/host/network/address.ts';
 import { isSameNode, valueOfNode } from '../../../lib/pacemaker/node-name.ts';
 import * as pcs from '../../../lib/pacemaker/pcs.ts';
 import type { RegionContext } from '../../context.ts';
 import { defaultTokenMs, listCorosyncTimeouts, type CorosyncTimeouts } from '../../inventory/corosync-timeouts.ts';
-import { findClusterFacts, getHostFacts, type CorosyncFacts, type Facts, type HostFacts } from '../../look/facts.ts';
-import type { Goal } from '../goal.ts';
+import {
+  findClusterFacts,
+  getHostFacts,
+  isDefaultCluster,
+  type CorosyncFacts,
+  type Facts,
+  type HostFacts,
+} from '../../look/facts.ts';
+import type { Command, Goal } from '../goal.ts';
 import { listMissingOnNodes, listNodeNames } from './nodes.ts';
-
-/** Whether corosync.conf is the default that Debian's package installs: a cluster "debian" with one node. */
-export function isDefaultCluster(found: CorosyncFacts): boolean {
-  return found.name === 'debian' && found.nodes.every(({ address }) => isLoopback(address));
-}
 
 // The later `pcs cluster setup` removes the other files of the default cluster. `pcs cluster destroy` would take 4 s for each node.
 const removeDefaultScript = 'systemctl stop pacemaker corosync; rm -f /etc/corosync/corosync.conf';
 
 export function defaultClusterRemoved(context: RegionContext): Goal {
   const all = listNodeNames(context);
-  const has = (facts: Facts, name: string) => {
-    const found = getHostFacts(facts, name).corosync;
-    return found !== undefined && isDefaultCluster(found);
-  };
+  const has = (facts: Facts, name: string) => isDefaultCluster(getHostFacts(facts, name).corosync);
   return {
     id: 'cluster/default-removed',
     title: 'the default cluster of the distribution’s packages is removed',
@@ -52,6 +51,10 @@ export function isRegionCluster({ spec }: Pick<RegionContext, 'spec'>, found: Co
   );
 }
 
+export function setHaclusterPasswordCommand({ hacluster }: RegionContext, on: string): Command {
+  return { on, summary: 'set a random password for hacluster', run: ['chpasswd'], input: `hacluster:${hacluster}\n` };
+}
+
 export function nodesAuthenticated(context: RegionContext): Goal {
   const { spec, layout, hacluster } = context;
   const all = listNodeNames(context);
@@ -63,12 +66,7 @@ export function nodesAuthenticated(context: RegionContext): Goal {
         .filter((n) => !getHostFacts(facts, layout.first.name).authenticated.includes(n))
         .map((n) => `${layout.first.name} has no token for ${n}`),
     commands: () => [
-      ...all.map((name) => ({
-        on: name,
-        summary: 'set a random password for hacluster',
-        run: ['chpasswd'] as const,
-        input: `hacluster:${hacluster}\n`,
-      })),
+      ...all.map((name) => setHaclusterPasswordCommand(context, name)),
       {
         on: layout.first.name,
         summary: 'authenticate the nodes',

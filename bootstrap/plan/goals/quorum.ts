@@ -30,7 +30,7 @@ export function secondRingPresent(context: RegionContext): Goal[] {
   ];
 }
 
-const quorumDeviceUnit = 'corosync-qdevice.service';
+export const quorumDeviceUnit = 'corosync-qdevice.service';
 
 /** The goals that pcs is authenticated with the quorum device's host, and that the cluster uses the device. */
 export function quorumDevicePresent({ spec, layout, passwords }: RegionContext): Goal[] {

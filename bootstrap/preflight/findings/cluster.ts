@@ -4,8 +4,14 @@ import type { ConfiguredResource } from '../../../lib/pacemaker/cib/configuratio
 import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
 import { listSecondRing } from '../../inventory/virtual-ips.ts';
 import type { RegionContext } from '../../context.ts';
-import { findClusterFacts, type CorosyncFacts, type Facts, type HostFacts } from '../../look/facts.ts';
-import { isDefaultCluster, isRegionCluster } from '../../plan/goals/cluster.ts';
+import {
+  findClusterFacts,
+  isDefaultCluster,
+  type CorosyncFacts,
+  type Facts,
+  type HostFacts,
+} from '../../look/facts.ts';
+import { isRegionCluster } from '../../plan/goals/cluster.ts';
 import { findForeignResources } from '../../plan/cib/configuration-differences.ts';
 import { desiredConfiguration, hasPostgresResource } from '../../plan/cib/desired-configuration.ts';
 import type { Message } from '../../messages/messages.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
 import { preflightErrors, preflightNotes, preflightWarnings } from '../../../bootstrap/messages/messages.ts';
 import { isSentence } from '../../scenarios/findings.ts';
-import { ofAdoption, ofDisks, ofPrograms, ofTls, provocations } from '../../scenarios/provocations.ts';
+import { ofAdoption, ofDisks, ofPrograms, ofReplacement, ofTls, provocations } from '../../scenarios/provocations.ts';
 
 describe('what the preflight may find', () => {
   it('is provoked on the testbed, each once', () => {
@@ -10,6 +10,7 @@ describe('what the preflight may find', () => {
       ...ofDisks,
       ...ofAdoption,
       ...ofPrograms,
+      ...ofReplacement,
       ...ofTls,
     ];
     expect(provoked.toSorted()).toEqual(

@@ -8,6 +8,7 @@ import { formatTlsConninfo } from '../../../files/tls.ts';
 import { findClusterFacts, getHostFacts, type Facts, type HostFacts } from '../../../look/facts.ts';
 import { hasPostgresResource } from '../../cib/desired-configuration.ts';
 import type { Command, Goal } from '../../goal.ts';
+import { isRegionCluster } from '../cluster.ts';
 import { listMissingOnNodes, listNodeNames } from '../nodes.ts';
 
 /** Returns the command that runs a program as the user postgres, in the directory /. */
@@ -54,12 +55,12 @@ export function renameDirectoryCommand({ layout }: RegionContext, name: string):
   };
 }
 
-export function standbysCloned(context: RegionContext): Goal {
+/** Returns the commands that fill the prepared directory of a node from the server at `address`, and put it in place. */
+export function copyDataCommands(context: RegionContext, name: string, address: string): Command[] {
   const { spec, layout } = context;
-  const { building, bindir, data, first, others, passfile } = layout;
-  const from = `host=${first.address} port=${String(spec.postgres.port)} user=${spec.postgres.replication.user} passfile=${passfile} connect_timeout=10${formatTlsConninfo(spec, layout)}`;
-  const without = (facts: Facts) => others.filter(({ name }) => getHostFacts(facts, name).data.state !== 'ours');
-  const copy = (name: string): Command[] => [
+  const { building, bindir, passfile } = layout;
+  const from = `host=${address} port=${String(spec.postgres.port)} user=${spec.postgres.replication.user} passfile=${passfile} connect_timeout=10${formatTlsConninfo(spec, layout)}`;
+  return [
     {
       on: name,
       summary: 'take a base backup over the network',
@@ -67,6 +68,11 @@ export function standbysCloned(context: RegionContext): Goal {
     },
     renameDirectoryCommand(context, name),
   ];
+}
+
+export function standbysCloned(context: RegionContext): Goal {
+  const { data, first, others } = context.layout;
+  const without = (facts: Facts) => others.filter(({ name }) => getHostFacts(facts, name).data.state !== 'ours');
   const opened: Command = {
     on: first.name,
     summary: `start PostgreSQL at ${first.address}`,
@@ -79,7 +85,7 @@ export function standbysCloned(context: RegionContext): Goal {
     commands: (facts) => [
       ...without(facts).map(({ name }) => prepareDirectoryCommand(context, name)),
       ...(getHostFacts(facts, first.name).server.state === 'stopped' ? [opened] : []),
-      ...without(facts).flatMap(({ name }) => copy(name)),
+      ...without(facts).flatMap(({ name }) => copyDataCommands(context, name, first.address)),
     ],
   };
 }
@@ -92,8 +98,13 @@ export function isManagedByPacemaker({ spec }: RegionContext, facts: Facts): boo
 
 export function serversManagedByCluster(context: RegionContext): Goal {
   const all = listNodeNames(context);
-  const stray = (facts: Facts, { server }: HostFacts) =>
-    server.state !== 'stopped' && !isManagedByPacemaker(context, facts);
+  // A Pacemaker that runs and has not answered this look may manage a primary with clients.
+  const mayBeManaged = (facts: Facts, { units, corosync }: HostFacts) =>
+    findClusterFacts(facts) === undefined &&
+    units['pacemaker.service']?.active === true &&
+    isRegionCluster(context, corosync);
+  const stray = (facts: Facts, host: HostFacts) =>
+    host.server.state !== 'stopped' && !isManagedByPacemaker(context, facts) && !mayBeManaged(facts, host);
   return {
     id: 'postgres/handed-over',
     title: 'no PostgreSQL runs outside the cluster',

@@ -224,7 +224,9 @@ describe('bare hosts', () => {
       pg: { agent: 'ocf:custom:cfpgsql', attributes: { pgdata: context.layout.data }, meta: {}, operations: [] },
     };
     const cluster = { configuration: { resources, constraints: [] } } as unknown as HostFacts['cluster'];
-    const hosts = Object.fromEntries(Object.entries(begin.hosts).map(([name, host]) => [name, { ...host, cluster }]));
+    const hosts = Object.fromEntries(
+      Object.entries(begin.hosts).map(([name, host]) => [name, { ...host, corosync: undefined, cluster }]),
+    );
     expect(regionFindings(context, { facts: { hosts }, probes: {}, ports: {} })).toEqual([
       { code: 'RESOURCE_ELSEWHERE', found: 'pg', wanted: 'postgresql' },
     ]);
@@ -292,6 +294,41 @@ describe('a region', () => {
     expect(findings({ corosync: undefined, data: { state: 'absent' } }, {}, { begin: await made() })).toEqual([
       'db2 CLUSTER_INCOMPLETE',
       'db2 HOST_DATA_MISSING',
+    ]);
+  });
+
+  it.each<[string, string, Partial<HostFacts>, string[]]>([
+    ['is lost', 'lost', { corosync: undefined, data: { state: 'absent' } }, []],
+    ['has its data from an interrupted run', 'lost', { corosync: undefined }, []],
+    ['is replaced already', 'member', {}, []],
+    ['has foreign data', 'lost', { corosync: undefined, data: { state: 'foreign' } }, ['HOST_FOREIGN_DATA']],
+    ['is a member', 'member', { data: { state: 'empty' } }, ['REPLACED_IS_MEMBER']],
+    ['is beside a stopped cluster', 'stopped', { data: { state: 'absent' } }, ['REPLACED_WITHOUT_PRIMARY']],
+  ])('takes a replacement for a node that %s', async (...[, state, changes, expected]) => {
+    const built = await made();
+    const [first, second] = [getHostFacts(built, 'db1'), getHostFacts(built, 'db2')];
+    const { db2: _lost, ...nodes } = first.cluster?.status.nodes ?? {};
+    const without = first.cluster && { ...first.cluster, status: { ...first.cluster.status, nodes } };
+    const cluster = { member: first.cluster, lost: without }[state];
+    const facts = { hosts: { db1: { ...first, cluster }, db2: { ...second, cluster: undefined, ...changes } } };
+    const reports = regionFindings({ ...context, replaced: 'db2' }, { facts, probes: {}, ports: {} });
+    expect(reports.map(({ code }) => code)).toEqual(expected);
+  });
+
+  it('has no server stopped because its Pacemaker has not answered once', async () => {
+    const hosts = Object.entries((await made()).hosts).map(
+      ([name, host]) => [name, { ...host, cluster: undefined }] as const,
+    );
+    const goal = listGoals(context).find(({ id }) => id === 'postgres/handed-over');
+    expect(goal?.commands({ hosts: Object.fromEntries(hosts) })).toEqual([]);
+  });
+
+  it('gets neither a new instance nor a new cluster in a replacement, and its fencing first', () => {
+    const ids = listGoals({ ...context, replaced: 'db2' }).map(({ id }) => id);
+    expect(ids.filter((id) => /initialised|cloned|handed|created|configured|joined/.test(id))).toEqual([
+      'replacement/cloned',
+      'cluster/configured',
+      'replacement/joined',
     ]);
   });
 

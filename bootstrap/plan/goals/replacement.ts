@@ -1,0 +1,85 @@
+// Goals for a new machine that replaces a lost node (--replace). The machine gets its data first, so it is never a member without data.
+// The node is not removed from the cluster and added again: that would change the quorum, and delete the node's records.
+import * as pcs from '../../../lib/pacemaker/pcs.ts';
+import type { RegionContext } from '../../context.ts';
+import { getHostFacts } from '../../look/facts.ts';
+import type { Command, Goal } from '../goal.ts';
+import { isRegionCluster, setHaclusterPasswordCommand } from './cluster.ts';
+import { copyDataCommands, prepareDirectoryCommand } from './data/standby-data.ts';
+import { quorumDeviceUnit } from './quorum.ts';
+import { findPrimary } from './region.ts';
+
+export function replacementCloned(context: RegionContext, name: string): Goal {
+  return {
+    id: 'replacement/cloned',
+    title: `${name} has a base backup of the primary`,
+    lacks: (facts) =>
+      getHostFacts(facts, name).data.state === 'ours' ? [] : [`${name}: no base backup in ${context.layout.data}`],
+    commands: (facts) => {
+      const primary = context.spec.nodes.find((node) => node.name === findPrimary(context, facts));
+      return primary === undefined
+        ? []
+        : [prepareDirectoryCommand(context, name), ...copyDataCommands(context, name, primary.address)];
+    },
+  };
+}
+
+type ClusterFile = readonly [path: string, owner: string, mode: string];
+
+const keyFiles: readonly ClusterFile[] = [
+  ['/etc/corosync/authkey', 'root:root', '0400'],
+  ['/etc/pacemaker/authkey', 'hacluster:haclient', '0400'],
+];
+/** The quorum device issues one certificate for all nodes of a cluster. corosync-qdevice-net-certutil(8) */
+const quorumDeviceFiles = ['cert9.db', 'key4.db', 'pkcs11.txt', 'pwdfile.txt'].map((name): ClusterFile => [
+  `/etc/corosync/qdevice/net/nssdb/${name}`,
+  'root:root',
+  '0600',
+]);
+const corosyncConf: ClusterFile = ['/etc/corosync/corosync.conf', 'root:root', '0644'];
+
+// A cluster that was built by hand may have no keys. A missing file prints nothing, and is not created.
+const printFileScript = '[ ! -e "$1" ] || base64 -- "$1"';
+const receiveFileScript = `text=$(cat); [ -n "$text" ] || exit 0
+mkdir -p -- "\${1%/*}"; umask 077; rm -f -- "$1.cfha-new"
+printf '%s\\n' "$text" | base64 -d >"$1.cfha-new"
+chown -h -- "$2" "$1.cfha-new"; chmod -- "$3" "$1.cfha-new"; sync -- "$1.cfha-new"; mv -fT -- "$1.cfha-new" "$1"`;
+
+// Of two CIBs, Pacemaker uses the one with the higher version. That of the distribution's default cluster must not compete.
+const removeCibScript =
+  'systemctl stop pacemaker corosync; runuser -u hacluster -- find /var/lib/pacemaker/cib -maxdepth 1 -type f -delete';
+
+/** corosync.conf is copied last, so that an interrupted run repeats all commands. */
+export function replacementJoined(context: RegionContext, name: string): Goal {
+  const { spec, layout } = context;
+  const copyFile = (file: ClusterFile): Command => ({
+    on: name,
+    summary: `copy ${file[0]} from ${layout.first.name}`,
+    run: ['sh', '-euc', receiveFileScript, 'receive', ...file],
+    inputFrom: { on: layout.first.name, run: ['sh', '-euc', printFileScript, 'print', file[0]] },
+  });
+  const quorumDeviceCommands: readonly Command[] = [
+    ...quorumDeviceFiles.map(copyFile),
+    { on: name, summary: `enable ${quorumDeviceUnit}`, run: ['systemctl', 'enable', quorumDeviceUnit] },
+  ];
+  return {
+    id: 'replacement/joined',
+    title: `${name} has the configuration and the keys of the cluster "${spec.region}"`,
+    lacks: (facts) =>
+      isRegionCluster(context, getHostFacts(facts, name).corosync) ? [] : [`${name}: no cluster "${spec.region}"`],
+    commands: (facts) => [
+      { on: name, summary: 'remove an earlier CIB', run: ['env', '-C', '/', 'sh', '-euc', removeCibScript] },
+      setHaclusterPasswordCommand(context, name),
+      // The token of the former machine is worthless. pcs also sends the tokens of all hosts to the new one.
+      {
+        on: layout.first.name,
+        summary: `authenticate ${name}`,
+        run: pcs.hostAuthArgv(spec.nodes.filter((node) => node.name === name)),
+        input: `${context.hacluster}\n`,
+      },
+      ...keyFiles.map(copyFile),
+      ...(getHostFacts(facts, layout.first.name).corosync?.device === undefined ? [] : quorumDeviceCommands),
+      copyFile(corosyncConf),
+    ],
+  };
+}
