@@ -6,7 +6,7 @@ import { readStreams } from '../look/stream-facts.ts';
 import { findRepairObstacle } from '../rules/continuity.ts';
 import { judgeStream, listContinuityFacts } from '../rules/stream.ts';
 import { createReporter, openFeedFile, type Surroundings } from './feed-command.ts';
-import { compareFeeds, repairConsequences, type VerifyOptions } from './verify.ts';
+import { compareFeeds, ExcessiveDeletion, repairConsequences, type VerifyOptions } from './verify.ts';
 import { repeatWork } from './watch.ts';
 
 /** Runs until a signal ends the process; the next call continues an interrupted repair. Returns 2 if the call is refused. */
@@ -20,9 +20,6 @@ export async function feedRepairWatchCommand(options: VerifyOptions, seconds: nu
   const files = file.spec.regions.map((region) => ({ ...file, spec: { ...file.spec, regions: [region] } }));
   return Promise.race(files.map((one) => repeatWork(createRepair(one, options, surroundings), seconds, terminal)));
 }
-
-/** A failover loses seconds of writes. More rows are missing in a region that was restored from a backup. */
-const maxDeletedRows = 10_000;
 
 /** Returns the function that repairs a feed if it has a gap. `file` has one region. */
 function createRepair(file: FeedFile, options: VerifyOptions, surroundings: Surroundings): () => Promise<number> {
@@ -41,13 +38,11 @@ function createRepair(file: FeedFile, options: VerifyOptions, surroundings: Surr
         findRepairObstacle(listContinuityFacts(stream.subscriber, stream.publisher), stream.subscriber.isEnabled),
     );
     surroundings.report('gap', { region, state, reason }, `region ${region}: ${String(reason)}`);
-    let rows = 0;
-    const beforeDeletion = (more: number): void => {
-      rows += more;
-      if (rows > maxDeletedRows) excess = `the repair would delete ${rows} rows of the global database`;
-      refuseRepair(region, excess);
-    };
-    return compareFeeds(file, { ...options, beforeDeletion }, surroundings);
+    return compareFeeds(file, options, surroundings).catch((error: unknown) => {
+      // Each further attempt would read all rows again.
+      if (error instanceof ExcessiveDeletion) excess = `the repair would delete more than ${options.maxDeletions} rows`;
+      throw error;
+    });
   };
 }
 

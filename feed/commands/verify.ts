@@ -5,22 +5,16 @@ import { monotonicMs } from '../../lib/host/clock.ts';
 import { askToContinue, runReportingErrors, type Terminal } from '../../lib/host/terminal.ts';
 import type { FeedFile } from '../file/feed-file.ts';
 import type { RegionSpec } from '../file/schema.ts';
-import {
-  compareTable,
-  comparisonSettingsSql,
-  findExtraRows,
-  lockRepair,
-  readPublishedParts,
-  replaceRows,
-  type ComparedFeed,
-} from '../look/comparison.ts';
+import { compareTable, comparisonSettingsSql, lockRepair, replaceRows, type ComparedFeed } from '../look/comparison.ts';
 import { withSession } from '../look/connections.ts';
 import { buildGlobalLogin, buildRegionLogin, buildSecrets, readFeedFacts, type FeedFacts } from '../look/feed-facts.ts';
 import { readSubscriptionConninfo } from '../look/global-facts.ts';
+import { listExtraRows, listPublishedTables, type PublishedTable } from '../look/published-tables.ts';
 import { findFeedGap, isPromotedSince } from '../rules/continuity.ts';
 import { listComparableTables } from '../rules/comparison.ts';
-import { findSubscription, findUnsubscribedTable, type Table } from '../rules/facts.ts';
+import { findSubscription, findUnsubscribedTable } from '../rules/facts.ts';
 import { formatNames, type Candidate } from '../rules/findings.ts';
+import { findWrongSource } from '../rules/region-identity.ts';
 import { getSlotName, planSlotCreation, planSlotRemoval } from '../rules/slot-renewal.ts';
 import { createReporter, openFeedFile, performSteps, type FeedOptions, type Surroundings } from './feed-command.ts';
 import { beginRepair, endRepair } from './repair-record.ts';
@@ -33,17 +27,24 @@ export type VerifyOptions = FeedOptions & {
   readonly tables: readonly string[];
   /** The part of the time in which the servers read, in percent. */
   readonly load: number;
-  /** Is called with the number of rows that the repair is about to delete, and may throw. */
-  readonly beforeDeletion?: (rows: number) => void;
+  /** True if the rows are printed that a repair would change. `repair` is then false. */
+  readonly plan?: boolean;
+  /** The most rows that one call deletes in the global database. */
+  readonly maxDeletions: number;
 };
 
 type Totals = { tables: number; differences: number; busyBlocks: number; foreignIds: number };
+
+/** A repair has stopped, because it would exceed `maxDeletions`. */
+export class ExcessiveDeletion extends UnreadableAnswer {}
 
 type Comparison = {
   readonly file: FeedFile;
   readonly facts: FeedFacts;
   readonly options: VerifyOptions;
   readonly totals: Totals;
+  /** Is called with the number of rows that a repair is about to delete. Throws `ExcessiveDeletion`. */
+  readonly beforeDeletion: (rows: number) => void;
   readonly surroundings: Surroundings;
 };
 
@@ -78,10 +79,22 @@ export async function compareFeeds(
       return 2;
     }
     const totals: Totals = { tables: 0, differences: 0, busyBlocks: 0, foreignIds: 0 };
-    for (const region of file.spec.regions) await compareRegion({ file, facts, options, totals, surroundings }, region);
+    const comparison = { file, facts, options, totals, surroundings, beforeDeletion: createDeletionLimit(options) };
+    for (const region of file.spec.regions) await compareRegion(comparison, region);
     surroundings.report('done', totals, formatTotals(totals, options.repair));
-    return surroundings.stopping() ? 130 : selectExitCode(totals, options.repair);
+    return surroundings.stopping() ? 130 : selectExitCode(totals, options.repair || options.plan === true);
   });
+}
+
+function createDeletionLimit({ repair, maxDeletions }: VerifyOptions): Comparison['beforeDeletion'] {
+  let rows = 0;
+  return (more) => {
+    rows += more;
+    if (repair && rows > maxDeletions)
+      throw new ExcessiveDeletion(
+        `the repair would delete ${rows} rows of the global database, and has stopped. List them: cfha feed repair --plan. If the region has given them up, repair with a higher --max-deletions`,
+      );
+  };
 }
 
 function findUnknownTables(names: readonly string[], { candidates, global }: FeedFacts): readonly string[] {
@@ -112,11 +125,13 @@ async function compareRegion(comparison: Comparison, region: RegionSpec): Promis
   if (candidate === undefined || surroundings.stopping()) return;
   expectPublishedTables(candidate, facts);
   const isLost = needsNewSlot(candidate, comparison);
+  expectOwnRegion(candidate, isLost);
   const limits = { timeoutMs: queryTimeoutMs, maxBytes: maxRowBytes };
   await withSession({ ...buildRegionLogin(file, region), ...limits }, (source) =>
     withSession({ ...buildGlobalLogin(file), ...limits }, async (global) => {
       for (const session of [source, global]) await session.query(comparisonSettingsSql);
       const feed = { region: source, global, slot: getSlotName(candidate, facts.global), number: region.number };
+      if (isLost && comparison.options.plan === true) return planRenewal(feed, candidate, comparison);
       if (isLost) await renewSlot(feed, candidate, comparison);
       await (comparison.options.repair ? repairTables : compareTables)(feed, candidate, comparison);
     }),
@@ -130,7 +145,19 @@ async function repairTables(feed: ComparedFeed, candidate: Candidate, comparison
     await endRepair(feed, candidate, { record, isWhole: repairsAll(comparison.options) });
 }
 
-const repairsAll = ({ repair, tables }: VerifyOptions): boolean => repair && tables.length === 0;
+const repairsAll = ({ repair, plan = false, tables }: VerifyOptions): boolean =>
+  (repair || plan) && tables.length === 0;
+
+/** A running feed proves its source by the marker that it confirms. Without a slot, only the same address does. */
+function expectOwnRegion(candidate: Candidate, isLost: boolean): void {
+  const { number, name, links } = candidate;
+  const wrong = findWrongSource(candidate);
+  if (wrong !== undefined) throw new UnreadableAnswer(`region ${number}: ${wrong}`);
+  if (isLost && links.wanted.address !== links.present.address)
+    throw new UnreadableAnswer(
+      `region ${number}: ${name} connects to ${links.present.address}, and the feed file has ${links.wanted.address}. Use the virtual IP in both`,
+    );
+}
 
 /** A database that is being restored has no publication yet, and its tables are empty. */
 function expectPublishedTables({ number, name, publication, facts }: Candidate, { global }: FeedFacts): void {
@@ -160,23 +187,6 @@ function needsNewSlot({ name, number, facts: region }: Candidate, { facts: { glo
   throw new UnreadableAnswer(`the feed of region ${number} is paused. Run cfha feed resume --region ${number} first`);
 }
 
-type PublishedTable = { readonly table: Table; readonly filter: string | undefined };
-
-/** Returns the published tables, each with the columns and the rows that are published. */
-async function listPublishedTables(
-  { region }: ComparedFeed,
-  candidate: Candidate,
-  facts: FeedFacts,
-): Promise<readonly PublishedTable[]> {
-  const parts = await readPublishedParts(region, candidate.publication);
-  return listComparableTables(candidate.tables, facts.global.tables).map((table) => {
-    const published = Object.entries(table.columns).filter(
-      ([name]) => parts[table.name]?.columns?.includes(name) ?? true,
-    );
-    return { table: { ...table, columns: Object.fromEntries(published) }, filter: parts[table.name]?.filter };
-  });
-}
-
 /**
  * Continues a feed with a new slot, without a copy. Before that, it deletes rows that the region does not have:
  * the region may give their IDs to new rows, which would conflict.
@@ -188,19 +198,22 @@ async function renewSlot(feed: ComparedFeed, candidate: Candidate, comparison: C
   const conninfo =
     (await readSubscriptionConninfo(feed.global, candidate.name)) ?? buildSecrets(file, region, facts.global).conninfo;
   if ((await performSteps(file, [planSlotRemoval(candidate, facts.global, conninfo)], surroundings)) !== 0) return;
-  const extras = [];
-  for (const { table, filter } of await listPublishedTables(feed, candidate, facts))
-    extras.push({ table, filter, ids: await findExtraRows(feed, table, filter) });
-  comparison.options.beforeDeletion?.(extras.reduce((sum, { ids }) => sum + ids.length, 0));
-  for (const { table, filter, ids } of extras) {
+  const extras = await listExtraRows(feed, candidate, facts);
+  comparison.beforeDeletion(extras.reduce((sum, { ids }) => sum + ids.length, 0));
+  for (const { table, filter, ids, rows } of extras) {
     await replaceRows(feed, table, { ids, filter });
-    reportRows(
-      ids.map((id) => ({ table: table.name, id, kind: 'not in the region' })),
-      feed.number,
-      comparison,
-    );
+    reportRows(rows, feed.number, comparison);
   }
   await performSteps(file, [planSlotCreation(candidate, facts.global, conninfo)], surroundings);
+}
+
+/** Prints the rows that `renewSlot` would delete. Other differences can be found only while the feed runs. */
+async function planRenewal(feed: ComparedFeed, candidate: Candidate, comparison: Comparison): Promise<void> {
+  const extras = await listExtraRows(feed, candidate, comparison.facts);
+  for (const { rows } of extras) reportRows(rows, feed.number, comparison);
+  comparison.totals.tables += extras.length;
+  const text = `region ${feed.number}: a repair deletes these rows, creates a new slot, and then finds missing and different rows`;
+  comparison.surroundings.report('renewal', { region: feed.number }, text);
 }
 
 type DifferentRow = { readonly table: string; readonly id: string; readonly kind: string };
@@ -233,17 +246,18 @@ async function compareTables(feed: ComparedFeed, candidate: Candidate, compariso
   const tables = published.filter(({ table }) => options.tables.length === 0 || options.tables.includes(table.name));
   if (options.tables.length === 0) reportOmittedTables(candidate, published, surroundings);
   let reportedAt = monotonicMs();
-  for (const [index, { table, filter }] of tables.entries()) {
+  for (const [index, { table, filter, unpublished }] of tables.entries()) {
     if (surroundings.stopping()) return;
     const beganMs = monotonicMs();
     const { differences, busyBlocks, open } = await compareTable(feed, table, filter);
     await sleep((monotonicMs() - beganMs) * (100 / options.load - 1));
-    options.beforeDeletion?.(differences.filter(({ kind }) => kind === 'not in the region').length);
+    comparison.beforeDeletion(differences.filter(({ kind }) => kind === 'not in the region').length);
     reportRows(differences, feed.number, comparison);
     if (options.repair)
       totals.foreignIds += await replaceRows(feed, table, {
         ids: [...differences.map(({ id }) => id), ...open],
         filter,
+        unpublished,
       });
     else totals.busyBlocks += busyBlocks;
     totals.tables += 1;

@@ -20,8 +20,9 @@ import type { Table } from '../rules/facts.ts';
 import { formatIdCondition, isIdOfRegion } from '../rules/region-ids.ts';
 import { optional, readFactsRow } from './table-facts.ts';
 
-/** The same text for the same value on all servers, and one process for each query. */
-export const comparisonSettingsSql = "set timezone = 'UTC'; set max_parallel_workers_per_gather = 0; set jit = off";
+/** The same text for the same value on all servers, and one process for each query. A policy that would hide rows causes an error. */
+export const comparisonSettingsSql =
+  "set timezone = 'UTC'; set max_parallel_workers_per_gather = 0; set jit = off; set row_security = off";
 
 /** The first key of the advisory locks of repairs: "cfha" in ASCII. */
 const repairLockKey = 0x63_66_68_61;
@@ -134,28 +135,39 @@ export async function findExtraRows(feed: ComparedFeed, table: Table, filter = '
  * Replaces rows of the global database by those of the region. The lock stops the feed at this table for a moment: changes that it has not
  * applied yet come afterwards, to the new rows. Returns how many IDs were left out, because they belong to another region.
  */
-export async function replaceRows(feed: ComparedFeed, table: Table, { ids, filter }: RowChoice): Promise<number> {
+export async function replaceRows(feed: ComparedFeed, table: Table, choice: RowChoice): Promise<number> {
+  const { ids } = choice;
   const own = ids.filter((id) => isIdOfRegion(readWholeNumber(id), feed.number));
   for (let at = 0; at < own.length; at += maxBatchRows)
-    await replaceInBatches(feed, table, { ids: own.slice(at, at + maxBatchRows), filter });
+    await replaceInBatches(feed, table, { ...choice, ids: own.slice(at, at + maxBatchRows) });
   return ids.length - own.length;
 }
 
-type RowChoice = { readonly ids: readonly string[]; readonly filter: string | undefined };
+/** `unpublished`: the columns of the global table that the feed does not fill. A replaced row retains their values. */
+type RowChoice = {
+  readonly ids: readonly string[];
+  readonly filter: string | undefined;
+  readonly unpublished?: readonly string[];
+};
 
 const maxBatchRows = 1000;
 const maxBatchBytes = 8_000_000;
 
 /** Halves the rows until they fit into one answer. */
-async function replaceInBatches(feed: ComparedFeed, table: Table, { ids, filter }: RowChoice): Promise<void> {
+async function replaceInBatches(feed: ComparedFeed, table: Table, choice: RowChoice): Promise<void> {
+  const { ids } = choice;
   const sql = `select sum(octet_length(row(t.*)::text)) > ${maxBatchBytes} as large from ${formatOwnRows(table)} t where id = any ($1::bigint[])`;
   const [row] = await feed.region.query(sql, [`{${ids.join()}}`]);
-  if (row?.['large'] !== true || ids.length === 1) return replaceBatch(feed, table, { ids, filter });
+  if (row?.['large'] !== true || ids.length === 1) return replaceBatch(feed, table, choice);
   for (const half of [ids.slice(0, ids.length / 2), ids.slice(ids.length / 2)])
-    await replaceInBatches(feed, table, { ids: half, filter });
+    await replaceInBatches(feed, table, { ...choice, ids: half });
 }
 
-async function replaceBatch(feed: ComparedFeed, table: Table, { ids, filter = 'true' }: RowChoice): Promise<void> {
+async function replaceBatch(
+  feed: ComparedFeed,
+  table: Table,
+  { ids, filter = 'true', unpublished = [] }: RowChoice,
+): Promise<void> {
   const name = `public.${quoteIdentifier(table.name)}`;
   const own = formatOwnRows(table);
   const columns = Object.keys(table.columns).map(quoteIdentifier).join(', ');
@@ -169,11 +181,21 @@ async function replaceBatch(feed: ComparedFeed, table: Table, { ids, filter = 't
     const list = `{${ids.join()}}`;
     const sql = `select coalesce(json_agg(r), '[]')::text as rows from (select ${columns} from ${own} where id = any ($1::bigint[]) and (${filter})) r`;
     const [row] = await feed.region.query(sql, [list]);
+    const others = unpublished.map(quoteIdentifier).join(', ');
+    if (others !== '')
+      await feed.global.query(
+        `create temporary table former on commit drop as select id, ${others} from ${own} where id = any ($1::bigint[])`,
+        [list],
+      );
     await feed.global.query(`delete from ${own} where id = any ($1::bigint[])`, [list]);
     await feed.global.query(
       `insert into ${name} (${columns}) overriding system value select ${columns} from json_populate_recordset(null::${name}, $1::json) where id = any ($2::bigint[])`,
       [row?.['rows'], list],
     );
+    if (others !== '')
+      await feed.global.query(
+        `update ${own} t set (${others}) = (select ${others} from pg_temp.former where id = t.id) where id in (select id from pg_temp.former)`,
+      );
     await feed.global.query('commit');
   } catch (error) {
     await feed.global.query('rollback');

@@ -1,4 +1,5 @@
 // Reads everything that decides whether a feed can be created, from the global database and all regions at the same time.
+import { randomInt } from 'node:crypto';
 import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
 import type { Session } from '../../lib/postgres/client/session.ts';
 import { formatConninfo } from '../../lib/postgres/client/conninfo.ts';
@@ -9,9 +10,10 @@ import type { GlobalFacts, MergeFacts, RegionFacts } from '../rules/facts.ts';
 import type { Candidate } from '../rules/findings.ts';
 import { failoverOptions, type Secrets } from '../rules/init-steps.ts';
 import { findTableChanges, hasNumericId, selectTables } from '../rules/publication.ts';
+import { readLink } from '../rules/region-identity.ts';
 import { formatIdCondition } from '../rules/region-ids.ts';
 import { findServerPassword, withSession, type Login } from './connections.ts';
-import { findOccupiedTables, readGlobalFacts, tryLogin } from './global-facts.ts';
+import { findOccupiedTables, readGlobalFacts, readSubscriptionConninfo, tryLogin } from './global-facts.ts';
 import { readRegionFacts } from './region-facts.ts';
 import { addRequireAuth } from '../../lib/postgres/client/libpq-guard.ts';
 
@@ -50,8 +52,10 @@ export function buildSecrets({ spec, passwords }: FeedFile, region: RegionSpec, 
 export async function readFeedFacts(file: FeedFile, replaced: readonly number[]): Promise<FeedFacts> {
   return withSession(buildGlobalLogin(file), async (session) => {
     const global = await readGlobalFacts(session);
+    const mark = randomInt(2 ** 47);
+    await session.query('select pg_advisory_lock($1::bigint)', [mark]);
     const regions = await Promise.all(
-      file.spec.regions.map(async (region) => ({ region, read: await readRegion(file, region) })),
+      file.spec.regions.map(async (region) => ({ region, read: await readRegion(file, region, mark) })),
     );
     const candidates: Candidate[] = [];
     for (const { region, read } of regions)
@@ -62,7 +66,12 @@ export async function readFeedFacts(file: FeedFile, replaced: readonly number[])
   });
 }
 
-async function readRegion(file: FeedFile, region: RegionSpec): Promise<{ facts: RegionFacts } | { failure: string }> {
+/** `mark`: the key of an advisory lock that is held in the global database. A system identifier would be the same in a clone. */
+async function readRegion(
+  file: FeedFile,
+  region: RegionSpec,
+  mark: number,
+): Promise<{ facts: RegionFacts } | { failure: string }> {
   const question = {
     publication: file.spec.publication,
     login: file.spec.login.user,
@@ -70,9 +79,12 @@ async function readRegion(file: FeedFile, region: RegionSpec): Promise<{ facts: 
     filters: getRowFilters(file.spec, region),
   };
   try {
-    return {
-      facts: await withSession(buildRegionLogin(file, region), (session) => readRegionFacts(session, question)),
-    };
+    return await withSession(buildRegionLogin(file, region), async (session) => {
+      const [row] = await session.query('select pg_try_advisory_xact_lock_shared($1::bigint) as free', [mark]);
+      return row?.['free'] === true
+        ? { facts: await readRegionFacts(session, question) }
+        : { failure: `region ${region.number} and global in the feed file are the same database` };
+    });
   } catch (error) {
     if (!(error instanceof UnreadableAnswer)) throw error;
     return { failure: error.message };
@@ -93,6 +105,8 @@ async function describeCandidate(sources: CandidateSources, facts: RegionFacts):
   const { spec, passwords } = file;
   const name = getSubscriptionName(region);
   const tables = selectTables(facts, listExcludedTables(spec, region));
+  const wanted = buildSecrets(file, region, global).conninfo;
+  const present = (await readSubscriptionConninfo(sources.session, name)) ?? wanted;
   const isNew = !global.subscriptions.some((one) => one.name === name);
   return {
     ...{ number: region.number, name, facts, tables },
@@ -102,6 +116,7 @@ async function describeCandidate(sources: CandidateSources, facts: RegionFacts):
     hasPassword:
       spec.login.passfile !== undefined || findServerPassword(passwords, region, spec.login.user) !== undefined,
     filters: getRowFilters(spec, region),
+    links: { wanted: readLink(wanted), present: readLink(present) },
     mayReplace: replaced.includes(region.number),
     changes: findTableChanges(facts, listExcludedTables(spec, region)),
     merge: isNew

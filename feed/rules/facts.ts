@@ -102,6 +102,9 @@ export function findUnsubscribedTable(
   return published.find((name) => !Object.hasOwn(subscribed, name));
 }
 
+/** Where a connection of the global server leads, as a text, and whether it verifies the certificate there. */
+export type Link = { readonly address: string; readonly isVerified: boolean };
+
 /** The global database as one region sees it. */
 export type MergeFacts = {
   /** The tables that have rows of the region, by their IDs. */

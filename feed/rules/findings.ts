@@ -3,6 +3,7 @@ import {
   findSubscription,
   type GlobalFacts,
   type IdRange,
+  type Link,
   type MergeFacts,
   type RegionFacts,
   type Subscription,
@@ -34,6 +35,8 @@ export type FindingCode =
   | 'STANDBYS'
   | 'FAILOVER'
   | 'LOGIN'
+  | 'ADDRESS'
+  | 'TLS'
   | 'NO_TABLES'
   | 'TABLES'
   | 'TRUNCATE'
@@ -63,6 +66,8 @@ export type Candidate = {
   readonly mayReplace: boolean;
   readonly facts: RegionFacts;
   readonly merge: MergeFacts;
+  /** The connection that the feed file describes, and that of the subscription. The two are the same until a subscription exists. */
+  readonly links: { readonly wanted: Link; readonly present: Link };
   /** The tables that go into the global database. */
   readonly tables: readonly Table[];
   /** How an existing publication differs from the feed file. */
@@ -110,7 +115,9 @@ export function findRegionProblems(region: Candidate, global: GlobalFacts): read
   ];
   return [
     ...errors.map(toFinding('error', `region ${region.number}`)),
-    ...[...findRisks(region), ...tables.warnings].map(toFinding('warning', `region ${region.number}`)),
+    ...[...findRisks(region, global), ...findLinkRisks(region), ...tables.warnings].map(
+      toFinding('warning', `region ${region.number}`),
+    ),
   ];
 }
 
@@ -229,12 +236,22 @@ function isWithin(range: IdRange, region: number): boolean {
   return range === undefined || range.every((id) => findRegionOfId(id) === region);
 }
 
-function findRisks({ facts, publication, number, changes: { added, removed } }: Candidate): readonly Judgement[] {
+function findRisks(
+  { facts, publication, number, changes: { added, removed } }: Candidate,
+  global: GlobalFacts,
+): readonly Judgement[] {
   return [
     ...unless(facts.walLimitBytes !== undefined, 'WAL_LIMIT', 'max_slot_wal_keep_size has no limit: while the global database is away, WAL can fill the disk of the region', 'set max_slot_wal_keep_size, for example to 4GB'),
-    ...unless(facts.version >= 170000, 'FAILOVER', 'before PostgreSQL 17 a failover of the region stops the feed, because no standby has the slot; only the extension pg_failover_slots prevents that', `after each failover: cfha feed repair --region ${number}`),
+    ...unless(Math.min(facts.version, global.version) >= 170000, 'FAILOVER', 'without PostgreSQL 17 on both sides, a failover of the region stops the feed, because no standby has the slot; only the extension pg_failover_slots prevents that', `after each failover: cfha feed repair --region ${number}`),
     ...unless(facts.publication?.truncates !== true, 'TRUNCATE', `the publication ${publication} sends TRUNCATE, which removes the rows of all regions from a global table`, `in the region: alter publication ${publication} set (${withoutTruncate})`),
     ...unless(added.length + removed.length === 0, 'TABLES', `the publication ${publication} differs from the feed file: it lacks ${added.length} tables, and has ${removed.length} that the file excludes`, 'correct exclude_tables, or change the publication: cfha feed init --update-tables'),
+  ]; // prettier-ignore
+}
+
+function findLinkRisks({ name, links: { wanted, present } }: Candidate): readonly Judgement[] {
+  return [
+    ...unless(wanted.address === present.address, 'ADDRESS', `${name} connects to ${present.address}, and the feed file has ${wanted.address}: cfha feed repair creates no new slot`, `use the virtual IP in both; in the global database: alter subscription ${name} connection '…'`),
+    ...unless(present.isVerified, 'TLS', 'the global server does not verify the certificate of the region, and may receive the rows in clear text', 'set ca of the region before the feed is created; for an existing subscription, add sslmode=verify-full and sslrootcert to its connection'),
   ]; // prettier-ignore
 }
 

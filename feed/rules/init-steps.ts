@@ -3,6 +3,7 @@
 import { formatConninfo } from '../../lib/postgres/client/conninfo.ts';
 import { quoteIdentifier, quoteLiteral } from '../../lib/postgres/sql/quoting.ts';
 import { withoutRecordsSql } from '../../lib/postgres/sql/secret-statements.ts';
+import { formatOwnRows } from './comparison.ts';
 import { confirmsEarly, findSubscription, type GlobalFacts, type Subscription } from './facts.ts';
 import { formatNames, type Candidate } from './findings.ts';
 import { formatPublicationSql } from './publication.ts';
@@ -42,9 +43,9 @@ export function planFeed(region: Candidate, global: GlobalFacts, secrets: Secret
   const steps =
     existing === undefined
       ? [
-          ...planReplacement(region),
           ...planLogin(region, secrets),
           ...planPublication(region),
+          ...planReplacement(region),
           planSubscription(region, global, secrets),
         ]
       : [...planFailoverSlot(region, existing), ...planConfirmation(existing, global), ...planKeepalives(existing)];
@@ -54,11 +55,11 @@ export function planFeed(region: Candidate, global: GlobalFacts, secrets: Secret
 type PlannedStep = Omit<Step, 'region'>;
 
 /** Deletes the rows of the region in the global database. As in replication itself, neither triggers nor foreign keys act. */
-export function planReplacement({ merge, number }: Pick<Candidate, 'merge' | 'number'>): readonly PlannedStep[] {
+export function planReplacement({ merge, number, tables }: Candidate): readonly PlannedStep[] {
   if (merge.occupied.length === 0) return [];
-  const deletions = merge.occupied.map(
-    (name) => `delete from public.${quoteIdentifier(name)} where ${formatIdCondition(number)}`,
-  );
+  const deletions = tables
+    .filter(({ name }) => merge.occupied.includes(name))
+    .map((table) => `delete from ${formatOwnRows(table)} where ${formatIdCondition(number)}`);
   return [
     {
       on: 'global',

@@ -1,10 +1,10 @@
 // Changes of a running feed on real servers: tables, their columns, and gaps that PostgreSQL itself does not report.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { cfha } from '../health/site.ts';
-import { promote, sql, start, stop, type Instance } from '../rejoin/instance.ts';
+import { port, promote, sql, start, stop, type Instance } from '../rejoin/instance.ts';
 import { expect, waitUntil } from '../scenarios/waiting.ts';
 import type { Case } from '../suite/case.ts';
 import { readValue } from './cases.ts';
@@ -134,10 +134,48 @@ async function protectGlobalRows(world: World): Promise<void> {
   await expectWatchRefusal(feed);
   await promoteAgain(feed.first);
   await expectWatchRefusal(feed);
-  await expectExit(runFeed(feed, 'repair', '--yes'), 0, '11040 rows repaired');
+  await expectExit(runFeed(feed, 'repair', '--plan'), 0, 't1: 11000 more rows');
+  await expectExit(runFeed(feed, 'repair', '--yes'), 1, 'a higher --max-deletions');
+  await expectExit(runFeed(feed, 'repair', '--yes', '--max-deletions', '11020'), 0, '11040 rows repaired');
+}
+
+/** Each of these repairs would find rows of the global database that its source lacks. */
+async function refuseWrongSources(world: World): Promise<void> {
+  const feed = await startStreaming(world);
+  const spec = JSON.parse(readFileSync(feed.file, 'utf8')) as { regions: [object, object] };
+  const [first, second] = spec.regions;
+  const changeFile = (changes: object) => {
+    writeFileSync(`${feed.file}.wrong`, JSON.stringify({ ...spec, ...changes }));
+    return { file: `${feed.file}.wrong` };
+  };
+  const swapped = changeFile({ regions: [{ ...second, number: 10 }] });
+  await expectExit(runFeed(swapped, 'repair', '--yes'), 1, 'only IDs of other regions, such as 20');
+  await sql(feed.second, 'insert into t1 values (10000000700000)');
+  await expectExit(runFeed(swapped, 'repair', '--yes'), 1, 'Use the virtual IP in both');
+  const global = { host: feed.first.folder, port, database: 'postgres', user: 'postgres' };
+  const itself = changeFile({ global, regions: [first] });
+  await expectExit(runFeed(itself, 'init', '--yes', '--replace-region', '10'), 2, 'are the same database');
+  await sql(feed.first, 'alter table t2 enable row level security, force row level security');
+  await expectExit(runFeed(feed, 'resync t2', '--yes'), 1, 'row-level security');
+  expect((await readValue(feed.global, 'select count(*) from t2')) === '40', 'rows were deleted');
+  await untilStatus(feed, /streaming|incomplete/);
+}
+
+async function preserveGlobalColumns(world: World): Promise<void> {
+  const feed = await startStreaming(world);
+  await sql(
+    feed.global,
+    "alter table t1 add note text not null default 'new'; update t1 set name = null, note = 'own'",
+  );
+  await sql(feed.global, 'delete from t1 where id = 10000000000001');
+  await expectExit(runFeed(feed, 'resync t1', '--yes'), 0, '40 rows repaired');
+  const notes = await readValue(feed.global, "select count(name) filter (where note = 'own') from t1");
+  expect(notes === '39', `${String(notes)} of 39 rows have their own note`);
 }
 
 export const changeCases: readonly Case<World>[] = [
+  { core: true, name: 'a wrong address in the file, and row security, delete no row', play: refuseWrongSources },
+  { core: false, name: 'repair preserves columns that only the global database has', play: preserveGlobalColumns },
   { core: false, name: 'repair copies a row of an inheriting table only into that table', play: repairInheritedRows },
   {
     core: true,

@@ -22,6 +22,14 @@ const loadOption = {
   describe: 'Percent of the time in which the servers read; the command waits after each table',
 } as const;
 
+/** A failover loses seconds of writes. More rows are missing in a region that was restored from a backup. */
+const deletionsOption = {
+  type: 'number',
+  requiresArg: true,
+  default: 10_000,
+  describe: 'Stop before more rows than this are deleted in the global database',
+} as const;
+
 const repairExitCodes = formatExitCodes({
   0: 'the rows are the same now',
   1: 'failed; the same command continues',
@@ -40,9 +48,14 @@ async function runComparison(options: VerifyOptions, terminal: Terminal, watch?:
   return (await import('../../../feed/commands/repair-watch.ts')).feedRepairWatchCommand(options, watch, terminal);
 }
 
-function findInvalidOption({ load, tables }: VerifyOptions, watch: number | undefined): string | undefined {
+function findInvalidOption(
+  { load, tables, maxDeletions, plan }: VerifyOptions,
+  watch: number | undefined,
+): string | undefined {
   if (!(load >= 1 && load <= 100)) return '--load must be a number from 1 to 100';
-  if (watch !== undefined && tables.length > 0) return '--watch repairs all tables: remove --table';
+  if (!(maxDeletions >= 0)) return '--max-deletions must be a number of rows';
+  if (watch !== undefined && (tables.length > 0 || plan === true))
+    return '--watch repairs all tables: remove --table and --plan';
   return findInvalidInterval(watch);
 }
 
@@ -65,7 +78,9 @@ export function addVerify(feed: Argv, { terminal, exitWith }: CommandContext): A
           }),
         ),
     async ({ region: regions, table: tables, ...options }) =>
-      exitWith(await runComparison({ ...options, regions, tables, repair: false, yes: true }, terminal())),
+      exitWith(
+        await runComparison({ ...options, regions, tables, repair: false, yes: true, maxDeletions: 0 }, terminal()),
+      ),
   );
 }
 
@@ -82,12 +97,18 @@ export function addRepair(feed: Argv, { terminal, exitWith }: CommandContext): A
           requiresArg: true,
           describe: 'Check the feeds at this interval in seconds, and repair each that is lost or incomplete',
         })
+        .option('plan', {
+          type: 'boolean',
+          default: false,
+          describe: 'Print the rows that would be changed, and change nothing',
+        })
+        .option('max-deletions', deletionsOption)
         .option('yes', yesOption)
         .example('$0 feed repair --region 10', 'after a failover without a slot')
         .example('$0 feed repair --watch 5 --yes', 'as a service, for regions before PostgreSQL 17')
         .epilogue(repairExitCodes),
     async ({ region: regions, table: tables, watch, ...options }) =>
-      exitWith(await runComparison({ ...options, regions, tables, repair: true }, terminal(), watch)),
+      exitWith(await runComparison({ ...options, regions, tables, repair: !options.plan }, terminal(), watch)),
   );
 }
 
@@ -97,6 +118,7 @@ export function addResync(feed: Argv, { terminal, exitWith }: CommandContext): A
     'Copy one table again where it differs, by ranges of IDs and without TRUNCATE, while the feed continues',
     (command) =>
       addFeedOptions(command.positional('table', { type: 'string', demandOption: true, describe: 'Name of the table' }))
+        .option('max-deletions', deletionsOption)
         .option('yes', yesOption)
         .example('$0 feed resync vms', 'after rows of this table were changed in the global database')
         .epilogue(repairExitCodes),

@@ -1,7 +1,9 @@
 import { describe, expect, it } from '@jest/globals';
 import { findGlobalProblems, findRegionProblems } from '../../../feed/rules/findings.ts';
 import type { Table } from '../../../feed/rules/facts.ts';
-import { aCandidate, aGlobal, aSubscription, vms } from './pretend-feed.ts';
+import { aCandidate, aGlobal as anOlderGlobal, aLink, aSubscription, vms } from './pretend-feed.ts';
+
+const aGlobal = { ...anOlderGlobal, version: 170004 };
 
 const codes = (...given: Parameters<typeof findRegionProblems>): readonly string[] =>
   findRegionProblems(...given).map(({ level, code }) => `${level} ${code}`);
@@ -30,6 +32,14 @@ describe('the checks before a feed is created', () => {
     ['ROW_FILTER', aCandidate({ facts: { rejection: 'name is not part of the replica identity' } })],
     ['OCCUPIED', aCandidate({ merge: { occupied: ['vms'] } })],
   ])('report the error %s', (code, candidate) => expect(codes(candidate, aGlobal)).toEqual([`error ${code}`]));
+
+  it.each([
+    ['FAILOVER', aCandidate(), anOlderGlobal],
+    ['ADDRESS', aCandidate({ links: { wanted: aLink, present: { ...aLink, address: 'db1' } } }), aGlobal],
+    ['TLS', aCandidate({ links: { wanted: aLink, present: { ...aLink, isVerified: false } } }), aGlobal],
+  ])('report the warning %s', (code, candidate, global) =>
+    expect(codes(candidate, global)).toEqual([`warning ${code}`]),
+  );
 
   it('report all problems at once', () =>
     expect(codes(aCandidate({ facts: { walLevel: 'replica' }, tables: [keyless] }), aGlobal)).toEqual([

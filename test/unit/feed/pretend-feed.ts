@@ -55,11 +55,14 @@ export const aSubscription: GlobalFacts['subscriptions'][number] = {
   tables: { vms: 'r' },
 };
 
+export const aLink = { address: '10.1.0.100 port 5432, database vmdb', isVerified: true };
+
 export function aCandidate({ facts = {}, merge = {}, ...others }: Changes = {}): Candidate {
   return {
     ...{ number: 10, name: 'region_10_subscription', publication: 'miq', user: 'cloudforms', login: 'cfha_feed' },
     ...{ hasPassword: true, filters: {}, mayReplace: false, tables: [vms], changes: { added: [], removed: [] } },
     facts: { ...aRegion, ...facts },
+    links: { wanted: aLink, present: aLink },
     merge: { occupied: [], unclear: [], loginFailure: undefined, ...merge },
     ...others,
   };

@@ -30,7 +30,7 @@ describe('cfha feed init', () => {
   });
 
   it('deletes the rows of this region alone', () => {
-    const [step] = planFeed(aCandidate({ merge: { occupied: ['vms'] }, mayReplace: true }), aGlobal, secrets);
+    const step = planFeed(aCandidate({ merge: { occupied: ['vms'] }, mayReplace: true }), aGlobal, secrets).at(-2);
     expect(step?.statements).toContain('delete from public."vms" where id >= 10000000000000 and id < 11000000000000');
   });
 

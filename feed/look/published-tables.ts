@@ -1,0 +1,41 @@
+// Reads which tables, columns and rows of a region a comparison covers.
+import { listComparableTables } from '../rules/comparison.ts';
+import type { Table } from '../rules/facts.ts';
+import type { Candidate } from '../rules/findings.ts';
+import { findExtraRows, readPublishedParts, type ComparedFeed } from './comparison.ts';
+import type { FeedFacts } from './feed-facts.ts';
+
+/** `unpublished`: the other columns of the global table. */
+export type PublishedTable = {
+  readonly table: Table;
+  readonly filter: string | undefined;
+  readonly unpublished: readonly string[];
+};
+
+/** Returns the published tables, each with the columns and the rows that are published. */
+export async function listPublishedTables(
+  { region }: ComparedFeed,
+  candidate: Candidate,
+  facts: FeedFacts,
+): Promise<readonly PublishedTable[]> {
+  const parts = await readPublishedParts(region, candidate.publication);
+  return listComparableTables(candidate.tables, facts.global.tables).map((table) => {
+    const published = Object.entries(table.columns).filter(
+      ([name]) => parts[table.name]?.columns?.includes(name) ?? true,
+    );
+    const columns = Object.fromEntries(published);
+    const all = Object.keys(facts.global.tables.find(({ name }) => name === table.name)?.columns ?? {});
+    const unpublished = all.filter((name) => !Object.hasOwn(columns, name));
+    return { table: { ...table, columns }, filter: parts[table.name]?.filter, unpublished };
+  });
+}
+
+/** Returns for each table the rows that only the global database has. The feed must not run. */
+export async function listExtraRows(feed: ComparedFeed, candidate: Candidate, facts: FeedFacts) {
+  const extras = [];
+  for (const { table, filter } of await listPublishedTables(feed, candidate, facts)) {
+    const ids = await findExtraRows(feed, table, filter);
+    extras.push({ table, filter, ids, rows: ids.map((id) => ({ table: table.name, id, kind: 'not in the region' })) });
+  }
+  return extras;
+}
