@@ -10,7 +10,7 @@ export const statusProblems = {
   ],
   QUORUM_LOST: [
     'the partition of the cluster with this node has no quorum, so Pacemaker promotes and starts nothing',
-    'Start the other nodes, or repair the network between them.',
+    'Start the other nodes, or repair the network between them. See [Only one node returns](operations.md#only-one-node-returns).',
   ],
   PROMOTED_BY_HAND: [
     'a server runs as a primary that Pacemaker has not promoted; Pacemaker stops it at the end of the pause',
@@ -192,3 +192,7 @@ export type Warning = Omit<Problem, 'code'> & { readonly code: keyof typeof stat
 
 /** The limits of the warnings and of their alerts, in bytes. */
 export const warningLimits = { lagBytes: 256 * 1024 ** 2, safeBytes: 512 * 1024 ** 2 } as const;
+
+/** The remedy of a node without quorum. */
+export const quorumRemedy =
+  'start the other node: pcs cluster start --all, or its power. Only if you have made sure that it is off: pcs quorum unblock';

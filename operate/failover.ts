@@ -24,6 +24,7 @@ import {
   type NodeView,
   type View,
 } from '../lib/pacemaker/cib/region-view.ts';
+import { quorumRemedy } from '../meta/status-problems.ts';
 
 const promotionLimitSeconds = 120;
 
@@ -96,11 +97,7 @@ function refuseFailover(view: View, node: NodeView | undefined, to: string): (Co
       `the nodes are ${view.nodes.map((n) => n.name).join(', ')}`,
     ),
     maintenance && refusePlan(maintenance.says, maintenance.todo),
-    refuseIf(
-      !view.quorate,
-      'this partition of the cluster has no quorum',
-      'start the other node: pcs cluster start --all, or its power',
-    ),
+    refuseIf(!view.quorate, 'this partition of the cluster has no quorum', quorumRemedy),
     refuseIf(node?.online !== true, `${to} is not online`, `pcs cluster start ${to}`),
     refuseIf(node?.role === undefined, `PostgreSQL does not run on ${to}`, 'see cfha status for the remedy'),
   ];

@@ -27,6 +27,7 @@ import {
   type NodeView,
   type View,
 } from '../lib/pacemaker/cib/region-view.ts';
+import { quorumRemedy } from '../meta/status-problems.ts';
 
 const constraintId = 'cfha-rejoin';
 /** A rejoin fails after this many seconds without progress. A node that is being cloned reports progress every few seconds. */
@@ -75,11 +76,7 @@ export function refuseRejoin(view: View, node: NodeView | undefined, name: strin
     ),
     refuseIf(node === primary, `${name} is the primary`, `to make it a standby: cfha switchover`),
     maintenance && refusePlan(maintenance.says, maintenance.todo),
-    refuseIf(
-      !view.quorate,
-      'this partition of the cluster has no quorum',
-      'start the other node: pcs cluster start --all, or its power',
-    ),
+    refuseIf(!view.quorate, 'this partition of the cluster has no quorum', quorumRemedy),
     refuseIf(node?.online !== true, `${name} is not online`, `pcs cluster start ${name}`),
     refuseIf(node?.standby === true, `${name} is in standby`, `cfha unstandby ${name}`),
     refuseIf(

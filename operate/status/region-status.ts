@@ -1,6 +1,6 @@
 // The report of `cfha status`: whether clients can write, what a failure would lose, whether a failover works, what to do.
 import type { FenceEvent } from '../../lib/pacemaker/fence-history.ts';
-import type { Problem, ProblemCode, Warning } from '../../meta/status-problems.ts';
+import { quorumRemedy, type Problem, type ProblemCode, type Warning } from '../../meta/status-problems.ts';
 import type { LocalReplication, StandbyLag } from './local-server.ts';
 import { findOngoingChange, type OngoingChange } from './ongoing-change.ts';
 import { formatBytes, listRejoins, type RejoinProgress } from './rejoin-progress.ts';
@@ -191,12 +191,7 @@ function findFailoverProblems(
             todo: findWaitAdvice(view, change),
           } as const,
         ]),
-    ...objectIf(
-      !view.quorate,
-      'QUORUM_LOST',
-      'no: this partition of the cluster has no quorum',
-      'start the other node: pcs cluster start --all, or its power',
-    ),
+    ...objectIf(!view.quorate, 'QUORUM_LOST', 'no: this partition of the cluster has no quorum', quorumRemedy),
     ...promotedByHand(view, facts),
     ...(maintenance === undefined
       ? []

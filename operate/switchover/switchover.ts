@@ -25,6 +25,7 @@ import {
   type NodeView,
   type View,
 } from '../../lib/pacemaker/cib/region-view.ts';
+import { quorumRemedy } from '../../meta/status-problems.ts';
 import { findDamagedNodes } from '../observation/job-findings.ts';
 
 const constraintId = 'cfha-switchover';
@@ -128,11 +129,7 @@ function refuseSwitchover(
       `name one with --to: ${listStandbyNames(view).join(', ')}`,
     ),
     maintenance && refusePlan(maintenance.says, maintenance.todo),
-    refuseIf(
-      !view.quorate,
-      'this partition of the cluster has no quorum',
-      'start the other node: pcs cluster start --all, or its power',
-    ),
+    refuseIf(!view.quorate, 'this partition of the cluster has no quorum', quorumRemedy),
     refuseIf(target?.online === false, `${name} is not online`, `pcs cluster start ${name}`),
     refuseIf(target?.standby === true, `${name} is in standby`, `cfha unstandby ${name}`),
     refuseIf(

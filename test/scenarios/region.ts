@@ -57,6 +57,31 @@ const switchedOver: RegionCase = {
   },
 };
 
+const oneReturns: RegionCase = {
+  name: 'both nodes lose their power, and only the standby returns: the remedy of cfha status makes it the primary',
+  from: 'bootstrapped',
+  core: false,
+  ends: 'otherwise',
+  play: async (stage) => {
+    const [primary = ''] = (await stage.look())?.promoted ?? [];
+    const standby = stage.otherThan(primary);
+    await Promise.all(stage.nodes.map((node) => stage.testbed.power('off', node)));
+    await stage.testbed.power('on', standby);
+    const untilStatus = (text: RegExp) =>
+      waitUntil(
+        `the status has ${text.source}`,
+        async () => text.test((await stage.on(standby, ['cfha', 'status'])).stdout),
+        240,
+      );
+    await untilStatus(/pcs quorum unblock/);
+    await stage.must(standby, ['pcs', 'quorum', 'unblock', '--force']);
+    await waitUntil(`${standby} is promoted`, async () => (await stage.look())?.promoted.join() === standby, 240);
+    expect(!stage.testbed.isOn(primary), 'the absent node was fenced, and so started');
+    await stage.testbed.power('on', primary);
+    await untilFollows(stage, primary);
+  },
+};
+
 const quiet: RegionCase = {
   name: 'a healthy region stays as it is while a client works: no attribute changes, nothing is restarted',
   from: 'bootstrapped',
@@ -99,4 +124,11 @@ async function untilGone(stage: Stage, node: string): Promise<void> {
   await waitUntil(`${node} is seen as gone`, async () => (await stage.look())?.online.includes(node) === false, 60);
 }
 
-export const regionScenarios: readonly RegionCase[] = [quiet, plugPulled, serverKilled, switchedOver, standbyLost];
+export const regionScenarios: readonly RegionCase[] = [
+  quiet,
+  plugPulled,
+  serverKilled,
+  switchedOver,
+  standbyLost,
+  oneReturns,
+];
