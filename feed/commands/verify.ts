@@ -10,7 +10,7 @@ import { withSession } from '../look/connections.ts';
 import { buildGlobalLogin, buildRegionLogin, buildSecrets, readFeedFacts, type FeedFacts } from '../look/feed-facts.ts';
 import { readSubscriptionConninfo } from '../look/global-facts.ts';
 import { listExtraRows, listPublishedTables, type PublishedTable } from '../look/published-tables.ts';
-import { findFeedGap, isPromotedSince } from '../rules/continuity.ts';
+import { findFeedGap, isPromotedSince, type FeedGap } from '../rules/continuity.ts';
 import { listComparableTables } from '../rules/comparison.ts';
 import { findSubscription, findUnsubscribedTable } from '../rules/facts.ts';
 import { formatNames, type Candidate } from '../rules/findings.ts';
@@ -92,7 +92,7 @@ function createDeletionLimit({ repair, maxDeletions }: VerifyOptions): Compariso
     rows += more;
     if (repair && rows > maxDeletions)
       throw new ExcessiveDeletion(
-        `the repair would delete ${rows} rows of the global database, and has stopped. List them: cfha feed repair --plan. If the region has given them up, repair with a higher --max-deletions`,
+        `the repair would delete ${rows} rows of the global database, and has stopped. List them: cfha feed repair --plan --json. If the region has given them up, repair with a higher --max-deletions`,
       );
   };
 }
@@ -140,7 +140,11 @@ async function compareRegion(comparison: Comparison, region: RegionSpec): Promis
 
 async function repairTables(feed: ComparedFeed, candidate: Candidate, comparison: Comparison): Promise<void> {
   const record = await beginRepair(feed, candidate);
-  await compareTables(feed, candidate, comparison);
+  await compareTables(feed, candidate, comparison).catch(async (error: unknown) => {
+    // A refusal has opened no gap.
+    if (error instanceof ExcessiveDeletion) await endRepair(feed, candidate, { record, isWhole: false });
+    throw error;
+  });
   if (!comparison.surroundings.stopping())
     await endRepair(feed, candidate, { record, isWhole: repairsAll(comparison.options) });
 }
@@ -171,11 +175,17 @@ function expectPublishedTables({ number, name, publication, facts }: Candidate, 
     throw new UnreadableAnswer(`region ${number}: ${table} is not subscribed. Run cfha feed add-table ${table} first`);
 }
 
-/** Throws `UnreadableAnswer` if this command cannot compare the region: a comparison needs a feed that runs. */
-function needsNewSlot({ name, number, facts: region }: Candidate, { facts: { global }, options }: Comparison): boolean {
+function findGap({ name, facts: region }: Candidate, { global }: FeedFacts): FeedGap | undefined {
   const subscription = findSubscription(global, name);
   const slot = region.slots.find((one) => one.name === subscription?.slot);
-  const gap = findFeedGap({ record: subscription?.record, region, slot, globalTimeline: global.timeline });
+  return findFeedGap({ record: subscription?.record, region, slot, globalTimeline: global.timeline });
+}
+
+/** Throws `UnreadableAnswer` if this command cannot compare the region: a comparison needs a feed that runs. */
+function needsNewSlot(candidate: Candidate, { facts, options }: Comparison): boolean {
+  const { name, number, facts: region } = candidate;
+  const subscription = findSubscription(facts.global, name);
+  const gap = findGap(candidate, facts);
   if (gap?.state === 'lost') {
     if (repairsAll(options)) return true;
     throw new UnreadableAnswer(
@@ -197,15 +207,21 @@ async function renewSlot(feed: ComparedFeed, candidate: Candidate, comparison: C
   if (region === undefined) return;
   const conninfo =
     (await readSubscriptionConninfo(feed.global, candidate.name)) ?? buildSecrets(file, region, facts.global).conninfo;
+  // A feed that still runs must not be stopped by a repair that is then refused.
+  if (findGap(candidate, facts)?.state !== 'lost')
+    createDeletionLimit(comparison.options)(countRows(await listExtraRows(feed, candidate, facts)));
   if ((await performSteps(file, [planSlotRemoval(candidate, facts.global, conninfo)], surroundings)) !== 0) return;
   const extras = await listExtraRows(feed, candidate, facts);
-  comparison.beforeDeletion(extras.reduce((sum, { ids }) => sum + ids.length, 0));
+  comparison.beforeDeletion(countRows(extras));
   for (const { table, filter, ids, rows } of extras) {
     await replaceRows(feed, table, { ids, filter });
     reportRows(rows, feed.number, comparison);
   }
   await performSteps(file, [planSlotCreation(candidate, facts.global, conninfo)], surroundings);
 }
+
+const countRows = (tables: readonly { readonly ids: readonly string[] }[]): number =>
+  tables.reduce((sum, { ids }) => sum + ids.length, 0);
 
 /** Prints the rows that `renewSlot` would delete. Other differences can be found only while the feed runs. */
 async function planRenewal(feed: ComparedFeed, candidate: Candidate, comparison: Comparison): Promise<void> {

@@ -168,7 +168,6 @@ async function replaceBatch(
   table: Table,
   { ids, filter = 'true', unpublished = [] }: RowChoice,
 ): Promise<void> {
-  const name = `public.${quoteIdentifier(table.name)}`;
   const own = formatOwnRows(table);
   const columns = Object.keys(table.columns).map(quoteIdentifier).join(', ');
   await feed.global.query('begin');
@@ -181,26 +180,35 @@ async function replaceBatch(
     const list = `{${ids.join()}}`;
     const sql = `select coalesce(json_agg(r), '[]')::text as rows from (select ${columns} from ${own} where id = any ($1::bigint[]) and (${filter})) r`;
     const [row] = await feed.region.query(sql, [list]);
-    const others = unpublished.map(quoteIdentifier).join(', ');
-    if (others !== '')
-      await feed.global.query(
-        `create temporary table former on commit drop as select id, ${others} from ${own} where id = any ($1::bigint[])`,
-        [list],
-      );
-    await feed.global.query(`delete from ${own} where id = any ($1::bigint[])`, [list]);
-    await feed.global.query(
-      `insert into ${name} (${columns}) overriding system value select ${columns} from json_populate_recordset(null::${name}, $1::json) where id = any ($2::bigint[])`,
-      [row?.['rows'], list],
-    );
-    if (others !== '')
-      await feed.global.query(
-        `update ${own} t set (${others}) = (select ${others} from pg_temp.former where id = t.id) where id in (select id from pg_temp.former)`,
-      );
+    await swapRows(feed.global, table, { rows: row?.['rows'], list, unpublished });
     await feed.global.query('commit');
   } catch (error) {
     await feed.global.query('rollback');
     throw error;
   }
+}
+
+/** `rows`: the rows of the region, as JSON. `list`: the IDs, as an array of PostgreSQL. */
+type RowSwap = { readonly rows: unknown; readonly list: string; readonly unpublished: readonly string[] };
+
+/** Deletes all rows before it inserts any, because two rows may have exchanged a unique value. */
+async function swapRows(global: Session, table: Table, { rows, list, unpublished }: RowSwap): Promise<void> {
+  const name = `public.${quoteIdentifier(table.name)}`;
+  const columns = Object.keys(table.columns).map(quoteIdentifier).join(', ');
+  const others = unpublished.map(quoteIdentifier).join(', ');
+  const chosen = `${formatOwnRows(table)} where id = any ($1::bigint[])`;
+  const source = `(select ${columns} from json_populate_recordset(null::${name}, $1::json) where id = any ($2::bigint[])) source`;
+  const insert = (names: string, rest: string) =>
+    global.query(`insert into ${name} (${names}) overriding system value select ${names} from ${source} ${rest}`, [
+      rows,
+      list,
+    ]);
+  const preserves = unpublished.length > 0;
+  if (preserves)
+    await global.query(`create temporary table former on commit drop as select id, ${others} from ${chosen}`, [list]);
+  await global.query(`delete from ${chosen}`, [list]);
+  if (preserves) await insert(`${columns}, ${others}`, 'join pg_temp.former using (id)');
+  await insert(columns, preserves ? 'where id not in (select id from pg_temp.former)' : '');
 }
 
 type Block = { readonly block: bigint; readonly conditions: { readonly region: string; readonly global: string } };

@@ -5,23 +5,24 @@ import type { Link } from './facts.ts';
 import type { Candidate } from './findings.ts';
 import { findRegionOfId } from './region-ids.ts';
 
-/** Returns where a connection string or a URI leads, without its password. Throws `UnreadableAnswer` if it has neither form. */
+/** Returns where a connection string or a URI leads, without its password. libpq accepts more forms; those have an unknown address. */
 export function readLink(conninfo: string): Link {
-  const uri = /^postgres(ql)?:\/\//.test(conninfo) ? URL.parse(conninfo) : null;
-  const pairs: Conninfo = {
-    hostaddr: 'no host',
-    port: '5432',
-    dbname: 'not named',
-    ...(uri === null ? parseConninfo(conninfo) : readUri(uri)),
-  };
-  const { hostaddr, host = hostaddr, port, dbname, sslmode = '' } = pairs;
-  return { address: `${host} port ${port}, database ${dbname}`, isVerified: sslmode.startsWith('verify-') };
+  const pairs: Conninfo = { host: 'an unknown host', port: '5432', dbname: 'unknown', ...readPairs(conninfo) };
+  const { host, hostaddr = host, port, dbname, sslmode = '' } = pairs;
+  return { address: `${hostaddr} port ${port}, database ${dbname}`, isVerified: sslmode.startsWith('verify-') };
 }
 
-const readUri = ({ hostname, port, pathname, searchParams }: URL): Conninfo => ({
-  ...{ host: hostname.replace(/^\[|\]$/g, ''), port: port === '' ? '5432' : port, dbname: pathname.slice(1) },
-  ...Object.fromEntries(searchParams),
-});
+function readPairs(conninfo: string): Conninfo {
+  const [, location] = /^postgres(?:ql)?:\/\/(?:[^@/]*@)?(.*)/s.exec(conninfo) ?? [];
+  try {
+    if (location === undefined) return parseConninfo(conninfo);
+    const { hostname, port, pathname, searchParams } = new URL(`postgresql://${location}`);
+    const parts = { host: hostname.replace(/^\[|\]$/g, ''), port, dbname: pathname.slice(1) };
+    return Object.fromEntries([...Object.entries(parts), ...searchParams].filter(([, value]) => value !== ''));
+  } catch {
+    return {};
+  }
+}
 
 /** Returns why the server is not the primary of this region, with the remedy; undefined if nothing shows that. */
 export function findWrongSource({ number, facts }: Candidate): string | undefined {

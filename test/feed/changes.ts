@@ -165,17 +165,24 @@ async function preserveGlobalColumns(world: World): Promise<void> {
   const feed = await startStreaming(world);
   await sql(
     feed.global,
-    "alter table t1 add note text not null default 'new'; update t1 set name = null, note = 'own'",
+    "alter table t1 add note text not null default 'new', add n int generated always as identity; update t1 set name = null, note = 'own'",
   );
   await sql(feed.global, 'delete from t1 where id = 10000000000001');
-  await expectExit(runFeed(feed, 'resync t1', '--yes'), 0, '40 rows repaired');
+  await sql(feed.global, 'insert into t1 (id) values (10000000700000)');
+  await expectExit(runFeed(feed, 'resync t1', '--yes', '--max-deletions', '0'), 1, 'would delete 1 rows');
+  await expectExit(runFeed(feed, 'resync t1', '--yes'), 0, '41 rows repaired');
+  await untilStatus(feed, /streaming/);
   const notes = await readValue(feed.global, "select count(name) filter (where note = 'own') from t1");
   expect(notes === '39', `${String(notes)} of 39 rows have their own note`);
 }
 
 export const changeCases: readonly Case<World>[] = [
   { core: true, name: 'a wrong address in the file, and row security, delete no row', play: refuseWrongSources },
-  { core: false, name: 'repair preserves columns that only the global database has', play: preserveGlobalColumns },
+  {
+    core: false,
+    name: 'repair preserves columns that only the global database has, and its refusal opens no gap',
+    play: preserveGlobalColumns,
+  },
   { core: false, name: 'repair copies a row of an inheriting table only into that table', play: repairInheritedRows },
   {
     core: true,

@@ -6,7 +6,11 @@ it.each([
   ["host='db' dbname=vmdb password='a b'", 'db port 5432, database vmdb', false],
   ['hostaddr=10.1.0.100 port=5433 dbname=vmdb sslmode=verify-ca', '10.1.0.100 port 5433, database vmdb', true],
   ['postgresql://feed:secret@[fd00::1]/vmdb?sslmode=verify-full', 'fd00::1 port 5432, database vmdb', true],
-  ['service=region', 'no host port 5432, database not named', false],
+  ['host=db hostaddr=10.1.0.100 dbname=vmdb', '10.1.0.100 port 5432, database vmdb', false],
+  ['postgresql://feed:1234#x@db/vmdb', 'db port 5432, database vmdb', false],
+  ['postgresql://feed@/vmdb?host=db', 'db port 5432, database vmdb', false],
+  ['postgresql://a:5432,b:5432/vmdb', 'an unknown host port 5432, database unknown', false],
+  ["host=db password=it's", 'an unknown host port 5432, database unknown', false],
 ])('the link of %s', (conninfo, address, isVerified) => expect(readLink(conninfo)).toEqual({ address, isVerified }));
 
 it.each([
