@@ -124,15 +124,15 @@ async function compareRegion(comparison: Comparison, region: RegionSpec): Promis
   const candidate = facts.candidates.find(({ number }) => number === region.number);
   if (candidate === undefined || surroundings.stopping()) return;
   expectPublishedTables(candidate, facts);
-  const isLost = needsNewSlot(candidate, comparison);
-  expectOwnRegion(candidate, isLost);
+  const renewsSlot = needsNewSlot(candidate, comparison);
+  expectOwnRegion(candidate, renewsSlot);
   const limits = { timeoutMs: queryTimeoutMs, maxBytes: maxRowBytes };
   await withSession({ ...buildRegionLogin(file, region), ...limits }, (source) =>
     withSession({ ...buildGlobalLogin(file), ...limits }, async (global) => {
       for (const session of [source, global]) await session.query(comparisonSettingsSql);
       const feed = { region: source, global, slot: getSlotName(candidate, facts.global), number: region.number };
-      if (isLost && comparison.options.plan === true) return planRenewal(feed, candidate, comparison);
-      if (isLost) await renewSlot(feed, candidate, comparison);
+      if (renewsSlot && comparison.options.plan === true) return planRenewal(feed, candidate, comparison);
+      if (renewsSlot) await renewSlot(feed, candidate, comparison);
       await (comparison.options.repair ? repairTables : compareTables)(feed, candidate, comparison);
     }),
   );
@@ -153,11 +153,11 @@ const repairsAll = ({ repair, plan = false, tables }: VerifyOptions): boolean =>
   (repair || plan) && tables.length === 0;
 
 /** A running feed proves its source by the marker that it confirms. Without a slot, only the same address does. */
-function expectOwnRegion(candidate: Candidate, isLost: boolean): void {
+function expectOwnRegion(candidate: Candidate, renewsSlot: boolean): void {
   const { number, name, links } = candidate;
   const wrong = findWrongSource(candidate);
   if (wrong !== undefined) throw new UnreadableAnswer(`region ${number}: ${wrong}`);
-  if (isLost && links.wanted.address !== links.present.address)
+  if (renewsSlot && links.wanted.address !== links.present.address)
     throw new UnreadableAnswer(
       `region ${number}: ${name} connects to ${links.present.address}, and the feed file has ${links.wanted.address}. Use the virtual IP in both`,
     );

@@ -30,7 +30,7 @@ export async function listPublishedTables(
   });
 }
 
-/** Returns for each table the rows that only the global database has. The feed must not run. */
+/** Returns for each table the rows that only the global database has. While the feed runs, deletions on their way are among them. */
 export async function listExtraRows(feed: ComparedFeed, candidate: Candidate, facts: FeedFacts) {
   const extras = [];
   for (const { table, filter } of await listPublishedTables(feed, candidate, facts)) {
