@@ -16,9 +16,9 @@ import { authorityFindings, certificateFindings } from './preflight/findings/cer
 import { clearTextFindings, clientNameFindings, weakAccessFindings } from './preflight/findings/access.ts';
 import { agentKeyFindings } from './preflight/findings/agent.ts';
 import { hostFindings } from './preflight/findings/hosts.ts';
-import { settingLineFindings } from './preflight/findings/setting-lines.ts';
-import { settingUseFindings } from './preflight/findings/setting-use.ts';
-import { settingFindings } from './preflight/findings/settings.ts';
+import { settingLineFindings } from './preflight/findings/settings/setting-lines.ts';
+import { settingUseFindings } from './preflight/findings/settings/setting-use.ts';
+import { settingFindings } from './preflight/findings/settings/settings.ts';
 import { connectHosts, type Hosts } from './hosts/connections.ts';
 import { surveyAndInstall } from './apply/package-installation.ts';
 import { lockNodes } from './hosts/nodes-lock.ts';

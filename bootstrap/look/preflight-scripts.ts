@@ -18,7 +18,7 @@ import {
 } from './port-test.ts';
 import type { PreflightInput } from '../preflight/preflight.ts';
 import { formatProbeScript, readProbe, type HostProbe } from './probe.ts';
-import type { SettingChecksByHost } from '../preflight/findings/settings.ts';
+import type { SettingChecksByHost } from '../preflight/findings/settings/settings.ts';
 import { readSchedulingDelay, schedulingDelayProgram } from './scheduling-delay.ts';
 import { readSettingCheck, formatSettingTest } from './setting-test.ts';
 import type { Node, RegionSpec } from '../region-file/schema.ts';

@@ -4,9 +4,9 @@ import { askToContinue, runReportingErrors, type Terminal } from '../../lib/host
 import { getSubscriptionName, type FeedFile } from '../file/feed-file.ts';
 import { readFeedFacts, type FeedFacts } from '../look/feed-facts.ts';
 import { readStreams } from '../look/stream-facts.ts';
-import { planAbandonment, planRemoval, planSwitch } from '../rules/change-steps.ts';
+import { planAbandonment, planRemoval, planSwitch } from '../rules/steps/change-steps.ts';
 import { findSubscription } from '../rules/facts.ts';
-import type { Step } from '../rules/init-steps.ts';
+import type { Step } from '../rules/steps/init-steps.ts';
 import { findSchemaDifferences } from '../rules/schema-differences.ts';
 import { judgeStream } from '../rules/stream.ts';
 import { formatRetention } from '../rules/stream-text.ts';

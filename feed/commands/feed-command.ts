@@ -4,7 +4,7 @@ import { formatProblem } from '../../lib/config-file/yaml-file.ts';
 import { buildGlobalLogin, buildRegionLogin, type FeedFacts } from '../look/feed-facts.ts';
 import { withSession, type Login } from '../look/connections.ts';
 import { readFeedFile, type FeedFile } from '../file/feed-file.ts';
-import type { Step } from '../rules/init-steps.ts';
+import type { Step } from '../rules/steps/init-steps.ts';
 
 export type FeedOptions = {
   readonly file: string;

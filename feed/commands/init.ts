@@ -11,8 +11,8 @@ import {
   type Candidate,
   type Finding,
 } from '../rules/findings.ts';
-import { planFeed, planFirstRecord, type Step } from '../rules/init-steps.ts';
-import { planTableChanges } from '../rules/table-changes.ts';
+import { planFeed, planFirstRecord, type Step } from '../rules/steps/init-steps.ts';
+import { planTableChanges } from '../rules/steps/table-changes.ts';
 import { followCopies } from './copies.ts';
 import { createReporter, openFeedFile, performSteps, printPlan, type FeedOptions } from './feed-command.ts';
 

@@ -5,9 +5,9 @@ import type { FeedFile } from '../file/feed-file.ts';
 import { withSession, type Login } from '../look/connections.ts';
 import { buildGlobalLogin, buildRegionLogin, readFeedFacts } from '../look/feed-facts.ts';
 import { readAppliedPosition, readNextTransaction, type Transaction } from '../look/next-transaction.ts';
-import { planSkip } from '../rules/change-steps.ts';
+import { planSkip } from '../rules/steps/change-steps.ts';
 import { findSubscription, type Subscription } from '../rules/facts.ts';
-import type { Step } from '../rules/init-steps.ts';
+import type { Step } from '../rules/steps/init-steps.ts';
 import { runChange, type ChangeOptions, type Plan } from './changes.ts';
 import type { Surroundings } from './feed-command.ts';
 

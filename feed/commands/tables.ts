@@ -4,7 +4,7 @@ import type { FeedFile } from '../file/feed-file.ts';
 import { describeAddition, readFeedFacts, type FeedFacts } from '../look/feed-facts.ts';
 import { findSubscription } from '../rules/facts.ts';
 import { findAdditionProblems, formatFinding, type Candidate } from '../rules/findings.ts';
-import { planTableChanges } from '../rules/table-changes.ts';
+import { planTableChanges } from '../rules/steps/table-changes.ts';
 import { runChange, type ChangeOptions, type Plan } from './changes.ts';
 import { followCopies } from './copies.ts';
 import { createReporter, openFeedFile } from './feed-command.ts';

@@ -15,7 +15,7 @@ import { listComparableTables } from '../rules/comparison.ts';
 import { findSubscription, findUnsubscribedTable } from '../rules/facts.ts';
 import { formatNames, type Candidate } from '../rules/findings.ts';
 import { findWrongSource } from '../rules/region-identity.ts';
-import { getSlotName, planSlotCreation, planSlotRemoval } from '../rules/slot-renewal.ts';
+import { getSlotName, planSlotCreation, planSlotRemoval } from '../rules/steps/slot-renewal.ts';
 import { createReporter, openFeedFile, performSteps, type FeedOptions, type Surroundings } from './feed-command.ts';
 import { beginRepair, endRepair } from './repair-record.ts';
 

@@ -8,7 +8,7 @@ import { getRowFilters, getSubscriptionName, listExcludedTables, type FeedFile }
 import type { RegionSpec } from '../file/schema.ts';
 import type { GlobalFacts, MergeFacts, RegionFacts } from '../rules/facts.ts';
 import type { Candidate } from '../rules/findings.ts';
-import { failoverOptions, type Secrets } from '../rules/init-steps.ts';
+import { failoverOptions, type Secrets } from '../rules/steps/init-steps.ts';
 import { findTableChanges, hasNumericId, selectTables } from '../rules/publication.ts';
 import { readLink } from '../rules/region-identity.ts';
 import { formatIdCondition } from '../rules/region-ids.ts';

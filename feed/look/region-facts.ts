@@ -4,7 +4,7 @@ import { describeSessionFailure } from '../../lib/postgres/client/failure.ts';
 import type { Session } from '../../lib/postgres/client/session.ts';
 import { quoteIdentifier, quoteLiteral } from '../../lib/postgres/sql/quoting.ts';
 import type { IdRange, RegionFacts, Table } from '../rules/facts.ts';
-import { creationComment } from '../rules/init-steps.ts';
+import { creationComment } from '../rules/steps/init-steps.ts';
 import { formatPublicationSql, hasNumericId, selectTables } from '../rules/publication.ts';
 import { optional, readFactsRow, tableSchema, tablesSql } from './table-facts.ts';
 import { isCarriedSql, lineageShape, lineageSql } from './continuity-facts.ts';

@@ -4,7 +4,7 @@ import type { RegionContext } from '../../context.ts';
 import type { Facts } from '../../look/facts.ts';
 import { listClientNames, type RegionSpec } from '../../region-file/schema.ts';
 import type { Message } from '../../messages/messages.ts';
-import type { LocateKey } from './settings.ts';
+import type { LocateKey } from './settings/settings.ts';
 import { hasRegionData, mergeHostAccess } from '../../plan/goals/access.ts';
 import { listRolesInClearText } from '../../access/conflicts.ts';
 import { listRegionRules } from '../../access/region-rules.ts';

@@ -4,7 +4,7 @@ import { listCertificateNames, findCertificateProblems, type Certificates } from
 import type { RegionContext } from '../../context.ts';
 import { authorityFilePath } from '../../inventory/paths.ts';
 import type { Facts } from '../../look/facts.ts';
-import type { LocateKey } from './settings.ts';
+import type { LocateKey } from './settings/settings.ts';
 import type { Message } from '../../messages/messages.ts';
 
 /** From this version on, libpq compares an address with the addresses of a certificate. */

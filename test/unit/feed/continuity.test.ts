@@ -8,7 +8,7 @@ import {
   parseFeedRecord,
   type ContinuityFacts,
 } from '../../../feed/rules/continuity.ts';
-import { planSlotRemoval } from '../../../feed/rules/slot-renewal.ts';
+import { planSlotRemoval } from '../../../feed/rules/steps/slot-renewal.ts';
 import { judgeStream } from '../../../feed/rules/stream.ts';
 import { aCandidate, aGlobal, aSubscription } from './pretend-feed.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
-import { planRemoval, planSkip, planSwitch } from '../../../feed/rules/change-steps.ts';
-import { planFeed } from '../../../feed/rules/init-steps.ts';
+import { planRemoval, planSkip, planSwitch } from '../../../feed/rules/steps/change-steps.ts';
+import { planFeed } from '../../../feed/rules/steps/init-steps.ts';
 import { withoutRecordsSql } from '../../../lib/postgres/sql/secret-statements.ts';
 import { aCandidate, aGlobal, aSubscription } from './pretend-feed.ts';
 

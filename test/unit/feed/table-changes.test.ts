@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals';
 import { findTableChanges } from '../../../feed/rules/publication.ts';
-import { planTableChanges } from '../../../feed/rules/table-changes.ts';
+import { planTableChanges } from '../../../feed/rules/steps/table-changes.ts';
 import { aCandidate, aSubscription, vms } from './pretend-feed.ts';
 
 const hosts = { ...vms, name: 'hosts' };

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { describe, expect, it } from '@jest/globals';
 import { readSettingCheck, formatSettingTest } from '../../../../bootstrap/look/setting-test.ts';
-import { settingFindings } from '../../../../bootstrap/preflight/findings/settings.ts';
+import { settingFindings } from '../../../../bootstrap/preflight/findings/settings/settings.ts';
 import { formatMessage } from '../../../../bootstrap/messages/messages.ts';
 import { spawnExec } from '../../../../lib/host/processes/spawn.ts';
 import { aContext, aFile, aSpec } from '../pretend-hosts.ts';

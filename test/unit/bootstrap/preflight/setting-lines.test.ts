@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import type { Facts, SettingLine } from '../../../../bootstrap/look/facts.ts';
-import { settingLineFindings } from '../../../../bootstrap/preflight/findings/setting-lines.ts';
+import { settingLineFindings } from '../../../../bootstrap/preflight/findings/settings/setting-lines.ts';
 import { formatMessage } from '../../../../bootstrap/messages/messages.ts';
 import { aContext, aFile, aSpec } from '../pretend-hosts.ts';
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
 import type { Facts, ReplicationUse, SettingLine } from '../../../../bootstrap/look/facts.ts';
 import { formatMessage } from '../../../../bootstrap/messages/messages.ts';
-import { settingUseFindings } from '../../../../bootstrap/preflight/findings/setting-use.ts';
+import { settingUseFindings } from '../../../../bootstrap/preflight/findings/settings/setting-use.ts';
 import { aContext, aFile, aSpec } from '../pretend-hosts.ts';
 
 const slot = (name: string, more = {}) => ({ name, logical: false, inUse: false, ...more });

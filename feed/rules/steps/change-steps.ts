@@ -1,9 +1,9 @@
 // Decides the statements that pause, resume and remove the feed of a region.
-import { quoteIdentifier, quoteLiteral } from '../../lib/postgres/sql/quoting.ts';
-import { findSubscription, type GlobalFacts, type RegionFacts, type Subscription } from './facts.ts';
-import type { Candidate } from './findings.ts';
+import { quoteIdentifier, quoteLiteral } from '../../../lib/postgres/sql/quoting.ts';
+import { findSubscription, type GlobalFacts, type RegionFacts, type Subscription } from '../facts.ts';
+import type { Candidate } from '../findings.ts';
 import type { Step } from './init-steps.ts';
-import { formatRecordSql } from './continuity.ts';
+import { formatRecordSql } from '../continuity.ts';
 
 /** Returns the steps that disable or enable a subscription; none if it is in that state. */
 export function planSwitch(region: number, subscription: Subscription, enabled: boolean): readonly Step[] {

@@ -1,9 +1,9 @@
 // Findings about `postgres.settings`: names and values that the installed PostgreSQL refuses, and missing libraries.
-import { findClosestWord } from '../../../lib/host/did-you-mean.ts';
-import { formatSuggestion } from '../../../lib/config-file/values.ts';
-import type { RegionContext } from '../../context.ts';
-import type { SettingCheck } from '../../look/setting-test.ts';
-import type { Message } from '../../messages/messages.ts';
+import { findClosestWord } from '../../../../lib/host/did-you-mean.ts';
+import { formatSuggestion } from '../../../../lib/config-file/values.ts';
+import type { RegionContext } from '../../../context.ts';
+import type { SettingCheck } from '../../../look/setting-test.ts';
+import type { Message } from '../../../messages/messages.ts';
 
 export type SettingChecksByHost = Readonly<Record<string, SettingCheck>>;
 

@@ -1,11 +1,11 @@
 // Decides the statements that give a feed a new slot. At every moment the subscription exists, with the record that its rows need a
 // comparison. A second subscription drops and creates the slot, because the role of cfha at the region may not.
-import { quoteIdentifier, quoteLiteral } from '../../lib/postgres/sql/quoting.ts';
-import { withoutRecordsSql } from '../../lib/postgres/sql/secret-statements.ts';
+import { quoteIdentifier, quoteLiteral } from '../../../lib/postgres/sql/quoting.ts';
+import { withoutRecordsSql } from '../../../lib/postgres/sql/secret-statements.ts';
 import { listAbandonmentSql } from './change-steps.ts';
-import { createFeedRecord, formatRecordSql } from './continuity.ts';
-import { findSubscription, type GlobalFacts } from './facts.ts';
-import type { Candidate } from './findings.ts';
+import { createFeedRecord, formatRecordSql } from '../continuity.ts';
+import { findSubscription, type GlobalFacts } from '../facts.ts';
+import type { Candidate } from '../findings.ts';
 import { formatSubscriptionSql, type Step } from './init-steps.ts';
 
 const getSecondName = ({ number }: Candidate): string => `cfha_feed_new_${number}`;

@@ -1,8 +1,8 @@
 // Findings about settings that an administrator has written into PostgreSQL's configuration files, or with ALTER SYSTEM.
-import type { RegionContext } from '../../context.ts';
-import type { Facts, SettingLine } from '../../look/facts.ts';
-import type { Message } from '../../messages/messages.ts';
-import { classifyForeignSettings, listRemovedSettings } from '../../plan/foreign-settings.ts';
+import type { RegionContext } from '../../../context.ts';
+import type { Facts, SettingLine } from '../../../look/facts.ts';
+import type { Message } from '../../../messages/messages.ts';
+import { classifyForeignSettings, listRemovedSettings } from '../../../plan/foreign-settings.ts';
 import type { LocateKey } from './settings.ts';
 
 /** Returns configuration lines that PostgreSQL refuses or that contradict the region file, and a note for each file with other settings. */

@@ -1,14 +1,14 @@
 // Decides the statements that create the feed of a region. A run that was interrupted continues when it is called again: each step leaves a
 // state that the next look recognises.
-import { formatConninfo } from '../../lib/postgres/client/conninfo.ts';
-import { quoteIdentifier, quoteLiteral } from '../../lib/postgres/sql/quoting.ts';
-import { withoutRecordsSql } from '../../lib/postgres/sql/secret-statements.ts';
-import { formatOwnRows } from './comparison.ts';
-import { confirmsEarly, findSubscription, type GlobalFacts, type Subscription } from './facts.ts';
-import { formatNames, type Candidate } from './findings.ts';
-import { formatPublicationSql } from './publication.ts';
-import { formatIdCondition } from './region-ids.ts';
-import { createFeedRecord, formatRecordSql } from './continuity.ts';
+import { formatConninfo } from '../../../lib/postgres/client/conninfo.ts';
+import { quoteIdentifier, quoteLiteral } from '../../../lib/postgres/sql/quoting.ts';
+import { withoutRecordsSql } from '../../../lib/postgres/sql/secret-statements.ts';
+import { formatOwnRows } from '../comparison.ts';
+import { confirmsEarly, findSubscription, type GlobalFacts, type Subscription } from '../facts.ts';
+import { formatNames, type Candidate } from '../findings.ts';
+import { formatPublicationSql } from '../publication.ts';
+import { formatIdCondition } from '../region-ids.ts';
+import { createFeedRecord, formatRecordSql } from '../continuity.ts';
 
 /** Statements for one server, each sent alone. */
 export type Step = {

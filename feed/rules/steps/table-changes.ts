@@ -1,9 +1,9 @@
 // Decides how the published tables of a region become those of the feed file.
-import { quoteIdentifier } from '../../lib/postgres/sql/quoting.ts';
-import type { Subscription } from './facts.ts';
-import { formatNames, type Candidate } from './findings.ts';
+import { quoteIdentifier } from '../../../lib/postgres/sql/quoting.ts';
+import type { Subscription } from '../facts.ts';
+import { formatNames, type Candidate } from '../findings.ts';
 import { planReplacement, type Step } from './init-steps.ts';
-import { formatPublishedTable } from './publication.ts';
+import { formatPublishedTable } from '../publication.ts';
 
 /** `region.tables` and `region.merge` are those of the added tables. An interrupted run continues with the refresh. */
 export function planTableChanges(

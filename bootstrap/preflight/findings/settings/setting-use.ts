@@ -1,10 +1,10 @@
 // Findings about limits that are too low for what uses them: replication slots, connected receivers, origins of subscriptions.
-import { readConfigText } from '../../../lib/postgres/settings/config-text.ts';
-import { readInteger } from '../../../lib/postgres/settings/standby-limits.ts';
-import type { RegionContext } from '../../context.ts';
-import { formatServerSettings } from '../../files/server-settings.ts';
-import type { Facts, HostFacts, ReplicationSlot } from '../../look/facts.ts';
-import type { Message } from '../../messages/messages.ts';
+import { readConfigText } from '../../../../lib/postgres/settings/config-text.ts';
+import { readInteger } from '../../../../lib/postgres/settings/standby-limits.ts';
+import type { RegionContext } from '../../../context.ts';
+import { formatServerSettings } from '../../../files/server-settings.ts';
+import type { Facts, HostFacts, ReplicationSlot } from '../../../look/facts.ts';
+import type { Message } from '../../../messages/messages.ts';
 import type { LocateKey } from './settings.ts';
 
 /** PostgreSQL's default of max_active_replication_origins, the only one of these settings that cfha.conf may not have. */
