@@ -6,6 +6,7 @@ import type { RegionFeed } from '../rules/stream.ts';
 import { formatSamplesElement, type BacklogSample } from './samples.ts';
 
 const plot = { left: 70, top: 34, width: 860, height: 160 } as const;
+const labelWidth = 45;
 const bottom = plot.top + plot.height;
 
 const style = `body{font:15px system-ui,sans-serif;max-width:960px;margin:2em auto;padding:0 1em;color:#1b1f24}
@@ -23,7 +24,7 @@ export function formatBacklogPage(feeds: readonly RegionFeed[], samples: readonl
 <html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width"><title>cfha feed: backlog</title>
 <style>${style}</style>
 <h1>Backlog of the global database</h1>
-<p>The line is the WAL that the global database has not confirmed. Shaded: the feed did not stream.
+<p>The line is the WAL that the global database has not confirmed. Shaded: the feed did not stream, or was incomplete.
 Dashed: a failover or switchover of the region or of the global database. Times are in UTC.</p>
 ${sections.join('')}${formatSamplesElement(samples)}
 </html>
@@ -88,11 +89,11 @@ function listPromotions(
   const [key, top] =
     side === 'region' ? (['timeline', plot.top - 4] as const) : (['globalTimeline', plot.top - 18] as const);
   const known = samples.filter((sample) => (sample[key] ?? 0) > 0);
-  return known
-    .filter((sample, n) => n > 0 && sample[key] !== known[n - 1]?.[key])
-    .map(
-      ({ atMs }) =>
-        formatElement('path', { class: side, d: `M${x(atMs)} ${top}V${bottom}` }) +
-        formatElement('text', { x: x(atMs), y: top - 3, 'text-anchor': 'middle' }, side),
-    );
+  const marks = known.filter((sample, n) => n > 0 && sample[key] !== known[n - 1]?.[key]).map(({ atMs }) => x(atMs));
+  // Of marks that are close together, only the first has a label.
+  const labelled = marks.filter((at, n) => at - (marks[n - 1] ?? -Infinity) >= labelWidth);
+  return [
+    ...marks.map((at) => formatElement('path', { class: side, d: `M${at} ${top}V${bottom}` })),
+    ...labelled.map((at) => formatElement('text', { x: at, y: top - 3, 'text-anchor': 'middle' }, side)),
+  ];
 }
