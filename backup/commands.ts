@@ -1,6 +1,6 @@
 // cfha backup take, list, check, prove and run. Each returns its exit code, and throws if it cannot do its work.
 import { timeOfDayMs } from '../lib/host/clock.ts';
-import { UnreadableAnswer } from '../lib/host/processes/exec.ts';
+import { OperationalError } from '../lib/host/processes/exec.ts';
 import { formatSize } from '../lib/host/size-text.ts';
 import { describeError, type Job } from '../lib/jobs/job.ts';
 import { queryServerStatus } from '../lib/jobs/server.ts';
@@ -37,7 +37,7 @@ export async function takeBackup(job: Job, isFull = false): Promise<0> {
       lineage,
     );
     const taken = (await tool.list()).findLast(({ id }) => !backups.some((one) => one.id === id));
-    if (taken === undefined) throw new UnreadableAnswer('the tool lists no new complete backup. Read its log');
+    if (taken === undefined) throw new OperationalError('the tool lists no new complete backup. Read its log');
     job.print(formatBackup(taken, lineage), describeBackup(taken, lineage));
   });
   job.publish('backup', undefined);
@@ -52,7 +52,7 @@ async function expectCurrentData({ settings, cluster }: Job): Promise<void> {
   const server = await queryServerStatus(settings.data);
   const isPromoted = cluster === undefined || primaryOf(cluster.view) === cluster.node;
   if (server === undefined || !(server.inRecovery ? server.walReceiver : isPromoted))
-    throw new UnreadableAnswer(
+    throw new OperationalError(
       'this node has neither the primary nor a standby that streams. Run the command on another node',
     );
 }
@@ -139,7 +139,7 @@ export async function proveBackup(job: Job, isScheduled = false): Promise<0> {
   const plan = await publishFailure(job, 'proof', () => writeMarker(job).then(() => planProof(job)));
   if (plan === undefined && isScheduled) return 0;
   if (plan === undefined)
-    throw new UnreadableAnswer('no backup has a marker after it yet. On the primary: cfha backup take');
+    throw new OperationalError('no backup has a marker after it yet. On the primary: cfha backup take');
   await publishFailure(job, 'proof', () => proveRestore(job, plan));
   job.publish('proof', undefined);
   return 0;
@@ -148,7 +148,7 @@ export async function proveBackup(job: Job, isScheduled = false): Promise<0> {
 /** Does what is due on this node. A failed step prevents no later one. */
 export async function runDueWork(job: Job): Promise<0> {
   if (job.cluster === undefined)
-    throw new UnreadableAnswer('the cluster does not answer, so the role of this node is unknown. See cfha status');
+    throw new OperationalError('the cluster does not answer, so the role of this node is unknown. See cfha status');
   const { view, node } = job.cluster;
   const standbys = view.nodes.filter((one) => isStreaming(view, one)).map(({ name }) => name);
   const results = {
@@ -167,6 +167,6 @@ export async function runDueWork(job: Job): Promise<0> {
   const errors: string[] = [];
   for (const [isDue, step] of steps)
     if (isDue) await step().catch((error: unknown) => errors.push(describeError(error)));
-  if (errors.length > 0) throw new UnreadableAnswer(errors.join('; '));
+  if (errors.length > 0) throw new OperationalError(errors.join('; '));
   return 0;
 }

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../lib/host/clock.ts';
 import { exists } from '../lib/host/files/disk.ts';
-import { UnreadableAnswer } from '../lib/host/processes/exec.ts';
+import { OperationalError } from '../lib/host/processes/exec.ts';
 import type { Job } from '../lib/jobs/job.ts';
 import { formatCreateTableSql, queryServer, queryServerStatus, readJobTable } from '../lib/jobs/server.ts';
 import { readOptionalLsn, readText, requireRow } from '../lib/postgres/client/row.ts';
@@ -38,7 +38,7 @@ export async function writeMarker({ settings: { data }, signal }: Job): Promise<
     await sleep(200, undefined, { signal })
   )
     if (monotonicMs() > end)
-      throw new UnreadableAnswer(
+      throw new OperationalError(
         `the primary has not archived ${name} within ${archiveSeconds} s. Read the error in its log`,
       );
   await queryServer(data, 'update cfha_jobs.markers set archived = $2 where token = $1', [

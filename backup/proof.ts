@@ -1,7 +1,7 @@
 // cfha backup prove: restores the newest backup with its WAL into a temporary server, finds the newest marker there, and reads every table.
 import { join } from 'node:path';
 import { monotonicMs, timeOfDayMs } from '../lib/host/clock.ts';
-import { UnreadableAnswer } from '../lib/host/processes/exec.ts';
+import { OperationalError } from '../lib/host/processes/exec.ts';
 import { getOwnPid } from '../lib/host/processes/processes.ts';
 import type { Job } from '../lib/jobs/job.ts';
 import { locateProgram, lowerPriority, runProgram } from '../lib/jobs/programs.ts';
@@ -24,7 +24,7 @@ export async function planProof(job: Job): Promise<ProofPlan | undefined> {
   const marker = await findNewestMarker(job.settings.data);
   if (marker === undefined) return undefined;
   if (timeOfDayMs() - Date.parse(marker.at) > maxMarkerAgeMs)
-    throw new UnreadableAnswer(
+    throw new OperationalError(
       `the primary has archived no marker since ${marker.at}. Read journalctl -u cfha-backup there`,
     );
   const store = await openStore(job);

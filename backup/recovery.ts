@@ -3,7 +3,7 @@
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { deleteFile, listDirectory } from '../lib/host/files/disk.ts';
-import { UnreadableAnswer } from '../lib/host/processes/exec.ts';
+import { OperationalError } from '../lib/host/processes/exec.ts';
 import { formatCommandLine } from '../lib/host/processes/shell.ts';
 import { runTied } from '../lib/host/processes/spawn.ts';
 import type { Job } from '../lib/jobs/job.ts';
@@ -69,11 +69,11 @@ export async function withRestoredServer<T>(job: Job, recovery: Recovery, use: (
     try {
       while (!isServerReady(recovery.data)) {
         const ended = await Promise.race([running, sleep(100, undefined, { signal: job.signal })]);
-        if (ended !== undefined) throw new UnreadableAnswer(describeFailedRecovery(ended.stderr));
+        if (ended !== undefined) throw new OperationalError(describeFailedRecovery(ended.stderr));
       }
       const { marker, data } = recovery;
       if (marker !== undefined && !(await hasMarker(data, marker)))
-        throw new UnreadableAnswer(
+        throw new OperationalError(
           `the restored data lack the marker of ${marker.at}, so the archive has lost WAL. See cfha backup check`,
         );
       return await use();
@@ -89,7 +89,7 @@ async function prepareData(job: Job, { store: { tool, lineage }, backup, data }:
   job.progress(`copying the backup ${backup.id}`);
   await tool.fetch(backup, data);
   if (listDirectory(join(data, 'pg_tblspc')).length > 0)
-    throw new UnreadableAnswer(`the backup ${backup.id} has tablespaces. Restore it with the tool that has taken it`);
+    throw new OperationalError(`the backup ${backup.id} has tablespaces. Restore it with the tool that has taken it`);
   // A backup from a standby has this file, with which the recovery would never end.
   deleteFile(join(data, 'standby.signal'));
   writePrivateFile(join(data, 'recovery.signal'), '');
@@ -116,7 +116,7 @@ async function expectFirstSegments(job: Job, { store: { tool, lineage }, backup,
       tryProgram(job, tool.fetchWalArgv(name, join(folder, name), data)),
     );
     if (code !== 0)
-      throw new UnreadableAnswer(
+      throw new OperationalError(
         `the archive lacks ${name}, with which timeline ${timeline} begins. Run the command on the primary, or name an earlier timeline with --timeline`,
       );
   }

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { isMissing, renameFile } from '../lib/host/files/disk.ts';
-import { UnreadableAnswer } from '../lib/host/processes/exec.ts';
+import { OperationalError } from '../lib/host/processes/exec.ts';
 import { describeError, type Job } from '../lib/jobs/job.ts';
 import { locateProgram, tryProgram } from '../lib/jobs/programs.ts';
 import { listConnectionOptions, queryServer } from '../lib/jobs/server.ts';
@@ -25,7 +25,7 @@ export type RestoreRequest = {
 /** The directory gets its name when the recovery has reached the target. */
 export async function restoreIntoDirectory(job: Job, request: RestoreRequest, into: string): Promise<0> {
   if (!isMissing(into))
-    throw new UnreadableAnswer(
+    throw new OperationalError(
       `${into} exists, or the user postgres cannot reach it. Name a new directory, such as ${job.home}/restored`,
     );
   const pgctl = locateProgram(job, 'pg_ctl');
@@ -33,7 +33,7 @@ export async function restoreIntoDirectory(job: Job, request: RestoreRequest, in
     const recovery = await planRecovery(job, request, work);
     const end = await withRestoredServer(job, recovery, () => describeEnd(recovery));
     if (!wasShutDownCleanly(await tryProgram(job, controlDataArgv(pgctl, recovery.data))))
-      throw new UnreadableAnswer('the restored server did not shut down cleanly. Run the same command again');
+      throw new OperationalError('the restored server did not shut down cleanly. Run the same command again');
     renameFile(recovery.data, into);
     return end;
   });
@@ -75,7 +75,7 @@ async function planRecovery(job: Job, { target, from, timeline }: RestoreRequest
   const backup = requireBackup(store, { target, from });
   const [damage] = target.kind === 'latest' ? await store.tool.checkWal(backup, store.lineage) : [];
   if (damage !== undefined)
-    throw new UnreadableAnswer(
+    throw new OperationalError(
       `[${damage.code}] ${damage.says}. The restore would lose all later commits. Name an earlier time or LSN with --to`,
     );
   return { store, backup, target, marker, data: join(work, 'data') };
@@ -84,12 +84,12 @@ async function planRecovery(job: Job, { target, from, timeline }: RestoreRequest
 function requireBackup({ backups, lineage }: BackupStore, { target, from }: Omit<RestoreRequest, 'timeline'>): Backup {
   const candidates = backups.filter(({ id }) => id === (from ?? id));
   if (target.kind === 'name' && candidates.length > 1)
-    throw new UnreadableAnswer(
+    throw new OperationalError(
       `a recovery ends at the first point named ${target.name}. Name the last backup before yours with --from: see cfha backup list`,
     );
   const backup = selectBackup(candidates, lineage, target);
   if (backup === undefined)
-    throw new UnreadableAnswer(
+    throw new OperationalError(
       `no backup${from === undefined ? '' : ` ${from}`} leads to that point of timeline ${lineage.timeline}. See cfha backup list`,
     );
   return backup;

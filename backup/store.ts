@@ -1,7 +1,7 @@
 // Opens the backups of a region: the tool that the region file names, its backups, and the timeline to which they must lead.
 import { join } from 'node:path';
 import { readText } from '../lib/host/files/disk.ts';
-import { UnreadableAnswer } from '../lib/host/processes/exec.ts';
+import { OperationalError } from '../lib/host/processes/exec.ts';
 import type { Job } from '../lib/jobs/job.ts';
 import { readLastLines, tryProgram } from '../lib/jobs/programs.ts';
 import { queryServerStatus } from '../lib/jobs/server.ts';
@@ -19,7 +19,7 @@ export type BackupStore = { readonly tool: BackupTool; readonly backups: readonl
 
 export function getBackupSettings({ settings: { backup } }: Job): BackupSettings {
   if (backup === undefined)
-    throw new UnreadableAnswer(
+    throw new OperationalError(
       'the region file has no key backup. Add "backup: {}", then run cfha bootstrap REGION.yaml',
     );
   return backup;
@@ -32,7 +32,7 @@ export async function openStore(job: Job, timeline?: number): Promise<BackupStor
   const wanted = timeline ?? (await findPrimaryTimeline(job)) ?? (await findNewestTimeline(job, { tool, backups }));
   const history = wanted === 1 ? '' : await fetchHistory(job, tool, wanted);
   if (history === undefined)
-    throw new UnreadableAnswer(`the archive has no history of timeline ${wanted}. See cfha backup list`);
+    throw new OperationalError(`the archive has no history of timeline ${wanted}. See cfha backup list`);
   return { tool, backups, lineage: { timeline: wanted, ancestors: parseHistoryFile(history) } };
 }
 
@@ -41,7 +41,7 @@ function openTool(job: Job): BackupTool {
   if (pgbackrest !== undefined) return openPgbackrest(job, pgbackrest);
   if (barman !== undefined) return openBarman(job, barman);
   if (job.settings.archive === undefined)
-    throw new UnreadableAnswer('backups need postgres.archive.directory in the region file');
+    throw new OperationalError('backups need postgres.archive.directory in the region file');
   return openPgBasebackup(job, job.settings.archive);
 }
 
@@ -63,7 +63,7 @@ export function fetchHistory(job: Job, tool: BackupTool, timeline: number): Prom
   return withTemporaryDirectory(async (folder) => {
     const result = await tryProgram(job, tool.fetchWalArgv(name, join(folder, name), job.settings.data));
     if (result.code !== 0 && result.code !== 1)
-      throw new UnreadableAnswer(`the archive cannot be read: ${readLastLines(result)}`);
+      throw new OperationalError(`the archive cannot be read: ${readLastLines(result)}`);
     return readText(join(result.code === 0 ? folder : join(job.settings.data, 'pg_wal'), name));
   });
 }

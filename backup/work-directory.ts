@@ -4,7 +4,7 @@ import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { replaceFile } from '../lib/host/files/disk.ts';
 import { getOwnIdentity } from '../lib/host/identity.ts';
-import { UnreadableAnswer } from '../lib/host/processes/exec.ts';
+import { OperationalError } from '../lib/host/processes/exec.ts';
 import { formatSize } from '../lib/host/size-text.ts';
 
 const removeTree = (path: string) => rm(path, { recursive: true, force: true, maxRetries: 20 });
@@ -38,7 +38,7 @@ export function expectRoom(directory: string, bytes: number): void {
   const { bavail, bsize } = statfsSync(directory);
   const needed = 1.2 * bytes + reserveBytes;
   if (bavail * bsize < needed)
-    throw new UnreadableAnswer(
+    throw new OperationalError(
       `${directory} has ${formatSize(bavail * bsize)} free, and the copy needs ${formatSize(needed)} with its reserve. Free space there`,
     );
 }

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../lib/host/clock.ts';
 import { cleanLine } from '../lib/host/foreign-text.ts';
-import { UnreadableAnswer } from '../lib/host/processes/exec.ts';
+import { OperationalError } from '../lib/host/processes/exec.ts';
 import { formatSize } from '../lib/host/size-text.ts';
 import { describeError, type Job } from '../lib/jobs/job.ts';
 import { queryServerStatus, withSession } from '../lib/jobs/server.ts';
@@ -21,7 +21,7 @@ const hasPrimary = async ({ settings }: Job): Promise<boolean> =>
 
 async function expectPrimary(job: Job): Promise<void> {
   if (!(await hasPrimary(job)))
-    throw new UnreadableAnswer(
+    throw new OperationalError(
       'this node does not have the primary. Run the command on the node that cfha status names',
     );
 }

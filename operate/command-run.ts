@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { monotonicMs, timeOfDayMs } from '../lib/host/clock.ts';
 import { cleanLine } from '../lib/host/foreign-text.ts';
 import { getOwnIdentity } from '../lib/host/identity.ts';
-import { UnreadableAnswer, type Exec, type Result } from '../lib/host/processes/exec.ts';
+import { OperationalError, type Exec, type Result } from '../lib/host/processes/exec.ts';
 import type { Terminal } from '../lib/host/terminal.ts';
 import { spawnExec } from '../lib/host/processes/spawn.ts';
 import { queryCibArgv } from '../lib/pacemaker/cib/state.ts';
@@ -37,10 +37,10 @@ export async function readRegion(exec: Exec, resource: string | undefined): Prom
   return readRegionView(await queryCib(exec), resource, timeOfDayMs());
 }
 
-/** Returns the output of cibadmin. Throws `UnreadableAnswer` with the reason why the cluster does not answer. */
+/** Returns the output of cibadmin. Throws `OperationalError` with the reason why the cluster does not answer. */
 export async function queryCib(exec: Exec): Promise<Result> {
   const cib = await exec({ argv: queryCibArgv, timeoutMs: 10_000 });
-  if (cib.code !== 0) throw new UnreadableAnswer(describeClusterSilence(cib, getOwnIdentity().uid));
+  if (cib.code !== 0) throw new OperationalError(describeClusterSilence(cib, getOwnIdentity().uid));
   return cib;
 }
 
@@ -74,7 +74,7 @@ export async function performRegionCommand(
     await recordConsent(plan.plan, world);
     return await performWithPoolers(command, present, { options, world, printer });
   } catch (error) {
-    if (!(error instanceof UnreadableAnswer)) throw error;
+    if (!(error instanceof OperationalError)) throw error;
     world.err(`cfha: ${error.message}\n`);
     return 1;
   }
@@ -193,7 +193,7 @@ async function readRegionIfAnswering(exec: Exec, resource: string | undefined): 
   try {
     return await readRegion(exec, resource);
   } catch (error) {
-    if (error instanceof UnreadableAnswer) return undefined;
+    if (error instanceof OperationalError) return undefined;
     throw error;
   }
 }
@@ -201,7 +201,7 @@ async function readRegionIfAnswering(exec: Exec, resource: string | undefined): 
 async function runStep({ argv, says }: Extract<Move, { do: 'run' }>, exec: Exec): Promise<void> {
   const { code, stderr, failure } = await exec({ argv, timeoutMs: 60_000 });
   if (code !== 0)
-    throw new UnreadableAnswer(
+    throw new OperationalError(
       `${says}: ${argv[0]} ${failure ?? `ended with ${String(code)}`}: ${stderr.trim()}; run the same command again`,
     );
 }

@@ -7,7 +7,7 @@ import type { Snapshot } from '../agent/snapshot.ts';
 import { readActionCall, calculateDeadline, buildPacemakerEnvironment, type ActionContext } from '../agent/context.ts';
 import type { Environment } from '../agent/invocation.ts';
 import { monotonicMs } from '../lib/host/clock.ts';
-import { UnreadableAnswer, type Exec } from '../lib/host/processes/exec.ts';
+import { OperationalError, type Exec } from '../lib/host/processes/exec.ts';
 import { findUser, getOwnIdentity } from '../lib/host/identity.ts';
 import { spawnExec } from '../lib/host/processes/spawn.ts';
 import { describeClusterSilence } from './command-run.ts';
@@ -68,7 +68,7 @@ async function readAgentEnvironment(wanted: string | undefined, exec: Exec): Pro
   try {
     return buildAgentEnvironment(readConfiguration(cib.stdout), wanted);
   } catch (error) {
-    if (error instanceof UnreadableAnswer) return { problem: error.message, exitCode: 1 };
+    if (error instanceof OperationalError) return { problem: error.message, exitCode: 1 };
     throw error;
   }
 }

@@ -2,7 +2,7 @@
 import { isSameNode } from '../lib/pacemaker/node-name.ts';
 import { queryPrimaryHistory, withPrimaryClient } from '../agent/look/primary-connection.ts';
 import type { ActionContext } from '../agent/context.ts';
-import { UnreadableAnswer, type Exec } from '../lib/host/processes/exec.ts';
+import { OperationalError, type Exec } from '../lib/host/processes/exec.ts';
 import { spawnExec } from '../lib/host/processes/spawn.ts';
 import type { View } from '../lib/pacemaker/cib/region-view.ts';
 import { readRegion } from './command-run.ts';
@@ -17,7 +17,7 @@ export async function findServerStates(resource: string | undefined): Promise<Se
     const view = await readRegion(exec, resource);
     return view.pause === undefined ? {} : await readServerStates(view, exec);
   } catch (error) {
-    if (error instanceof UnreadableAnswer) return {}; // performRegionCommand reports this error
+    if (error instanceof OperationalError) return {}; // performRegionCommand reports this error
     throw error;
   }
 }
@@ -49,7 +49,7 @@ async function queryNodeServer(node: string, context: ActionContext): Promise<Se
     if ('silent' in answer) return { role: 'none', because: answer.silent.replace(/^.* failed: /, '') };
     return answer.inRecovery ? { role: 'standby', follows: undefined } : { role: 'primary' };
   } catch (error) {
-    if (error instanceof UnreadableAnswer) return { role: 'none', because: error.message };
+    if (error instanceof OperationalError) return { role: 'none', because: error.message };
     throw error;
   }
 }

@@ -1,6 +1,6 @@
 // cfha status: reads the CIB, and queries PostgreSQL if it runs on this node.
 import { readParameters } from '../agent/invocation.ts';
-import { UnreadableAnswer, type Exec } from '../lib/host/processes/exec.ts';
+import { OperationalError, type Exec } from '../lib/host/processes/exec.ts';
 import { spawnExec } from '../lib/host/processes/spawn.ts';
 import { fenceHistoryArgv, readFenceHistory } from '../lib/pacemaker/fence-history.ts';
 import { checkSwapSpace } from '../lib/postgres/data/data-directory.ts';
@@ -38,7 +38,7 @@ export async function statusCommand(
     out(json ? `${formatStatusJson(view, facts, status)}\n` : formatStatus(status));
     return selectExitCode(status);
   } catch (error) {
-    if (!(error instanceof UnreadableAnswer)) throw error;
+    if (!(error instanceof OperationalError)) throw error;
     err(`cfha: ${error.message}\n`);
     return 1;
   }

@@ -1,6 +1,6 @@
 // The commands that change the role of a site: `cfha sites rejoin`, `failover` and `switchover`, and the parts that the other site calls.
 import { parseBackupDescription, receiveBackup, testBackupPlace } from './commands/failback-folder.ts';
-import { UnreadableAnswer } from '../lib/host/processes/exec.ts';
+import { OperationalError } from '../lib/host/processes/exec.ts';
 import { getStandardInput } from '../lib/host/files/open-file.ts';
 import { wakeWatch } from './site/saved-state.ts';
 import { failOverToSite } from './commands/failover.ts';
@@ -94,10 +94,10 @@ export function receiveBackupCommand(
     log: logName,
     work: async ({ spec, site }) => {
       if (site !== 'first')
-        throw new UnreadableAnswer(`the backup is for ${spec.first.host}, and this is another host`);
+        throw new OperationalError(`the backup is for ${spec.first.host}, and this is another host`);
       const described = about === undefined ? undefined : parseBackupDescription(about);
       if (described === undefined && bytes === undefined)
-        throw new UnreadableAnswer('receive-backup needs the option --bytes or --about');
+        throw new OperationalError('receive-backup needs the option --bytes or --about');
       if (described === undefined) testBackupPlace(spec, bytes ?? 0);
       else await receiveBackup(spec, described, getStandardInput());
       return 0;

@@ -3,7 +3,7 @@ import { createFileLog } from './log.ts';
 import { configFile } from './config/site-name.ts';
 import { readHostConfig, findServiceUser, type PairHost, type Site } from './config/site.ts';
 import { formatLogLine } from './rules/log-line.ts';
-import { UnreadableAnswer } from '../lib/host/processes/exec.ts';
+import { OperationalError } from '../lib/host/processes/exec.ts';
 import { spawnExec } from '../lib/host/processes/spawn.ts';
 import { formatProblem } from '../lib/config-file/yaml-file.ts';
 import { runReportingErrors, type Terminal } from '../lib/host/terminal.ts';
@@ -42,7 +42,7 @@ export async function runAtSite(
     try {
       return await work(site);
     } catch (error) {
-      if (!(error instanceof UnreadableAnswer)) throw error;
+      if (!(error instanceof OperationalError)) throw error;
       site.log(['ERROR', error.message]);
       return 1;
     }

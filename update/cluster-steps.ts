@@ -1,6 +1,6 @@
 // The steps that stop a region, and start it again from the data of one node.
 import { timeOfDayMs } from '../lib/host/clock.ts';
-import { UnreadableAnswer, type Argv } from '../lib/host/processes/exec.ts';
+import { OperationalError, type Argv } from '../lib/host/processes/exec.ts';
 import { writeAttributeArgv } from '../lib/pacemaker/attributes.ts';
 import { findNode, isPrimary, isStreaming, primaryOf, valueOf, type View } from '../lib/pacemaker/cib/region-view.ts';
 import { attributes, type AttributeKey } from '../meta/attributes.ts';
@@ -13,8 +13,8 @@ import { listNodes, readView, runAsPostgres, runOn, waitUntil, type Installation
 export function expectAllNodes({ nodes, maintenance }: View): void {
   const absent = nodes.find(({ online }) => !online);
   if (absent !== undefined)
-    throw new UnreadableAnswer(`${absent.name} is not in the cluster. Start it: pcs cluster start ${absent.name}`);
-  if (maintenance) throw new UnreadableAnswer('the region is paused. End the pause: cfha resume');
+    throw new OperationalError(`${absent.name} is not in the cluster. Start it: pcs cluster start ${absent.name}`);
+  if (maintenance) throw new OperationalError('the region is paused. End the pause: cfha resume');
 }
 
 const isStopped = ({ nodes }: View): boolean =>
@@ -43,7 +43,7 @@ export function whileStopped(region: Region, says: string, run: (view: View) => 
   return describeStep(says, async () => {
     const view = await readView(region);
     if (!isStopped(view) || view.meta['target-role'] !== 'Stopped')
-      throw new UnreadableAnswer('the region was started in the middle of the procedure, or a node is absent');
+      throw new OperationalError('the region was started in the middle of the procedure, or a node is absent');
     await run(view);
   });
 }

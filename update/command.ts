@@ -4,7 +4,7 @@ import { connectHosts } from '../bootstrap/hosts/connections.ts';
 import { lockNodes } from '../bootstrap/hosts/nodes-lock.ts';
 import { readFileWithoutPasswords } from '../bootstrap/region-file/file-without-passwords.ts';
 import { cleanLine } from '../lib/host/foreign-text.ts';
-import { UnreadableAnswer } from '../lib/host/processes/exec.ts';
+import { OperationalError } from '../lib/host/processes/exec.ts';
 import { askToContinue, type Terminal } from '../lib/host/terminal.ts';
 import { tryUpgrade } from './major.ts';
 import { planProcedure, type Plan, type ProcedureRequest } from './plan.ts';
@@ -24,11 +24,11 @@ export async function procedureCommand(options: ProcedureOptions, terminal: Term
   const lock = await lockNodes(region.hosts, 'cfha update or cfha backup restore-region', listNodes(region));
   try {
     if (!('release' in lock))
-      throw new UnreadableAnswer('a node does not answer over ssh, or another bootstrap, update or restore is running');
+      throw new OperationalError('a node does not answer over ssh, or another bootstrap, update or restore is running');
     const plan = await planProcedure(region, options);
     return await (options.dryRun === true ? runDry(region, plan) : performPlan(region, plan, { options, terminal }));
   } catch (error) {
-    if (!(error instanceof UnreadableAnswer)) throw error;
+    if (!(error instanceof OperationalError)) throw error;
     terminal.err(`cfha: ${cleanLine(error.message, 1000)}\nNothing was changed.\n`);
     return 2;
   } finally {
@@ -39,7 +39,7 @@ export async function procedureCommand(options: ProcedureOptions, terminal: Term
 
 async function runDry(region: Region, { procedure }: Plan): Promise<0> {
   if (procedure.kind !== 'major upgrade' || procedure.done.length > 0)
-    throw new UnreadableAnswer(
+    throw new OperationalError(
       '--dry-run is for a major upgrade that has not started. Raise postgres.version in the region file',
     );
   const { says, run } = tryUpgrade(region, procedure);
@@ -68,7 +68,7 @@ async function performPlan(
     region.report(next === undefined ? 'Done.' : `Done. Next: ${next}.`);
     return 0;
   } catch (error) {
-    if (!(error instanceof UnreadableAnswer)) throw error;
+    if (!(error instanceof OperationalError)) throw error;
     terminal.err(
       `cfha: ${cleanLine(error.message, 1000)}\nRepair the cause and run the same command again, or add --back. The region may be stopped meanwhile: see cfha status.\n`,
     );

@@ -1,6 +1,6 @@
 // The steps of a major upgrade. pg_upgrade links the files of a standby, which takes seconds for any size and spoils only that standby's data.
 import { upgradeArgv } from '../bootstrap/files/source-upgrade.ts';
-import { UnreadableAnswer } from '../lib/host/processes/exec.ts';
+import { OperationalError } from '../lib/host/processes/exec.ts';
 import type { ControlData } from '../lib/postgres/data/controldata.ts';
 import { listBeginningSteps, whileStopped } from './cluster-steps.ts';
 import { describeStep, type Procedure, type Step } from './procedure.ts';
@@ -106,7 +106,7 @@ export function listMajorSteps(region: Region, procedure: Procedure): readonly S
     tryUpgrade(region, procedure),
     ...listStoppingSteps(region, procedure, async () => {
       if (!hasAllWal(await readControl(region, successor, from), await readControl(region, primary, from)))
-        throw new UnreadableAnswer(
+        throw new OperationalError(
           `${successor} has not replayed all WAL of ${primary}. Use --back, then begin again without lag`,
         );
     }),

@@ -1,9 +1,9 @@
-// Finds the procedure that a request begins or continues, and its steps. Throws `UnreadableAnswer` for a refusal, and changes nothing.
+// Finds the procedure that a request begins or continues, and its steps. Throws `OperationalError` for a refusal, and changes nothing.
 import { dirname } from 'node:path';
 import { findNodeLayout } from '../bootstrap/inventory/node-layout.ts';
 import { readSurvey, surveyScript } from '../bootstrap/inventory/survey.ts';
 import { timeOfDayMs } from '../lib/host/clock.ts';
-import { UnreadableAnswer } from '../lib/host/processes/exec.ts';
+import { OperationalError } from '../lib/host/processes/exec.ts';
 import { findNode, valueOf, type View } from '../lib/pacemaker/cib/region-view.ts';
 import { readAgentParameters } from '../operate/status/agent-parameters.ts';
 import { findDamagedNodes } from '../operate/observation/job-findings.ts';
@@ -41,7 +41,7 @@ export type Plan = {
 };
 
 function refuseIf(holds: boolean, because: string): void {
-  if (holds) throw new UnreadableAnswer(because);
+  if (holds) throw new OperationalError(because);
 }
 
 export async function planProcedure(region: Region, request: ProcedureRequest): Promise<Plan> {
@@ -134,7 +134,7 @@ async function findInstallation(region: Region, version: number): Promise<Instal
     first?.servers[version] === undefined ||
     surveys.some(({ servers }) => servers[version] !== first.servers[version])
   )
-    throw new UnreadableAnswer(
+    throw new OperationalError(
       `PostgreSQL ${version} is not installed on all nodes. Install it beside the present version`,
     );
   const { data, bindir } = findNodeLayout(region.spec, first, version);

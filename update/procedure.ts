@@ -2,7 +2,7 @@
 // after a kill, from any host. docs/decisions/0028.
 import * as z from 'zod';
 import { absolutePath } from '../lib/config-file/values.ts';
-import { UnreadableAnswer } from '../lib/host/processes/exec.ts';
+import { OperationalError } from '../lib/host/processes/exec.ts';
 import { parseJson } from '../lib/json.ts';
 import { listNodes, runOn, scriptArgv, type Region } from './region.ts';
 
@@ -49,7 +49,7 @@ export async function readProcedure(region: Region): Promise<Procedure | undefin
   const text = await runOnFirst(region, recordScripts.read);
   const { data } = procedureSchema.safeParse(parseJson(text));
   if (text !== '' && data === undefined)
-    throw new UnreadableAnswer(`${procedureFile} on the first node is damaged, or of another version of cfha`);
+    throw new OperationalError(`${procedureFile} on the first node is damaged, or of another version of cfha`);
   return data;
 }
 

@@ -4,7 +4,7 @@ import type { Hosts } from '../bootstrap/hosts/connections.ts';
 import type { RegionSpec } from '../bootstrap/region-file/schema.ts';
 import { monotonicMs, timeOfDayMs } from '../lib/host/clock.ts';
 import { rootScriptArgv } from '../lib/host/files/owner-script.ts';
-import { UnreadableAnswer, type Argv } from '../lib/host/processes/exec.ts';
+import { OperationalError, type Argv } from '../lib/host/processes/exec.ts';
 import { maxProgramHours, readLastLines } from '../lib/jobs/programs.ts';
 import { readRegionView, type View } from '../lib/pacemaker/cib/region-view.ts';
 import { queryCibArgv } from '../lib/pacemaker/cib/state.ts';
@@ -15,11 +15,11 @@ export type Region = { readonly spec: RegionSpec; readonly hosts: Hosts; readonl
 
 export const listNodes = ({ spec }: Region): readonly string[] => spec.nodes.map(({ name }) => name);
 
-/** Runs a command as root, and returns its output. Throws `UnreadableAnswer` with its last lines if it fails. */
+/** Runs a command as root, and returns its output. Throws `OperationalError` with its last lines if it fails. */
 export async function runOn({ hosts }: Region, node: string, argv: Argv): Promise<string> {
   const result = await hosts.run(node, { argv, timeoutMs: maxProgramHours * 3_600_000 });
   if (result.code !== 0)
-    throw new UnreadableAnswer(
+    throw new OperationalError(
       `${node}: ${result.failure ?? (readLastLines(result) || `exit code ${String(result.code)}`)}`,
     );
   return result.stdout.trim();
@@ -56,7 +56,7 @@ export async function readView(region: Region): Promise<View> {
     const cib = await region.hosts.run(node, { argv: queryCibArgv, timeoutMs: 30_000 });
     if (cib.code === 0) return readRegionView(cib, region.spec.cluster.resources.postgresql, timeOfDayMs());
   }
-  throw new UnreadableAnswer('the cluster answers on no node. See cfha status');
+  throw new OperationalError('the cluster answers on no node. See cfha status');
 }
 
 const [limitSeconds, pollMs] = [600, 500];
@@ -70,7 +70,7 @@ export async function waitUntil(region: Region, state: string, probe: () => Prom
       last = { progress, atMs: monotonicMs() };
     }
     if (monotonicMs() - last.atMs > limitSeconds * 1000)
-      throw new UnreadableAnswer(`not reached within ${limitSeconds} s: ${state}. See cfha status`);
+      throw new OperationalError(`not reached within ${limitSeconds} s: ${state}. See cfha status`);
     await sleep(pollMs);
   }
 }

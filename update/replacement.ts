@@ -3,7 +3,7 @@
 //   DATA.cfha-next               the new data, while they are built on the successor
 //   DATA.cfha-former             the data from before, until --accept. The former primary's are unchanged, and are the way back
 //   DATA.cfha-abandoned-STAMP    what --back has replaced; only an administrator removes it
-import { UnreadableAnswer } from '../lib/host/processes/exec.ts';
+import { OperationalError } from '../lib/host/processes/exec.ts';
 import { findNode, valueOf, type View } from '../lib/pacemaker/cib/region-view.ts';
 import { restoreNodeFilesArgv, saveNodeFilesArgv } from '../lib/postgres/data/node-files.ts';
 import { listBeginningSteps, startRegion, stopRegion, whileStopped } from './cluster-steps.ts';
@@ -62,7 +62,7 @@ export const listPromotions = (view: View): string => view.nodes.map((node) => v
 /** Throws if the region has had another primary, or has run again since its stop. The new data would lack those commits. */
 export function expectNoPromotion(view: View, { promotions }: Procedure): void {
   if (listPromotions(view) !== promotions)
-    throw new UnreadableAnswer('a node was promoted since the start of the procedure. Use --back, then start again');
+    throw new OperationalError('a node was promoted since the start of the procedure. Use --back, then start again');
 }
 
 /** Returns the steps that stop the region. `prove` throws if the new data would be wrong. */
@@ -94,14 +94,14 @@ export async function expectWayBack(region: Region, procedure: Procedure, view: 
   const { kind, done, primary, from } = procedure;
   if (!done.includes(renaming)) {
     if (hasChangedData(procedure) && valueOf(view, findNode(view, primary), 'dataStatus') !== 'LATEST')
-      throw new UnreadableAnswer(
+      throw new OperationalError(
         `another node than ${primary} has the latest data. Run cfha switchover --to ${primary} first`,
       );
   } else if (kind === 'restore') {
     // Only `cfha wal restore` withholds the restored timeline from a server, and only if its pg_control shows later WAL.
     const { state, timeline } = await readControl(region, primary, { ...from, data: locateFormer(procedure) });
     if (!state.startsWith('shut down') || region.spec.postgres.archive?.directory === undefined)
-      throw new UnreadableAnswer(
+      throw new OperationalError(
         `the former data cannot start with this archive. Save a copy of ${locateFormer(procedure)}, use --accept, then restore with --to latest --timeline ${timeline}`,
       );
   }

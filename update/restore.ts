@@ -1,5 +1,5 @@
 // The steps that make a restored point the new beginning of a region. Clients continue until the restore is complete.
-import { UnreadableAnswer } from '../lib/host/processes/exec.ts';
+import { OperationalError } from '../lib/host/processes/exec.ts';
 import { valueOf } from '../lib/pacemaker/cib/region-view.ts';
 import { listBeginningSteps } from './cluster-steps.ts';
 import { describeStep, type Procedure, type Step } from './procedure.ts';
@@ -25,7 +25,7 @@ export function listRestoreSteps(region: Region, procedure: Procedure): readonly
     ...listStoppingSteps(region, procedure, async (view) => {
       const { timeline } = await readControl(region, successor, { ...from, data: next });
       if (view.nodes.some((node) => parseInt(valueOf(view, node, 'timeline') ?? '0', 16) >= timeline))
-        throw new UnreadableAnswer(
+        throw new OperationalError(
           `a promotion has used timeline ${timeline}, as the restored data do. Use --back, then begin again`,
         );
     }),

@@ -1,5 +1,5 @@
 // The steps of a minor update of PostgreSQL or of the operating system: the standbys, a switchover, the former primary.
-import { UnreadableAnswer } from '../lib/host/processes/exec.ts';
+import { OperationalError } from '../lib/host/processes/exec.ts';
 import { findNode, isPrimary, isStreaming, primaryOf, type View } from '../lib/pacemaker/cib/region-view.ts';
 import { describeStep, type Procedure, type Step } from './procedure.ts';
 import { clientArgv, listNodes, readView, runAsPostgres, runOn, scriptArgv, waitUntil, type Region } from './region.ts';
@@ -18,7 +18,7 @@ export function expectStreaming(view: View, except = ''): void {
     !others.some((node) => isPrimary(view, node)) ||
     !others.every((node) => node === primaryOf(view) || isStreaming(view, node))
   )
-    throw new UnreadableAnswer(
+    throw new OperationalError(
       `${others.map(({ name }) => name).join(' and ')} must have the primary, and each standby must stream. See cfha status`,
     );
 }

@@ -1,6 +1,6 @@
 // The hosts on which `cfha verify` runs commands: all nodes over ssh, or this node alone.
 import type { Result } from '../lib/host/processes/exec.ts';
-import { UnreadableAnswer } from '../lib/host/processes/exec.ts';
+import { OperationalError } from '../lib/host/processes/exec.ts';
 import { localExec, type CommandWithInputFile } from '../lib/host/processes/local.ts';
 import { localNameArgv } from '../lib/pacemaker/attributes.ts';
 
@@ -9,12 +9,12 @@ export type ReachableHosts = {
   readonly run: (node: string, command: CommandWithInputFile) => Promise<Result>;
 };
 
-/** Returns a list of hosts that contains only this machine. Throws `UnreadableAnswer` if this host is not a node of a running cluster. */
+/** Returns a list of hosts that contains only this machine. Throws `OperationalError` if this host is not a node of a running cluster. */
 export async function findLocalNode(): Promise<ReachableHosts> {
   const { code, stdout } = await localExec({ argv: localNameArgv, timeoutMs: 10_000 });
   const name = stdout.trim();
   if (code !== 0 || name === '')
-    throw new UnreadableAnswer(
+    throw new OperationalError(
       'this machine is not a node of a running cluster: name the region file, or run cfha on a node',
     );
   return { names: [name], run: (_, command) => localExec(command) };

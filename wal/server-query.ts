@@ -1,6 +1,6 @@
 // Queries the PostgreSQL server of this node over its Unix socket.
 import { join } from 'node:path';
-import { UnreadableAnswer } from '../lib/host/processes/exec.ts';
+import { OperationalError } from '../lib/host/processes/exec.ts';
 import { readText } from '../lib/host/files/disk.ts';
 import { getOwnIdentity } from '../lib/host/identity.ts';
 import { readPidFile, type PidFile } from '../lib/postgres/server/pidfile.ts';
@@ -44,7 +44,7 @@ function convertServerRow(row: Readonly<Record<string, unknown>> | undefined): W
   try {
     return { server: readWalServer(row) };
   } catch (error) {
-    if (error instanceof UnreadableAnswer) return { silent: error.message };
+    if (error instanceof OperationalError) return { silent: error.message };
     throw error;
   }
 }

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { copyFile, makeDirectory, listDirectory, deleteFile, replaceFile } from '../../lib/host/files/disk.ts';
-import { UnreadableAnswer, type Argv, type Result } from '../../lib/host/processes/exec.ts';
+import { OperationalError, type Argv, type Result } from '../../lib/host/processes/exec.ts';
 import { execAs } from '../../lib/host/identity.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { parseLsn, type Lsn } from '../../lib/postgres/wal/lsn.ts';
@@ -202,7 +202,7 @@ async function expectSameSystem(name: string, context: ActionContext): Promise<P
   const own = await readControlData(context).catch(() => undefined);
   if (record !== undefined && (own === undefined || record.systemId === own.systemId)) return record;
   const of = `${buildPreservedWalPath(name, context)} is of system ${record?.systemId ?? 'unknown'}`;
-  throw new UnreadableAnswer(`${of}, the data of system ${own?.systemId ?? 'unknown'}`);
+  throw new OperationalError(`${of}, the data of system ${own?.systemId ?? 'unknown'}`);
 }
 
 /**

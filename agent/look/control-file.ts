@@ -7,7 +7,7 @@ import type { AgentCall } from '../invocation.ts';
 
 type ServerAccess = { readonly call: AgentCall; readonly user: User; readonly exec: Exec; readonly deadline: number };
 
-/** Returns the content of pg_control. Throws `UnreadableAnswer` if pg_controldata fails. */
+/** Returns the content of pg_control. Throws `OperationalError` if pg_controldata fails. */
 export function readControlData({ call, user, exec, deadline }: ServerAccess): Promise<ControlData> {
   const { pgctl, pgdata } = call.parameters;
   return runControlData({ pgctl, user, exec }, pgdata, calculateControlDataMs({ deadline }));

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { readByteRange } from '../../lib/host/files/bounded-read.ts';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { readText, replaceFile } from '../../lib/host/files/disk.ts';
-import { UnreadableAnswer, type Argv, type Result } from '../../lib/host/processes/exec.ts';
+import { OperationalError, type Argv, type Result } from '../../lib/host/processes/exec.ts';
 import { execAs } from '../../lib/host/identity.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import type { ControlData } from '../../lib/postgres/data/controldata.ts';
@@ -36,7 +36,7 @@ import {
 } from '../rules/rejoin/divergence.ts';
 
 /** WAL of the primary was not received. The primary runs, and a repetition may succeed. */
-class WalNotReceived extends UnreadableAnswer {}
+class WalNotReceived extends OperationalError {}
 
 const calculateRemainingMs = ({ deadline }: PrimaryAccess): number => Math.max(500, deadline - monotonicMs());
 
@@ -60,7 +60,7 @@ export async function gatherDivergenceEvidence(where: PrimaryAccess): Promise<Di
         : evidence;
     });
   } catch (error) {
-    if (!(error instanceof UnreadableAnswer)) throw error;
+    if (!(error instanceof OperationalError)) throw error;
     if (error instanceof WalNotReceived) return { verdict: 'unknown', because: error.message, passing: true };
     return { verdict: 'unknown', because: error.message, sameSystem: await isSameSystem(where) };
   }
@@ -73,7 +73,7 @@ async function isSameSystem(where: PrimaryAccess): Promise<boolean> {
     const other = await withPrimaryClient(where, (primary) => queryPrimaryHistory(where, primary));
     return 'answers' in other && !other.inRecovery && other.answers.systemId === control.systemId;
   } catch (error) {
-    if (error instanceof UnreadableAnswer) return false;
+    if (error instanceof OperationalError) return false;
     throw error;
   }
 }
@@ -101,14 +101,14 @@ function listWalNames(data: string): readonly string[] {
   try {
     return readdirSync(`${data}/pg_wal`);
   } catch {
-    throw new UnreadableAnswer(`${data}/pg_wal cannot be read`);
+    throw new OperationalError(`${data}/pg_wal cannot be read`);
   }
 }
 
 function readAncestorTimelines(timeline: number, data: string): readonly EarlierTimeline[] {
   if (timeline === 1) return [];
   const ancestors = parseHistoryFile(readText(`${data}/pg_wal/${buildHistoryName(timeline)}`) ?? '');
-  if (ancestors.length === 0) throw new UnreadableAnswer(`pg_wal/${buildHistoryName(timeline)} is missing or empty`);
+  if (ancestors.length === 0) throw new OperationalError(`pg_wal/${buildHistoryName(timeline)} is missing or empty`);
   return ancestors;
 }
 
@@ -142,7 +142,7 @@ async function findWalEnd(where: PrimaryAccess, control: ControlData, start: Wal
  */
 function expectEmptyTimeline({ timeline, from }: WalStart, control: ControlData): Lsn {
   if (timeline !== control.timeline) return from;
-  throw new UnreadableAnswer('the WAL of the last checkpoint is not in pg_wal');
+  throw new OperationalError('the WAL of the last checkpoint is not in pg_wal');
 }
 
 /** Returns the start of the last segment in pg_wal before a gap. */
@@ -154,7 +154,7 @@ function findLastSegmentStart(
   const step = BigInt(segmentBytes);
   const begin = from - (from % step);
   const has = (at: Lsn): boolean => names.includes(buildSegmentName(timeline, at, segmentBytes));
-  if (!has(begin)) throw new UnreadableAnswer(`pg_wal/${buildSegmentName(timeline, from, segmentBytes)} is missing`);
+  if (!has(begin)) throw new OperationalError(`pg_wal/${buildSegmentName(timeline, from, segmentBytes)} is missing`);
   let at = begin;
   while (has(at + step)) at += step;
   return at;
@@ -186,7 +186,7 @@ async function compareWal(
 }
 
 /**
- * Compares the bytes of this node with those received from the primary. Throws `UnreadableAnswer` if they are incomplete and the primary
+ * Compares the bytes of this node with those received from the primary. Throws `OperationalError` if they are incomplete and the primary
  * has not removed the segment.
  */
 export function compareReceivedBytes(

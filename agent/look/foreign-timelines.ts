@@ -1,7 +1,7 @@
 // Keeps a standby from following a timeline that is not in the primary's history, before and after a failed start.
 import { basename, join } from 'node:path';
 import { exists, listDirectory, readText, renameFile } from '../../lib/host/files/disk.ts';
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import {
   formatTimelineHistory,
@@ -93,7 +93,7 @@ async function readOrDefault<T>(read: () => Promise<T>, otherwise: T): Promise<T
   try {
     return await read();
   } catch (error) {
-    if (error instanceof UnreadableAnswer) return otherwise;
+    if (error instanceof OperationalError) return otherwise;
     throw error;
   }
 }

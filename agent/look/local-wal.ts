@@ -2,7 +2,7 @@
 // WAL.
 import { join } from 'node:path';
 import { listDirectory, readText } from '../../lib/host/files/disk.ts';
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { buildHistoryName, parseHistoryFile, type TimelineHistory } from '../../lib/postgres/wal/timeline-history.ts';
 import { selectLaterLsn } from '../../lib/postgres/wal/lsn.ts';
@@ -63,7 +63,7 @@ function readAncestorTimelines(timeline: number, data: string): TimelineHistory[
     const ancestors = parseHistoryFile(readText(join(data, 'pg_wal', buildHistoryName(timeline))) ?? '');
     return ancestors.length === 0 ? undefined : ancestors;
   } catch (error) {
-    if (error instanceof UnreadableAnswer) return undefined;
+    if (error instanceof OperationalError) return undefined;
     throw error;
   }
 }

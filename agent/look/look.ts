@@ -1,7 +1,7 @@
 // Takes a snapshot of the server and the cluster. This file decides only which queries are needed, and their order.
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { listDirectory } from '../../lib/host/files/disk.ts';
-import { UnreadableAnswer, type Result } from '../../lib/host/processes/exec.ts';
+import { OperationalError, type Result } from '../../lib/host/processes/exec.ts';
 import { execAs } from '../../lib/host/identity.ts';
 import type { Process } from '../../lib/host/processes/processes.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
@@ -143,7 +143,7 @@ function readServerAnswer(first: QueryResult | undefined): { answer: ServerStatu
   try {
     return { answer: readServerStatus(first.rows[0]) };
   } catch (error) {
-    if (error instanceof UnreadableAnswer) return { failure: { kind: 'failed', message: error.message } };
+    if (error instanceof OperationalError) return { failure: { kind: 'failed', message: error.message } };
     throw error;
   }
 }
@@ -194,7 +194,7 @@ async function readShutdownFacts({
   try {
     return { cleanShutdown: wasShutDownCleanly(result), shutdownAt: findShutdownCheckpoint(result) };
   } catch (error) {
-    if (error instanceof UnreadableAnswer) return { cleanShutdown: false }; // without this proof the server stays stopped
+    if (error instanceof OperationalError) return { cleanShutdown: false }; // without this proof the server stays stopped
     throw error;
   }
 }
@@ -226,7 +226,7 @@ async function refreshCachedCib(context: ActionContext, memory: LookCache, serve
     memory.cluster = known === undefined ? now : updateMembership(known, now);
     memory.clusterFailure = undefined;
   } catch (error) {
-    if (!(error instanceof UnreadableAnswer)) throw error;
+    if (!(error instanceof OperationalError)) throw error;
     memory.clusterFailure = error.message;
   }
 }

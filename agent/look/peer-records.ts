@@ -1,5 +1,5 @@
 // Reads the CIB copies of the other members, to prove that a written attribute has reached them.
-import { UnreadableAnswer, type Exec, type Result } from '../../lib/host/processes/exec.ts';
+import { OperationalError, type Exec, type Result } from '../../lib/host/processes/exec.ts';
 import { queryNodesArgv, readNodesAttributes, type Cluster, type ClusterNode } from '../../lib/pacemaker/cib/state.ts';
 import { attributes } from '../../meta/attributes.ts';
 import type { AgentCall } from '../invocation.ts';
@@ -42,7 +42,7 @@ function readDataStatus(result: Result, key: string): Readonly<Record<string, st
     const records = Object.entries(readNodesAttributes(result)).map(([node, values]) => [node, values[key] ?? '']);
     return Object.fromEntries(records) as Record<string, string>;
   } catch (error) {
-    if (error instanceof UnreadableAnswer) return {};
+    if (error instanceof OperationalError) return {};
     throw error;
   }
 }

@@ -62,7 +62,7 @@ const transientErrors: Readonly<Record<string, string>> = {
   ECONNRESET: 'the server at the primary’s address closes the connection',
 };
 
-/** Returns the primary's system identifier and timeline history. Throws `UnreadableAnswer` if the primary does not answer. */
+/** Returns the primary's system identifier and timeline history. Throws `OperationalError` if the primary does not answer. */
 export function queryPrimaryHistory({ call, deadline }: PrimaryAccess, primary: ServiceClient): Promise<HistoryAnswer> {
   const { host = '', hostaddr = host, port = '5432', user = '', sslmode = 'prefer' } = buildPrimaryConnection(call);
   const encrypted = ['require', 'verify-ca', 'verify-full'].includes(sslmode);

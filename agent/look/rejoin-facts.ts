@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { exists } from '../../lib/host/files/disk.ts';
 import { asPathOwner, asServiceUser } from '../../lib/host/files/as-owner.ts';
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { hasSystemd } from '../../lib/host/processes/systemd.ts';
 import { readSourceSize, sourceSizeArgv } from '../../lib/postgres/data/base-backup.ts';
 import { findMissingData, buildDataPaths, checkSwapSpace } from '../../lib/postgres/data/data-directory.ts';
@@ -116,7 +116,7 @@ async function queryBackupSource(context: ActionContext): Promise<BackupSource> 
       ...asPathOwner(`${pgdata}/PG_VERSION`, context.user, () => checkSwapSpace(pgdata)),
     };
   } catch (error) {
-    if (error instanceof UnreadableAnswer) return { unknown: error.message };
+    if (error instanceof OperationalError) return { unknown: error.message };
     throw error;
   }
 }

@@ -3,7 +3,7 @@ import { realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { readBoundedText } from '../../lib/host/files/bounded-read.ts';
 import { isDirectory, listDirectory } from '../../lib/host/files/disk.ts';
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { execAs } from '../../lib/host/identity.ts';
 import { readArguments } from '../../lib/host/processes/processes.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
@@ -61,7 +61,7 @@ async function readPrimaryLimits({
   try {
     return readRecordedLimits(await execAs(user, exec)({ argv: controlDataArgv(p.pgctl, p.pgdata), timeoutMs }));
   } catch (error) {
-    if (error instanceof UnreadableAnswer) return undefined; // the server checks the limits at its start
+    if (error instanceof OperationalError) return undefined; // the server checks the limits at its start
     throw error;
   }
 }

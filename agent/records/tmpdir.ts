@@ -1,12 +1,12 @@
 // Creates tmpdir, the directory for the state files of the agent and of pgsql. The directory belongs to the service user.
 import { makeDirectory } from '../../lib/host/files/disk.ts';
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { asTargetOwner } from '../../lib/host/files/as-owner.ts';
 import type { ActionContext } from '../context.ts';
 
 /**
  * Creates tmpdir. If only root can change its path, the service user becomes its owner; the group remains, as with pgsql. Throws
- * `UnreadableAnswer` if it belongs to another user and a user other than root could have created it.
+ * `OperationalError` if it belongs to another user and a user other than root could have created it.
  */
 export function makeTmpdir({ call, user }: Pick<ActionContext, 'call' | 'user'>): void {
   const { tmpdir } = call.parameters;
@@ -20,7 +20,7 @@ function createOwnDirectory(path: string, user: ActionContext['user']): void {
     makeDirectory(path, { uid: user.uid, gid: -1, mode: 0o700 });
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'EPERM') throw error;
-    throw new UnreadableAnswer(
+    throw new OperationalError(
       `tmpdir ${path} does not belong to ${user.name}, and cannot be used: chown ${user.name} ${path}`,
     );
   }

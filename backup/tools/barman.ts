@@ -1,7 +1,7 @@
 // Backups by Barman on the nodes, whose own configuration has the directory and the retention. https://docs.pgbarman.org/
 import { readdir } from 'node:fs/promises';
 import * as z from 'zod';
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Job } from '../../lib/jobs/job.ts';
 import { readLastLines, runProgram, tryProgram } from '../../lib/jobs/programs.ts';
 import { parseJson } from '../../lib/json.ts';
@@ -27,7 +27,7 @@ export function openBarman(job: Job, server: string): BackupTool {
     const json = parseJson(await runProgram(job, ['barman', '--format=json', command, server, ...words]));
     const answer = z.object({ [server]: schema }).safeParse(json).data?.[server];
     if (answer === undefined)
-      throw new UnreadableAnswer(`barman ${command} ${server} prints an unknown form, or a backup with tablespaces`);
+      throw new OperationalError(`barman ${command} ${server} prints an unknown form, or a backup with tablespaces`);
     return answer;
   };
   const listIds = async () =>

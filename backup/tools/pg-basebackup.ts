@@ -6,7 +6,7 @@ import * as z from 'zod';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { readTail } from '../../lib/host/files/bounded-read.ts';
 import { listDirectory, renameFile, syncDirectory } from '../../lib/host/files/disk.ts';
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { getInvokedPath } from '../../lib/host/processes/own-executable.ts';
 import { describeError, type Job } from '../../lib/jobs/job.ts';
 import { locateProgram, maxProgramHours, readLastLines, runProgram, tryProgram } from '../../lib/jobs/programs.ts';
@@ -70,7 +70,7 @@ async function takeBackup(job: Job, archive: string, full: Backup | undefined): 
   const source = requireRow((await queryServer(job.settings.data, sourceSql))[0]);
   expectSameSystem(archive, readText(source, 'system_id'));
   if (listDirectory(join(job.settings.data, 'pg_tblspc')).length > 0)
-    throw new UnreadableAnswer(
+    throw new OperationalError(
       'the server has tablespaces, which cfha cannot restore beside the original ones. Use pgBackRest or Barman by themselves',
     );
   const bytes = readCount(source, 'bytes');
@@ -114,7 +114,7 @@ function readBackupEnd(data: string): Pick<Backup, 'timeline' | 'end'> {
     .safeParse(parseJson(text))
     .data?.toSorted((a, b) => a.Timeline - b.Timeline)
     .at(-1);
-  if (last === undefined) throw new UnreadableAnswer(`${data}/backup_manifest has no range of WAL`);
+  if (last === undefined) throw new OperationalError(`${data}/backup_manifest has no range of WAL`);
   return { timeline: last.Timeline, end: last['End-LSN'] };
 }
 

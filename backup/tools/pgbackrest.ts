@@ -1,6 +1,6 @@
 // Backups by pgBackRest, whose own configuration has the repository and the retention. https://pgbackrest.org/command.html
 import * as z from 'zod';
-import { UnreadableAnswer, type Argv } from '../../lib/host/processes/exec.ts';
+import { OperationalError, type Argv } from '../../lib/host/processes/exec.ts';
 import type { Job } from '../../lib/jobs/job.ts';
 import { runProgram, tryProgram } from '../../lib/jobs/programs.ts';
 import { parseJson } from '../../lib/json.ts';
@@ -71,7 +71,7 @@ export function openPgbackrest(job: Job, stanza: string): BackupTool {
 function parseInfo(json: string, stanza: string): z.infer<typeof infoSchema>[0] {
   const [info] = infoSchema.safeParse(parseJson(json)).data ?? [];
   if (info === undefined)
-    throw new UnreadableAnswer(
+    throw new OperationalError(
       `pgBackRest reports no stanza ${stanza}. On the primary, as postgres: pgbackrest --stanza=${stanza} stanza-create`,
     );
   return info;

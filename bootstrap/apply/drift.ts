@@ -1,6 +1,6 @@
 // Finds the drift of a running region from its region file, for `cfha verify`. The comparison covers the same goals as
 // `cfha bootstrap --check`.
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { selectUsableHosts, buildContextFromSurveys } from '../preflight/usable-hosts.ts';
 import { surveyNodes } from '../look/preflight-scripts.ts';
 import { findOpenGoals } from './run-result.ts';
@@ -39,7 +39,7 @@ export async function findDrift({ hosts, ...given }: DriftRequest): Promise<read
       .filter(({ goal }) => given.executable !== undefined || goal.id !== 'nodes/executable')
       .flatMap(({ goal, lacks }) => lacks.map((lack) => `${goal.id}: ${lack}`));
   } catch (error) {
-    if (error instanceof UnreadableAnswer) return undefined;
+    if (error instanceof OperationalError) return undefined;
     throw error;
   }
 }

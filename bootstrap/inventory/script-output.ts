@@ -1,5 +1,5 @@
 // Reads the output of the survey, look and probe scripts: lines of the form `key value`, and `end` as the last line.
-import { UnreadableAnswer, type Result } from '../../lib/host/processes/exec.ts';
+import { OperationalError, type Result } from '../../lib/host/processes/exec.ts';
 
 export type ScriptOutput = {
   /** Returns the value of the last output line with this key; undefined if no line has it. */
@@ -8,12 +8,12 @@ export type ScriptOutput = {
   readonly all: (key: string) => readonly string[];
 };
 
-/** Reads the output of a script. Throws `UnreadableAnswer` if the script failed or its last line is not `end`. */
+/** Reads the output of a script. Throws `OperationalError` if the script failed or its last line is not `end`. */
 export function readScriptOutput({ code, stdout, stderr, failure }: Result): ScriptOutput {
   const lines = stdout.split('\n');
   if (code !== 0 || lines.at(-1) !== '' || lines.at(-2) !== 'end') {
     const why = failure ?? `exit code ${String(code)}`;
-    throw new UnreadableAnswer(
+    throw new OperationalError(
       `the output of the host is incomplete (${why}): ${stderr.trim().split('\n').at(-1) ?? ''}`,
     );
   }

@@ -133,7 +133,7 @@ echo end
 `;
 }
 
-/** Reads the output of the survey script. Throws `UnreadableAnswer` if the output is truncated. */
+/** Reads the output of the survey script. Throws `OperationalError` if the output is truncated. */
 export function readSurvey(result: Result): Survey {
   const answer = readScriptOutput(result);
   const family = answer.one('family');

@@ -1,6 +1,6 @@
 // Reads the output of the look script, and returns the facts of one host.
 import { enclosingNetwork } from '../../lib/host/network/address.ts';
-import { UnreadableAnswer, type Result } from '../../lib/host/processes/exec.ts';
+import { OperationalError, type Result } from '../../lib/host/processes/exec.ts';
 import { readCluster } from '../../lib/pacemaker/cib/state.ts';
 import { children } from '../../lib/pacemaker/cib/element.ts';
 import { findLastOperationTime, type OperationTime } from '../../lib/pacemaker/cib/operations.ts';
@@ -20,7 +20,7 @@ import type {
   UnitFacts,
 } from './facts.ts';
 
-/** Returns the host's facts, and the executable's hash (`known`) for the next look. Throws `UnreadableAnswer` if the output is truncated. */
+/** Returns the host's facts, and the executable's hash (`known`) for the next look. Throws `OperationalError` if the output is truncated. */
 export function readFacts(result: Result, resource: string): { host: HostFacts; known: string } {
   const answer = readScriptOutput(result);
   const corosync = decodeBase64(answer.one('corosync'));
@@ -129,7 +129,7 @@ function readDataFacts(line: string): DataFacts {
     case 'ours':
       return { state, version: Number(version), systemId, region: region.join(' ') };
     default:
-      throw new UnreadableAnswer(`unknown state of the data directory: "${line}"`);
+      throw new OperationalError(`unknown state of the data directory: "${line}"`);
   }
 }
 

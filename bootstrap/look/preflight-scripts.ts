@@ -1,7 +1,7 @@
 // Runs the read-only tests of the preflight on all nodes at the same time: survey, probe, clocks, settings and ports.
 import { randomBytes } from 'node:crypto';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { calculateClockOffset, type ClockOffset } from './clocks.ts';
 import { listSecondRing } from '../inventory/virtual-ips.ts';
 import type { RegionContext } from '../context.ts';
@@ -43,7 +43,7 @@ export async function surveyNodes(spec: RegionSpec, hosts: Hosts): Promise<Recor
     try {
       return readSurvey(result);
     } catch (error) {
-      if (!(error instanceof UnreadableAnswer)) throw error;
+      if (!(error instanceof OperationalError)) throw error;
       // ssh works, but the user cannot become root: sudo asks for a password or refuses.
       if (/^sudo: /m.test(result.stderr)) return { notRoot: findLastLine(result.stderr) ?? '' };
       return { unreachable: findConnectionError(result) ?? error.message };
@@ -113,7 +113,7 @@ async function checkRingPorts(hosts: Hosts, name: string, { ring, ...how }: Port
   try {
     return readPortResults(ring, result);
   } catch (error) {
-    if (!(error instanceof UnreadableAnswer)) throw error;
+    if (!(error instanceof OperationalError)) throw error;
     return { untried: findLastLine(result.stderr) ?? error.message };
   }
 }

@@ -20,7 +20,7 @@ print('delay %d' % (longest * 1000))
 print('end')
 `;
 
-/** Returns the longest delay in milliseconds. Throws UnreadableAnswer if the program has not ended. */
+/** Returns the longest delay in milliseconds. Throws OperationalError if the program has not ended. */
 export function readSchedulingDelay(result: Result): number {
   return Number(readScriptOutput(result).one('delay'));
 }

@@ -117,10 +117,10 @@ async function showEndpointStatus(
   output: Output,
 ): Promise<number> {
   const { createEndpointRegion, readFleetFile } = await import('../../operate/observation/fleet.ts');
-  const { UnreadableAnswer } = await import('../../lib/host/processes/exec.ts');
+  const { OperationalError } = await import('../../lib/host/processes/exec.ts');
   try {
     if (names.length > 0)
-      throw new UnreadableAnswer(`${names.join(', ')}: --host and --fleet take no further file or resource`);
+      throw new OperationalError(`${names.join(', ')}: --host and --fleet take no further file or resource`);
     const hosts = host.flatMap((list) => list.split(','));
     return await showRegions(
       fleet === undefined ? [createEndpointRegion('region', hosts)] : readFleetFile(fleet),
@@ -128,7 +128,7 @@ async function showEndpointStatus(
       output,
     );
   } catch (error) {
-    if (!(error instanceof UnreadableAnswer)) throw error;
+    if (!(error instanceof OperationalError)) throw error;
     output.err(`cfha: ${error.message}\n`);
     return 2;
   }

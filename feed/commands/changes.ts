@@ -1,5 +1,5 @@
 // cfha feed pause, resume and remove: they print their steps, ask, and perform them.
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { askToContinue, runReportingErrors, type Terminal } from '../../lib/host/terminal.ts';
 import { getSubscriptionName, type FeedFile } from '../file/feed-file.ts';
 import { readFeedFacts, type FeedFacts } from '../look/feed-facts.ts';
@@ -72,7 +72,7 @@ function planSwitches(file: FeedFile, { global }: FeedFacts, enabled: boolean): 
     const name = getSubscriptionName(region);
     const subscription = findSubscription(global, name);
     if (subscription === undefined)
-      throw new UnreadableAnswer(`the global database has no subscription ${name}: run cfha feed init`);
+      throw new OperationalError(`the global database has no subscription ${name}: run cfha feed init`);
     return planSwitch(region.number, subscription, enabled);
   });
 }

@@ -1,7 +1,7 @@
 // cfha feed apply-ddl: changes tables in each region, then in the global database. A region commits only when the global database has all its
 // rows of the former shape, because they would not fit afterwards. Rows of the new shape wait in the region's WAL.
 import { readSmallFile } from '../../lib/host/files/transfer.ts';
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { askToContinue, runReportingErrors, type Terminal } from '../../lib/host/terminal.ts';
 import type { Session } from '../../lib/postgres/client/session.ts';
 import { getSubscriptionName, type FeedFile } from '../file/feed-file.ts';
@@ -115,14 +115,14 @@ async function tryInGlobal(file: FeedFile, sql: string): Promise<string | undefi
     await executeStatements(buildGlobalLogin(file), sql, async (session) => {
       const [row] = await session.query(changedRowsSql);
       if (row?.['changed'] === true)
-        throw new UnreadableAnswer(
+        throw new OperationalError(
           'the statements change rows, which the feed would change a second time. Run those in the regions alone',
         );
       await session.query('rollback');
     });
     return undefined;
   } catch (error) {
-    if (error instanceof UnreadableAnswer) return error.message;
+    if (error instanceof OperationalError) return error.message;
     throw error;
   }
 }

@@ -44,7 +44,7 @@ export function printPlan(steps: readonly Step[], nothing: string, { report }: S
   if (steps.length === 0) report('plan', { steps: 0 }, nothing);
 }
 
-/** Performs all steps and returns 0; 130 if an administrator stops the command between two steps. Throws `UnreadableAnswer` with a server’s error. */
+/** Performs all steps and returns 0; 130 if an administrator stops the command between two steps. Throws `OperationalError` with a server’s error. */
 export async function performSteps(
   file: FeedFile,
   steps: readonly Step[],

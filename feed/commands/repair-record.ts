@@ -1,6 +1,6 @@
 // The record of a feed during a repair. A repair reads the primary of the region, whose standbys may lack the copied rows. So the feed
 // is incomplete until the slot has confirmed a later marker, which waits for those standbys.
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { waitForConfirmation, type ComparedFeed } from '../look/comparison.ts';
 import { readGlobalFacts } from '../look/global-facts.ts';
 import { createFeedRecord, formatRecordSql, type FeedRecord } from '../rules/continuity.ts';
@@ -17,14 +17,14 @@ export async function beginRepair({ global }: ComparedFeed, { name }: Candidate)
 /** `record`: the result of `beginRepair`. `isWhole`: all tables were compared. */
 type Repair = { readonly record: FeedRecord | undefined; readonly isWhole: boolean };
 
-/** Records that the feed is complete, or restores the record after a repair of some tables. Throws `UnreadableAnswer` if a new gap was recorded. */
+/** Records that the feed is complete, or restores the record after a repair of some tables. Throws `OperationalError` if a new gap was recorded. */
 export async function endRepair(feed: ComparedFeed, region: Candidate, before: Repair): Promise<void> {
   const { name } = region;
   await waitForConfirmation(feed);
   const global = await readGlobalFacts(feed.global);
   const record = findSubscription(global, name)?.record;
   if (record?.cause !== before.record?.cause)
-    throw new UnreadableAnswer(
+    throw new OperationalError(
       `region ${feed.number}: skip or apply-ddl has run during the repair. Run the same command again`,
     );
   const next = before.isWhole ? createCompleteRecord(region, global) : before.record;

@@ -1,5 +1,5 @@
 // cfha feed repair --watch: repairs each feed that may lack rows, as after a failover of a region before PostgreSQL 17.
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { askToContinue, type Terminal } from '../../lib/host/terminal.ts';
 import type { FeedFile } from '../file/feed-file.ts';
 import { readStreams } from '../look/stream-facts.ts';
@@ -46,10 +46,10 @@ function createRepair(file: FeedFile, options: VerifyOptions, surroundings: Surr
   };
 }
 
-/** Throws `UnreadableAnswer` if there is an obstacle. */
+/** Throws `OperationalError` if there is an obstacle. */
 function refuseRepair(region: number, obstacle: string | undefined): void {
   if (obstacle !== undefined)
-    throw new UnreadableAnswer(
+    throw new OperationalError(
       `region ${region} is not repaired automatically, because ${obstacle}. Check it, then run cfha feed repair --region ${region}`,
     );
 }

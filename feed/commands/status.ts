@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { readBoundedText } from '../../lib/host/files/bounded-read.ts';
 import { replaceFile } from '../../lib/host/files/disk.ts';
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { runReportingErrors, type Output } from '../../lib/host/terminal.ts';
 import { readStreams } from '../look/stream-facts.ts';
 import { formatBacklogPage } from '../picture/page.ts';
@@ -37,17 +37,17 @@ export async function feedStatusCommand(options: StatusOptions, output: Output):
 
 const maxPageBytes = 16 * 1024 * 1024;
 
-/** Adds the present backlog to the page. Throws `UnreadableAnswer` if the file has other content, or cannot be written. */
+/** Adds the present backlog to the page. Throws `OperationalError` if the file has other content, or cannot be written. */
 function updatePage(path: string, streams: readonly StreamFacts[]): void {
   const read = readBoundedText(path, maxPageBytes);
   const earlier = 'missing' in read ? [] : parseSamples('text' in read ? read.text : '');
   if (earlier === undefined)
-    throw new UnreadableAnswer(`--html ${path} exists, and is no page of cfha feed status. Name another file`);
+    throw new OperationalError(`--html ${path} exists, and is no page of cfha feed status. Name another file`);
   const page = formatBacklogPage(streams.map(judgeStream), addSamples(earlier, streams, timeOfDayMs()));
   try {
     replaceFile(path, page, { uid: -1, gid: -1, mode: 0o644 });
   } catch (error) {
-    throw new UnreadableAnswer(
+    throw new OperationalError(
       `--html ${path} cannot be written: ${error instanceof Error ? error.message : String(error)}`,
     );
   }

@@ -1,6 +1,6 @@
 // cfha feed verify and repair: compare all rows of the regions with the global database, and copy differing rows again.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { askToContinue, runReportingErrors, type Terminal } from '../../lib/host/terminal.ts';
 import type { FeedFile } from '../file/feed-file.ts';
@@ -36,7 +36,7 @@ export type VerifyOptions = FeedOptions & {
 type Totals = { tables: number; differences: number; busyBlocks: number; foreignIds: number };
 
 /** A repair has stopped, because it would exceed `maxDeletions`. */
-export class ExcessiveDeletion extends UnreadableAnswer {}
+export class ExcessiveDeletion extends OperationalError {}
 
 type Comparison = {
   readonly file: FeedFile;
@@ -60,7 +60,7 @@ export async function feedVerifyCommand(options: VerifyOptions, terminal: Termin
   return runReportingErrors(terminal, () => compareFeeds(file, options, surroundings));
 }
 
-/** Compares or repairs the regions of the file, and returns the exit code. Throws `UnreadableAnswer` if a server fails. */
+/** Compares or repairs the regions of the file, and returns the exit code. Throws `OperationalError` if a server fails. */
 export async function compareFeeds(
   file: FeedFile,
   options: VerifyOptions,
@@ -70,7 +70,7 @@ export async function compareFeeds(
     for (const { number } of options.repair ? file.spec.regions : []) await lockRepair(holder, number);
     const facts = await readFeedFacts(file, []);
     const [silent] = Object.values(facts.silent);
-    if (silent !== undefined) throw new UnreadableAnswer(silent);
+    if (silent !== undefined) throw new OperationalError(silent);
     const unknown = findUnknownTables(options.tables, facts);
     if (unknown.length > 0) {
       surroundings.err(
@@ -156,9 +156,9 @@ const repairsAll = ({ repair, plan = false, tables }: VerifyOptions): boolean =>
 function expectOwnRegion(candidate: Candidate, renewsSlot: boolean): void {
   const { number, name, links } = candidate;
   const wrong = findWrongSource(candidate);
-  if (wrong !== undefined) throw new UnreadableAnswer(`region ${number}: ${wrong}`);
+  if (wrong !== undefined) throw new OperationalError(`region ${number}: ${wrong}`);
   if (renewsSlot && links.wanted.address !== links.present.address)
-    throw new UnreadableAnswer(
+    throw new OperationalError(
       `region ${number}: ${name} connects to ${links.present.address}, and the feed file has ${links.wanted.address}. Use the virtual IP in both`,
     );
 }
@@ -166,13 +166,13 @@ function expectOwnRegion(candidate: Candidate, renewsSlot: boolean): void {
 /** A database that is being restored has no publication yet, and its tables are empty. */
 function expectPublishedTables({ number, name, publication, facts }: Candidate, { global }: FeedFacts): void {
   if (facts.publication === undefined)
-    throw new UnreadableAnswer(
+    throw new OperationalError(
       `region ${number} has no publication ${publication}. Finish its restore, or run cfha feed init`,
     );
   const subscribed = findSubscription(global, name)?.tables;
   const table = subscribed && findUnsubscribedTable(facts.publication.tables, subscribed);
   if (table !== undefined)
-    throw new UnreadableAnswer(`region ${number}: ${table} is not subscribed. Run cfha feed add-table ${table} first`);
+    throw new OperationalError(`region ${number}: ${table} is not subscribed. Run cfha feed add-table ${table} first`);
 }
 
 function findGap({ name, facts: region }: Candidate, { global }: FeedFacts): FeedGap | undefined {
@@ -181,20 +181,20 @@ function findGap({ name, facts: region }: Candidate, { global }: FeedFacts): Fee
   return findFeedGap({ record: subscription?.record, region, slot, globalTimeline: global.timeline });
 }
 
-/** Throws `UnreadableAnswer` if this command cannot compare the region: a comparison needs a feed that runs. */
+/** Throws `OperationalError` if this command cannot compare the region: a comparison needs a feed that runs. */
 function needsNewSlot(candidate: Candidate, { facts, options }: Comparison): boolean {
   const { name, number, facts: region } = candidate;
   const subscription = findSubscription(facts.global, name);
   const gap = findGap(candidate, facts);
   if (gap?.state === 'lost') {
     if (repairsAll(options)) return true;
-    throw new UnreadableAnswer(
+    throw new OperationalError(
       `region ${number}: ${gap.reason}. Compare all tables: cfha feed repair --region ${number}`,
     );
   }
   // A slot that has survived a promotion may be behind its subscriber, or lack the slot of a table's copy.
   if (subscription?.isEnabled === true) return repairsAll(options) && isPromotedSince(subscription.record, region);
-  throw new UnreadableAnswer(`the feed of region ${number} is paused. Run cfha feed resume --region ${number} first`);
+  throw new OperationalError(`the feed of region ${number} is paused. Run cfha feed resume --region ${number} first`);
 }
 
 /**

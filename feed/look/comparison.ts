@@ -1,7 +1,7 @@
 // Reads the rows of a region and of the global database for a comparison, block by block.
 import * as z from 'zod';
 import { monotonicMs } from '../../lib/host/clock.ts';
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Row, Session } from '../../lib/postgres/client/session.ts';
 import { quoteIdentifier } from '../../lib/postgres/sql/quoting.ts';
 import {
@@ -27,13 +27,13 @@ export const comparisonSettingsSql =
 /** The first key of the advisory locks of repairs: "cfha" in ASCII. */
 const repairLockKey = 0x63_66_68_61;
 
-/** Takes the lock for repairs of a region until the session ends. Throws `UnreadableAnswer` if another session has it. */
+/** Takes the lock for repairs of a region until the session ends. Throws `OperationalError` if another session has it. */
 export async function lockRepair(global: Session, region: number): Promise<void> {
   // If this host loses its power, the server ends the session and frees the lock within a minute.
   await global.query('set tcp_keepalives_idle = 20; set tcp_keepalives_interval = 5; set tcp_keepalives_count = 6');
   const [row] = await global.query('select pg_try_advisory_lock($1, $2) as locked', [repairLockKey, region]);
   if (row?.['locked'] !== true)
-    throw new UnreadableAnswer(`another cfha feed repair works on region ${region}. Wait until it has ended`);
+    throw new OperationalError(`another cfha feed repair works on region ${region}. Wait until it has ended`);
 }
 
 /** Which rows and columns of a table a publication has; undefined: all. */
@@ -78,11 +78,11 @@ export async function waitForConfirmation(
   const sql = 'select confirmed_flush_lsn >= $2::pg_lsn as done from pg_get_replication_slots() where slot_name = $1';
   while (monotonicMs() < deadline) {
     const [row] = await region.query(sql, [slot, mark?.['lsn']]);
-    if (row === undefined) throw new UnreadableAnswer(`region ${number} has no slot ${slot}: see cfha feed status`);
+    if (row === undefined) throw new OperationalError(`region ${number} has no slot ${slot}: see cfha feed status`);
     if (row['done'] === true) return;
     await new Promise((resolve) => setTimeout(resolve, pollIntervalMs));
   }
-  throw new UnreadableAnswer(
+  throw new OperationalError(
     `the global database has not confirmed a change of region ${number} within ${limitMs / 1000} s: see cfha feed status`,
   );
 }
@@ -247,7 +247,7 @@ function readBlocks(rows: readonly Row[]): Blocks {
 
 function readWholeNumber(value: unknown): bigint {
   if (typeof value === 'string' && /^-?\d{1,19}$/.test(value)) return BigInt(value);
-  throw new UnreadableAnswer('the server’s answer is invalid: a row or a block has no number');
+  throw new OperationalError('the server’s answer is invalid: a row or a block has no number');
 }
 
 function readRows(rows: readonly Row[]): Rows {

@@ -1,7 +1,7 @@
 // Opens sessions at the global database and at the regions, with the passwords of the feed file’s password file.
 import { readSmallFile } from '../../lib/host/files/transfer.ts';
 import { findUser, getOwnIdentity } from '../../lib/host/identity.ts';
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { spawnExec } from '../../lib/host/processes/spawn.ts';
 import { describeSessionFailure } from '../../lib/postgres/client/failure.ts';
 import { findPassword } from '../../lib/postgres/client/passfile.ts';
@@ -56,20 +56,20 @@ async function buildTarget({
 
 function readCertificate(path: string): string {
   const read = readSmallFile(path);
-  if ('problem' in read) throw new UnreadableAnswer(`the certificate ${path} ${read.problem}`);
+  if ('problem' in read) throw new OperationalError(`the certificate ${path} ${read.problem}`);
   return read.text;
 }
 
-/** Opens a session, and ends it after `work`. Throws `UnreadableAnswer` with the name of the server if it or a statement fails. */
+/** Opens a session, and ends it after `work`. Throws `OperationalError` with the name of the server if it or a statement fails. */
 export async function withSession<T>(login: Login, work: (session: Session) => Promise<T>): Promise<T> {
   let session: Session | undefined;
   try {
     session = await openSession(await buildTarget(login));
     return await work(session);
   } catch (error) {
-    if (error instanceof UnreadableAnswer) throw error;
+    if (error instanceof OperationalError) throw error;
     const { host, port } = login.server;
-    throw new UnreadableAnswer(`${login.label} (${host} port ${port}): ${describeSessionFailure(error).message}`);
+    throw new OperationalError(`${login.label} (${host} port ${port}): ${describeSessionFailure(error).message}`);
   } finally {
     session?.end();
   }

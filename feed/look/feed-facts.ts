@@ -1,6 +1,6 @@
 // Reads everything that decides whether a feed can be created, from the global database and all regions at the same time.
 import { randomInt } from 'node:crypto';
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Session } from '../../lib/postgres/client/session.ts';
 import { formatConninfo } from '../../lib/postgres/client/conninfo.ts';
 import { createVerifier } from '../../lib/postgres/sql/password-verifier.ts';
@@ -86,7 +86,7 @@ async function readRegion(
         : { failure: `region ${region.number} and global in the feed file are the same database` };
     });
   } catch (error) {
-    if (!(error instanceof UnreadableAnswer)) throw error;
+    if (!(error instanceof OperationalError)) throw error;
     return { failure: error.message };
   }
 }

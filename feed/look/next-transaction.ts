@@ -1,5 +1,5 @@
 // Reads the transaction that a region sends next: the first one that the global database has not applied.
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Session } from '../../lib/postgres/client/session.ts';
 import { quoteIdentifier } from '../../lib/postgres/sql/quoting.ts';
 import { readRowChanges, type RowChange } from '../rules/transaction.ts';
@@ -51,7 +51,7 @@ export async function readNextTransaction(
     const rows = await region.query(transactionSql, [quoteIdentifier(publication), applied]);
     const end = rows.find(({ kind }) => kind === 'C');
     if (rows.length === 0) return undefined;
-    if (end === undefined) throw new UnreadableAnswer('the region has sent a transaction without an end');
+    if (end === undefined) throw new OperationalError('the region has sent a transaction without an end');
     const size = Number(end['size']);
     if (end['is_next'] !== true || size === 0) continue;
     const messages = rows.map(({ kind, content }) => ({ kind: String(kind), content: String(content) }));
@@ -59,9 +59,9 @@ export async function readNextTransaction(
   }
 }
 
-/** Returns an LSN that may become part of a statement for the global database. Throws `UnreadableAnswer` for any other value. */
+/** Returns an LSN that may become part of a statement for the global database. Throws `OperationalError` for any other value. */
 function readEnd(value: unknown): string {
   const lsn = parseLsn(String(value));
-  if (lsn === undefined) throw new UnreadableAnswer('the region has sent a transaction whose end is no LSN');
+  if (lsn === undefined) throw new OperationalError('the region has sent a transaction whose end is no LSN');
   return formatLsn(lsn);
 }

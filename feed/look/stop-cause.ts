@@ -1,6 +1,6 @@
 // Finds why the global server applies no changes of a region: its login fails, a table does not fit, or it rejects a change.
 import * as z from 'zod';
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { describeSessionFailure } from '../../lib/postgres/client/failure.ts';
 import type { Session } from '../../lib/postgres/client/session.ts';
 import { withoutRecordsSql } from '../../lib/postgres/sql/secret-statements.ts';
@@ -62,7 +62,7 @@ async function findFatalDifference(global: Session, { region, publication }: Sto
     const found = findSchemaDifferences(published, await readTables(global)).find(({ isFatal }) => isFatal);
     return found && `${found.table}: ${found.text}`;
   } catch (error) {
-    if (error instanceof UnreadableAnswer) return undefined;
+    if (error instanceof OperationalError) return undefined;
     throw error;
   }
 }

@@ -1,6 +1,6 @@
 // Reads the state of a feed from the global database, from the primary of the region and from its standbys.
 import * as z from 'zod';
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Session } from '../../lib/postgres/client/session.ts';
 import { getSubscriptionName, type FeedFile } from '../file/feed-file.ts';
 import type { RegionSpec } from '../file/schema.ts';
@@ -121,7 +121,7 @@ async function readPublisher(file: FeedFile, region: RegionSpec, slot: string): 
     const standbys = read.filter(({ inRecovery }) => inRecovery !== false);
     return { ...facts, mayMonitor: facts.mayMonitor || nodes !== undefined, standbys } satisfies PublisherFacts;
   } catch (error) {
-    if (!(error instanceof UnreadableAnswer)) throw error;
+    if (!(error instanceof OperationalError)) throw error;
     return { silent: error.message };
   }
 }
@@ -139,7 +139,7 @@ async function readStandby(
     const rows = await withSession(login, (session) => session.query(standbySql, [slot]));
     return { ...standby, ...readFactsRow(rows, standbySchema) };
   } catch (error) {
-    if (!(error instanceof UnreadableAnswer)) throw error;
+    if (!(error instanceof OperationalError)) throw error;
     return { ...standby, silent: error.message };
   }
 }

@@ -1,6 +1,6 @@
 // Reads the tables of the schema `public`, in the same form from a region and from the global database.
 import * as z from 'zod';
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { parseJson } from '../../lib/json.ts';
 import type { Row } from '../../lib/postgres/client/session.ts';
 
@@ -29,11 +29,11 @@ export const tableSchema = z.object({
   required: z.array(z.string()),
 });
 
-/** Returns the JSON value in the column `facts`. Throws `UnreadableAnswer` if it has another form. */
+/** Returns the JSON value in the column `facts`. Throws `OperationalError` if it has another form. */
 export function readFactsRow<T>(rows: readonly Row[], schema: z.ZodType<T>): T {
   const value = rows[0]?.['facts'];
   const result = schema.safeParse(parseJson(typeof value === 'string' ? value : undefined));
   if (result.success) return result.data;
   const [issue] = result.error.issues;
-  throw new UnreadableAnswer(`the server’s answer is invalid: ${issue?.path.join('.')}: ${issue?.message}`);
+  throw new OperationalError(`the server’s answer is invalid: ${issue?.path.join('.')}: ${issue?.message}`);
 }

@@ -4,7 +4,7 @@ import { hostname, userInfo } from 'node:os';
 import { createInterface } from 'node:readline/promises';
 import { cleanLines } from './foreign-text.ts';
 import { formatCaller } from './identity.ts';
-import { UnreadableAnswer } from './processes/exec.ts';
+import { OperationalError } from './processes/exec.ts';
 
 export type Output = { readonly out: (text: string) => void; readonly err: (text: string) => void };
 
@@ -84,12 +84,12 @@ export async function askToContinue(yes: boolean, { ask, err }: Terminal, what: 
   return consent;
 }
 
-/** Runs a command. If `run` throws `UnreadableAnswer`, prints the error in one line and returns exit code 1. */
+/** Runs a command. If `run` throws `OperationalError`, prints the error in one line and returns exit code 1. */
 export async function runReportingErrors({ err }: Pick<Output, 'err'>, work: () => Promise<number>): Promise<number> {
   try {
     return await work();
   } catch (error) {
-    if (!(error instanceof UnreadableAnswer)) throw error;
+    if (!(error instanceof OperationalError)) throw error;
     err(`cfha: ${error.message}\n`);
     return 1;
   }

@@ -5,7 +5,7 @@ import { timeOfDayMs } from '../host/clock.ts';
 import { takeFileLock } from '../host/files/file-lock.ts';
 import { cleanLine } from '../host/foreign-text.ts';
 import { becomeUser, findUser, getOwnIdentity } from '../host/identity.ts';
-import { UnreadableAnswer } from '../host/processes/exec.ts';
+import { OperationalError } from '../host/processes/exec.ts';
 import { startLineReader } from '../host/processes/long-running.ts';
 import { waitForStopSignal } from '../host/processes/signals.ts';
 import { spawnExec } from '../host/processes/spawn.ts';
@@ -61,10 +61,10 @@ export async function runJob(call: JobCall, output: Output, work: (job: Job) => 
 }
 
 async function openJob(call: JobCall, { out, err }: Output, signal: AbortSignal) {
-  if (getOwnIdentity().uid !== 0) throw new UnreadableAnswer('only root may run this command. Run it with sudo');
+  if (getOwnIdentity().uid !== 0) throw new OperationalError('only root may run this command. Run it with sudo');
   const settings = readJobSettings(call.settings ?? jobSettingsFile);
   const user = await findUser('postgres', spawnExec());
-  if (user === undefined) throw new UnreadableAnswer('this host has no user postgres. Run the command on a node');
+  if (user === undefined) throw new OperationalError('this host has no user postgres. Run the command on a node');
   await takeJobLock(call);
   const cluster = await readCluster(settings);
   const publisher = cluster && startLineReader(['sh', '-c', publishScript, 'publish', cluster.node.name]);
@@ -87,7 +87,7 @@ async function takeJobLock({ name, lock }: JobCall): Promise<void> {
   if (lock === undefined) return;
   const taken = await takeFileLock(`/run/cfha-jobs/${lock}.lock`, `cfha ${name}`);
   if ('holder' in taken)
-    throw new UnreadableAnswer(
+    throw new OperationalError(
       `${taken.holder} runs on this node. Wait for it or stop it; systemctl status PID shows its unit and its log`,
     );
 }

@@ -1,7 +1,7 @@
 // Runs the programs of a job.
 import { basename, join } from 'node:path';
 import { monotonicMs } from '../host/clock.ts';
-import { UnreadableAnswer, type Argv, type Result } from '../host/processes/exec.ts';
+import { OperationalError, type Argv, type Result } from '../host/processes/exec.ts';
 import { runTied } from '../host/processes/spawn.ts';
 import { formatSize } from '../host/size-text.ts';
 import { readProgress } from '../postgres/data/base-backup.ts';
@@ -30,7 +30,7 @@ export async function tryProgram({ signal, home, progress }: Job, argv: Argv): P
   const result = await runTied({ argv, env: { HOME: home }, onErrorOutput }, signal, maxProgramHours);
   signal.throwIfAborted();
   const failure = result.failure ?? wrapperFailures[result.code ?? 0];
-  if (failure !== undefined) throw new UnreadableAnswer(`${argv[0]}: ${failure}`);
+  if (failure !== undefined) throw new OperationalError(`${argv[0]}: ${failure}`);
   return { ...result, stderr: cleanOutputEnd(messages) };
 }
 
@@ -41,10 +41,10 @@ const wrapperFailures: Readonly<Record<number, string>> = {
   127: 'this program is missing. Install its package',
 };
 
-/** Returns the standard output of a program. Throws `UnreadableAnswer` with its last lines if the program fails. */
+/** Returns the standard output of a program. Throws `OperationalError` with its last lines if the program fails. */
 export async function runProgram(job: Job, argv: Argv): Promise<string> {
   const result = await tryProgram(job, argv);
-  if (result.code !== 0) throw new UnreadableAnswer(`${basename(argv[0])} failed: ${readLastLines(result)}`);
+  if (result.code !== 0) throw new OperationalError(`${basename(argv[0])} failed: ${readLastLines(result)}`);
   return result.stdout;
 }
 

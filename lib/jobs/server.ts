@@ -1,7 +1,7 @@
 // Connects a job to a PostgreSQL server of this node, as its superuser.
 import { readText as readFileText } from '../host/files/disk.ts';
 import { getOwnIdentity } from '../host/identity.ts';
-import { UnreadableAnswer } from '../host/processes/exec.ts';
+import { OperationalError } from '../host/processes/exec.ts';
 import { describeSessionFailure } from '../postgres/client/failure.ts';
 import { readText } from '../postgres/client/row.ts';
 import { openSession, type ConnectionTarget, type Row, type Session } from '../postgres/client/session.ts';
@@ -21,7 +21,7 @@ export const isServerReady = (data: string): boolean => readServerPidFile(data)?
 function findSocket(data: string): { readonly host: string; readonly port: number } {
   const { socketDirectory: host, port } = readServerPidFile(data) ?? {};
   if (host === undefined || port === undefined)
-    throw new UnreadableAnswer(`no server runs in ${data}. See cfha status`);
+    throw new OperationalError(`no server runs in ${data}. See cfha status`);
   return { host, port };
 }
 

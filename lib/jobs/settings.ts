@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { absolutePath, integer, key, mapping, oneOf, text, valueList } from '../config-file/values.ts';
 import { convertIssue, formatProblem } from '../config-file/yaml-file.ts';
 import { readText } from '../host/files/disk.ts';
-import { UnreadableAnswer } from '../host/processes/exec.ts';
+import { OperationalError } from '../host/processes/exec.ts';
 import { parseJson } from '../json.ts';
 
 export const jobSettingsFile = '/etc/cfha/jobs.json';
@@ -94,16 +94,16 @@ export type JobSettings = z.infer<typeof jobSettingsSchema>;
 export type BackupSettings = z.infer<typeof backupSchema>;
 export type MaintenanceSettings = z.infer<typeof maintenanceSchema>;
 
-/** Returns the settings in a file. Throws `UnreadableAnswer` if the file is missing or invalid. */
+/** Returns the settings in a file. Throws `OperationalError` if the file is missing or invalid. */
 export function readJobSettings(file: string): JobSettings {
   const value = parseJson(readText(file));
   if (value === undefined)
-    throw new UnreadableAnswer(
+    throw new OperationalError(
       `${file} is missing or is no JSON. Add backup, maintenance or scan to the region file, then run cfha bootstrap REGION.yaml`,
     );
   const { data, error } = jobSettingsSchema.safeParse(value);
   if (data !== undefined) return data;
-  throw new UnreadableAnswer(
+  throw new OperationalError(
     `${file}: ${error.issues
       .flatMap((issue) => convertIssue(issue, value))
       .map(formatProblem)

@@ -1,5 +1,5 @@
 // Compares every page of a running server with its checksum. pg_checksums needs a stopped server, so a base backup is taken and discarded.
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Job } from '../../lib/jobs/job.ts';
 import { locateProgram, readLastLines, tryProgram } from '../../lib/jobs/programs.ts';
 import { listConnectionOptions, queryServer, withSession } from '../../lib/jobs/server.ts';
@@ -49,7 +49,7 @@ export async function scanPages(job: Job, rateMb: number): Promise<ScanResult> {
   const failures = result.stderr.matchAll(/(?:checksum verification failed in|could not read) file "\.\/([^"]+)"/g);
   const files = [...new Set([...failures].map(([, file = '']) => file))];
   if (files.length === 0 && result.code !== 0)
-    throw new UnreadableAnswer(`pg_basebackup failed: ${readLastLines(result)}`);
+    throw new OperationalError(`pg_basebackup failed: ${readLastLines(result)}`);
   return { damage: await describeDamagedFiles(data, files), skipped: [] };
 }
 

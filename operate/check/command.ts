@@ -1,6 +1,6 @@
 // cfha check: one service, or all, for Nagios, Icinga and other monitoring systems that run plugins.
 import { findClosestWord } from '../../lib/host/did-you-mean.ts';
-import { UnreadableAnswer, type Exec } from '../../lib/host/processes/exec.ts';
+import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
 import { spawnExec } from '../../lib/host/processes/spawn.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import type { View } from '../../lib/pacemaker/cib/region-view.ts';
@@ -53,7 +53,7 @@ export async function checkCommand(options: CheckOptions, { out }: Pick<Output, 
     out(options.name === undefined ? formatAllResults(results) : results.map(formatCheckResult).join(''));
     return checkExitCodes[findWorstState(results.map(({ state }) => state))];
   } catch (error) {
-    if (!(error instanceof UnreadableAnswer)) throw error;
+    if (!(error instanceof OperationalError)) throw error;
     return unknown(error.message);
   }
 }
@@ -90,7 +90,7 @@ async function queryServerFigures(view: View, exec: Exec): Promise<ServerFigures
   try {
     return readServerFigures(await queryLocalServer(serverFiguresSql, view, exec));
   } catch (error) {
-    if (error instanceof UnreadableAnswer) return undefined;
+    if (error instanceof OperationalError) return undefined;
     throw error;
   }
 }

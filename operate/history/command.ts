@@ -1,7 +1,7 @@
 // cfha history: reads what each node has recorded, brings the times to one clock, and prints the events.
 import { describeProgramExit } from '../../agent/act/outcome.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
-import { UnreadableAnswer, type Command, type Result } from '../../lib/host/processes/exec.ts';
+import { OperationalError, type Command, type Result } from '../../lib/host/processes/exec.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import { buildRegionView } from '../../lib/pacemaker/cib/region-view.ts';
 import { parseCib } from '../../lib/pacemaker/cib/sections.ts';
@@ -42,7 +42,7 @@ export async function historyCommand(
     out(options.json ? formatHistoryJson(selected) : formatHistory(selected));
     return 0;
   } catch (error) {
-    if (!(error instanceof UnreadableAnswer)) throw error;
+    if (!(error instanceof OperationalError)) throw error;
     err(`cfha: ${error.message}\n`);
     return 1;
   }
@@ -56,7 +56,7 @@ export type RegionHistory = {
   readonly cib: string | undefined;
 };
 
-/** Reads the records of all nodes. Throws `UnreadableAnswer` if the nodes that answer have no configuration of Pacemaker. */
+/** Reads the records of all nodes. Throws `OperationalError` if the nodes that answer have no configuration of Pacemaker. */
 export async function readRegionHistory(
   options: Pick<HistoryOptions, 'resource' | 'sinceMs'>,
   hosts: HistoryHosts,
@@ -112,7 +112,7 @@ function findEntries(
 /** Reads the names of the resources from the first node that has the configuration of the cluster. */
 function findResources(nodes: readonly ReadNode[], wanted: string | undefined): RegionResources {
   const cib = findConfiguration(nodes);
-  if (cib === undefined) throw new UnreadableAnswer('no node has a configuration of Pacemaker');
+  if (cib === undefined) throw new OperationalError('no node has a configuration of Pacemaker');
   const { resource, vip } = buildRegionView(parseCib(cib), wanted);
   return { resource, vip: vip?.id };
 }

@@ -10,7 +10,7 @@ import {
 } from './steps.ts';
 import { describeNewBehaviour } from './notes.ts';
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
-import { UnreadableAnswer, type Argv, type Exec } from '../../lib/host/processes/exec.ts';
+import { OperationalError, type Argv, type Exec } from '../../lib/host/processes/exec.ts';
 import { spawnExec } from '../../lib/host/processes/spawn.ts';
 import { queryCibArgv } from '../../lib/pacemaker/cib/state.ts';
 import { queryLocalServer } from '../local-query.ts';
@@ -67,7 +67,7 @@ export async function migrateCommand(options: MigrateOptions, terminal: Interrup
   try {
     return await replaceAgent(options, target, terminal);
   } catch (error) {
-    if (!(error instanceof UnreadableAnswer)) throw error;
+    if (!(error instanceof OperationalError)) throw error;
     err(`cfha: ${error.message}\n`);
     return 1;
   }
@@ -108,7 +108,7 @@ async function printPlanNotes(resource: string, err: Output['err']): Promise<voi
   try {
     err(describeNewBehaviour(await readRunningAgent(resource, spawnExec()), resource));
   } catch (error) {
-    if (!(error instanceof UnreadableAnswer)) throw error;
+    if (!(error instanceof OperationalError)) throw error;
   }
 }
 
@@ -125,7 +125,7 @@ async function printStalePromotions(resource: string, err: Output['err']): Promi
         `note: ${says}: the agent would stop it (ROGUE_PRIMARY). If that promotion is obsolete, first run: ${todo}\n`,
       );
   } catch (error) {
-    if (!(error instanceof UnreadableAnswer)) throw error; // the migration reports this error
+    if (!(error instanceof OperationalError)) throw error; // the migration reports this error
   }
 }
 
@@ -201,12 +201,12 @@ function reportCompletion(
 async function readRunningAgent(resource: string, exec: Exec): Promise<ResourceState> {
   const cib = await exec({ argv: queryCibArgv, timeoutMs: 10_000 });
   if (cib.code !== 0)
-    throw new UnreadableAnswer(
+    throw new OperationalError(
       'the cluster does not answer. Run cfha as root on a node where Pacemaker runs (systemctl status pacemaker)',
     );
   const running = readResourceState(cib.stdout, resource, timeOfDayMs());
   if (running.agent === undefined)
-    throw new UnreadableAnswer(`the cluster has no resource "${resource}" (pcs resource status lists them)`);
+    throw new OperationalError(`the cluster has no resource "${resource}" (pcs resource status lists them)`);
   return running;
 }
 
@@ -238,7 +238,7 @@ async function performStep(argv: Argv | undefined, exec: Exec): Promise<void> {
   }
   const { code, stderr, failure } = await exec({ argv, timeoutMs: 60_000 });
   if (code !== 0)
-    throw new UnreadableAnswer(
+    throw new OperationalError(
       `${argv.slice(0, 2).join(' ')} ${failure ?? `ended with ${String(code)}`}: ${stderr.trim()}; run cfha migrate again`,
     );
 }

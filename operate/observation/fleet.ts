@@ -5,7 +5,7 @@ import { convertIssue, formatProblem, parseYaml } from '../../lib/config-file/ya
 import { readSmallFile, resolveConfiguredPath } from '../../lib/host/files/transfer.ts';
 import { isAddress, urlHost } from '../../lib/host/network/address.ts';
 import { sendRequest, type ClientTls } from '../../lib/host/network/http.ts';
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { parseJson } from '../../lib/json.ts';
 import { formatRegion } from '../watch/screen.ts';
 import { combineStatus, nodeStatusSchema, type NodeStatus, type SilentEndpoint } from './endpoint-status.ts';
@@ -22,18 +22,18 @@ const fleetSchema = mapping({
   tls: mapping({ ca: filePath, cert: filePath.optional(), key: filePath.optional() }).optional(),
 });
 
-/** Returns the regions of a fleet file. Throws `UnreadableAnswer` with its problems. */
+/** Returns the regions of a fleet file. Throws `OperationalError` with its problems. */
 export function readFleetFile(file: string): readonly RemoteRegion[] {
   const parsed = parseYaml(readFile(file));
-  if ('problems' in parsed) throw new UnreadableAnswer(`${file}: ${parsed.problems.map(formatProblem).join('\n')}`);
+  if ('problems' in parsed) throw new OperationalError(`${file}: ${parsed.problems.map(formatProblem).join('\n')}`);
   const result = fleetSchema.safeParse(parsed.value);
   if (!result.success) {
     const problems = parsed.placed(result.error.issues.flatMap((issue) => convertIssue(issue, parsed.value)));
-    throw new UnreadableAnswer(problems.map((problem) => `${file}: ${formatProblem(problem)}`).join('\n'));
+    throw new OperationalError(problems.map((problem) => `${file}: ${formatProblem(problem)}`).join('\n'));
   }
   const { regions, tls: files } = result.data;
   if (Object.keys(regions).length === 0)
-    throw new UnreadableAnswer(`${file}: regions is empty. Example: regions: { dc1: [db1, db2] }`);
+    throw new OperationalError(`${file}: regions is empty. Example: regions: { dc1: [db1, db2] }`);
   const read = (path: string | undefined) => path && readFile(resolveConfiguredPath(dirname(file), path));
   const tls = files && { ca: read(files.ca), cert: read(files.cert), key: read(files.key ?? files.cert) };
   return Object.entries(regions).map(([name, hosts]) => createEndpointRegion(name, hosts, tls));
@@ -41,11 +41,11 @@ export function readFleetFile(file: string): readonly RemoteRegion[] {
 
 function readFile(path: string): string {
   const read = readSmallFile(path);
-  if ('problem' in read) throw new UnreadableAnswer(`${path} ${read.problem}`);
+  if ('problem' in read) throw new OperationalError(`${path} ${read.problem}`);
   return read.text;
 }
 
-/** Throws `UnreadableAnswer` if a host has another form. */
+/** Throws `OperationalError` if a host has another form. */
 export function createEndpointRegion(name: string, hosts: readonly string[], tls?: ClientTls): RemoteRegion {
   const urls = hosts.map((host) => buildStatusUrl(host, tls === undefined ? 'http://' : 'https://'));
   return {
@@ -69,7 +69,7 @@ function buildStatusUrl(endpoint: string, defaultScheme: string): URL {
   const [, scheme = defaultScheme, host, port = ':8008'] =
     pattern.exec(isAddress(endpoint) ? urlHost(endpoint) : endpoint) ?? [];
   const url = host === undefined ? null : URL.parse(`${scheme}${host}${port}/status`);
-  if (url === null) throw new UnreadableAnswer(`"${endpoint}" is not ${endpointForm}`);
+  if (url === null) throw new OperationalError(`"${endpoint}" is not ${endpointForm}`);
   return url;
 }
 

@@ -1,6 +1,6 @@
 // Reads in one session what `cfha status` needs of the server on this node.
 import type { ActionContext } from '../../agent/context.ts';
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { QueryResult, Row } from '../../lib/postgres/client/session.ts';
 import { healthStateSql, readHealthState, type HealthState } from '../../lib/postgres/server/health-state.ts';
 import { findServerWarnings } from '../../lib/postgres/server/warnings.ts';
@@ -51,7 +51,7 @@ function readAnswer<T>(answer: QueryResult | undefined, read: (row: Row | undefi
   try {
     return answer !== undefined && 'rows' in answer ? read(answer.rows[0]) : undefined;
   } catch (error) {
-    if (error instanceof UnreadableAnswer) return undefined;
+    if (error instanceof OperationalError) return undefined;
     throw error;
   }
 }

@@ -2,7 +2,7 @@
 import { queryPrimaryHistory, withPrimaryClient } from '../../agent/look/primary-connection.ts';
 import type { ActionContext } from '../../agent/context.ts';
 import { monotonicMs } from '../../lib/host/clock.ts';
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { findNode, primaryOf, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import type { LocalReplication, StandbyLag } from '../status/local-server.ts';
@@ -55,7 +55,7 @@ async function queryWalEnd(node: string, context: ActionContext): Promise<bigint
     const answer = await withPrimaryClient(access, (client) => queryPrimaryHistory(access, client));
     return 'silent' in answer ? undefined : answer.answers.end;
   } catch (error) {
-    if (error instanceof UnreadableAnswer) return undefined;
+    if (error instanceof OperationalError) return undefined;
     throw error;
   }
 }

@@ -5,7 +5,7 @@ import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { isDirectory, readText, replaceFile } from '../../lib/host/files/disk.ts';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { getOwnIdentity } from '../../lib/host/identity.ts';
-import { UnreadableAnswer, type Argv, type Exec } from '../../lib/host/processes/exec.ts';
+import { OperationalError, type Argv, type Exec } from '../../lib/host/processes/exec.ts';
 import { waitForStopSignal } from '../../lib/host/processes/signals.ts';
 import { spawnExec } from '../../lib/host/processes/spawn.ts';
 import { repeatTask } from '../../lib/host/task-loop.ts';
@@ -109,7 +109,7 @@ async function observeRegion(resource: string | undefined, exec: Exec): Promise<
     const { warnings } = judgeRegion(view, facts);
     return { cib, view, node, region, state: facts.state, warnings, report: planReport(view, facts, node) };
   } catch (error) {
-    if (!(error instanceof UnreadableAnswer)) throw error;
+    if (!(error instanceof OperationalError)) throw error;
     return { problem: error.message };
   }
 }

@@ -5,7 +5,7 @@ import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { deleteFile, readText } from '../../lib/host/files/disk.ts';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { sendRequest } from '../../lib/host/network/http.ts';
-import { UnreadableAnswer, type Exec } from '../../lib/host/processes/exec.ts';
+import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
 import { runInOwnUnitArgv } from '../../lib/host/processes/systemd.ts';
 import { deliveryFailureFile, monitoringFile, statusStateDirectory } from '../../lib/pacemaker/status-record.ts';
 import { findEvents, type EventFacts, type EventMemory, type RegionEvent } from './events.ts';
@@ -25,7 +25,7 @@ type Saved = { readonly memory: EventMemory; readonly waiting: readonly RegionEv
 export type Outbox = {
   /** Finds the new events, logs them and saves them. `region`: its name. */
   readonly collect: (facts: EventFacts, region: string) => void;
-  /** Sends the waiting events. Throws `UnreadableAnswer` at the first one that the receiver does not accept. */
+  /** Sends the waiting events. Throws `OperationalError` at the first one that the receiver does not accept. */
   readonly deliver: () => Promise<void>;
 };
 
@@ -73,11 +73,11 @@ async function sendEvent(json: string, { command, url, ca }: Receiver, exec: Exe
   if (url !== undefined) {
     const answer = await sendRequest(url, { json, timeoutMs: limitSeconds * 1000, tls: { ca: ca && readText(ca) } });
     if ('problem' in answer)
-      throw new UnreadableAnswer(`events wait, because monitoring.events.url fails: ${answer.problem}`);
+      throw new OperationalError(`events wait, because monitoring.events.url fails: ${answer.problem}`);
   }
   if (command === undefined) return;
   if (!isRootsProgram(command))
-    throw new UnreadableAnswer(
+    throw new OperationalError(
       `events wait: ${command} is missing, or other users than root can change it. Install it below /usr/local/sbin`,
     );
   const result = await exec({
@@ -86,5 +86,5 @@ async function sendEvent(json: string, { command, url, ca }: Receiver, exec: Exe
     timeoutMs: (limitSeconds + 10) * 1000,
   });
   if (result.code !== 0)
-    throw new UnreadableAnswer(`events wait, because ${command} fails: ${describeProgramExit(result)}`);
+    throw new OperationalError(`events wait, because ${command} fails: ${describeProgramExit(result)}`);
 }

@@ -2,7 +2,7 @@
 import { describeProgramExit } from '../../agent/act/outcome.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
-import { UnreadableAnswer, type Exec } from '../../lib/host/processes/exec.ts';
+import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
 import { parseJson } from '../../lib/json.ts';
 import { primaryOf, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import type { ClusterLogLine } from '../../lib/pacemaker/cluster-log.ts';
@@ -25,7 +25,7 @@ export type HistorySource = { readonly view: View; readonly node: string; readon
 
 export type OwnHistory = { readonly entries: readonly HistoryEntry[]; readonly save: () => void };
 
-/** Reads the saved lines, and those that were logged since a time. Throws `UnreadableAnswer` if the logs cannot be read. */
+/** Reads the saved lines, and those that were logged since a time. Throws `OperationalError` if the logs cannot be read. */
 export async function readOwnHistory(source: HistorySource, sinceMs: number, exec: Exec): Promise<OwnHistory> {
   const { view, node } = source;
   const result = await exec({
@@ -34,7 +34,7 @@ export async function readOwnHistory(source: HistorySource, sinceMs: number, exe
     timeoutMs: 300_000,
   });
   const records = readNodeRecords(result.stdout);
-  if (records === undefined) throw new UnreadableAnswer(`the logs cannot be read: ${describeProgramExit(result)}`);
+  if (records === undefined) throw new OperationalError(`the logs cannot be read: ${describeProgramExit(result)}`);
   const resources = { resource: view.resource, vip: view.vip?.id };
   const lines = selectLines([...records.lines, ...findLastWrite(source)], resources, timeOfDayMs());
   const signs = readLoggedEvents(

@@ -1,6 +1,6 @@
 // Queries the replication state of this node's server, whether it is the primary or a standby.
 import { X509Certificate } from 'node:crypto';
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Row } from '../../lib/postgres/client/session.ts';
 
 /** The lag of one standby, as the primary reports it. */
@@ -54,7 +54,7 @@ export const localReplicationSql = `select pg_is_in_recovery() as standby,
    where name = 'ssl_cert_file' and current_setting('ssl') = 'on'
      and has_function_privilege('pg_read_file(text, bigint, bigint, boolean)', 'execute')) as certificate`;
 
-/** Reads a row of `localReplicationSql`. Throws `UnreadableAnswer` if the answer has another form. */
+/** Reads a row of `localReplicationSql`. Throws `OperationalError` if the answer has another form. */
 export function readLocalReplication(row: Row | undefined): LocalReplication {
   const { slots, strays, slot_limit: limit, certificate } = row ?? {};
   return {
@@ -81,7 +81,7 @@ function readReplicationRole(row: Row | undefined): ReplicationRole {
   if (standby === true)
     return { role: 'standby', behindBytes: parseNumber(behind), silentSeconds: parseNumber(silent) };
   if (standby !== false || typeof senders !== 'string')
-    throw new UnreadableAnswer('the server returned an unexpected row');
+    throw new OperationalError('the server returned an unexpected row');
   return { role: 'primary', standbys: parseList(senders).map(readStandbyLag), waiting: readCommitWait(waits) };
 }
 
@@ -95,14 +95,14 @@ function parseList(text: string): readonly unknown[] {
     const value: unknown = JSON.parse(text);
     if (Array.isArray(value)) return value;
   } catch {
-    // thrown below as `UnreadableAnswer`
+    // thrown below as `OperationalError`
   }
-  throw new UnreadableAnswer('the server returned no list of standbys');
+  throw new OperationalError('the server returned no list of standbys');
 }
 
 function readStandbyLag(entry: unknown): StandbyLag {
   const [node, state, bytes, seconds] = Array.isArray(entry) ? (entry as unknown[]) : [];
-  if (typeof node !== 'string') throw new UnreadableAnswer('a standby has no name');
+  if (typeof node !== 'string') throw new OperationalError('a standby has no name');
   return {
     node,
     state: typeof state === 'string' ? state : '?',

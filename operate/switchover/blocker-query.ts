@@ -1,5 +1,5 @@
 // Queries the server of this node for what would delay its shutdown.
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { spawnExec } from '../../lib/host/processes/spawn.ts';
 import { readRegion } from '../command-run.ts';
 import { queryLocalServer } from '../local-query.ts';
@@ -12,7 +12,7 @@ export async function findShutdownBlockers(resource: string | undefined): Promis
     const view = await readRegion(exec, resource);
     return readShutdownBlockers(await queryLocalServer(shutdownBlockersSql, view, exec), listKnownReceivers(view));
   } catch (error) {
-    if (error instanceof UnreadableAnswer) return []; // performRegionCommand reports this error
+    if (error instanceof OperationalError) return []; // performRegionCommand reports this error
     throw error;
   }
 }

@@ -4,7 +4,7 @@ import { runCheckpoint } from '../../agent/act/server.ts';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { takeFileLock } from '../../lib/host/files/file-lock.ts';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
-import { UnreadableAnswer, type Exec } from '../../lib/host/processes/exec.ts';
+import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
 import { getInvokedPath } from '../../lib/host/processes/own-executable.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import { readLocalName } from '../../lib/pacemaker/attributes.ts';
@@ -33,7 +33,7 @@ export async function checkpointBeforePause(view: View, exec: Exec, report: (lin
   await runCheckpoint({ ...context, deadline: monotonicMs() + checkpointDeadlineMs });
 }
 
-/** Returns a function that pauses or resumes the poolers. The function throws `UnreadableAnswer` if a pause fails; the caller then resumes. */
+/** Returns a function that pauses or resumes the poolers. The function throws `OperationalError` if a pause fails; the caller then resumes. */
 export function createPoolerSwitch(
   poolers: Poolers,
   exec: Exec,
@@ -65,14 +65,14 @@ export function createPoolerSwitch(
 
 function expectNone(problems: readonly string[], says: string): void {
   if (problems.length > 0)
-    throw new UnreadableAnswer(
+    throw new OperationalError(
       `a pooler ${says} (${problems.join('; ')}), so the roles were not changed. To disconnect its clients instead: cfha switchover --no-pause`,
     );
 }
 
 async function startGuard(exec: Exec): Promise<{ readonly release: () => void }> {
   const lock = await takeFileLock(lockFile, 'cfha switchover');
-  if ('holder' in lock) throw new UnreadableAnswer(`${lock.holder} has paused the poolers. Wait for its end`);
+  if ('holder' in lock) throw new OperationalError(`${lock.holder} has paused the poolers. Wait for its end`);
   const script = `flock --wait ${maxPauseSeconds} ${lockFile} true; exec "$0" switchover --resume-poolers`;
   const unit = [
     `--unit=${guardUnit}`,
@@ -86,7 +86,7 @@ async function startGuard(exec: Exec): Promise<{ readonly release: () => void }>
     timeoutMs: 10_000,
   });
   if (code !== 0)
-    throw new UnreadableAnswer(`${guardUnit} does not start, so the roles were not changed: ${stderr.trim()}`);
+    throw new OperationalError(`${guardUnit} does not start, so the roles were not changed: ${stderr.trim()}`);
   return lock;
 }
 

@@ -1,7 +1,7 @@
 // cfha switchover --at and --cancel: reads the time, and the name of the administrator who schedules the switchover.
 import { hostname, userInfo } from 'node:os';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { spawnExec } from '../../lib/host/processes/spawn.ts';
 import { getInvokedPath } from '../../lib/host/processes/own-executable.ts';
 import type { Terminal } from '../../lib/host/terminal.ts';
@@ -47,7 +47,7 @@ async function findObstacle(resource: string | undefined): Promise<string | unde
   try {
     return findHealthObstacle(await readRegionStatus(await readRegion(exec, resource), exec));
   } catch (error) {
-    if (error instanceof UnreadableAnswer) return undefined; // performRegionCommand reports it
+    if (error instanceof OperationalError) return undefined; // performRegionCommand reports it
     throw error;
   }
 }

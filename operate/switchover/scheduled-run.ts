@@ -3,7 +3,7 @@
 import { setTimeout } from 'node:timers/promises';
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
-import { UnreadableAnswer, type Exec } from '../../lib/host/processes/exec.ts';
+import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
 import { spawnExec } from '../../lib/host/processes/spawn.ts';
 import type { Terminal } from '../../lib/host/terminal.ts';
 import { readLocalName } from '../../lib/pacemaker/attributes.ts';
@@ -38,7 +38,7 @@ export async function runScheduledSwitchover(
     await recordResult(await readRegion(exec, resource), exec, { at, node, result: record && result });
     return code;
   } catch (error) {
-    if (!(error instanceof UnreadableAnswer)) throw error;
+    if (!(error instanceof OperationalError)) throw error;
     terminal.err(`cfha: ${error.message}\n`);
     return 1;
   }
@@ -51,7 +51,7 @@ async function waitForRegion(exec: Exec, resource: string | undefined, { stoppin
     try {
       return await readRegion(exec, resource);
     } catch (error) {
-      if (!(error instanceof UnreadableAnswer) || stopping() || monotonicMs() > end) throw error;
+      if (!(error instanceof OperationalError) || stopping() || monotonicMs() > end) throw error;
       await setTimeout(2000);
     }
   }
@@ -66,7 +66,7 @@ async function recordResult(present: View, exec: Exec, { at, node, result }: Swi
     isPresent && result !== undefined ? await exec({ argv: recordResultArgv(result), timeoutMs: 60_000 }) : undefined;
   if (isPresent || present.schedule?.node !== node) await exec({ argv: removeTimerArgv, timeoutMs: 60_000 });
   if (recorded !== undefined && recorded.code !== 0)
-    throw new UnreadableAnswer(`the result is not in the cluster's configuration: ${recorded.stderr.trim()}`);
+    throw new OperationalError(`the result is not in the cluster's configuration: ${recorded.stderr.trim()}`);
 }
 
 /** Returns why a scheduled switchover is cancelled; undefined in a healthy region. */

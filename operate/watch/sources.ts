@@ -1,5 +1,5 @@
 // Where `cfha status --watch` reads the status of a region: on this node, or from another host.
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { spawnExec } from '../../lib/host/processes/spawn.ts';
 import { readRegion } from '../command-run.ts';
 import type { RemoteRegion } from '../observation/remote-status.ts';
@@ -17,7 +17,7 @@ export function createLocalSource(resource: string | undefined): StatusSource {
       const facts = await collectStatusFacts(view, exec);
       return toAnswer(formatStatusJson(view, facts, judgeRegion(view, facts)));
     } catch (error) {
-      if (!(error instanceof UnreadableAnswer)) throw error;
+      if (!(error instanceof OperationalError)) throw error;
       return { problem: error.message };
     }
   };

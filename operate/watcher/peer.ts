@@ -2,7 +2,7 @@
 // fence, and a machine without power cannot. Pacemaker's own request joins this one. docs/decisions/0029.
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { readText } from '../../lib/host/files/disk.ts';
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { followLines } from '../../lib/host/processes/long-running.ts';
 import { readCorosyncConf } from '../../lib/pacemaker/corosync-conf.ts';
 import { fenceHistoryArgv, readFenceHistory } from '../../lib/pacemaker/fence-history.ts';
@@ -36,7 +36,7 @@ export async function watchPeer(context: WatcherContext): Promise<void> {
 
 /** Corosync also logs the line when it starts, before Pacemaker answers. */
 function ignoreSilentCluster(error: unknown): undefined {
-  if (!(error instanceof UnreadableAnswer)) throw error;
+  if (!(error instanceof OperationalError)) throw error;
   return undefined;
 }
 

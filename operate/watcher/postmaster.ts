@@ -6,7 +6,7 @@ import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { readTextWithin } from '../../lib/host/files/bounded-read.ts';
 import { realPath } from '../../lib/host/files/disk.ts';
 import { findUser, type User } from '../../lib/host/identity.ts';
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import {
   findProcess,
   isProgramRunning,
@@ -38,7 +38,7 @@ type WatchedServer = {
   readonly address: { readonly host: string; readonly port: number };
 };
 
-/** Returns when the present postmaster has ended, and at once if none runs. Throws UnreadableAnswer if Pacemaker does not answer. */
+/** Returns when the present postmaster has ended, and at once if none runs. Throws OperationalError if Pacemaker does not answer. */
 export async function watchPostmaster(context: WatcherContext, killsFrozen: boolean): Promise<void> {
   const server = await findServer(context);
   if (server === undefined) return;
@@ -58,7 +58,7 @@ export async function watchPostmaster(context: WatcherContext, killsFrozen: bool
 async function findServer({ readRegion, exec }: WatcherContext): Promise<WatchedServer | undefined> {
   const { pgdata, pgctl, pgdba, pgport, master_ip: host } = readAgentParameters((await readRegion()).view);
   const user = await findUser(pgdba, exec);
-  if (user === undefined) throw new UnreadableAnswer(`the user ${pgdba} does not exist`);
+  if (user === undefined) throw new OperationalError(`the user ${pgdba} does not exist`);
   const identity = { data: pgdata, uid: user.uid, programs: dirname(realPath(pgctl)) };
   const pid = readRecordedPid({ identity, user });
   const postmaster = pid !== undefined && isServerProcess(pid, identity) ? findProcess(pid) : undefined;

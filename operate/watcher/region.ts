@@ -1,6 +1,6 @@
 // Reads the region for the watcher.
 import { timeOfDayMs } from '../../lib/host/clock.ts';
-import { UnreadableAnswer, type Exec } from '../../lib/host/processes/exec.ts';
+import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
 import { readLocalName } from '../../lib/pacemaker/attributes.ts';
 import { descendants } from '../../lib/pacemaker/cib/element.ts';
 import { buildRegionView } from '../../lib/pacemaker/cib/region-view.ts';
@@ -15,7 +15,7 @@ export type WatcherContext = {
   readonly readRegion: () => Promise<LocalView & { readonly cib: Cib }>;
 };
 
-/** Returns a function that reads the present CIB. That function throws UnreadableAnswer without a cluster, and for a resource of pgsql. */
+/** Returns a function that reads the present CIB. That function throws OperationalError without a cluster, and for a resource of pgsql. */
 export function createRegionReader(resource: string | undefined, exec: Exec): WatcherContext['readRegion'] {
   let node = '';
   return async () => {
@@ -23,9 +23,9 @@ export function createRegionReader(resource: string | undefined, exec: Exec): Wa
     const view = buildRegionView(cib, resource, timeOfDayMs());
     const primitives = descendants(cib.resources, 'primitive').map(readPrimitive);
     if (!primitives.some(({ id, agent }) => id === view.resource && agent.endsWith(':cfpgsql')))
-      throw new UnreadableAnswer(`the agent of ${view.resource} is not cfpgsql, so the watcher rests`);
+      throw new OperationalError(`the agent of ${view.resource} is not cfpgsql, so the watcher rests`);
     node ||= await readLocalName(exec);
-    if (node === '') throw new UnreadableAnswer('Pacemaker does not report the name of this node');
+    if (node === '') throw new OperationalError('Pacemaker does not report the name of this node');
     return { cib, view, node };
   };
 }

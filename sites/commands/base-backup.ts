@@ -1,6 +1,6 @@
 // Takes a base backup of the other site, and replaces this site's data by it.
 import { dirname } from 'node:path';
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { withServiceClient, type ServiceClient } from '../../lib/postgres/client/service-file.ts';
 import { readSourceSize, sourceSizeArgv } from '../../lib/postgres/data/base-backup.ts';
 import { runControlData, type ControlData } from '../../lib/postgres/data/controldata.ts';
@@ -46,7 +46,7 @@ export function withOtherServer<T>(site: Site, ask: (asking: ServiceClient) => P
   );
 }
 
-/** Throws `UnreadableAnswer` if this site has too little space for a base backup, or the other site has tablespaces. */
+/** Throws `OperationalError` if this site has too little space for a base backup, or the other site has tablespaces. */
 export async function requireCopySpace(site: Site): Promise<void> {
   const { programs, data } = site.spec.postgres;
   const source = readSourceSize(
@@ -57,13 +57,13 @@ export async function requireCopySpace(site: Site): Promise<void> {
   requireFreeBytes(data, source);
 }
 
-/** Throws `UnreadableAnswer` if a copy of `source` does not fit beside the data directory. */
+/** Throws `OperationalError` if a copy of `source` does not fit beside the data directory. */
 export function requireFreeBytes(
   data: string,
   source: { readonly bytes: number; readonly tablespaces?: readonly string[] },
 ): void {
   const obstacle = findCopyObstacle({ ...source, ...checkSwapSpace(data) });
-  if (obstacle !== undefined) throw new UnreadableAnswer(`${obstacle}: nothing was changed`);
+  if (obstacle !== undefined) throw new OperationalError(`${obstacle}: nothing was changed`);
 }
 
 type SiteData = Pick<Site, 'spec' | 'user' | 'exec'>;

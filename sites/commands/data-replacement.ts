@@ -1,6 +1,6 @@
 // The jobs standby-initialize, standby-release and primary-initialize, which replace a site's data. Each can run again after an interruption.
 import { monotonicMs } from '../../lib/host/clock.ts';
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { exists } from '../../lib/host/files/disk.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { buildDataPaths } from '../../lib/postgres/data/data-directory.ts';
@@ -86,7 +86,7 @@ export async function runStandbyRelease(site: Site): Promise<0 | 1> {
   await takeStep({ do: 'stop server' }, site);
   const control = await readControlData(site, site.spec.postgres.data);
   if (control.state !== 'shut down')
-    throw new UnreadableAnswer(`the database was not shut down cleanly: ${control.state}`);
+    throw new OperationalError(`the database was not shut down cleanly: ${control.state}`);
   await takeStep({ do: 'release lease', epoch: facts.state.epoch }, site);
   site.log(['INFO', `Copying database to ${site.spec.ssh.user}@${site.spec.first.host}`]);
   await sendBackup(site, control.systemId);

@@ -2,7 +2,7 @@
 import { closeSync, statfsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { removeDirectoryTree } from '../../lib/host/files/directories.ts';
-import { UnreadableAnswer, type Argv, type Result } from '../../lib/host/processes/exec.ts';
+import { OperationalError, type Argv, type Result } from '../../lib/host/processes/exec.ts';
 import { asUserArgv } from '../../lib/host/identity.ts';
 import { localExec } from '../../lib/host/processes/local.ts';
 import { openRegularFile, hashOpenFile } from '../../lib/host/files/open-file.ts';
@@ -34,7 +34,7 @@ async function runReceiveBackup(site: Site, words: readonly string[], inputHandl
 }
 
 /**
- * Tests that both sites have space for a backup, and returns the size of the data in bytes. Throws `UnreadableAnswer` if a site lacks
+ * Tests that both sites have space for a backup, and returns the size of the data in bytes. Throws `OperationalError` if a site lacks
  * space.
  */
 export async function testBackupSpace(site: Site): Promise<number> {
@@ -44,9 +44,9 @@ export async function testBackupSpace(site: Site): Promise<number> {
   const { stdout } = await site.exec({ argv: asUserArgv(site.user, ['du', '-sb', data]), timeoutMs: 600_000 });
   const bytes = Number(/^\d+/.exec(stdout)?.[0] ?? NaN);
   const { bavail, bsize } = statfsSync(parent);
-  if (!Number.isSafeInteger(bytes)) throw new UnreadableAnswer(`du prints no size of ${data}`);
+  if (!Number.isSafeInteger(bytes)) throw new OperationalError(`du prints no size of ${data}`);
   if (bavail * bsize < bytes)
-    throw new UnreadableAnswer(`${bytes} bytes are needed beside ${data} for the backup, ${bavail * bsize} are free`);
+    throw new OperationalError(`${bytes} bytes are needed beside ${data} for the backup, ${bavail * bsize} are free`);
   await runReceiveBackup(site, ['--bytes', String(bytes)]);
   return bytes;
 }
@@ -95,7 +95,7 @@ async function runWithBackup(site: Pick<Site, 'spec' | 'user'>, argv: Argv): Pro
 // Files keep the access of their group, which initdb --allow-group-access needs. Other users get none.
 const unpackScript = 'umask 027; exec tar -C "$1" --no-same-owner --no-same-permissions -xzf -';
 
-/** Unpacks the received backup beside the data. Throws `UnreadableAnswer` if its checksum or system identifier is not the announced one. */
+/** Unpacks the received backup beside the data. Throws `OperationalError` if its checksum or system identifier is not the announced one. */
 export async function unpackBackup(site: Site, backup: FailbackBackup): Promise<void> {
   const file = getBackupPath(site.spec);
   await expectSentChecksum(site, backup);
@@ -103,12 +103,12 @@ export async function unpackBackup(site: Site, backup: FailbackBackup): Promise<
   const listing = await runWithBackup(site, listingArgv);
   expectSuccess('tar', listing);
   const problem = findTarProblem(listing.stdout, backup.bytes);
-  if (problem !== undefined) throw new UnreadableAnswer(`${file} is not unpacked: it contains ${problem}`);
+  if (problem !== undefined) throw new OperationalError(`${file} is not unpacked: it contains ${problem}`);
   const copying = createUnfinishedCopy(describeReplacement(site));
   expectSuccess('tar', await runWithBackup(site, ['sh', '-euc', unpackScript, 'unpack', copying]));
   const control = await readControlData(site, copying);
   if (control.systemId !== backup.systemId || control.state !== 'shut down')
-    throw new UnreadableAnswer(
+    throw new OperationalError(
       `${file} has another database system or was not shut down cleanly (${control.systemId}, ${control.state}): nothing was changed`,
     );
   removeStandbyFiles(site, copying);
@@ -123,7 +123,7 @@ async function expectSentChecksum(site: Site, { sha256 }: FailbackBackup): Promi
   } finally {
     closeSync(handle);
   }
-  throw new UnreadableAnswer(
+  throw new OperationalError(
     `${getBackupPath(site.spec)} is damaged, its checksum differs: run pgsql-standby-release again`,
   );
 }

@@ -14,7 +14,7 @@ import {
 } from 'node:fs';
 import * as z from 'zod';
 import { exists, makeDirectory, readText, syncDirectory, replaceFile } from '../../lib/host/files/disk.ts';
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { isWritableByRootOnly } from '../../lib/host/files/as-owner.ts';
 import { parseJson } from '../../lib/json.ts';
 import type { PairSpec } from '../config/schema.ts';
@@ -50,11 +50,11 @@ export function openBackup(spec: BackupPlace): number {
   return openSync(file, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
 }
 
-/** Throws `UnreadableAnswer` if another user than root could have written the file. */
+/** Throws `OperationalError` if another user than root could have written the file. */
 function expectFileOfRoot(file: string): void {
   const found = lstatSync(file);
   if (isWritableByRootOnly(file) && found.isFile() && found.uid === 0 && (found.mode & 0o022) === 0) return;
-  throw new UnreadableAnswer(
+  throw new OperationalError(
     `${file} could have been changed by another user than root (owner uid ${found.uid}, or a writable directory above it): nothing was changed`,
   );
 }
@@ -64,7 +64,7 @@ export function removeBackup(spec: BackupPlace): void {
 }
 
 /**
- * Tests whether a backup of this size fits into `failback.folder`. Throws `UnreadableAnswer` with the reason if the backup does not fit.
+ * Tests whether a backup of this size fits into `failback.folder`. Throws `OperationalError` with the reason if the backup does not fit.
  */
 export function testBackupPlace(spec: BackupPlace, bytes: number): void {
   const { folder } = spec.failback;
@@ -77,7 +77,7 @@ export function testBackupPlace(spec: BackupPlace, bytes: number): void {
     const { bavail, bsize } = statfsSync(folder);
     if (bavail * bsize < bytes) throw new Error(`${bytes} bytes are needed there, ${bavail * bsize} are free`);
   } catch (error) {
-    throw new UnreadableAnswer(
+    throw new OperationalError(
       `${folder} (failback.folder in global.yaml) cannot take the backup: ${error instanceof Error ? error.message : String(error)}`,
     );
   }
@@ -112,7 +112,7 @@ export async function receiveBackup(
   const handle = createPartFile(spec);
   try {
     const sha256 = await writeAndHash(handle, input, calculateTarLimit(about.bytes));
-    if (sha256 !== about.sha256) throw new UnreadableAnswer('the backup is incomplete or damaged');
+    if (sha256 !== about.sha256) throw new OperationalError('the backup is incomplete or damaged');
     fsyncSync(handle);
   } catch (error) {
     rmSync(`${file}.part`, { force: true }); // a partial backup may have filled the disk
@@ -130,12 +130,12 @@ async function writeAndHash(handle: number, input: AsyncIterable<Buffer>, mostBy
   let done = 0;
   for await (const chunk of input) {
     if (done + chunk.length > mostBytes)
-      throw new UnreadableAnswer(`the backup is larger than the announced ${mostBytes} bytes`);
+      throw new OperationalError(`the backup is larger than the announced ${mostBytes} bytes`);
     hash.update(chunk);
     for (let written = 0; written < chunk.length;)
       written += writeSync(handle, chunk, written, chunk.length - written, done + written);
     done += chunk.length;
   }
-  if (fstatSync(handle).size > done) throw new UnreadableAnswer('the backup is shorter than the file');
+  if (fstatSync(handle).size > done) throw new OperationalError('the backup is shorter than the file');
   return hash.digest('hex');
 }

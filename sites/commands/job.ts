@@ -1,7 +1,7 @@
 // Runs a job, such as `cfha sites check-start`: takes the site's lock, decides, takes the steps, and returns the exit code.
 import { monotonicMs } from '../../lib/host/clock.ts';
 import type { Exec } from '../../lib/host/processes/exec.ts';
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { becomeUser, getOwnIdentity } from '../../lib/host/identity.ts';
 import { takeFileLock, type LockResult } from '../../lib/host/files/file-lock.ts';
 import { takeSteps } from '../site/steps.ts';
@@ -44,7 +44,7 @@ export async function runJob(job: Job, rest: readonly string[], found: PairHost 
   try {
     return await performJob(job, here);
   } catch (error) {
-    if (!(error instanceof UnreadableAnswer)) throw error;
+    if (!(error instanceof OperationalError)) throw error;
     say(['ERROR', error.message]);
     return 1;
   } finally {

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { readByteRange } from '../../lib/host/files/bounded-read.ts';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { exists, makeDirectory, listDirectory, readText, deleteFile, replaceFile } from '../../lib/host/files/disk.ts';
-import { UnreadableAnswer, type Argv, type Result } from '../../lib/host/processes/exec.ts';
+import { OperationalError, type Argv, type Result } from '../../lib/host/processes/exec.ts';
 import { asPathOwner, asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { buildSegmentName } from '../../lib/postgres/wal/timeline-history.ts';
 import { parseLsn, type Lsn } from '../../lib/postgres/wal/lsn.ts';
@@ -149,7 +149,7 @@ async function preserveWal(site: Site, { at, timeline, text }: Divergence): Prom
   copySegments(segments, { from: join(data, 'pg_wal'), to: folder, user: site.user });
   const kept = asServiceUser(site.user, () => listDirectory(folder)).length;
   if (kept === 0)
-    throw new UnreadableAnswer(
+    throw new OperationalError(
       `${data}/pg_wal has no WAL from ${text} on, so none can be preserved: nothing was changed`,
     );
   return folder;

@@ -1,7 +1,7 @@
 // `cfha sites remove`: removes the units, links and gate that `cfha sites install` has created. The data and the saved epochs stay.
 import { lstatSync, readlinkSync } from 'node:fs';
 import { exists, deleteFile as removeFile } from '../../lib/host/files/disk.ts';
-import { UnreadableAnswer, type Exec, type Result } from '../../lib/host/processes/exec.ts';
+import { OperationalError, type Exec, type Result } from '../../lib/host/processes/exec.ts';
 import { removeGateArgv } from '../../lib/host/network/nftables.ts';
 import { runProgram } from '../site/steps.ts';
 import { jobsByScriptName } from '../paths.ts';
@@ -52,7 +52,7 @@ async function stopWatch(exec: Exec): Promise<void> {
   });
   // systemctl exits with 5 if the unit does not exist.
   if (code !== 0 && code !== 5)
-    throw new UnreadableAnswer(
+    throw new OperationalError(
       `cfha-global-watch does not stop (${failure ?? stderr.trim()}): nothing was changed. Run the command again`,
     );
 }

@@ -1,6 +1,6 @@
 // `cfha sites switchover`, which runs on the standby. The primary closes its gate, stops PostgreSQL, and releases its lease. When the standby
 // has received the shutdown checkpoint, it has all WAL and is promoted. The former primary then becomes its standby.
-import { UnreadableAnswer, type Result } from '../../lib/host/processes/exec.ts';
+import { OperationalError, type Result } from '../../lib/host/processes/exec.ts';
 import { execAs } from '../../lib/host/identity.ts';
 import { localExec } from '../../lib/host/processes/local.ts';
 import { remoteArgv, sshArgv, buildSshTarget } from '../../lib/host/processes/ssh.ts';
@@ -34,7 +34,7 @@ function describeRemoteError(site: Site, command: readonly string[], { code, std
 
 async function expectOnOtherSite(site: Site, command: readonly string[], seconds = 600): Promise<string> {
   const result = await runOnOtherSite(site, command, seconds);
-  if (result.code !== 0) throw new UnreadableAnswer(describeRemoteError(site, command, result));
+  if (result.code !== 0) throw new OperationalError(describeRemoteError(site, command, result));
   return result.stdout;
 }
 
@@ -97,7 +97,7 @@ async function resumeOtherSite(site: Site, because: string): Promise<void> {
     await expectOnOtherSite(site, ['take-back']);
     site.log(['ERROR', `${because}: ${there} continues as the primary`]);
   } catch (error) {
-    if (!(error instanceof UnreadableAnswer)) throw error;
+    if (!(error instanceof OperationalError)) throw error;
     site.log([
       'ERROR',
       `${because}, and it could not be started again: run cfha sites status there (${error.message})`,
@@ -114,7 +114,7 @@ export async function rejoinOtherSite(site: Site): Promise<0 | 1> {
     await expectOnOtherSite(site, ['rejoin', '--yes'], rejoinSeconds);
     return 0;
   } catch (error) {
-    if (!(error instanceof UnreadableAnswer)) throw error;
+    if (!(error instanceof OperationalError)) throw error;
     const { host } = getOtherHost(site);
     site.log([
       'ERROR',
@@ -154,7 +154,7 @@ async function acquireNextEpoch(
     const steps: readonly Step[] = facts.reports === undefined ? [{ do: 'save state', state: { epoch, requested: epoch } }] : acquisitionSteps(epoch);
     return (await takeSteps(steps, site)) ? { epoch, server: facts.server } : undefined;
   } catch (error) {
-    if (!(error instanceof UnreadableAnswer)) throw error;
+    if (!(error instanceof OperationalError)) throw error;
     site.log(['WARNING', error.message]);
     return undefined;
   }
@@ -179,7 +179,7 @@ export async function handOverPrimary(site: Site, out: (text: string) => void): 
     site.exec,
   )({ argv: controlDataArgv(`${programs}/pg_ctl`, data), timeoutMs: 10_000 });
   const checkpoint = findShutdownCheckpoint(control);
-  if (checkpoint === undefined) throw new UnreadableAnswer('the database was not shut down cleanly: start it again');
+  if (checkpoint === undefined) throw new OperationalError('the database was not shut down cleanly: start it again');
   await takeStep({ do: 'release lease', epoch: facts.state.epoch }, site);
   out(`checkpoint ${formatLsn(checkpoint)}\n`);
   return 0;

@@ -3,7 +3,7 @@ import { hostname } from 'node:os';
 import { dirname } from 'node:path';
 import type { Problem } from '../../lib/config-file/yaml-file.ts';
 import { readSmallFile } from '../../lib/host/files/transfer.ts';
-import { UnreadableAnswer, type Exec } from '../../lib/host/processes/exec.ts';
+import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
 import { findUser, type User } from '../../lib/host/identity.ts';
 import { isOwnAddress } from '../../lib/host/network/own-addresses.ts';
 import { readVoterSecret, parsePairSpec } from './pair-file.ts';
@@ -58,11 +58,11 @@ export function findOwnVoterAddress({ spec, site }: PairHost): string | undefine
   return site === undefined ? spec.witnesses?.hosts.find(isOwnAddress) : spec[site].address;
 }
 
-/** Returns the user that runs PostgreSQL. Throws `UnreadableAnswer` if the user does not exist. */
+/** Returns the user that runs PostgreSQL. Throws `OperationalError` if the user does not exist. */
 export async function findServiceUser(spec: PairSpec, exec: Exec): Promise<User> {
   const user = await findUser(spec.postgres.user, exec);
   if (user === undefined)
-    throw new UnreadableAnswer(
+    throw new OperationalError(
       `the user ${spec.postgres.user} does not exist on this host: correct postgres.user in global.yaml`,
     );
   return user;

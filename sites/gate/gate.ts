@@ -1,5 +1,5 @@
 // Creates, opens and closes the gate, which is the nftables rule that admits clients to PostgreSQL's port. Verifies each change.
-import { UnreadableAnswer, type Exec } from '../../lib/host/processes/exec.ts';
+import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
 import {
   closeGateRules,
   endConnectionsArgv,
@@ -34,9 +34,9 @@ async function changeGate(
 ): Promise<void> {
   const { port } = spec.postgres;
   const { code, stderr, failure } = await exec({ argv: nftArgv, input, timeoutMs: nftTimeoutMs });
-  if (code !== 0) throw new UnreadableAnswer(`nft: ${failure ?? stderr.trim().slice(0, 200)}`);
+  if (code !== 0) throw new OperationalError(`nft: ${failure ?? stderr.trim().slice(0, 200)}`);
   const now = await readGateState(exec, port);
-  if (now !== expected) throw new UnreadableAnswer(`the gate is ${now}, although nft should have made it ${expected}`);
+  if (now !== expected) throw new OperationalError(`the gate is ${now}, although nft should have made it ${expected}`);
 }
 
 /** Writes the gate's state to a file for `cfha serve`. Call this function after the gate has opened, and before it closes. */

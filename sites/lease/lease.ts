@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../../lib/host/clock.ts';
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { askVoter } from './voter-client.ts';
 import { deriveVoterKey, readWitnessAddress } from './voter-keys.ts';
 import type { LeaseRequest, FalseWitnessLimit, VoterAnswer, VoterReports } from './voter.ts';
@@ -56,7 +56,7 @@ async function requestVoter(
 ): Promise<VoterAnswer | undefined> {
   const key = deriveVoterKey(site.secret ?? '', host);
   if (key === undefined)
-    throw new UnreadableAnswer(
+    throw new OperationalError(
       `witnesses.secret.file contains the secret of the witness ${readWitnessAddress(site.secret ?? '') ?? ''}: a site needs the secret that both sites share`,
     );
   const onProblem = (problem: string): void => {

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { readText, replaceFile } from '../../lib/host/files/disk.ts';
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { limitConnections } from './connections.ts';
 import { deriveVoterKey, readWitnessAddress } from './voter-keys.ts';
 import {
@@ -48,13 +48,13 @@ type VoterService = VoterOptions & {
 /** The nonce that the voter has sent for one request, and when. */
 type Challenge = { readonly nonce: string; readonly sentMs: number };
 
-/** Reads the voter's record from its file. Returns undefined if the file is missing; throws `UnreadableAnswer` if it is damaged. */
+/** Reads the voter's record from its file. Returns undefined if the file is missing; throws `OperationalError` if it is damaged. */
 export function readVoterRecord(file: string): VoterRecord | undefined {
   const text = readText(file);
   if (text === undefined) return undefined;
   const record = parseVoterRecord(text);
   if (record === undefined)
-    throw new UnreadableAnswer(
+    throw new OperationalError(
       `${file} is damaged, so it is unknown which lease this voter has granted: see docs/sites.md, "A voter that restarts"`,
     );
   return record;
@@ -75,7 +75,7 @@ export function serveVoter(options: VoterOptions, record: VoterRecord): Promise<
   const key = deriveVoterKey(secret, address);
   if (key === undefined)
     return Promise.reject(
-      new UnreadableAnswer(
+      new OperationalError(
         `the secret belongs to the witness ${readWitnessAddress(secret) ?? ''}, and this voter is ${address}: run cfha sites witness-secret ${address} on a site, and put the output into witnesses.secret.file here`,
       ),
     );

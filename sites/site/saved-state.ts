@@ -2,7 +2,7 @@
 import { statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { makeDirectory, readText, replaceFile } from '../../lib/host/files/disk.ts';
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import * as z from 'zod';
 import { parseJson } from '../../lib/json.ts';
 import { stateFile, stateFolder, wakeFile } from '../paths.ts';
@@ -18,7 +18,7 @@ const stateForm = z.object({
   failures: wholeNumber,
 });
 
-/** Reads a site's saved state. Throws `UnreadableAnswer` if the file is damaged: without its epoch, a site could act as a wrong primary. */
+/** Reads a site's saved state. Throws `OperationalError` if the file is damaged: without its epoch, a site could act as a wrong primary. */
 export function readState(file = stateFile): SiteState {
   const text = readText(file);
   if (text === undefined) return { epoch: 0, requested: 0, followed: 0, failures: 0 };
@@ -27,7 +27,7 @@ export function readState(file = stateFile): SiteState {
     const { [requestedKey]: requested, ...state } = read.data;
     return { ...state, requested };
   }
-  throw new UnreadableAnswer(
+  throw new OperationalError(
     `${file} is damaged, so the epoch of this site is unknown: restore the file. If this site is a standby, remove the file instead`,
   );
 }

@@ -1,5 +1,5 @@
 // Collects the facts by which a site decides: its own PostgreSQL, that of the other site, the voters' reports and the gate.
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { exists, readText } from '../../lib/host/files/disk.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { findPassword } from '../../lib/postgres/client/passfile.ts';
@@ -41,7 +41,7 @@ async function queryInstance(
   try {
     return readQueryResult(answer);
   } catch (error) {
-    if (error instanceof UnreadableAnswer) return { kind: 'failed', message: error.message };
+    if (error instanceof OperationalError) return { kind: 'failed', message: error.message };
     throw error;
   }
 }

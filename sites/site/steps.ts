@@ -1,6 +1,6 @@
 // Takes the steps that the rules of a site have decided. A failed step ends the list, and the next look decides again.
 import { monotonicMs } from '../../lib/host/clock.ts';
-import { UnreadableAnswer, type Argv } from '../../lib/host/processes/exec.ts';
+import { OperationalError, type Argv } from '../../lib/host/processes/exec.ts';
 import { asUserArgv } from '../../lib/host/identity.ts';
 import { promoteServerArgv } from '../../lib/postgres/server/ctl.ts';
 import { query } from '../../lib/postgres/client/session.ts';
@@ -61,7 +61,7 @@ async function takeServiceStep(
   else await runProgram(site, ['systemctl', step.enabled ? 'enable' : 'disable', '--quiet', unit]);
 }
 
-/** Runs a program and returns its standard output. Throws `UnreadableAnswer` if the program fails. */
+/** Runs a program and returns its standard output. Throws `OperationalError` if the program fails. */
 export async function runProgram(
   { exec }: Pick<Site, 'exec'>,
   argv: Argv,
@@ -70,7 +70,7 @@ export async function runProgram(
   const { code, stdout, stderr, failure } = await exec({ argv, timeoutMs: seconds * 1000 });
   if (code === 0) return stdout;
   const message = stderr.trim().split('\n').pop() ?? '';
-  throw new UnreadableAnswer(`${argv.join(' ')}: ${failure ?? (message === '' ? `exit code ${code}` : message)}`);
+  throw new OperationalError(`${argv.join(' ')}: ${failure ?? (message === '' ? `exit code ${code}` : message)}`);
 }
 
 async function renewLeaseAndOpenGate(epoch: number, site: Site): Promise<boolean> {

@@ -1,6 +1,6 @@
 // `cfha sites watch`, the service that runs on each site: it collects facts, decides, and takes steps, in a loop.
 import { monotonicMs } from '../../lib/host/clock.ts';
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { takeFileLock } from '../../lib/host/files/file-lock.ts';
 import { notifyWatchdog } from '../../lib/host/processes/systemd.ts';
 import { takeSteps } from './steps.ts';
@@ -127,7 +127,7 @@ async function lookAndLogErrors(site: Site, counted: boolean): Promise<LookResul
   try {
     return await lookOnce(site, counted);
   } catch (error) {
-    if (!(error instanceof UnreadableAnswer)) throw error;
+    if (!(error instanceof OperationalError)) throw error;
     site.log(['ERROR', error.message]);
     return undefined;
   }

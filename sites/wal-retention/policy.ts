@@ -149,7 +149,7 @@ export function formatSlotSql(step: SlotStep): string {
   return `select pg_replication_slot_advance('${retentionSlotName}', '${formatLsn(step.to)}')`;
 }
 
-/** Reads the answer to `retentionSql`. Throws `UnreadableAnswer` if a column is invalid. */
+/** Reads the answer to `retentionSql`. Throws `OperationalError` if a column is invalid. */
 export function readRetainedWal(answer: Row | undefined): RetainedWal {
   const row = requireRow(answer);
   return {

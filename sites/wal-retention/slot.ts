@@ -1,5 +1,5 @@
 // Creates, advances and drops the replication slot that retains WAL for the other site.
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { query } from '../../lib/postgres/client/session.ts';
 import { findLocalTarget, findPostmaster } from '../site/local-server.ts';
 import type { LogLine } from '../rules/facts.ts';
@@ -46,5 +46,5 @@ async function queryRow(site: SlotSite, sql: string): Promise<QueryRow | undefin
   if (answer !== undefined && 'rows' in answer) return answer.rows[0] ?? {};
   const { kind, message } = answer?.failure ?? { kind: 'failed', message: 'no answer' };
   if (['starting', 'absent'].includes(kind)) return undefined;
-  throw new UnreadableAnswer(message);
+  throw new OperationalError(message);
 }

@@ -4,7 +4,7 @@ import { gzipSync } from 'node:zlib';
 import { decodeBase64, readScriptOutput } from '../../bootstrap/inventory/script-output.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { cleanLines } from '../../lib/host/foreign-text.ts';
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { formatSize } from '../../lib/host/size-text.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import { programVersion } from '../../meta/program-version.ts';
@@ -90,13 +90,13 @@ async function collectNodeFiles(hosts: ReachableHosts, node: string, text: strin
     return {
       files: answer.all('file').map((line) => {
         const [name = '', content] = line.split(' ');
-        if (!/^\w[\w.-]{0,30}$/.test(name)) throw new UnreadableAnswer('the node has sent an invalid file name');
+        if (!/^\w[\w.-]{0,30}$/.test(name)) throw new OperationalError('the node has sent an invalid file name');
         return { name: `${node}/${name}`, text: decodeBase64(content) ?? '' };
       }),
       secrets: answer.all('secret').flatMap((content) => readSecretFile(decodeBase64(content) ?? '')),
     };
   } catch (error) {
-    if (!(error instanceof UnreadableAnswer)) throw error;
+    if (!(error instanceof OperationalError)) throw error;
     return { files: [{ name: `${node}/missing.txt`, text: `${error.message}\n` }], secrets: [] };
   }
 }

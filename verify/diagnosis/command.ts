@@ -1,5 +1,5 @@
 // cfha diagnose: collects the facts of `cfha verify --static`, and prints the steps of the diagnosis.
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import type { ReachableHosts } from '../hosts.ts';
 import { collectFacts } from '../static/facts-collection.ts';
@@ -46,7 +46,7 @@ export async function findDiagnosis(
       checks: judgeStaticChecks(facts),
     };
   } catch (error) {
-    if (!(error instanceof UnreadableAnswer)) throw error;
+    if (!(error instanceof OperationalError)) throw error;
     return { diagnosis: describeStoppedCluster(error.message), checks: [] };
   }
 }

@@ -4,7 +4,7 @@ import { connectHosts, type Hosts } from '../../bootstrap/hosts/connections.ts';
 import type { RegionFile } from '../../bootstrap/region-file/region-file.ts';
 import { listAgentParameters, type RegionSpec } from '../../bootstrap/region-file/schema.ts';
 import { isOwnAddress } from '../../lib/host/network/own-addresses.ts';
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { passwordMethods } from '../../lib/postgres/client/authentication.ts';
 import { fingerprintFile } from '../../lib/host/files/transfer.ts';
 import { findOwnExecutable } from '../../lib/host/processes/own-executable.ts';
@@ -57,7 +57,7 @@ export async function playDrillsCommand(options: DrillOptions, terminal: DrillTe
       terminal,
     );
   } catch (error) {
-    if (!(error instanceof UnreadableAnswer)) throw error;
+    if (!(error instanceof OperationalError)) throw error;
     terminal.err(`cfha: ${error.message}\n`);
     return 2;
   } finally {

@@ -1,7 +1,7 @@
 // Observes all nodes at the same time during a drill: each node's boot id and its own copy of the CIB.
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { decodeBase64, readScriptOutput } from '../../bootstrap/inventory/script-output.ts';
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { readRegionView, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { runScript, type ReachableHosts } from '../hosts.ts';
 import type { NodeState, RegionStates } from './drill.ts';
@@ -23,7 +23,7 @@ async function observeNode(hosts: ReachableHosts, name: string, resource: string
     const answer = readScriptOutput(result);
     return { boot: answer.one('boot') ?? '', view: parseView(decodeBase64(answer.one('cib')), resource) };
   } catch (error) {
-    if (error instanceof UnreadableAnswer) return undefined;
+    if (error instanceof OperationalError) return undefined;
     throw error;
   }
 }
@@ -33,7 +33,7 @@ function parseView(text: string | undefined, resource: string): View | undefined
   try {
     return readRegionView({ code: 0, stdout: text, stderr: '' }, resource, timeOfDayMs());
   } catch (error) {
-    if (error instanceof UnreadableAnswer) return undefined;
+    if (error instanceof OperationalError) return undefined;
     throw error;
   }
 }

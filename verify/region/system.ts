@@ -1,7 +1,7 @@
 // Lets the drills observe a region, and judge whether it is healthy.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../../lib/host/clock.ts';
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { DrillContext, DrillSystem } from '../drills/system.ts';
 import { clusterLogPatterns } from '../measure/phases.ts';
 import { collectFacts } from '../static/facts-collection.ts';
@@ -51,7 +51,7 @@ async function waitUntilHealthy(options: RegionSystemOptions): Promise<RegionSit
 }
 
 function describeUnreadableAnswer(error: unknown): string {
-  if (error instanceof UnreadableAnswer) return error.message;
+  if (error instanceof OperationalError) return error.message;
   throw error;
 }
 

@@ -5,7 +5,7 @@ import { readHostConfig } from '../../sites/config/site.ts';
 import { configFile } from '../../sites/config/site-name.ts';
 import type { PairSpec } from '../../sites/config/schema.ts';
 import { isOwnAddress } from '../../lib/host/network/own-addresses.ts';
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { resolveConfiguredPath, readSmallFile } from '../../lib/host/files/transfer.ts';
 import { openSshConnections, buildSshTarget } from '../../lib/host/processes/ssh.ts';
 import { findPassword } from '../../lib/postgres/client/passfile.ts';
@@ -57,7 +57,7 @@ export async function verifyPairCommand(options: PairOptions, terminal: DrillTer
   try {
     return await runVerification(options, { spec, drills, hosts: connectSites(spec, ssh) }, terminal);
   } catch (error) {
-    if (!(error instanceof UnreadableAnswer)) throw error;
+    if (!(error instanceof OperationalError)) throw error;
     return printRefusal(terminal, error.message);
   } finally {
     await ssh.close();

@@ -3,7 +3,7 @@ import { remoteCommand } from '../../sites/paths.ts';
 import { decodeBase64, readScriptOutput, type ScriptOutput } from '../../bootstrap/inventory/script-output.ts';
 import type { HostStates } from '../drills/drill.ts';
 import { runScript, type ReachableHosts } from '../hosts.ts';
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { PairSpec } from '../../sites/config/schema.ts';
 import type { PairStatus } from '../../sites/rules/pair-status.ts';
 import { queryClock } from '../static/facts-collection.ts';
@@ -23,7 +23,7 @@ async function readSite(hosts: ReachableHosts, host: string, spec: PairSpec): Pr
     const clockSeconds = (saysMs - (askedMs + answeredMs) / 2) / 1000;
     return { host, answers: selectAnswers(answer), status: readSiteStatus(answer), clockSeconds };
   } catch (error) {
-    if (!(error instanceof UnreadableAnswer)) throw error;
+    if (!(error instanceof OperationalError)) throw error;
     return { host, silent: error.message };
   }
 }
@@ -34,7 +34,7 @@ function selectAnswers(answer: ScriptOutput): Readonly<Record<string, string | u
 
 function readSiteStatus(answer: ScriptOutput): PairStatus {
   const status = parseStatus(decodeBase64(answer.one('status')) ?? '');
-  if (status === undefined) throw new UnreadableAnswer('cfha sites status --json printed no status on that site');
+  if (status === undefined) throw new OperationalError('cfha sites status --json printed no status on that site');
   return status;
 }
 

@@ -1,18 +1,18 @@
 // Reads the parts of a CIB that the static checks judge, including groups and the former `master` element.
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { children, readNvpairs, type Element, type Values } from '../../lib/pacemaker/cib/element.ts';
 import { buildRegionView } from '../../lib/pacemaker/cib/region-view.ts';
 import { parseCib, readPrimitive } from '../../lib/pacemaker/cib/sections.ts';
 import type { CibFacts, Primitive } from './facts.ts';
 
-/** Reads a CIB. Throws `UnreadableAnswer` if the text is not a CIB, has no nodes, or has no such PostgreSQL resource. `now`: milliseconds since 1970, for rules with dates. */
+/** Reads a CIB. Throws `OperationalError` if the text is not a CIB, has no nodes, or has no such PostgreSQL resource. `now`: milliseconds since 1970, for rules with dates. */
 export function readCibFacts(text: string, resource: string | undefined, now = 0): CibFacts {
   const cib = parseCib(text);
-  if (cib.nodes === undefined) throw new UnreadableAnswer('the CIB has no nodes');
+  if (cib.nodes === undefined) throw new OperationalError('the CIB has no nodes');
   const view = buildRegionView(cib, resource, now);
   const primitives = listPrimitives(cib.resources);
   const postgres = primitives.find(({ id }) => id === view.resource);
-  if (postgres === undefined) throw new UnreadableAnswer(`the CIB has no primitive ${view.resource}`);
+  if (postgres === undefined) throw new OperationalError(`the CIB has no primitive ${view.resource}`);
   return {
     ...{ view, primitives, postgres },
     hasStatus: children(cib.status, 'node_state').length > 0,

@@ -6,7 +6,7 @@ import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { formatProblem } from '../../lib/config-file/yaml-file.ts';
 import { parseRegionFile } from '../../bootstrap/region-file/region-file.ts';
 import { fingerprintFile, readSmallFile } from '../../lib/host/files/transfer.ts';
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { findOwnExecutable } from '../../lib/host/processes/own-executable.ts';
 import { isFailedCheck, judgeStaticChecks } from './checks.ts';
 import type { VerifyFacts } from './facts.ts';
@@ -53,7 +53,7 @@ export async function staticChecksCommand(
     out(options.json ? `${JSON.stringify({ checks: judged })}\n` : formatChecks(judged, options.all));
     return judged.some(isFailedCheck) ? 1 : 0;
   } catch (error) {
-    if (!(error instanceof UnreadableAnswer)) throw error;
+    if (!(error instanceof OperationalError)) throw error;
     err(`cfha: ${error.message}\n`);
     return 2;
   }

@@ -1,7 +1,7 @@
 // Collects the facts that the static checks judge, from all nodes, and changes nothing.
 import { findConnectionError } from '../../bootstrap/hosts/connections.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
-import { UnreadableAnswer } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { queryCibArgv } from '../../lib/pacemaker/cib/state.ts';
 import { isSegmentName } from '../../lib/postgres/wal/wal-files.ts';
 import type { CibFacts, VerifyFacts, NodeFacts } from './facts.ts';
@@ -12,7 +12,7 @@ import { readCibFacts } from './cib-facts.ts';
 import { parseClock, parseNodeFacts, parseConnectionTest, type ClockQuery } from './node-facts.ts';
 import { readScriptOutput } from '../../bootstrap/inventory/script-output.ts';
 
-/** Returns the CIB of the first node that has one. Throws `UnreadableAnswer` if none has. */
+/** Returns the CIB of the first node that has one. Throws `OperationalError` if none has. */
 export async function readFirstCib(hosts: ReachableHosts, resource: string | undefined): Promise<CibFacts> {
   const why: string[] = [];
   for (const node of hosts.names) {
@@ -20,7 +20,7 @@ export async function readFirstCib(hosts: ReachableHosts, resource: string | und
     if (result.code === 0) return readCibFacts(result.stdout, resource, timeOfDayMs());
     why.push(`${node}: ${findConnectionError(result) ?? (result.stderr.trim() || 'the cluster does not answer')}`);
   }
-  throw new UnreadableAnswer(why.join('; '));
+  throw new OperationalError(why.join('; '));
 }
 
 export async function queryClock(hosts: ReachableHosts, node: string): Promise<ClockQuery> {
@@ -38,7 +38,7 @@ async function readNodeFacts(hosts: ReachableHosts, name: string, cib: CibFacts)
     const clock = await queryClock(hosts, name);
     return { node: parseNodeFacts(name, await runScript(hosts, name, { text: createNodeScript(cib) }), clock) };
   } catch (error) {
-    if (!(error instanceof UnreadableAnswer)) throw error;
+    if (!(error instanceof OperationalError)) throw error;
     return { name, silent: error.message };
   }
 }

@@ -1,6 +1,6 @@
 // Parses the output of node-script.ts into facts.
 import { decodeBase64, readScriptOutput, type ScriptOutput } from '../../bootstrap/inventory/script-output.ts';
-import { UnreadableAnswer, type Result } from '../../lib/host/processes/exec.ts';
+import { OperationalError, type Result } from '../../lib/host/processes/exec.ts';
 import type { NodeFacts, ServerFacts, ReplicationSlotFacts, ConnectionTest } from './facts.ts';
 import { parsePlatform } from './platform-facts.ts';
 
@@ -9,7 +9,7 @@ export type ClockQuery = { readonly askedMs: number; readonly answeredMs: number
 
 export function parseClock(result: Result, times: Pick<ClockQuery, 'askedMs' | 'answeredMs'>): ClockQuery {
   const says = Number(readScriptOutput(result).one('clock') ?? NaN) / 1e6;
-  if (Number.isNaN(says)) throw new UnreadableAnswer('the node did not print its time');
+  if (Number.isNaN(says)) throw new OperationalError('the node did not print its time');
   return { ...times, saysMs: says };
 }
 

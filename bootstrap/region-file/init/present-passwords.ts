@@ -1,5 +1,5 @@
 // Finds the passwords that are readable in the CIB of a running cluster. A region has its passwords in files.
-import { UnreadableAnswer } from '../../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import { parseConninfo } from '../../../lib/postgres/client/conninfo.ts';
 import { singleDeviceName } from '../../inventory/fence-devices.ts';
 import type { NamedResource } from './cluster-facts.ts';
@@ -28,7 +28,7 @@ function readReplicationPassword({ attributes }: NamedResource): string | undefi
   try {
     return parseConninfo(attributes['primary_conninfo_opt'] ?? '')['password'];
   } catch (error) {
-    if (error instanceof UnreadableAnswer) return undefined;
+    if (error instanceof OperationalError) return undefined;
     throw error;
   }
 }

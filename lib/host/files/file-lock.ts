@@ -8,7 +8,7 @@ import * as z from 'zod';
 import { parseJson } from '../../json.ts';
 import { readBoundedText } from './bounded-read.ts';
 import { makeDirectory } from './disk.ts';
-import { programPath, UnreadableAnswer } from '../processes/exec.ts';
+import { programPath, OperationalError } from '../processes/exec.ts';
 import { cleanLine } from '../foreign-text.ts';
 import { getOwnIdentity } from '../identity.ts';
 import { findProcess, getOwnPid } from '../processes/processes.ts';
@@ -22,7 +22,7 @@ const lockConflictCode = 75;
 /** Limit for the attempts. The file may be removed and created again between opening and locking. */
 const maxLockAttempts = 10;
 
-/** Takes a lock without waiting, and records `command` as its holder. Throws `UnreadableAnswer` if the file cannot be locked. */
+/** Takes a lock without waiting, and records `command` as its holder. Throws `OperationalError` if the file cannot be locked. */
 export async function takeFileLock(file: string, command: string): Promise<LockResult> {
   for (let tries = 0; tries < maxLockAttempts; tries++) {
     const handle = openLockFile(file);
@@ -37,7 +37,7 @@ export async function takeFileLock(file: string, command: string): Promise<LockR
     closeSync(handle);
     if (!taken) return { holder: readLockHolder(file) };
   }
-  throw new UnreadableAnswer(`another program removes ${file} repeatedly: find it and stop it`);
+  throw new OperationalError(`another program removes ${file} repeatedly: find it and stop it`);
 }
 
 /** Opens the lock file. Only root may open the lock file and change its directory, because every user who can open a file can lock it. */
@@ -58,7 +58,7 @@ function openLockFile(file: string): number {
     fchmodSync(handle, 0o600);
     return handle;
   } catch (error) {
-    throw new UnreadableAnswer(
+    throw new OperationalError(
       `the lock ${file} cannot be opened: ${error instanceof Error ? error.message : String(error)}`,
     );
   }
@@ -73,7 +73,7 @@ function runFlock(handle: number): Promise<boolean> {
       cwd: '/',
       env: { PATH: programPath },
     });
-    const fail = (why: string): void => reject(new UnreadableAnswer(`flock: ${why}`));
+    const fail = (why: string): void => reject(new OperationalError(`flock: ${why}`));
     child.on('error', ({ message }) => fail(message));
     child.on('exit', (code) =>
       code === 0 || code === lockConflictCode ? resolve(code === 0) : fail(`exit code ${String(code)}`),

@@ -1,7 +1,7 @@
 // Creates named pipes, through which a shell script talks to a service without starting a program. https://man7.org/linux/man-pages/man7/fifo.7.html
 import { constants, openSync, rmSync } from 'node:fs';
 import { Socket } from 'node:net';
-import { UnreadableAnswer, type Exec } from '../processes/exec.ts';
+import { OperationalError, type Exec } from '../processes/exec.ts';
 import { expectWritableByRootOnly } from './as-owner.ts';
 
 /**
@@ -12,7 +12,7 @@ export async function createNamedPipe(file: string, end: 'read' | 'write', exec:
   expectWritableByRootOnly(file);
   rmSync(file, { force: true });
   const { code, stderr } = await exec({ argv: ['mkfifo', '--mode=600', '--', file], timeoutMs: 10_000 });
-  if (code !== 0) throw new UnreadableAnswer(`the pipe ${file} was not created: ${stderr}`);
+  if (code !== 0) throw new OperationalError(`the pipe ${file} was not created: ${stderr}`);
   const fd = openSync(file, constants.O_RDWR | constants.O_NONBLOCK);
   return new Socket({ fd, readable: end === 'read', writable: end === 'write' });
 }

@@ -2,7 +2,7 @@
 // other rules do not change. https://www.netfilter.org/projects/nftables/manpage.html The port is open while it is in a set. An element of
 // a set can have a timeout, so the kernel closes the gate even if cfha does not run. The rules apply to every packet, so a closed gate also
 // ends existing connections.
-import { UnreadableAnswer, type Argv, type Result } from '../processes/exec.ts';
+import { OperationalError, type Argv, type Result } from '../processes/exec.ts';
 
 const gateTable = 'inet cfha_global';
 
@@ -54,11 +54,11 @@ export const listGateArgv: Argv = ['nft', '-j', 'list', 'table', ...gateTable.sp
 
 export type GateState = 'open' | 'closed' | 'absent';
 
-/** Returns the state of the gate. The state is `absent` also if rules are missing. Throws `UnreadableAnswer` if nft fails. */
+/** Returns the state of the gate. The state is `absent` also if rules are missing. Throws `OperationalError` if nft fails. */
 export function readGate({ code, stdout, stderr, failure }: Result, port: number): GateState {
   if (code === 1 && stderr.includes('No such file or directory')) return 'absent';
   const parts = code === 0 ? parseRuleset(stdout) : undefined;
-  if (parts === undefined) throw new UnreadableAnswer(`nft: ${failure ?? stderr.trim().slice(0, 200)}`);
+  if (parts === undefined) throw new OperationalError(`nft: ${failure ?? stderr.trim().slice(0, 200)}`);
   const open = parts.map((part) => part['set'] as NftSet | undefined).find((set) => set?.name === 'open');
   return hasAllRules(parts) && open !== undefined ? readGateState(open, port) : 'absent';
 }

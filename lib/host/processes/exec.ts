@@ -37,9 +37,9 @@ export type Result = {
 /** Runs a command on one host. The promise is fulfilled even if the program fails. */
 export type Exec = (command: Command) => Promise<Result>;
 
-/** The error for output in an unexpected form. The caller must not guess its meaning. */
-export class UnreadableAnswer extends Error {
-  override readonly name = 'UnreadableAnswer';
+/** A failure that is no bug, such as a failed program or output in an unexpected form. The message is written for an administrator. */
+export class OperationalError extends Error {
+  override readonly name = 'OperationalError';
 }
 
 /** The PATH of every program that is started. The value is constant, so that the caller's environment has no influence. */

@@ -1,6 +1,6 @@
 // Reads the parts of a CIB's configuration that cfha writes: resources, constraints, properties and defaults. state.ts reads the state of
 // the nodes from the same document.
-import { UnreadableAnswer } from '../../host/processes/exec.ts';
+import { OperationalError } from '../../host/processes/exec.ts';
 import { renameProperties, renameRoles } from '../dialect.ts';
 import { child, children, getElementId, readNvpairs, type Element, type Values } from './element.ts';
 import { parseCib, readPrimitive } from './sections.ts';
@@ -37,10 +37,10 @@ export const emptyConfiguration: Configuration = {
   resourceDefaults: {},
 };
 
-/** Returns the configuration of a CIB. Throws `UnreadableAnswer` if the text is not a CIB, or has no configuration. */
+/** Returns the configuration of a CIB. Throws `OperationalError` if the text is not a CIB, or has no configuration. */
 export function readConfiguration(xml: string): Configuration {
   const { configuration, resources, constraints, properties, resourceDefaults } = parseCib(xml);
-  if (configuration === undefined) throw new UnreadableAnswer('the CIB has no configuration');
+  if (configuration === undefined) throw new OperationalError('the CIB has no configuration');
   const clones = children(resources, 'clone');
   const primitives = [...children(resources, 'primitive'), ...clones.flatMap((clone) => children(clone, 'primitive'))];
   return {

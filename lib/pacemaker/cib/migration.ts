@@ -69,7 +69,7 @@ export type ResourceState = {
 };
 
 /**
- * Returns the agent, the parameters and the state of one resource. Throws `UnreadableAnswer` if the text is not a CIB. `now`: the time for
+ * Returns the agent, the parameters and the state of one resource. Throws `OperationalError` if the text is not a CIB. `now`: the time for
  * evaluating a pause, in ms since 1970.
  */
 export function readResourceState(xml: string, resource: string, now = 0): ResourceState {

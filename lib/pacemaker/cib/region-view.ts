@@ -2,7 +2,7 @@
 import { isSameNode } from '../node-name.ts';
 import { attributes, type AttributeKey } from '../../../meta/attributes.ts';
 import { reportedFailure } from '../../../meta/watcher.ts';
-import { UnreadableAnswer, type Result } from '../../host/processes/exec.ts';
+import { OperationalError, type Result } from '../../host/processes/exec.ts';
 import { children, descendants, getElementId, readNvpairs, type Element, type Values } from './element.ts';
 import {
   sumFailCounts,
@@ -84,7 +84,7 @@ export type View = {
 };
 
 /**
- * Returns the state of a region from the output of `cibadmin --query`. Throws `UnreadableAnswer` if the text is not a complete CIB, or has
+ * Returns the state of a region from the output of `cibadmin --query`. Throws `OperationalError` if the text is not a complete CIB, or has
  * no such resource. `now`: the time in ms since 1970; without it, a recorded pause counts as current.
  */
 export function readRegionView(result: Result, resource: string | undefined, now = 0): View {
@@ -92,7 +92,7 @@ export function readRegionView(result: Result, resource: string | undefined, now
 }
 
 /**
- * Returns the state of a region for a PostgreSQL resource. `wanted` may be undefined if the cluster has only one. Throws `UnreadableAnswer`
+ * Returns the state of a region for a PostgreSQL resource. `wanted` may be undefined if the cluster has only one. Throws `OperationalError`
  * if there is no such resource.
  */
 export function buildRegionView(cib: Cib, wanted: string | undefined, now = 0): View {
@@ -101,7 +101,7 @@ export function buildRegionView(cib: Cib, wanted: string | undefined, now = 0): 
   const postgres = primitives.filter(({ agent }) => /(^|:)(cfpgsql|pgsql)$/.test(agent));
   const candidates = postgres.filter(({ id }) => wanted === undefined || id === wanted);
   const [own] = candidates;
-  if (own === undefined || candidates.length > 1) throw new UnreadableAnswer(describeMissingResource(wanted, postgres));
+  if (own === undefined || candidates.length > 1) throw new OperationalError(describeMissingResource(wanted, postgres));
   const { id: resource, attributes: parameters } = own;
   const clone = findEnclosingClone(resources, resource);
   const cloneId = clone === undefined ? resource : getElementId(clone);

@@ -1,6 +1,6 @@
 // Parses a CIB into its sections. Every reader of the cluster's configuration or state uses this.
 // https://clusterlabs.org/projects/pacemaker/doc/2.1/Pacemaker_Explained/html/
-import { UnreadableAnswer, type Result } from '../../host/processes/exec.ts';
+import { OperationalError, type Result } from '../../host/processes/exec.ts';
 import { child, children, getElementId, readNvpairs, type Element, type Values } from './element.ts';
 import { listPermanentSets } from './pause.ts';
 import { scanXml } from './xml-parser.ts';
@@ -29,10 +29,10 @@ export type Primitive = {
   readonly operations: readonly Values[];
 };
 
-/** Returns the sections of a CIB. Throws `UnreadableAnswer` if the text is not one complete document with the root element `cib`. */
+/** Returns the sections of a CIB. Throws `OperationalError` if the text is not one complete document with the root element `cib`. */
 export function parseCib(text: string): Cib {
   const root = scanXml(text);
-  if (root.name !== 'cib') throw new UnreadableAnswer(`the document is not a CIB: its root element is <${root.name}>`);
+  if (root.name !== 'cib') throw new OperationalError(`the document is not a CIB: its root element is <${root.name}>`);
   const configuration = child(root, 'configuration');
   const section = (name: string) => child(configuration, name);
   return {
@@ -49,22 +49,22 @@ export function parseCib(text: string): Cib {
 }
 
 /**
- * Returns the sections of the CIB that `cibadmin --query` has printed. Throws `UnreadableAnswer` if cibadmin failed, or printed no nodes or
+ * Returns the sections of the CIB that `cibadmin --query` has printed. Throws `OperationalError` if cibadmin failed, or printed no nodes or
  * no status.
  */
 export function readCibadminOutput(result: Result): Cib {
   expectCibadminSuccess(result);
   const cib = parseCib(result.stdout);
   if (cib.nodes === undefined || cib.status === undefined)
-    throw new UnreadableAnswer('cibadmin printed an incomplete CIB');
+    throw new OperationalError('cibadmin printed an incomplete CIB');
   return cib;
 }
 
-/** Throws `UnreadableAnswer` with the error message of cibadmin if it did not exit with 0. */
+/** Throws `OperationalError` with the error message of cibadmin if it did not exit with 0. */
 export function expectCibadminSuccess({ code, failure, stderr }: Result): void {
   if (code === 0) return;
   const lastLine = stderr.trim().split('\n').pop() ?? '';
-  throw new UnreadableAnswer(`cibadmin ${failure ?? `exited with ${String(code)}`}: ${lastLine}`);
+  throw new OperationalError(`cibadmin ${failure ?? `exited with ${String(code)}`}: ${lastLine}`);
 }
 
 export function readPrimitive(element: Element): Primitive {

@@ -1,7 +1,7 @@
 // Reads the state of the cluster from one CIB: nodes, roles and node attributes at the same time. The CIB changes far less between releases
 // than the output of crm_mon. Pacemaker Explained, "Status -- Here be dragons": node_state, transient_attributes.
 import type { AttributeLifetime } from '../../../meta/attributes.ts';
-import { UnreadableAnswer, type Argv, type Result } from '../../host/processes/exec.ts';
+import { OperationalError, type Argv, type Result } from '../../host/processes/exec.ts';
 import { child, children, readNvpairs, type Element, type Values } from './element.ts';
 import { listOperations, findInstanceRole, type InstanceRole } from './operations.ts';
 import { scanXml } from './xml-parser.ts';
@@ -58,18 +58,18 @@ export function queryNodesArgv(node: string): Argv {
 }
 
 /**
- * Returns the permanent attributes of each node, by its name in lower case, from the output of `queryNodesArgv`. Throws `UnreadableAnswer`.
+ * Returns the permanent attributes of each node, by its name in lower case, from the output of `queryNodesArgv`. Throws `OperationalError`.
  */
 export function readNodesAttributes(result: Result): Readonly<Record<string, Values>> {
   expectCibadminSuccess(result);
   const nodes = scanXml(result.stdout);
-  if (nodes.name !== 'nodes') throw new UnreadableAnswer(`cibadmin printed <${nodes.name}> instead of <nodes>`);
+  if (nodes.name !== 'nodes') throw new OperationalError(`cibadmin printed <${nodes.name}> instead of <nodes>`);
   return Object.fromEntries(
     children(nodes, 'node').map((node) => [node.attributes['uname']?.toLowerCase() ?? '', readNodeAttributes(node)]),
   );
 }
 
-/** Returns the state of the cluster from the output of `queryCibArgv`. Throws `UnreadableAnswer` if the text is not a complete CIB. */
+/** Returns the state of the cluster from the output of `queryCibArgv`. Throws `OperationalError` if the text is not a complete CIB. */
 export function readCluster(result: Result, resource: string): Cluster {
   return buildCluster(readCibadminOutput(result), resource);
 }

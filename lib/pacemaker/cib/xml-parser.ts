@@ -1,7 +1,7 @@
 // Parses XML into plain elements. The CIB of two nodes (15 kB) takes less than 1 ms. xml2js would take 8 ms, a fifth of a monitor. This
 // parser accepts what libxml2 writes: elements, attributes, white space and comments. The parser refuses anything else, and every
 // incomplete document. test/unit/lib/pacemaker/cib/xml-parser.test.ts compares it with xml2js.
-import { UnreadableAnswer } from '../../host/processes/exec.ts';
+import { OperationalError } from '../../host/processes/exec.ts';
 import type { Element } from './element.ts';
 
 const attributePattern = /\s+([\w.:-]+)=(?:"([^"<]*)"|'([^'<]*)')/y;
@@ -19,13 +19,13 @@ type UnfinishedElement = {
   readonly children: UnfinishedElement[];
 };
 
-/** Returns the root element of an XML document. Throws `UnreadableAnswer` with the offset if the text is not one complete document. */
+/** Returns the root element of an XML document. Throws `OperationalError` with the offset if the text is not one complete document. */
 export function scanXml(text: string): Element {
   return scanDocument({ text, ignored: blankPattern, at: 0 });
 }
 
 /**
- * Returns the root element of an XML document that has text between its elements. The text is ignored. Throws `UnreadableAnswer`, as
+ * Returns the root element of an XML document that has text between its elements. The text is ignored. Throws `OperationalError`, as
  * `scanXml` does.
  */
 export function scanXmlWithText(text: string): Element {
@@ -90,5 +90,5 @@ function decodeEntity(all: string, ...[decimal, hexadecimal, name]: readonly (st
 }
 
 function refuseXml({ text, at }: ScanPosition, expected: string): never {
-  throw new UnreadableAnswer(`not XML: ${expected} expected at ${at} of ${text.length} characters`);
+  throw new OperationalError(`not XML: ${expected} expected at ${at} of ${text.length} characters`);
 }

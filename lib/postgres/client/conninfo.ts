@@ -1,5 +1,5 @@
 // Reads and writes connection strings and service files. https://www.postgresql.org/docs/current/libpq-connect.html#LIBPQ-CONNSTRING
-import { UnreadableAnswer } from '../../host/processes/exec.ts';
+import { OperationalError } from '../../host/processes/exec.ts';
 
 export type Conninfo = Readonly<Record<string, string>>;
 
@@ -11,7 +11,7 @@ export function quoteConninfoValue(value: string): string {
 const pairPattern = /\s*([A-Za-z_]\w*)\s*=\s*(?:'((?:\\[^]|[^'\\])*)'|((?:\\[^]|[^\s'\\])*))(?=\s|$)/y;
 
 /**
- * Returns the keys and values of a connection string. If a key occurs twice, the last value counts, as in libpq. Throws `UnreadableAnswer`,
+ * Returns the keys and values of a connection string. If a key occurs twice, the last value counts, as in libpq. Throws `OperationalError`,
  * whose message contains no value.
  */
 export function parseConninfo(text: string): Conninfo {
@@ -22,14 +22,14 @@ export function parseConninfo(text: string): Conninfo {
     const at = pairPattern.lastIndex;
     const [, key, quoted, plain] = pairPattern.exec(rest) ?? [];
     if (key === undefined)
-      throw new UnreadableAnswer(`the connection string cannot be read from its character ${at + 1} on`);
+      throw new OperationalError(`the connection string cannot be read from its character ${at + 1} on`);
     found[key] = (quoted ?? plain ?? '').replaceAll(/\\([^])/g, '$1');
   }
   return found;
 }
 
 /**
- * Returns the text of a service file. Throws `UnreadableAnswer` for a value that would need quotes, which a service file does not permit.
+ * Returns the text of a service file. Throws `OperationalError` for a value that would need quotes, which a service file does not permit.
  */
 export function formatServiceFile(services: Readonly<Record<string, Conninfo>>): string {
   return Object.entries(services)
@@ -39,7 +39,7 @@ export function formatServiceFile(services: Readonly<Record<string, Conninfo>>):
 
 function formatServiceLine([key, value]: readonly [string, string]): string {
   if (value !== value.trim() || /[\n\r\0]/.test(value))
-    throw new UnreadableAnswer(`the value of ${key} in the connection string cannot stand in a service file`);
+    throw new OperationalError(`the value of ${key} in the connection string cannot stand in a service file`);
   return `${key}=${value}\n`;
 }
 

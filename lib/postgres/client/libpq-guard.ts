@@ -2,7 +2,7 @@
 // 16. A program with an older libpq connects through a relay. docs/decisions/0020.
 import { basename, join } from 'node:path';
 import { readBoundedText } from '../../host/files/bounded-read.ts';
-import { UnreadableAnswer, type Argv, type Result } from '../../host/processes/exec.ts';
+import { OperationalError, type Argv, type Result } from '../../host/processes/exec.ts';
 import { isPrivateFile, replaceFile } from '../../host/files/disk.ts';
 import type { User } from '../../host/identity.ts';
 import { asServiceUser } from '../../host/files/as-owner.ts';
@@ -63,7 +63,7 @@ export function guardServices(options: GuardOptions): ServiceGuard {
       const { file: other, relays } = await (relayed ??= openRelays(options));
       const result = await run(argv, other);
       const refusal = relays.map((one) => one.refusal()).find((why) => why !== undefined);
-      if (refusal !== undefined) throw new UnreadableAnswer(refusal);
+      if (refusal !== undefined) throw new OperationalError(refusal);
       return result;
     },
   };
@@ -84,7 +84,7 @@ function expectPermittedMethod(result: Result, { services, passwords }: GuardOpt
   const [, what] = /authentication method requirement "[^"\n]*" failed: ([^\n]{1,120})/.exec(result.stderr) ?? [];
   if (result.code === 0 || what === undefined) return result;
   const where = Object.values(services)[0] ?? {};
-  throw new UnreadableAnswer(
+  throw new OperationalError(
     formatRefusal(
       `${selectAddress(where)} port ${selectPort(where)}`,
       `asks for the password (${what}); none was sent`,

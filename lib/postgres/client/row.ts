@@ -1,18 +1,18 @@
-// Reads the columns of an SQL row. Each function throws `UnreadableAnswer` with the name of the column if its value has another type.
-import { UnreadableAnswer } from '../../host/processes/exec.ts';
+// Reads the columns of an SQL row. Each function throws `OperationalError` with the name of the column if its value has another type.
+import { OperationalError } from '../../host/processes/exec.ts';
 import { parseJson } from '../../json.ts';
 import { parseLsn, type Lsn } from '../wal/lsn.ts';
 
 export type Row = Readonly<Record<string, unknown>>;
 
-/** Returns the row; throws `UnreadableAnswer` if the query has returned none. */
+/** Returns the row; throws `OperationalError` if the query has returned none. */
 export function requireRow(row: Row | undefined): Row {
-  if (row === undefined) throw new UnreadableAnswer('the server returned no row');
+  if (row === undefined) throw new OperationalError('the server returned no row');
   return row;
 }
 
 export function refuseColumn(column: string, value: unknown): never {
-  throw new UnreadableAnswer(`the server returned ${JSON.stringify(value ?? null).slice(0, 100)} for ${column}`);
+  throw new OperationalError(`the server returned ${JSON.stringify(value ?? null).slice(0, 100)} for ${column}`);
 }
 
 export function readBoolean(row: Row, column: string): boolean {

@@ -1,7 +1,7 @@
 // Reads the errors that PostgreSQL's client programs (pg_rewind, pg_basebackup, pg_controldata) write to stderr.
 // https://www.postgresql.org/docs/current/error-style-guide.html
 
-import { UnreadableAnswer, type Result } from '../../host/processes/exec.ts';
+import { OperationalError, type Result } from '../../host/processes/exec.ts';
 
 /** Returns the error messages of a program with their details, at most 300 characters. */
 export function readErrors(stderr: string): string {
@@ -16,9 +16,9 @@ function removeErrorPrefix(line: string): string {
   return line.replace(/^.*?\berror: (?:[\w ]+: (?:ERROR|FATAL|PANIC): +)?/, '');
 }
 
-/** Throws `UnreadableAnswer` with the error message of a program if it did not exit with 0. */
+/** Throws `OperationalError` with the error message of a program if it did not exit with 0. */
 export function expectSuccess(program: string, { code, stderr, failure }: Result): void {
-  if (code !== 0) throw new UnreadableAnswer(`${program}: ${failure ?? readErrors(stderr)}`);
+  if (code !== 0) throw new OperationalError(`${program}: ${failure ?? readErrors(stderr)}`);
 }
 
 /**

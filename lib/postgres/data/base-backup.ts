@@ -1,7 +1,7 @@
 // Builds the commands that take and verify a base backup, and reads their output.
 // https://www.postgresql.org/docs/current/app-pgbasebackup.html
 import { dirname } from 'node:path';
-import { UnreadableAnswer, type Argv, type Result } from '../../host/processes/exec.ts';
+import { OperationalError, type Argv, type Result } from '../../host/processes/exec.ts';
 import { readErrors } from '../client/stderr.ts';
 
 /** Returns the command that takes a base backup. `into`: an empty directory. pg_basebackup flushes all files to disk before it exits. */
@@ -59,7 +59,7 @@ export function sourceSizeArgv(psql: string, service: string): Argv {
 export function readSourceSize({ code, stdout, stderr, failure }: Result): SourceSize {
   const [, bytes, names = ''] = /^(\d{1,15})\|(.*)$/m.exec(stdout) ?? [];
   if (code !== 0 || bytes === undefined)
-    throw new UnreadableAnswer(`the primary did not report its size: ${failure ?? readErrors(stderr)}`);
+    throw new OperationalError(`the primary did not report its size: ${failure ?? readErrors(stderr)}`);
   return { bytes: Number(bytes), tablespaces: names.split(' ').filter(Boolean) };
 }
 

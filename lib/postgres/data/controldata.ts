@@ -1,7 +1,7 @@
 // Reads pg_control of a stopped server with pg_controldata. https://www.postgresql.org/docs/current/app-pgcontroldata.html
 import { dirname } from 'node:path';
 import { execAs, type User } from '../../host/identity.ts';
-import { UnreadableAnswer, type Argv, type Exec, type Result } from '../../host/processes/exec.ts';
+import { OperationalError, type Argv, type Exec, type Result } from '../../host/processes/exec.ts';
 import { parseLsn, type Lsn } from '../wal/lsn.ts';
 
 export type ControlData = {
@@ -27,7 +27,7 @@ export function controlDataArgv(pgctl: string, data: string): Argv {
 /** The path of pg_ctl, whose directory has the other programs too, and the service user as whom they run. */
 export type ServerPrograms = { readonly pgctl: string; readonly user: User; readonly exec: Exec };
 
-/** Returns the content of pg_control in a data directory. Throws `UnreadableAnswer`. */
+/** Returns the content of pg_control in a data directory. Throws `OperationalError`. */
 export async function runControlData(
   { pgctl, user, exec }: ServerPrograms,
   data: string,
@@ -37,15 +37,15 @@ export async function runControlData(
 }
 
 /**
- * Returns the content of pg_control from the output of pg_controldata. Throws `UnreadableAnswer` with the name of a line that is missing or
+ * Returns the content of pg_control from the output of pg_controldata. Throws `OperationalError` with the name of a line that is missing or
  * unreadable.
  */
 export function readControlData(result: Result): ControlData {
   if (result.code !== 0)
-    throw new UnreadableAnswer(`pg_controldata: ${result.failure ?? result.stderr.trim().slice(0, 200)}`);
+    throw new OperationalError(`pg_controldata: ${result.failure ?? result.stderr.trim().slice(0, 200)}`);
   // pg_controldata prints a damaged control file too.
   if (/CRC checksum does not match/i.test(result.stdout + result.stderr))
-    throw new UnreadableAnswer('pg_controldata: the control file is damaged');
+    throw new OperationalError('pg_controldata: the control file is damaged');
   const number = (label: string): number => {
     const value = Number(readField(result, label, /^\d{1,10}$/));
     return Number.isSafeInteger(value) ? value : refuseField(label);
@@ -72,14 +72,14 @@ function readField({ stdout }: Result, label: string, pattern: RegExp): string {
 }
 
 function refuseField(label: string): never {
-  throw new UnreadableAnswer(`pg_controldata printed no usable "${label}"`);
+  throw new OperationalError(`pg_controldata printed no usable "${label}"`);
 }
 
 /** Returns true if the server was shut down cleanly: all acknowledged transactions are in its WAL on disk. */
 export function wasShutDownCleanly(result: Result): boolean {
   const state = /^Database cluster state:\s+(\S.*)$/m.exec(result.stdout)?.[1];
   if (result.code !== 0 || state === undefined)
-    throw new UnreadableAnswer('pg_controldata printed no "Database cluster state"');
+    throw new OperationalError('pg_controldata printed no "Database cluster state"');
   return state === 'shut down' || state === 'shut down in recovery';
 }
 

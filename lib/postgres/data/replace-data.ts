@@ -9,7 +9,7 @@ import { asServiceUser } from '../../host/files/as-owner.ts';
 import { removeDirectoryTree } from '../../host/files/directories.ts';
 import { exists, makeDirectory, renameFile } from '../../host/files/disk.ts';
 import { execAs } from '../../host/identity.ts';
-import { UnreadableAnswer, type Argv, type Result } from '../../host/processes/exec.ts';
+import { OperationalError, type Argv, type Result } from '../../host/processes/exec.ts';
 import { expectSuccess } from '../client/stderr.ts';
 import { baseBackupArgv, hasManifest, verifyBackupArgv, serverVersionArgv } from './base-backup.ts';
 import { runControlData, type ServerPrograms } from './controldata.ts';
@@ -72,7 +72,7 @@ async function expectVerifier({ pgctl, user, exec }: DataReplacement): Promise<b
   if (!hasManifest(version)) return false;
   const verifier = `${dirname(pgctl)}/pg_verifybackup`;
   if (!exists(verifier))
-    throw new UnreadableAnswer(`${verifier} is missing, so no copy can be verified: install the package that has it`);
+    throw new OperationalError(`${verifier} is missing, so no copy can be verified: install the package that has it`);
   return true;
 }
 
@@ -92,14 +92,14 @@ export function markCopyComplete({ paths, user }: Pick<DataReplacement, 'paths' 
   at(() => renameFile(paths.unfinished, paths.complete));
 }
 
-/** Replaces the data directory by the complete copy. Throws `UnreadableAnswer` if the two are of different database systems. */
+/** Replaces the data directory by the complete copy. Throws `OperationalError` if the two are of different database systems. */
 export async function replaceData(replacement: DataReplacement): Promise<void> {
   const { paths, user } = replacement;
   if (asServiceUser(user, () => exists(`${paths.data}/global/pg_control`))) {
     const { systemId: ours } = await runControlData(replacement, paths.data);
     const { systemId: theirs } = await runControlData(replacement, paths.complete);
     if (ours !== theirs)
-      throw new UnreadableAnswer(
+      throw new OperationalError(
         `${paths.data} is of system ${ours}, the copy in ${paths.complete} of ${theirs}: move one of them away`,
       );
   }

@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import { asServiceUser } from '../../host/files/as-owner.ts';
 import { copyFile } from '../../host/files/disk.ts';
 import { execAs, type User } from '../../host/identity.ts';
-import { UnreadableAnswer, type Argv, type Result } from '../../host/processes/exec.ts';
+import { OperationalError, type Argv, type Result } from '../../host/processes/exec.ts';
 import { waitForCheckpoint } from '../server/promotion-checkpoint.ts';
 import type { ServiceClient } from '../client/service-file.ts';
 import type { ServerPrograms } from './controldata.ts';
@@ -39,7 +39,7 @@ export function readLastCommonCheckpoint({ code, stdout, stderr }: Result): {
   const output = `${stdout}\n${stderr}`;
   const [, text = '', timeline = ''] = /last common checkpoint at (\S+) on timeline (\d+)/.exec(output) ?? [];
   const at = parseLsn(text);
-  if (code !== 0 || at === undefined) throw new UnreadableAnswer(`pg_rewind: ${readErrors(stderr)}`);
+  if (code !== 0 || at === undefined) throw new OperationalError(`pg_rewind: ${readErrors(stderr)}`);
   return { at, timeline: Number(timeline) };
 }
 
@@ -55,7 +55,7 @@ export function singleUserArgv({ pgctl, data }: RewindTarget, config: string): A
 
 type Recovery = { readonly data: string; readonly config: string; readonly timeoutMs: number };
 
-/** Recovers a crashed server and shuts it down, because pg_rewind needs a clean shutdown. Throws `UnreadableAnswer`. */
+/** Recovers a crashed server and shuts it down, because pg_rewind needs a clean shutdown. Throws `OperationalError`. */
 export async function recoverInSingleUserMode(
   { pgctl, user, exec }: ServerPrograms,
   { data, config, timeoutMs }: Recovery,

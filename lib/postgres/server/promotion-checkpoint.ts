@@ -2,7 +2,7 @@
 // to version 15 uses (getTimelineHistory and minRecoveryPointTLI in src/bin/pg_rewind/pg_rewind.c). A former primary that is rewound too
 // early never starts. https://www.postgresql.org/docs/15/app-pgrewind.html, "Notes".
 import { setTimeout as sleep } from 'node:timers/promises';
-import { UnreadableAnswer, type Argv, type Result } from '../../host/processes/exec.ts';
+import { OperationalError, type Argv, type Result } from '../../host/processes/exec.ts';
 import type { ServiceClient } from '../client/service-file.ts';
 
 /**
@@ -23,11 +23,11 @@ function checkpointArgv(psql: string, service: string): Argv {
   return [psql, '-XAtq', '-d', `service=${service}`, '-c', 'checkpoint'];
 }
 
-/** Returns true if the primary's pg_control has its present timeline. Throws `UnreadableAnswer`. */
+/** Returns true if the primary's pg_control has its present timeline. Throws `OperationalError`. */
 export function hasRecordedTimeline({ code, stdout, stderr, failure }: Result): boolean {
   const [, written, recorded] = /^(\d+) (\d+)$/.exec(stdout.trim()) ?? [];
   if (code !== 0 || written === undefined || recorded === undefined)
-    throw new UnreadableAnswer(
+    throw new OperationalError(
       `the primary did not report its timeline: ${failure ?? stderr.trim().split('\n')[0] ?? ''}`,
     );
   return Number(recorded) >= Number(written);
@@ -40,7 +40,7 @@ type CheckpointWait = {
   readonly pause?: (ms: number) => Promise<void>;
 };
 
-/** Waits until pg_rewind can use the primary. Throws `UnreadableAnswer` when the time is over; a repetition may succeed. */
+/** Waits until pg_rewind can use the primary. Throws `OperationalError` when the time is over; a repetition may succeed. */
 export async function waitForCheckpoint(
   primary: Pick<ServiceClient, 'run'>,
   { psql, left, pause = sleep }: CheckpointWait,
@@ -52,7 +52,7 @@ export async function waitForCheckpoint(
   if (await isRecorded()) return;
   await primary.run(checkpointArgv(psql, 'database'), { timeoutMs: left() }); // without the privilege, the loop waits for the next regular checkpoint
   while (!(await isRecorded())) {
-    if (left() < 2000) throw new UnreadableAnswer('the primary has made no checkpoint since its promotion');
+    if (left() < 2000) throw new OperationalError('the primary has made no checkpoint since its promotion');
     await pause(1000);
   }
 }

@@ -1,5 +1,5 @@
 // Defines the query of a monitor, and reads its result. One row has everything that a monitor needs.
-import { UnreadableAnswer } from '../../host/processes/exec.ts';
+import { OperationalError } from '../../host/processes/exec.ts';
 import { parseJson } from '../../json.ts';
 import { limitNames, readLimits, type StandbyLimits } from '../settings/standby-limits.ts';
 import { parseLsn, type Lsn } from '../wal/lsn.ts';
@@ -95,7 +95,7 @@ export const slotStatusSql = `select current_setting('synchronized_standby_slots
  ${statusColumns}`;
 
 /**
- * Returns the content of the row that `serverStatusSql` has selected. Throws `UnreadableAnswer` with the name of a column that has an
+ * Returns the content of the row that `serverStatusSql` has selected. Throws `OperationalError` with the name of a column that has an
  * unexpected value.
  */
 export function readServerStatus(answer: Row | undefined): ServerStatus {
@@ -140,7 +140,7 @@ function readPausedLimits(row: Row): Pick<ServerStatus, 'pausedWith'> {
 }
 
 function readSender(entry: unknown): StandbySender {
-  if (!Array.isArray(entry)) throw new UnreadableAnswer('a row of pg_stat_replication is no list');
+  if (!Array.isArray(entry)) throw new OperationalError('a row of pg_stat_replication is no list');
   const [name, state, sync, flushed] = entry as unknown[];
   const selectText = (value: unknown) => (typeof value === 'string' ? value : undefined);
   return {

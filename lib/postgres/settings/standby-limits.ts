@@ -1,6 +1,6 @@
 // Reads the settings, such as max_connections, that must be at least as large on a hot standby as on its primary.
 // https://www.postgresql.org/docs/current/hot-standby.html#HOT-STANDBY-ADMIN
-import { UnreadableAnswer, type Result } from '../../host/processes/exec.ts';
+import { OperationalError, type Result } from '../../host/processes/exec.ts';
 
 /** The default values of these settings in PostgreSQL 12 to 18. */
 export const limitDefaults = {
@@ -24,7 +24,7 @@ const controlDataLabels: Readonly<Record<LimitName, string>> = {
   max_locks_per_transaction: 'max_locks_per_xact',
 };
 
-/** Returns the primary's values from a standby's pg_control, as pg_controldata prints it. Throws `UnreadableAnswer`. */
+/** Returns the primary's values from a standby's pg_control, as pg_controldata prints it. Throws `OperationalError`. */
 export function readRecordedLimits({ code, stdout }: Result): StandbyLimits {
   return collectLimits((name) => {
     const value = new RegExp(`^${controlDataLabels[name]} setting: +(\\d{1,10})$`, 'm').exec(
@@ -34,7 +34,7 @@ export function readRecordedLimits({ code, stdout }: Result): StandbyLimits {
   }, 'pg_controldata');
 }
 
-/** Returns the values in a JSON object that the server has returned; undefined for null. Throws `UnreadableAnswer`. */
+/** Returns the values in a JSON object that the server has returned; undefined for null. Throws `OperationalError`. */
 export function readLimits(value: unknown): StandbyLimits | undefined {
   if (value === null || value === undefined) return undefined;
   const all: Readonly<Record<string, unknown>> = typeof value === 'object' ? { ...value } : {};
@@ -44,7 +44,7 @@ export function readLimits(value: unknown): StandbyLimits | undefined {
 function collectLimits(valueFor: (name: LimitName) => number | undefined, source: string): StandbyLimits {
   const entries = limitNames.map((name) => {
     const value = valueFor(name);
-    if (value === undefined) throw new UnreadableAnswer(`${source} gave no usable ${name}`);
+    if (value === undefined) throw new OperationalError(`${source} gave no usable ${name}`);
     return [name, value] as const;
   });
   return Object.fromEntries(entries) as StandbyLimits;

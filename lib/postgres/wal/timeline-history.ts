@@ -1,6 +1,6 @@
 // Reads timeline histories, and compares those of two servers to find a divergence.
 // https://www.postgresql.org/docs/current/continuous-archiving.html#BACKUP-TIMELINES
-import { UnreadableAnswer } from '../../host/processes/exec.ts';
+import { OperationalError } from '../../host/processes/exec.ts';
 import { parseLsn, type Lsn } from './lsn.ts';
 
 /** An earlier timeline and the LSN where the next one begins. */
@@ -36,7 +36,7 @@ export function parseHistoryFile(text: string): readonly EarlierTimeline[] {
     const until = parseLsn(at ?? '');
     const last = branches.at(-1);
     if (timeline < 1 || until === undefined || (last !== undefined && !isLaterTimeline({ timeline, until }, last)))
-      throw new UnreadableAnswer(`a timeline history has the line ${JSON.stringify(line.slice(0, 100))}`);
+      throw new OperationalError(`a timeline history has the line ${JSON.stringify(line.slice(0, 100))}`);
     branches.push({ timeline, until });
     return branches;
   }, []);

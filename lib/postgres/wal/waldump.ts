@@ -1,6 +1,6 @@
 // Finds the end of WAL and the transactions in it with pg_waldump. https://www.postgresql.org/docs/current/pgwaldump.html
 import { dirname } from 'node:path';
-import { UnreadableAnswer, type Argv, type Result } from '../../host/processes/exec.ts';
+import { OperationalError, type Argv, type Result } from '../../host/processes/exec.ts';
 import { formatLsn, parseLsn, type Lsn } from './lsn.ts';
 import { buildSegmentName, type WalSpan } from './timeline-history.ts';
 
@@ -28,12 +28,12 @@ export type ScanResult =
  * Returns where `scanWalArgv` has ended. The first unreadable record ends the WAL. Recovery ends there too, because it uses the same reader.
  */
 export function readScanResult({ stderr, failure }: Result): ScanResult {
-  if (failure !== undefined) throw new UnreadableAnswer(`pg_waldump ${failure}`);
+  if (failure !== undefined) throw new OperationalError(`pg_waldump ${failure}`);
   const at = /error in WAL record at ([0-9A-F]+\/[0-9A-F]+): /.exec(stderr)?.[1];
   if (at !== undefined) return buildScanResult(parseLsn(at));
   if (stderr.includes('could not find a valid record after')) return 'nothing';
   if (/could not (find|open) file "[0-9A-F]{24}"/.test(stderr)) return 'to the last file';
-  throw new UnreadableAnswer(`pg_waldump: ${stderr.trim().slice(-200)}`);
+  throw new OperationalError(`pg_waldump: ${stderr.trim().slice(-200)}`);
 }
 
 function buildScanResult(at: Lsn | undefined): ScanResult {
@@ -53,14 +53,14 @@ export function printRecordsArgv(
 
 /** Returns the LSN after the last record that pg_waldump has printed. */
 export function readLastRecordEnd({ stdout, failure }: Result, form: WalFormat): Lsn {
-  if (failure !== undefined) throw new UnreadableAnswer(`pg_waldump ${failure}`);
+  if (failure !== undefined) throw new OperationalError(`pg_waldump ${failure}`);
   const line = stdout.trimEnd().split('\n').pop() ?? '';
   const parts = /^rmgr: (\S+)\s+len \(rec\/tot\):\s*\d+\/\s*(\d+), .*?lsn: ([0-9A-F]+\/[0-9A-F]+), .*?desc: (\S+)/.exec(
     line,
   );
   const [, manager, length, lsn, name] = parts ?? [];
   const start = parseLsn(lsn ?? '');
-  if (start === undefined) throw new UnreadableAnswer(`pg_waldump printed ${JSON.stringify(line.slice(0, 100))}`);
+  if (start === undefined) throw new OperationalError(`pg_waldump printed ${JSON.stringify(line.slice(0, 100))}`);
   const end = calculateRecordEnd(start, Number(length), form);
   const segment = BigInt(form.segmentBytes);
   // A switch record occupies the rest of the segment (PostgreSQL: xlogreader.c, XLOG_SWITCH).

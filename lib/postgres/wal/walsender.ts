@@ -2,7 +2,7 @@
 // https://www.postgresql.org/docs/current/protocol-replication.html The queries use psql instead of the package pg, because a standby's
 // connection may need features that only libpq has (sslmode, certificates, channel binding, GSSAPI). psql sends each argument unchanged. No
 // answer is stored in a psql variable, through which a malicious server could start programs.
-import { UnreadableAnswer, type Argv, type Result } from '../../host/processes/exec.ts';
+import { OperationalError, type Argv, type Result } from '../../host/processes/exec.ts';
 import type { ServiceClient } from '../client/service-file.ts';
 import { parseHistoryFile, type EarlierTimeline, type TimelineHistory } from './timeline-history.ts';
 import { parseLsn } from './lsn.ts';
@@ -20,7 +20,7 @@ type HistoryQuery = {
 };
 
 /**
- * Returns the primary's system identifier and timeline history, or why it does not answer. Throws `UnreadableAnswer` if the answer is not
+ * Returns the primary's system identifier and timeline history, or why it does not answer. Throws `OperationalError` if the answer is not
  * that of a PostgreSQL server.
  */
 export async function queryTimelineHistory(
@@ -87,7 +87,7 @@ async function describeSilence(result: Result, { notReady }: HistoryQuery): Prom
 
 function refuseAnswer({ failure, stderr }: Result): never {
   const message = selectFirstLine(stderr) === '' ? 'nothing readable' : selectFirstLine(stderr);
-  throw new UnreadableAnswer(`the primary's address answered: ${failure ?? message}`);
+  throw new OperationalError(`the primary's address answered: ${failure ?? message}`);
 }
 
 function selectFirstLine(text: string): string {
@@ -112,7 +112,7 @@ export function readHistoryAnswer(result: Result, timeline: number): HistoryAnsw
   if (sections === undefined) return refuseAnswer(result);
   const answers = buildTimelineHistory(sections);
   if (answers.timeline !== timeline)
-    throw new UnreadableAnswer(`the primary's timeline was ${timeline} and is ${answers.timeline}: it has changed`);
+    throw new OperationalError(`the primary's timeline was ${timeline} and is ${answers.timeline}: it has changed`);
   return { answers, inRecovery: isStandbyAnswer(sections) };
 }
 
@@ -131,7 +131,7 @@ function buildTimelineHistory(sections: Sections): TimelineHistory {
   const ancestors = parseHistoryFile(/^[0-9A-F]{8}\.history\|([^]*)$/.exec(history)?.[1] ?? '');
   const end = parseLsn(position);
   if (end === undefined || !isCompleteHistory(timeline, ancestors))
-    throw new UnreadableAnswer(
+    throw new OperationalError(
       `the primary sent no complete history of its timeline ${id}, at ${position.slice(0, 20)}`,
     );
   return { systemId, timeline, end, ancestors };

@@ -4,7 +4,7 @@ import { createConnection, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { localReplicationSql, readLocalReplication } from '../../../operate/status/local-server.ts';
 import { watchServer } from '../../../health/watch.ts';
-import { UnreadableAnswer } from '../../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import { spawnExec } from '../../../lib/host/processes/spawn.ts';
 import { withServiceClient, type ServiceClient } from '../../../lib/postgres/client/service-file.ts';
 import { readSourceSize, sourceSizeArgv } from '../../../lib/postgres/data/base-backup.ts';
@@ -196,7 +196,7 @@ async function tryOne(client: Client, database: HostileDatabase, change: Change)
   const what = `${client.name}, column ${String(change.at)}: ${JSON.stringify(change.with).slice(0, 80)}`;
   try {
     await client.ask({ folder, database }).catch((error: unknown) => {
-      expectThat(error instanceof UnreadableAnswer, `${what}: ${error instanceof Error ? (error.stack ?? '') : String(error)}`); // prettier-ignore
+      expectThat(error instanceof OperationalError, `${what}: ${error instanceof Error ? (error.stack ?? '') : String(error)}`); // prettier-ignore
     });
     expectThat(performance.now() - began < limitMs, `${what}: it did not end in time`);
     expectThat(!existsSync(canary), `${what}: it has executed a command`);

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import { compareReceivedBytes } from '../../../agent/look/divergence.ts';
-import { UnreadableAnswer, type Result } from '../../../lib/host/processes/exec.ts';
+import { OperationalError, type Result } from '../../../lib/host/processes/exec.ts';
 
 const [ours, theirs] = [Buffer.from('our WAL'), Buffer.from('another')];
 const received: Result = { code: 0, stdout: '', stderr: '' };
@@ -23,6 +23,6 @@ describe('the primary’s WAL beside ours', () => {
     { code: undefined, failure: 'killed' },
   ])('that did not come proves nothing: %j', (more) => {
     for (const half of [undefined, theirs])
-      expect(() => compareReceivedBytes(ours, half, { ...received, ...more })).toThrow(UnreadableAnswer);
+      expect(() => compareReceivedBytes(ours, half, { ...received, ...more })).toThrow(OperationalError);
   }); // prettier-ignore
 });

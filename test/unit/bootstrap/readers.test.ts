@@ -5,7 +5,7 @@ import { formatLookScript, formatServerFactsSql } from '../../../bootstrap/look/
 import { formatProbeScript, readProbe } from '../../../bootstrap/look/probe.ts';
 import { readFacts } from '../../../bootstrap/look/facts-reader.ts';
 import { readSurvey, surveyScript } from '../../../bootstrap/inventory/survey.ts';
-import { UnreadableAnswer, type Result } from '../../../lib/host/processes/exec.ts';
+import { OperationalError, type Result } from '../../../lib/host/processes/exec.ts';
 import { spawnExec } from '../../../lib/host/processes/spawn.ts';
 import { aContext, aSpec } from './pretend-hosts.ts';
 
@@ -147,7 +147,7 @@ describe('a probe', () => {
 describe('no reader', () => {
   it.each([['survey', survey], ['look', look]])('takes a truncated %s for a whole one', async (_, whole) => {
     for (let length = 0; length < whole.length; length++) {
-      expect(() => readScriptOutput(printed(whole.slice(0, length)))).toThrow(UnreadableAnswer);
+      expect(() => readScriptOutput(printed(whole.slice(0, length)))).toThrow(OperationalError);
     }
     await Promise.resolve();
   }); // prettier-ignore
@@ -157,13 +157,13 @@ describe('no reader', () => {
       try {
         readFacts(printed(`${noise}\ndata absent\nend\n`), 'postgresql');
       } catch (error) {
-        if (!(error instanceof UnreadableAnswer) && !(error instanceof SyntaxError)) throw error;
+        if (!(error instanceof OperationalError) && !(error instanceof SyntaxError)) throw error;
       }
     });
     fc.assert(property, { numRuns: 200 });
   });
 
   it('takes the output of a failed script', () => {
-    expect(() => readScriptOutput(printed(survey, 1))).toThrow(UnreadableAnswer);
+    expect(() => readScriptOutput(printed(survey, 1))).toThrow(OperationalError);
   });
 });

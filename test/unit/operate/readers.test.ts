@@ -4,7 +4,7 @@ import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
 import { readLocalReplication } from '../../../operate/status/local-server.ts';
 import { readRegionView } from '../../../lib/pacemaker/cib/region-view.ts';
-import { UnreadableAnswer } from '../../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import { readUnreachableNodes } from '../../../lib/pacemaker/corosync-links.ts';
 import { readFenceHistory } from '../../../lib/pacemaker/fence-history.ts';
 import { describeClusterSilence } from '../../../operate/command-run.ts';
@@ -12,13 +12,13 @@ import { describeClusterSilence } from '../../../operate/command-run.ts';
 const recorded = readFileSync(join(import.meta.dirname, '../../recordings/cibadmin/2.1.5/region.xml'), 'utf8');
 const answer = (stdout: string) => ({ code: 0, stdout, stderr: '' });
 
-/** True if the reader returns a value or throws `UnreadableAnswer`. */
+/** True if the reader returns a value or throws `OperationalError`. */
 function readable(read: () => unknown): boolean {
   try {
     read();
     return true;
   } catch (error) {
-    return error instanceof UnreadableAnswer;
+    return error instanceof OperationalError;
   }
 }
 

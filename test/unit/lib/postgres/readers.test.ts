@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
-import { UnreadableAnswer } from '../../../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../../../lib/host/processes/exec.ts';
 import { selectLaterLsn, formatLsnDigits, parseLsn } from '../../../../lib/postgres/wal/lsn.ts';
 import { readPidFile } from '../../../../lib/postgres/server/pidfile.ts';
 import { readServerStatus } from '../../../../lib/postgres/server/queries.ts';
@@ -101,9 +101,9 @@ describe("the server's row", () => {
       'checkpointer_idle',
     ] as const) {
       expect(() => readServerStatus({ ...row, [column]: 7 })).toThrow(column);
-      expect(() => readServerStatus({ ...row, [column]: undefined })).toThrow(UnreadableAnswer);
+      expect(() => readServerStatus({ ...row, [column]: undefined })).toThrow(OperationalError);
     }
-    expect(() => readServerStatus(undefined)).toThrow(UnreadableAnswer);
+    expect(() => readServerStatus(undefined)).toThrow(OperationalError);
   });
 
   it('of garbage is refused, never half read', () => {
@@ -114,7 +114,7 @@ describe("the server's row", () => {
         try {
           return typeof readServerStatus(candidate).inRecovery === 'boolean';
         } catch (error) {
-          return error instanceof UnreadableAnswer;
+          return error instanceof OperationalError;
         }
       }),
     );

@@ -22,7 +22,7 @@ import {
   toWireRequest,
   type SealContext,
 } from '../../../../sites/lease/protocol.ts';
-import { UnreadableAnswer } from '../../../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../../../lib/host/processes/exec.ts';
 
 const secret = 'a secret of sixteen';
 const [here, there] = ['127.0.0.1', '127.0.0.2'];
@@ -217,7 +217,7 @@ describe('a voter over the network', () => {
   });
 
   it('does not serve with the secret of another witness', async () => {
-    await expect(serve(here, () => Promise.resolve(), { secret: createWitnessSecret(secret, there) })).rejects.toThrow(UnreadableAnswer); // prettier-ignore
+    await expect(serve(here, () => Promise.resolve(), { secret: createWitnessSecret(secret, there) })).rejects.toThrow(OperationalError); // prettier-ignore
   });
 
   it('hears no line without an end', async () => {

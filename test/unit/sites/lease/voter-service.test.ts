@@ -17,7 +17,7 @@ import {
 } from '../../../../sites/lease/voter.ts';
 import { requestTimeoutMs } from '../../../../sites/lease/majority.ts';
 import { readGreeting, sealLine, toWireRequest } from '../../../../sites/lease/protocol.ts';
-import { UnreadableAnswer } from '../../../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../../../lib/host/processes/exec.ts';
 
 const leaseMs = 3000;
 type Asked = [operation: LeaseRequest['operation'], site: LeaseRequest['site'], epoch: number, attempt?: string];
@@ -117,7 +117,7 @@ describe('the service', () => {
   it.each(['', 'garbage', '{"epoch":', '{"epoch":"1"}', 'null'])('does not guess what it has promised: %j', (text) => {
     const file = join(folder, 'damaged.json');
     writeFileSync(file, text);
-    expect(() => readVoterRecord(file)).toThrow(UnreadableAnswer);
+    expect(() => readVoterRecord(file)).toThrow(OperationalError);
   });
 
   it('takes nothing that comes long after its number was given out: a yield would end the next loan', async () => {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
-import { UnreadableAnswer } from '../../../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../../../lib/host/processes/exec.ts';
 import {
   nextSlotStep,
   retentionLogLine,
@@ -94,8 +94,8 @@ describe('the question', () => {
   }); // prettier-ignore
   it('never takes a torn row for an answer', () => {
     for (const name of ['limit_mb', 'most_mb', 'in_recovery', 'redo', 'checkpoint', 'wal_end'])
-      expect(() => readRetainedWal({ ...row, [name]: undefined })).toThrow(UnreadableAnswer);
-    expect(() => readRetainedWal(undefined)).toThrow(UnreadableAnswer);
+      expect(() => readRetainedWal({ ...row, [name]: undefined })).toThrow(OperationalError);
+    expect(() => readRetainedWal(undefined)).toThrow(OperationalError);
   });
   it('quotes the name of the other site', () => expect(retentionSql("o'brien")).toContain("= 'o''brien'"));
   it('moves to a position', () => {

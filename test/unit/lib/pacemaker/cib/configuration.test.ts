@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import { UnreadableAnswer } from '../../../../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../../../../lib/host/processes/exec.ts';
 import { readConfiguration } from '../../../../../lib/pacemaker/cib/configuration.ts';
 import { selectDialect } from '../../../../../lib/pacemaker/dialect.ts';
 import * as pcs from '../../../../../lib/pacemaker/pcs.ts';
@@ -31,9 +31,9 @@ describe('a configuration', () => {
 
   it('is not read from garbage or half of one', () => {
     for (let length = 0; length < xml.length; length += 7) {
-      expect(() => readConfiguration(xml.slice(0, length))).toThrow(UnreadableAnswer);
+      expect(() => readConfiguration(xml.slice(0, length))).toThrow(OperationalError);
     }
-    expect(() => readConfiguration('<cib/>')).toThrow(UnreadableAnswer);
+    expect(() => readConfiguration('<cib/>')).toThrow(OperationalError);
   });
 });
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
-import { UnreadableAnswer } from '../../../../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../../../../lib/host/processes/exec.ts';
 import { findInstanceRole } from '../../../../../lib/pacemaker/cib/operations.ts';
 import { readCluster, readNodesAttributes } from '../../../../../lib/pacemaker/cib/state.ts';
 
@@ -80,8 +80,8 @@ describe('the CIB', () => {
     const nodes = /<nodes>.*<\/nodes>/s.exec(cib(''))?.[0] ?? '';
     expect(of(nodes)).toEqual({ db1: { 'pg-data-status': 'LATEST' }, db2: {} });
     for (const text of ['', '<cib/>', nodes.slice(0, -9), 'Call failed'])
-      expect(() => of(text)).toThrow(UnreadableAnswer);
-    expect(() => of(nodes, 102)).toThrow(UnreadableAnswer);
+      expect(() => of(text)).toThrow(OperationalError);
+    expect(() => of(nodes, 102)).toThrow(OperationalError);
   });
 
   it('tells a node online only if it is a member of all three layers, in words or, since Pacemaker 2.1.7, in times', () => {
@@ -107,8 +107,8 @@ describe('the CIB', () => {
 
   it('truncated anywhere or replaced by garbage is refused', () => {
     const text = cib(state('db2', transient));
-    for (let n = 0; n < text.length; n += 7) expect(() => read(text.slice(0, n))).toThrow(UnreadableAnswer);
-    fc.assert(fc.property(fc.string(), (garbage) => expect(() => read(garbage)).toThrow(UnreadableAnswer)));
+    for (let n = 0; n < text.length; n += 7) expect(() => read(text.slice(0, n))).toThrow(OperationalError);
+    fc.assert(fc.property(fc.string(), (garbage) => expect(() => read(garbage)).toThrow(OperationalError)));
     expect(() => read('<other/>')).toThrow('not a CIB');
     expect(() => readCluster({ code: 102, stdout: '', stderr: 'Connection refused\n' }, 'pg')).toThrow(
       'Connection refused',

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
-import { UnreadableAnswer } from '../../../../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../../../../lib/host/processes/exec.ts';
 import { scanXml } from '../../../../../lib/pacemaker/cib/xml-parser.ts';
 import type { Element } from '../../../../../lib/pacemaker/cib/element.ts';
 import { parseXml } from '../../../parse-xml.ts';
@@ -46,7 +46,7 @@ describe('the scanner', () => {
 
   it('refuses a document truncated anywhere', () => {
     for (let n = 0; n < recording.trimEnd().length; n += 13)
-      expect(() => scanXml(recording.slice(0, n))).toThrow(UnreadableAnswer);
+      expect(() => scanXml(recording.slice(0, n))).toThrow(OperationalError);
   });
 
   it('refuses a document with a character too few or changed, or reads what xml2js reads', async () => {
@@ -70,7 +70,7 @@ describe('the scanner', () => {
   it('knows the entities, and refuses two roots, text, and other closing tags', () => {
     expect(scanXml(`<a b='&lt;&gt;&amp;&quot;&apos;&#65;&#x42;'/>`).attributes).toEqual({ b: `<>&"'AB` });
     for (const text of ['', '<a/><b/>', '<a>text</a>', '<a></b>', '<a b=c/>', '<a b="1" b/>', '{}']) {
-      expect(() => scanXml(text)).toThrow(UnreadableAnswer);
+      expect(() => scanXml(text)).toThrow(OperationalError);
     }
   });
 });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import { UnreadableAnswer, type Argv, type Result } from '../../../../../lib/host/processes/exec.ts';
+import { OperationalError, type Argv, type Result } from '../../../../../lib/host/processes/exec.ts';
 import { queryTimelineHistory, queryHistoryArgv } from '../../../../../lib/postgres/wal/walsender.ts';
 
 const who = '7714121767122542282|2|0/3000148|\n';
@@ -54,7 +54,7 @@ describe('a query of the primary', () => {
     [''],
     [`${who}${who}`],
   ])('is not understood when it answers %j, and is asked no more', async (stdout) => {
-    await expect(asking([said(stdout)])).rejects.toThrow(UnreadableAnswer);
+    await expect(asking([said(stdout)])).rejects.toThrow(OperationalError);
   });
 
   it('fails if the second answer has another timeline', async () => {
