@@ -214,7 +214,7 @@ export const parameters = {
     type: 'string',
     default: 'stopped',
     short: 'State after a demotion',
-    long: 'stopped: demote leaves the server stopped, as pgsql does. standby: after a clean shutdown, demote removes the lock file and starts the server as a standby. A former primary with WAL that the new one lacks cannot stream and is not promoted. Not with restart_on_promote, which keeps the timeline that shows such WAL.',
+    long: 'stopped: demote leaves the server stopped, as pgsql does. standby: after a clean shutdown, demote removes the lock file and starts the server as a standby. From PostgreSQL 14 on, primary_conninfo then has target_session_attrs=primary, so that no server streams from itself. A former primary with WAL that the new one lacks cannot stream and is not promoted. Not with restart_on_promote, which keeps the timeline that shows such WAL.',
   },
   go_alone: {
     type: 'goAlone',

@@ -14,9 +14,6 @@ import { bin, data, pcs, rebootBoth, shell, sql, stopNode, waitUntilStreaming, w
 
 const switchovers = 10;
 
-/** The seconds until the former primary streamed, in the last series of switchovers. */
-const returnSeconds: number[] = [];
-
 /** The switchover must prove that nothing is lost. Returns the seconds until the former primary streams. */
 async function switchOver(stage: Stage): Promise<number> {
   const [from = ''] = (await stage.look())?.promoted ?? [];
@@ -26,8 +23,32 @@ async function switchOver(stage: Stage): Promise<number> {
   const seconds = (performance.now() - start) / 1000;
   stage.say(`${from} → ${to}: the former primary streams after ${seconds.toFixed(1)} s`);
   expect(said.includes(losslessProof), `no proof:\n${said}`);
+  const senders = await sql(stage, from, 'select count(*) from pg_stat_replication');
+  expect(senders === '0', `${from} has streamed from itself, and still has ${senders} WAL senders`);
   await untilMoreRows(stage, to, 50);
   return seconds;
+}
+
+/** Only `judge` has the limits of time, because other suites play the same disruption on a busy machine. */
+function createSwitchoverSeries(): Ending {
+  const returnSeconds: number[] = [];
+  return {
+    name: `cfha switchover, ${switchovers} times`,
+    core: false,
+    disrupt: async (stage) => {
+      for (let n = 0; n < switchovers; n++) returnSeconds[n] = await switchOver(stage);
+    },
+    judge: ({ gaps }) => {
+      // Only the longest gaps are those of the switchovers.
+      const longestFirst = gaps.map(({ seconds }) => seconds).toSorted((a, b) => b - a);
+      const typical = median(longestFirst.slice(0, switchovers));
+      const slowest = Math.max(...returnSeconds);
+      return [
+        ...(typical <= 2 ? [] : [`the median gap is ${typical.toFixed(1)} s, more than 2`]),
+        ...(slowest <= 10 ? [] : [`a former primary streamed only after ${slowest.toFixed(1)} s, more than 10`]),
+      ];
+    },
+  };
 }
 
 const orderly: readonly Ending[] = [
@@ -38,26 +59,7 @@ const orderly: readonly Ending[] = [
       await stage.must(standby, ['cfha', 'switchover', '--yes']);
     },
   },
-  {
-    name: `cfha switchover, ${switchovers} times`,
-    core: false,
-    disrupt: async (stage) => {
-      for (let n = 0; n < switchovers; n++) returnSeconds[n] = await switchOver(stage);
-    },
-    judge: ({ gaps }) => {
-      // Only the longest gaps are those of the switchovers.
-      const longest = gaps
-        .map(({ seconds }) => seconds)
-        .toSorted((a, b) => b - a)
-        .slice(0, switchovers);
-      const typical = median(longest);
-      const slowest = Math.max(...returnSeconds);
-      return [
-        ...(typical <= 2 ? [] : [`the median gap is ${typical.toFixed(1)} s, more than 2`]),
-        ...(slowest <= 10 ? [] : [`a former primary streamed only after ${slowest.toFixed(1)} s, more than 10`]),
-      ];
-    },
-  },
+  createSwitchoverSeries(),
   {
     name: 'cfha switchover is cancelled: the standby does not receive the end of the WAL',
     core: false,

@@ -9,7 +9,7 @@ import type { RuleArguments } from '../../decision.ts';
 import type { Reason } from '../../reasons.ts';
 import type { Snapshot } from '../../snapshot.ts';
 import type { SettingOverride } from '../../steps.ts';
-import { formatPrimaryConninfo } from './primary-conninfo.ts';
+import { formatPrimaryConninfo, formatReceiverConninfo } from './primary-conninfo.ts';
 import { buildOwnSlotName } from './recovery-conf.ts';
 
 export type KnownSettings = Extract<NonNullable<Snapshot['configured']>, { settings: unknown }>;
@@ -31,7 +31,12 @@ function buildRequiredSettings(call: AgentCall): readonly RequiredSetting[] {
     ...recoveryTargetNames.map((name) => ({ name, value: '' })),
     { name: 'promote_trigger_file', value: '' }, // until PostgreSQL 15
     { name: 'recovery_target_timeline', value: 'latest' },
-    { name: 'primary_conninfo', value: formatPrimaryConninfo(call) },
+    // A standby that an earlier version of the agent has started runs without target_session_attrs.
+    {
+      name: 'primary_conninfo',
+      value: formatReceiverConninfo(call),
+      fits: (found) => found === formatPrimaryConninfo(call),
+    },
     { name: 'restore_command', value: call.parameters.restore_command },
     // If the agent makes no slots, a slot that an administrator has configured remains.
     ...(slot === '' ? [] : [{ name: 'primary_slot_name', value: slot }]),

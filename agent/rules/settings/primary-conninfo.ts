@@ -3,7 +3,25 @@ import { authRequirements, requireAuthMajorVersion } from '../../../lib/postgres
 import { quoteConninfoValue, parseConninfo, type Conninfo } from '../../../lib/postgres/client/conninfo.ts';
 import type { AgentCall } from '../../invocation.ts';
 
-/** Returns the value of primary_conninfo, in the order and form of pgsql. */
+/** From this major version on, libpq has target_session_attrs=primary. */
+const primaryTargetMajorVersion = 14;
+
+/** Returns the value of primary_conninfo. */
+export function formatReceiverConninfo(call: AgentCall): string {
+  return `${formatPrimaryConninfo(call)}${formatSessionTarget(call)}`;
+}
+
+/**
+ * Returns the option that lets the WAL receiver refuse a standby; empty if libpq lacks it, or if primary_conninfo_opt sets it.
+ * With demote_to=standby, a former primary starts while it still has the virtual IP, and would stream from itself. After the address
+ * has moved, that WAL sender would use a whole processor until wal_sender_timeout.
+ */
+function formatSessionTarget({ parameters: p, serverMajor = 0 }: AgentCall): string {
+  const isNeeded = p.demote_to === 'standby' && !/\btarget_session_attrs\s*=/.test(p.primary_conninfo_opt);
+  return isNeeded && serverMajor >= primaryTargetMajorVersion ? ' target_session_attrs=primary' : '';
+}
+
+/** Returns the connection string for the server at master_ip, in the order and form of the pgsql agent. */
 export function formatPrimaryConninfo(call: AgentCall): string {
   const p = call.parameters;
   const [host, user, name] = [p.master_ip, p.repuser, call.node].map(quoteConninfoValue);

@@ -1,7 +1,7 @@
 // Builds recovery.conf, the file with the standby's settings, in the order and form of pgsql.
 import { quoteConfigValue } from '../../../lib/postgres/settings/config-text.ts';
 import type { AgentCall } from '../../invocation.ts';
-import { formatPrimaryConninfo, buildSlotName } from './primary-conninfo.ts';
+import { formatReceiverConninfo, buildSlotName } from './primary-conninfo.ts';
 
 /** Returns the name of this node's replication slot; empty if it has none. */
 export function buildOwnSlotName(call: AgentCall): string {
@@ -23,7 +23,7 @@ export function formatRecoveryConf(
     ['primary_slot_name', buildOwnSlotName(call)],
   ];
   const lines = [
-    `primary_conninfo = ${quoteConfigValue(isolated ? '' : formatPrimaryConninfo(call))}`,
+    `primary_conninfo = ${quoteConfigValue(isolated ? '' : formatReceiverConninfo(call))}`,
     `restore_command = ${quoteConfigValue(isolated ? '' : p.restore_command)}`,
     `recovery_target_timeline = 'latest'`,
     ...optional.filter(([, value]) => value !== '').map(([name, value]) => `${name} = ${quoteConfigValue(value)}`),

@@ -37,6 +37,15 @@ function overWith(values: Readonly<Record<string, string>>, parameters: Record<s
   return Object.fromEntries(overrides.map(({ name, value }) => [name, value]));
 }
 
+it('accepts the primary_conninfo of an earlier version of the agent, and replaces any other by the present one', () => {
+  const call = { ...aCall({ demote_to: 'standby' }), serverMajor: 15 };
+  const earlier = 'host=10.77.0.100 port=5432 user=postgres application_name=db1 ';
+  const present = `${earlier} target_session_attrs=primary`;
+  const override = (value: string) =>
+    buildSettingOverrides({ snapshot: stopped({ primary_conninfo: value }), call }).overrides?.[0]?.value;
+  expect([earlier, present, 'host=old'].map(override)).toEqual([undefined, undefined, present]);
+});
+
 describe('a start gives on the command line', () => {
   it.each([
     [{ recovery_target_time: '2020-01-01' }, { recovery_target_time: '' }],

@@ -1,6 +1,6 @@
 // recovery.conf: the connection to the primary, and the settings of a standby.
 import { describe, expect, it } from '@jest/globals';
-import { formatPrimaryConninfo } from '../../../../../agent/rules/settings/primary-conninfo.ts';
+import { buildPrimaryConnection, formatPrimaryConninfo } from '../../../../../agent/rules/settings/primary-conninfo.ts';
 import { formatRecoveryConf } from '../../../../../agent/rules/settings/recovery-conf.ts';
 import { aCall } from '../../pretend-region.ts';
 
@@ -41,4 +41,26 @@ describe('the connection to the primary', () => {
     expect(conninfo({ ...scram, primary_conninfo_opt: 'require_auth=md5' }, 16)).toBe('require_auth=md5');
     expect(conninfo({ password_auth: 'password' }, 16)).toBe('');
   });
+});
+
+describe('the WAL receiver refuses a standby, so that a demoted primary does not stream from itself', () => {
+  const demoted = { demote_to: 'standby' };
+
+  it.each<[string, Record<string, string>, number | undefined, string]>([
+    ['from PostgreSQL 14 on', demoted, 14, ' target_session_attrs=primary'],
+    ['not with PostgreSQL 13', demoted, 13, ''],
+    ['not with an unknown version', demoted, undefined, ''],
+    ['not where a demotion leaves the server stopped', {}, 14, ''],
+    [
+      'not against an administrator',
+      { ...demoted, primary_conninfo_opt: 'target_session_attrs=any' },
+      14,
+      'target_session_attrs=any',
+    ],
+  ])('%s', (...[, given, serverMajor, options]) =>
+    expect(formatRecoveryConf({ ...aCall(given), serverMajor })).toContain(`primary_conninfo = '${fixed}${options}'\n`),
+  );
+
+  it('but the queries of the agent do not, because they must report a standby as one', () =>
+    expect(buildPrimaryConnection({ ...aCall(demoted), serverMajor: 14 })).not.toHaveProperty('target_session_attrs'));
 });
