@@ -1,6 +1,6 @@
 // Creates, advances and drops the replication slot that retains WAL for the other site.
 import { OperationalError } from '../../lib/host/processes/exec.ts';
-import { query } from '../../lib/postgres/client/session.ts';
+import { query, type QueryResult, type Row } from '../../lib/postgres/client/session.ts';
 import { findLocalTarget, findPostmaster } from '../site/local-server.ts';
 import type { LogLine } from '../rules/facts.ts';
 import {
@@ -36,13 +36,16 @@ export async function dropRetentionSlot(site: SlotSite): Promise<void> {
   if (kept?.slot?.foreign === false) await queryRow(site, formatSlotSql({ do: 'drop slot' }));
 }
 
-type QueryRow = Readonly<Record<string, unknown>>;
-
 /** Runs a query on this site's PostgreSQL, and returns the first row; undefined if PostgreSQL does not run or is starting. */
-async function queryRow(site: SlotSite, sql: string): Promise<QueryRow | undefined> {
+async function queryRow(site: SlotSite, sql: string): Promise<Row | undefined> {
   const target = findLocalTarget(site, findPostmaster(site));
   if (target === undefined) return undefined;
   const [answer] = await query(target, (rows) => (rows.length === 0 ? sql : undefined));
+  return selectFirstRow(answer);
+}
+
+/** Returns the first row of a result; undefined if PostgreSQL does not run or is starting. Throws `OperationalError` for other failures. */
+export function selectFirstRow(answer: QueryResult | undefined): Row | undefined {
   if (answer !== undefined && 'rows' in answer) return answer.rows[0] ?? {};
   const { kind, message } = answer?.failure ?? { kind: 'failed', message: 'no answer' };
   if (['starting', 'absent'].includes(kind)) return undefined;

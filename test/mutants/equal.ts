@@ -5,6 +5,18 @@ export type Equal = Pick<Mutant, 'file' | 'code' | 'change'> & { readonly why: s
 
 export const equal: readonly Equal[] = [
   {
+    file: 'wal/disk.ts',
+    code: 'for (let read = -1; read !== 0 && done < buffer.length; done += read)',
+    change: '1 -> 2',
+    why: 'any first value but 0 starts the loop, and the first read replaces it',
+  },
+  {
+    file: 'sites/lease/voter-client.ts',
+    code: 'if (at > maxLineLength || (at < 0 && rest.length > maxLineLength)) return end(undefined);',
+    change: 'rest.length > maxLineLength -> rest.length >= maxLineLength',
+    why: 'a valid line is much shorter than the limit, so a line of exactly that length is refused either way',
+  },
+  {
     file: 'agent/rules/attributes.ts',
     code: 'if (before !== undefined) return before;',
     change: 'if (before !== undefined) return before; -> ;',

@@ -3,6 +3,7 @@ import { describe, expect, it } from '@jest/globals';
 import type { Decision } from '../../../../agent/decision.ts';
 import {
   awaitMonitorSql,
+  findMonitorSqlFailure,
   monitorFullServer,
   monitorPrimary,
   monitorSingleServer,
@@ -269,3 +270,6 @@ it('a region has a primary if any node is promoted', () => {
   expect(hasPromotedNode(inRegion('standby', [aNode('db1')]))).toBe(false);
   expect(hasPromotedNode({ ...aSnapshotOfEachState.standby, cluster: undefined })).toBe(false);
 });
+
+it('finds no failure of monitor_sql where the server was not queried', () =>
+  expect(findMonitorSqlFailure({ ...aSnapshotOfEachState.stopped, session: undefined })).toBeUndefined());

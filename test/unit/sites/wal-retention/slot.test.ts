@@ -11,6 +11,7 @@ import {
   formatSlotSql,
   type RetainedWal,
 } from '../../../../sites/wal-retention/policy.ts';
+import { selectFirstRow } from '../../../../sites/wal-retention/slot.ts';
 
 const MB = 1_048_576n;
 const aPrimary: RetainedWal = {
@@ -44,6 +45,7 @@ describe('the slot for the other site', () => {
     ],
     ['moves to the last restartpoint on a standby', aStandby, { do: 'move slot', to: 30n * MB }],
     ['stays while the other site is away', { ...aPrimary, flushed: undefined }, undefined],
+    ['stays where it is needed', { ...aPrimary, slot: { from: 30n * MB, lost: false, foreign: false } }, undefined],
     ['does not move back', { ...aPrimary, slot: { from: 40n * MB, lost: false, foreign: false } }, undefined],
     ['that keeps nothing stays while the other is away', { ...aPrimary, slot: lost, flushed: undefined }, undefined],
     ['that retains no WAL is made again when the other site is back', { ...aPrimary, slot: lost }, { do: 'drop slot' }],
@@ -98,6 +100,17 @@ describe('the question', () => {
     expect(() => readRetainedWal(undefined)).toThrow(OperationalError);
   });
   it('quotes the name of the other site', () => expect(retentionSql("o'brien")).toContain("= 'o''brien'"));
+  it('creates a slot that retains WAL at once, and drops it', () => {
+    expect(formatSlotSql({ do: 'make slot' })).toBe("select pg_create_physical_replication_slot('cfha_global', true)");
+    expect(formatSlotSql({ do: 'drop slot' })).toBe("select pg_drop_replication_slot('cfha_global')");
+  });
+  it('has a first row, none while the server does not run, and otherwise fails', () => {
+    expect([selectFirstRow({ rows: [row, {}] }), selectFirstRow({ rows: [] })]).toEqual([row, {}]);
+    for (const kind of ['starting', 'absent'] as const)
+      expect(selectFirstRow({ failure: { kind, message: '' } })).toBeUndefined();
+    expect(() => selectFirstRow({ failure: { kind: 'failed', message: 'denied' } })).toThrow('denied');
+    expect(() => selectFirstRow(undefined)).toThrow('no answer');
+  });
   it('moves to a position', () => {
     const to = 30n * MB;
     expect(formatSlotSql({ do: 'move slot', to })).toBe(
