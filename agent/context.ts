@@ -1,4 +1,5 @@
-// What every function of one action needs: the call of Pacemaker, the service user and the deadline. `cfha explain` uses this context too.
+// The context that every function of one action needs: Pacemaker's call, the service user and the deadline. `cfha explain` uses this
+// context too.
 import { monotonicMs } from '../lib/host/clock.ts';
 import { readFirstLine } from '../lib/host/files/bounded-read.ts';
 import {
@@ -36,13 +37,18 @@ export type ActionContext = {
   readonly exec: Exec;
   /** The time at which the agent must end, in ms of the monotonic clock. The deadline lies before Pacemaker's time-out. */
   readonly deadline: number;
-  /** The environment of this process. A function, because listing process.env is slow and most actions do not need it. */
+  /**
+   * The environment of this process. The field is a function, because listing process.env is slow and most actions do not need the
+   * variables.
+   */
   readonly environment?: () => Environment;
   /** The CIB query that the launcher has started, if any. */
   readonly prefetched?: PrefetchedCib | undefined;
-  /** True in the background job of a rejoin. The job's steps have no time limit, and after each one it waits at most `patience` ms. */
+  /**
+   * True in the background job of a rejoin. The job's steps have no time limit, and after each step the job waits at most `maxWaitMs` ms.
+   */
   readonly job?: true;
-  readonly patience?: number;
+  readonly maxWaitMs?: number;
 };
 
 /** Returns the milliseconds until the agent's deadline; 0 after it. */
@@ -50,7 +56,7 @@ export function timeLeftMs(context: Pick<ActionContext, 'deadline'>): number {
   return Math.max(0, context.deadline - monotonicMs());
 }
 
-/** Returns the call of an action and the problems of its parameters. An invalid parameter has its default there. */
+/** Returns the call of an action and the problems of its parameters. In the call, an invalid parameter has its default value. */
 export async function readActionCall(
   action: string,
   env: Environment,
@@ -71,11 +77,11 @@ function readServerMajorVersion(pgdata: string): number | undefined {
 
 /**
  * Returns the node's name, which Pacemaker passes to every action. If an administrator runs the agent by hand in a replication mode,
- * crm_node returns it.
+ * crm_node returns the name.
  */
 async function readNodeName(env: Environment, call: Pick<AgentCall, 'parameters'>, exec: Exec): Promise<string> {
-  const given = env['OCF_RESKEY_CRM_meta_on_node'];
-  if (given !== undefined && given !== '') return given.toLowerCase();
+  const passedName = env['OCF_RESKEY_CRM_meta_on_node'];
+  if (passedName !== undefined && passedName !== '') return passedName.toLowerCase();
   return isReplicated(call) ? (await exec({ argv: localNameArgv, timeoutMs: 5000 })).stdout.trim().toLowerCase() : '';
 }
 
@@ -88,7 +94,7 @@ export function calculateDeadline(call: AgentCall, startedMs: number): number {
   return startedMs + call.timeoutMs - calculateMarginMs(call);
 }
 
-/** Returns the environment for Pacemaker's command-line tools: the variables that they read, and a PATH that contains them. */
+/** Returns the environment for Pacemaker's command-line tools: the variables that the tools read, and a PATH that finds the tools. */
 export function buildPacemakerEnvironment(env: Environment): Record<string, string> {
   const known = /^(HA_|PCMK_|CIB_|OCF_ROOT$)/;
   const passed = Object.entries(env).filter(
@@ -119,7 +125,7 @@ const unknownFileFacts: FileFacts = { configText: undefined, dataWritable: false
 
 function readFileFacts({ config, pgdata }: AgentCall['parameters'], user: User): FileFacts {
   return {
-    // A file that the service user may not read still exists. The wrong parameter is then the user, or the directory.
+    // A file that the service user may not read still exists. The wrong parameter is then pgdba or pgdata, not config.
     configText: readText(config) ?? (isMissing(config) ? undefined : ''),
     dataWritable: canWriteDirectory(pgdata, { uid: user.uid, groups: listGroups(user) }),
     dataVersion: readFirstLine(`${pgdata}/PG_VERSION`, 16),

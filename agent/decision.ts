@@ -1,4 +1,4 @@
-// The decision of a rule: steps, and after them another look or an exit code.
+// A rule returns a decision: steps to execute, followed by another look or by an exit code.
 import type { ExitName } from '../meta/exit-codes.ts';
 import type { AgentCall } from './invocation.ts';
 import type { Reason } from './reasons.ts';
@@ -36,7 +36,7 @@ export function lookAgainAfter(...steps: readonly Step[]): Decision {
 }
 
 const pollMs = 200;
-/** The agent ends when less time remains, because Pacemaker shows no exit reason after a time-out. */
+/** The agent gives up when less time than this remains, because Pacemaker shows no exit reason after a time-out. */
 const minRemainingMs = 500;
 
 /**

@@ -32,16 +32,19 @@ const explainedActions: readonly TableAction[] = ['monitor', 'start', 'stop', 'p
 
 export function explainState(snapshot: Snapshot, call: AgentCall): Explanation {
   const cells = Object.fromEntries(
-    explainedActions.map((action) => [action, describeCell(action, snapshot, call)]),
+    explainedActions.map((action) => [action, describeActionOutcome(action, snapshot, call)]),
   ) as Record<TableAction, string>;
-  const against = findPromotionObjections(snapshot, call);
+  const objections = findPromotionObjections(snapshot, call);
   return {
     resource: call.resource,
     node: call.node,
     state: classifyServer(snapshot),
     found: describeSnapshot(snapshot, call),
     cells,
-    promotable: { yes: against.length === 0, because: against.length === 0 ? ['nothing prevents it'] : against },
+    promotable: {
+      yes: objections.length === 0,
+      because: objections.length === 0 ? ['nothing prevents it'] : objections,
+    },
   };
 }
 
@@ -50,7 +53,7 @@ function decideAtDeadline(action: TableAction, snapshot: Snapshot, call: AgentCa
   return decide(action, { ...snapshot, remainingMs: 0 }, call);
 }
 
-function describeCell(action: TableAction, snapshot: Snapshot, call: AgentCall): string {
+function describeActionOutcome(action: TableAction, snapshot: Snapshot, call: AgentCall): string {
   const now = decide(action, snapshot, call);
   const waits = now.then === 'look again' && now.steps.every((step) => step.do === 'wait');
   return waits
@@ -77,11 +80,11 @@ function listSenders(snapshot: Snapshot) {
 
 function describeSnapshot(snapshot: Snapshot, call: AgentCall): readonly string[] {
   const { postmaster, cluster } = snapshot;
-  const silent = postmaster !== undefined && getServerStatus(snapshot) === undefined;
+  const isUnresponsive = postmaster !== undefined && getServerStatus(snapshot) === undefined;
   return selectTrueSentences([
     [postmaster === undefined, 'no postmaster runs in the data directory'],
     [postmaster !== undefined, `postmaster ${String(postmaster?.pid)} (${postmaster?.status ?? 'no status yet'})`],
-    [silent, `the server does not answer: ${describeServerFailure(snapshot)}`],
+    [isUnresponsive, `the server does not answer: ${describeServerFailure(snapshot)}`],
     ...listSenders(snapshot).map((row): ConditionalSentence => [
       true,
       `${row.applicationName} streams from here: ${row.state ?? '?'}, ${row.syncState ?? '?'}`,
@@ -118,19 +121,19 @@ function findServerObjections(snapshot: Snapshot): readonly string[] {
   ]);
 }
 
-/** Limit for the simulated looks. A promotion needs fewer looks before the server is promoted. */
+/** The limit for simulated looks. A real promotion reaches the step `promote server` in fewer looks. */
 const maxLooks = 5;
 
 /**
  * Returns why the agent would refuse a promotion now; undefined if it would promote. The function simulates the looks of a promotion, and
- * takes every attribute as written.
+ * assumes that every write of an attribute succeeds.
  */
 function findPromotionRefusal(before: Snapshot, call: AgentCall): string | undefined {
   let snapshot = before;
   for (let look = 0; look < maxLooks; look++) {
     const decision = decideAtDeadline(
       'promote',
-      { ...snapshot, peerRecords: applyPeerRecords(snapshot, before, call) },
+      { ...snapshot, peerRecords: simulatePeerRecords(snapshot, before, call) },
       call,
     );
     if (decision.then !== 'look again') return describeRefusal(decision);
@@ -153,10 +156,10 @@ function applyStep(snapshot: Snapshot, step: Step, call: AgentCall): Snapshot {
 }
 
 /**
- * Returns the data status of each node as the other members' CIBs have it. Where that was not queried, or has changed since, this node's
- * own record is taken.
+ * Returns the data status of each node as the other members' CIBs have it. If a member's CIB was not queried, or the simulation has changed
+ * the value, the function uses this node's CIB.
  */
-function applyPeerRecords(now: Snapshot, before: Snapshot, call: AgentCall): NonNullable<Snapshot['peerRecords']> {
+function simulatePeerRecords(now: Snapshot, before: Snapshot, call: AgentCall): NonNullable<Snapshot['peerRecords']> {
   const recorded = (snapshot: Snapshot, node: string) => readAttribute(snapshot, call, { node, key: 'dataStatus' });
   const nodes = Object.keys(now.cluster?.nodes ?? {});
   const of = (member: string) =>

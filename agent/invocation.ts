@@ -22,7 +22,7 @@ export type AgentCall = {
   /** The name of the resource without its instance number: `postgresql` for `postgresql:1`. */
   readonly resource: string;
   readonly instance: string;
-  /** This node's name in lower case, as pgsql writes it. */
+  /** This node's name in lower case, as the pgsql agent writes it. */
   readonly node: string;
   readonly parameters: ParameterValues;
   /** The major version of the data directory, from PG_VERSION; undefined if there are no data, or their version is unknown. */
@@ -38,11 +38,14 @@ export type AgentCall = {
   readonly thorough: boolean;
   readonly timeoutMs: number;
   readonly notification: Notification | undefined;
-  /** True if Pacemaker reports that no other instance runs: the condition for removing PGSQL.lock. */
+  /** True if Pacemaker reports that no other instance runs. A demotion may then remove PGSQL.lock. */
   readonly alone: boolean;
 };
 
-/** Returns the parameters and their problems. An invalid value is replaced by the default. An empty number means the default. */
+/**
+ * Returns the parameters and their problems. An invalid value is replaced by the default. An empty value means the default too, unless the
+ * parameter is a string.
+ */
 export function readParameters(env: Environment): {
   readonly parameters: ParameterValues;
   readonly problems: readonly string[];
@@ -67,7 +70,7 @@ const readMetaVariable = (env: Environment, key: string): string | undefined => 
 const splitNames = (text: string | undefined): readonly string[] =>
   (text ?? '').toLowerCase().split(/\s+/).filter(Boolean);
 
-/** Returns the call without the node's name, which may need a query. */
+/** Returns the call without the node's name, because finding the name may need a run of crm_node. */
 export function readAgentCall(
   env: Environment,
   parameters: ParameterValues,
@@ -99,7 +102,10 @@ function parseNumber(text: string | undefined): number {
   return Math.max(0, Number(text ?? '0')) || 0;
 }
 
-/** Returns Pacemaker's list of unpromoted nodes; one blank is an empty list. Without a value, it is unknown whether other instances run. */
+/**
+ * Returns Pacemaker's list of unpromoted nodes; a single space means an empty list. Without a value, it is unknown whether other instances
+ * run.
+ */
 function readUnpromotedNodes(env: Environment): string | undefined {
   return readMetaVariable(env, 'notify_slave_uname') ?? readMetaVariable(env, 'notify_unpromoted_uname');
 }
@@ -122,12 +128,12 @@ function isOneOf<T extends string>(text: string | undefined, options: readonly T
   return (options as readonly (string | undefined)[]).includes(text);
 }
 
-/** Returns true if rep_mode is sync or async, which need a promotable clone. */
+/** Returns true if rep_mode is sync or async, the two modes that need a promotable clone. */
 export function isReplicated(call: Pick<AgentCall, 'parameters'>): boolean {
   return call.parameters.rep_mode === 'sync' || call.parameters.rep_mode === 'async';
 }
 
-/** Returns the other nodes of node_list, in its order. */
+/** Returns the other nodes of node_list, in the order of that list. */
 export function listPeers(call: AgentCall): readonly string[] {
   return call.members.filter((name) => name !== call.node);
 }

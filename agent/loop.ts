@@ -8,7 +8,7 @@ import type { Reason } from './reasons.ts';
 import type { Snapshot } from './snapshot.ts';
 import { describeStep, type Step } from './steps.ts';
 
-/** The server and the cluster, as the loop reaches them. The simulator has its own implementation. */
+/** The loop reads and changes the server and the cluster through this interface. The simulator has its own implementation. */
 export interface NodeInterface {
   look(): Promise<Snapshot>;
   /** Executes a step. Returns the reason if it fails. */
@@ -19,13 +19,13 @@ export interface NodeInterface {
 /** The exit code of an action, and its reason. */
 export type ActionResult = { readonly exit: ExitName; readonly because?: Reason };
 
-/** What the loop asks of its caller: a snapshot, the log entry of a decision, or the execution of a step. */
+/** A request of the loop to its caller: take a snapshot, log a decision, or execute a step. */
 export type LoopRequest =
   | { readonly turn: 'look' }
   | { readonly turn: 'report'; readonly decision: Decision; readonly snapshot: Snapshot }
   | { readonly turn: 'act'; readonly step: Step };
 
-/** The caller's reply: a snapshot to `look`, the reason of a failure to `act`. */
+/** The caller's reply: a snapshot for `look`; for `act`, the reason if the step has failed. */
 export type LoopReply = Snapshot | Reason | undefined;
 
 /** Yields the requests of one action. The caller may stop after any of them, like an agent that is killed. */
@@ -35,12 +35,12 @@ export function* generateRequests(action: Action, call: AgentCall): Generator<Lo
     const snapshot = (yield { turn: 'look' }) as Snapshot;
     const decided = decide(action, snapshot, call);
     const now = selectChangingSteps(decided);
-    const decision = isSameSteps(now, before) ? endWithoutProgress(decided) : decided;
+    const decision = areSameSteps(now, before) ? endWithoutProgress(decided) : decided;
     before = now;
     yield { turn: 'report', decision, snapshot };
     for (const step of decision.steps) {
       const because = (yield { turn: 'act', step }) as Reason | undefined;
-      // As with pgsql, this exit code lets Pacemaker try another node if a directory cannot be created.
+      // If a directory cannot be created, the exit code `permission` lets Pacemaker try another node, as with the pgsql agent.
       if (because !== undefined) return { exit: step.do === 'make directories' ? 'permission' : 'generic', because };
     }
     const { then, because } = decision;
@@ -49,21 +49,21 @@ export function* generateRequests(action: Action, call: AgentCall): Generator<Lo
 }
 
 /** Runs one action until it has an exit code. */
-export async function runAction(action: Action, call: AgentCall, world: NodeInterface): Promise<ActionResult> {
+export async function runAction(action: Action, call: AgentCall, nodeInterface: NodeInterface): Promise<ActionResult> {
   const turns = generateRequests(action, call);
   let next = turns.next();
-  while (next.done !== true) next = turns.next(await answerRequest(next.value, world));
+  while (next.done !== true) next = turns.next(await answerRequest(next.value, nodeInterface));
   return next.value;
 }
 
-async function answerRequest(turn: LoopRequest, world: NodeInterface): Promise<LoopReply> {
+async function answerRequest(turn: LoopRequest, nodeInterface: NodeInterface): Promise<LoopReply> {
   switch (turn.turn) {
     case 'look':
-      return world.look();
+      return nodeInterface.look();
     case 'act':
-      return world.act(turn.step);
+      return nodeInterface.act(turn.step);
     case 'report':
-      world.report(turn.decision, turn.snapshot);
+      nodeInterface.report(turn.decision, turn.snapshot);
       return undefined;
   }
 }
@@ -73,13 +73,13 @@ function selectChangingSteps({ steps, then }: Decision): readonly Step[] {
   return then === 'look again' ? steps.filter((step) => step.do !== 'wait') : [];
 }
 
-function isSameSteps(now: readonly Step[], before: readonly Step[]): boolean {
+function areSameSteps(now: readonly Step[], before: readonly Step[]): boolean {
   return now.length > 0 && now.length === before.length && JSON.stringify(now) === JSON.stringify(before);
 }
 
 /**
- * Ends an action whose steps have changed nothing, because the loop would repeat them forever. If they have started the server, it has ended
- * since, and its log has the reason.
+ * Ends an action whose steps have changed nothing, because the loop would repeat them forever. If the steps have started the server, the
+ * server has exited since, and its log has the reason.
  */
 function endWithoutProgress({ steps, otherwise }: Decision): Decision {
   if (otherwise !== undefined) return { steps: [], then: otherwise.exit, because: otherwise.because };

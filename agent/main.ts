@@ -3,7 +3,7 @@ import { monotonicMs } from '../lib/host/clock.ts';
 import { readFileOwner } from '../lib/host/files/disk.ts';
 import { findUser, type User } from '../lib/host/identity.ts';
 import { cleanLines } from '../lib/host/foreign-text.ts';
-import { spawnExec } from '../lib/host/processes/spawn.ts';
+import { createSpawnExec } from '../lib/host/processes/spawn.ts';
 import { actionNames, isActionName } from '../meta/actions.ts';
 import { exitCodes } from '../meta/exit-codes.ts';
 import { parameters as declared } from '../meta/parameters.ts';
@@ -58,7 +58,7 @@ async function handleAction(argument: string, started: number): Promise<ActionRe
     return printOutput(formatMetadata(environment['OCF_RESKEY_pgdata'] ?? declared.pgdata.default));
   if (argument === 'methods') return printOutput(actionNames.map((name) => `${name}\n`).join(''));
   return argument === 'status'
-    ? performAction('monitor', { environment, started, livesOnly: true })
+    ? performAction('monitor', { environment, started, isStatusAction: true })
     : performAction(argument, { environment, started });
 }
 
@@ -70,13 +70,13 @@ function printOutput(text: string): ActionResult {
 const getCallerUid = (): number => process.getuid?.() ?? -1;
 const rootUser: User = { name: 'root', uid: 0, gid: 0, home: '/root' };
 
-/** Returns the owner of the data directory, for a pgdba that does not exist. Even then a stop must end the server. */
+/** Returns the owner of the data directory, which replaces pgdba if that user does not exist. Even then a stop must end the server. */
 function findDataOwner({ pgdata, pgdba: name }: AgentCall['parameters']): User {
   const owner = readFileOwner(pgdata);
   return owner === undefined || owner.uid === 0 ? rootUser : { name, home: '/', ...owner };
 }
 
-/** Time limit of the background job: 14 days, longer than any base backup, and below the limit of setTimeout (24.8 days). */
+/** The time limit of the background job. 14 days is longer than any base backup, and below the limit of setTimeout (24.8 days). */
 const maxRejoinMs = 14 * 86_400_000;
 
 /** Runs the action `start` in a systemd unit, without a time limit for its steps, so that a rejoin can take hours. docs/decisions/0010. */
@@ -92,24 +92,24 @@ async function runBackgroundRejoin(resource: string, started: number): Promise<A
   return end;
 }
 
-type ActionRequest = {
+type ActionOptions = {
   readonly environment: Environment;
-  /** The start of the agent, in ms of the monotonic clock. */
+  /** The time when the agent started, in ms of the monotonic clock. */
   readonly started: number;
   /** True for the action `status`, which only checks whether the server runs. */
-  readonly livesOnly?: boolean;
+  readonly isStatusAction?: boolean;
   readonly job?: true;
 };
 
 async function performAction(
   action: string,
-  { environment, started, livesOnly, job }: ActionRequest,
+  { environment, started, isStatusAction, job }: ActionOptions,
 ): Promise<ActionResult> {
-  const exec = spawnExec(() => buildPacemakerEnvironment(environment));
+  const exec = createSpawnExec(() => buildPacemakerEnvironment(environment));
   const { call, problems } = await readActionCall(action, environment, exec);
   const user = await findUser(call.parameters.pgdba, exec);
   const prefetched = findPrefetchedCib(environment);
-  const of = {
+  const baseContext = {
     call,
     user: user ?? findDataOwner(call.parameters),
     exec,
@@ -117,31 +117,34 @@ async function performAction(
     prefetched,
     ...calculateDeadlines(call, started, job),
   };
-  const world =
-    isRecurringMonitor(action, of, livesOnly) && problems.length === 0
-      ? startFirstLook(createNodeInterface({ ...of, action: 'monitor' }, writeLogLine))
+  const nodeInterface =
+    isRecurringMonitor(action, baseContext, isStatusAction) && problems.length === 0
+      ? startFirstLook(createNodeInterface({ ...baseContext, action: 'monitor' }, writeLogLine))
       : undefined;
-  if (world === undefined) prefetched?.discard();
+  if (nodeInterface === undefined) prefetched?.discard();
   else await yieldToEventLoop();
-  const wrong = findCallProblem(action, problems, { call, user });
-  if (wrong === undefined) return performValidAction(action, of, { livesOnly, world });
-  await world?.look().catch(() => undefined); // so that no child process outlives the agent
-  return { exit: wrong.exit, because: wrong.reason };
+  const problem = findCallProblem(action, problems, { call, user });
+  if (problem === undefined) return performValidAction(action, baseContext, { isStatusAction, nodeInterface });
+  await nodeInterface?.look().catch(() => undefined); // so that no child process outlives the agent
+  return { exit: problem.exit, because: problem.reason };
 }
 
-type FirstLook = { readonly livesOnly: boolean | undefined; readonly world: NodeInterface | undefined };
+type ValidActionOptions = {
+  readonly isStatusAction: boolean | undefined;
+  readonly nodeInterface: NodeInterface | undefined;
+};
 
 async function performValidAction(
   action: string,
-  of: Omit<ActionContext, 'action'>,
-  { livesOnly, world }: FirstLook,
+  baseContext: Omit<ActionContext, 'action'>,
+  { isStatusAction, nodeInterface }: ValidActionOptions,
 ): Promise<ActionResult> {
   if (action === 'validate-all') return { exit: 'success' };
   if (!isAction(action)) return { exit: 'unimplemented', because: { code: 'UNKNOWN_ACTION', action } };
-  const context = { ...of, action };
-  if (livesOnly === true) return { exit: isServerAlive(context) ? 'success' : 'notRunning' };
+  const context = { ...baseContext, action };
+  if (isStatusAction === true) return { exit: isServerAlive(context) ? 'success' : 'notRunning' };
   if (action === 'start') await adoptEarlierRewind(context);
-  const end = await runAction(action, context.call, world ?? createNodeInterface(context, writeLogLine));
+  const end = await runAction(action, context.call, nodeInterface ?? createNodeInterface(context, writeLogLine));
   if (context.job === true) await writeRejoinProgress(context, undefined);
   return end;
 }
@@ -150,8 +153,8 @@ async function performValidAction(
  * Returns true for a recurring monitor. The first look of such a monitor starts while its parameters are validated, because a look changes
  * nothing. docs/decisions/0011.
  */
-function isRecurringMonitor(action: string, { call }: Pick<ActionContext, 'call'>, livesOnly = false): boolean {
-  return action === 'monitor' && !livesOnly && !call.probe && selectQueries(action, call).cluster;
+function isRecurringMonitor(action: string, { call }: Pick<ActionContext, 'call'>, isStatusAction = false): boolean {
+  return action === 'monitor' && !isStatusAction && !call.probe && selectQueries(action, call).cluster;
 }
 
 /** Returns after one turn of the event loop. Node.js then has sent the first packet, and the server works while the agent validates. */
@@ -163,14 +166,14 @@ function calculateDeadlines(
   call: AgentCall,
   started: number,
   job: true | undefined,
-): Pick<ActionContext, 'deadline' | 'job' | 'patience'> {
+): Pick<ActionContext, 'deadline' | 'job' | 'maxWaitMs'> {
   const deadline = calculateDeadline(call, started);
-  return job === true ? { job, patience: deadline - started, deadline: started + maxRejoinMs } : { deadline };
+  return job === true ? { job, maxWaitMs: deadline - started, deadline: started + maxRejoinMs } : { deadline };
 }
 
 /**
- * Returns the first problem of the parameters and the node. A stop ignores wrong parameters: if a typing error made a stop fail, the node
- * would be fenced.
+ * Returns the first problem of the parameters or of this node. A stop ignores wrong parameters: if a typing error made a stop fail, the
+ * node would be fenced.
  */
 function findCallProblem(
   action: string,

@@ -2,7 +2,7 @@
 import { monotonicMs } from '../lib/host/clock.ts';
 import type { Decision } from './decision.ts';
 import { executeStep } from './act/act.ts';
-import { takeSnapshot, type LookCache } from './look/look.ts';
+import { takeSnapshot, type ActionCache } from './look/look.ts';
 import type { ActionContext } from './context.ts';
 import { formatReason } from './reasons.ts';
 import type { NodeInterface } from './loop.ts';
@@ -13,18 +13,18 @@ import { describeStep, type Step } from './steps.ts';
 export type WriteLogLine = (severity: 'info' | 'warning', text: string) => void;
 
 export function createNodeInterface(context: ActionContext, log: WriteLogLine): NodeInterface {
-  const memory: LookCache = {
+  const cache: ActionCache = {
     cluster: undefined,
     clusterFailure: undefined,
     isClusterRead: false,
     lastStepMs: monotonicMs(),
   };
   return {
-    look: () => takeSnapshot(context, memory),
+    look: () => takeSnapshot(context, cache),
     act: async (step) => {
       if (step.do !== 'wait') log('info', `step: ${describeStep(step)}`);
-      const outcome = await executeStep(step, context, memory);
-      if (step.do !== 'wait') memory.lastStepMs = monotonicMs();
+      const outcome = await executeStep(step, context, cache);
+      if (step.do !== 'wait') cache.lastStepMs = monotonicMs();
       if (outcome.remark !== undefined) log('warning', formatReason(outcome.remark));
       return outcome.failed;
     },
@@ -39,15 +39,15 @@ export function createNodeInterface(context: ActionContext, log: WriteLogLine): 
 }
 
 /** Starts the first look at once, while the caller still validates the parameters. */
-export function startFirstLook(world: NodeInterface): NodeInterface {
-  let first: Promise<Snapshot> | undefined = world.look();
+export function startFirstLook(nodeInterface: NodeInterface): NodeInterface {
+  let first: Promise<Snapshot> | undefined = nodeInterface.look();
   first.catch(() => undefined); // the caller of look() gets the error
   const look = (): Promise<Snapshot> => {
-    const now = first ?? world.look();
+    const now = first ?? nodeInterface.look();
     first = undefined;
     return now;
   };
-  return { ...world, look };
+  return { ...nodeInterface, look };
 }
 
 function isChangingStep(step: Step): boolean {

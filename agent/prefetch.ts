@@ -7,7 +7,10 @@ import { prefetchVariableName } from '../meta/launcher.ts';
 import type { Environment } from './invocation.ts';
 
 export type PrefetchedCib = {
-  /** Returns the output of cibadmin; undefined if it is incomplete or takes longer than `timeoutMs`. The caller must then query the CIB. */
+  /**
+   * Returns the output of cibadmin; undefined if the output is incomplete or cibadmin takes longer than `timeoutMs`. The caller must then
+   * query the CIB.
+   */
   readonly read: (timeoutMs: number) => Promise<Result | undefined>;
   /** Ends the cibadmin process. */
   readonly discard: () => void;
@@ -44,7 +47,7 @@ function readCibFromPipe(fd: number, { timeoutMs, drop }: CibReadLimit): Promise
     pipe.on('error', () => undefined); // 'close' follows
     pipe.on('close', () => {
       clearTimeout(timer);
-      // The exit code is unknown here. The end of the document proves that it is complete.
+      // The exit code of cibadmin is unknown here. The closing tag proves that the output is complete.
       resolve(stdout.trimEnd().endsWith('</cib>') ? { code: 0, stdout, stderr: '' } : undefined);
     });
   });

@@ -1,5 +1,5 @@
 // Every message of the agent. Tests and alerts match the message code; the text is for administrators. docs/messages.md lists the messages,
-// remedies.ts what to do.
+// and remedies.ts has the remedy for each.
 
 export const reasons = {
   // Messages about parameters and about this node
@@ -184,15 +184,18 @@ export function formatReason(reason: Reason): string {
 /** The longest exit reason that Pacemaker stores, in bytes (lib/services, EXIT_REASON_MAX_LEN with its NUL byte). */
 export const maxExitReasonBytes = 127;
 
-/** The end of a truncated exit reason: the command prints the complete text. */
+/** The suffix of a truncated exit reason. The suffix names the command that prints the complete text. */
 const truncationMark = '… cfha explain';
 
-/** Returns the exit reason for Pacemaker, in at most `maxExitReasonBytes` bytes. A longer text ends with the command that prints all of it. */
+/**
+ * Returns the exit reason for Pacemaker, in at most `maxExitReasonBytes` bytes. A longer text is truncated, and ends with the command that
+ * prints the complete text.
+ */
 export function formatExitReason(reason: Reason): string {
   const text = formatReason(reason);
   if (Buffer.byteLength(text) <= maxExitReasonBytes) return text;
   const room = maxExitReasonBytes - Buffer.byteLength(truncationMark);
-  // The cut must not split a character. In UTF-8, its continuation bytes start with the bits 10.
+  // The cut must not split a character. In UTF-8, continuation bytes start with the bits 10.
   const bytes = Buffer.from(text);
   let end = room;
   while (((bytes[end] ?? 0) & 0xc0) === 0x80) end--;

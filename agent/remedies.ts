@@ -1,5 +1,5 @@
-// What an administrator does about each message of the agent. `cfha explain CODE` and docs/messages.md print this text. Links start in
-// docs/.
+// What an administrator does about each message of the agent. `cfha explain CODE` and docs/messages.md print this text. Links are relative
+// to docs/.
 import { defectReportAdvice } from '../meta/defect-report.ts';
 import type { reasons } from './reasons.ts';
 
@@ -18,7 +18,7 @@ const waitForElection = 'Nothing: an election takes three monitors of the standb
 const waitForRejoin = 'Nothing: `cfha status` shows the progress, `journalctl -u cfpgsql-rejoin-postgresql` the work.';
 const repeatStep = 'Do the step in the message by hand, to see why it fails.';
 
-/** Markdown: code in backquotes, and links to the pages in docs/. */
+/** The remedy for each message code, in Markdown. */
 export const remedies: Readonly<Record<keyof typeof reasons, string>> = {
   PARAMETERS_WRONG: correctParameter,
   USAGE: correctParameter,

@@ -1,4 +1,4 @@
-// Defines what the agent finds out about its node before it decides, and the state of the server that follows from it.
+// Defines the snapshot: the facts that the agent reads before it decides. Also derives the state of the server from a snapshot.
 import type { Lsn } from '../lib/postgres/wal/lsn.ts';
 import type { PostmasterStatus } from '../lib/postgres/server/pidfile.ts';
 import type { ServerStatus } from '../lib/postgres/server/queries.ts';
@@ -17,7 +17,7 @@ export type ServerSession =
 
 export type RejoinJob =
   | { readonly state: 'runs' }
-  /** The job has failed or was killed. `atMs`: the time of the failure or, after a kill, of its start, in ms since 1970. */
+  /** The job has failed or was killed. `atMs`: the time when the job failed or, if it was killed, when it started, in ms since 1970. */
   | { readonly state: 'failed'; readonly because: Reason; readonly atMs: number };
 
 export type PreservedWal = {
@@ -25,7 +25,7 @@ export type PreservedWal = {
   readonly complete: boolean;
   /** True after a complete rewind. */
   readonly rewound: boolean;
-  /** The error of pg_rewind, if a repetition would fail too. */
+  /** The error of pg_rewind, if another attempt would fail too. */
   readonly noRewind: string | undefined;
 };
 
@@ -52,7 +52,7 @@ export type BackupSource =
     }
   | { readonly unknown: string };
 
-/** The settings with which the server would start now, of those that the agent relies on. Settings that no file sets are missing. */
+/** The values with which the server would start now, for the settings that the agent relies on. Settings that no file sets are missing. */
 export type ConfiguredSettings =
   | {
       readonly settings: Settings;
@@ -63,7 +63,10 @@ export type ConfiguredSettings =
     }
   | { readonly unreadable: string };
 
-/** The timeline history that a standby publishes, and a checksum of the WAL before its end; undefined if pg_wal lacks that WAL. */
+/**
+ * What a standby publishes: its timeline history, and a checksum of the WAL just before its end of WAL. The checksum is undefined if pg_wal
+ * lacks that WAL.
+ */
 export type PublishedHistory = { readonly lineage: TimelineHistory; readonly sum: string | undefined };
 
 /**
@@ -83,14 +86,14 @@ export type Snapshot = {
   readonly cleanShutdown?: boolean | undefined;
   /** Start of the shutdown checkpoint of a former primary. Undefined: not queried, or none. */
   readonly shutdownAt?: Lsn | undefined;
-  /** How long recovery has waited for the current restore_command. Undefined: not queried, or it does not wait. */
+  /** How long recovery has waited for the current restore_command. Undefined: not queried, or recovery does not wait. */
   readonly restoringMs?: number | undefined;
   readonly lock: boolean;
   /** True if the data directory is a base backup that was never started. Undefined: not queried. */
   readonly freshBackup?: boolean;
   /** True if a monitor wrote the lock because it found a rogue primary. */
   readonly rogueLock?: boolean;
-  /** The name of the preserved WAL of an unfinished rewind. */
+  /** Set during an unfinished rewind: the name of the folder with the preserved WAL. */
   readonly rewinding?: string | undefined;
   /** The comparison of this node's data with the primary's. Undefined: not compared. */
   readonly evidence?: DivergenceEvidence | undefined;
@@ -108,21 +111,21 @@ export type Snapshot = {
   readonly failedCopy?: FailedBackup | undefined;
   /** The background job of a rejoin; undefined: none. */
   readonly job?: RejoinJob | undefined;
-  /** True if a background job can run, because systemd does. */
+  /** True if a background job can run, because systemd runs on this node. */
   readonly background?: boolean;
   /** The file system of pg_wal. Undefined: not queried. */
   readonly walDisk?: { readonly freeBytes: number; readonly bytes: number } | undefined;
-  /** The texts of xlog_note.0, .1, … up to the first number that is missing. */
+  /** The rounds of an election: the texts of the files xlog_note.0, .1, … up to the first number that is missing. */
   readonly notes: readonly string[];
   /** The newest timeline in pg_wal. Undefined: not read, or none. */
   readonly walTimeline?: number | undefined;
-  /** The timeline history of this standby, compared with all others. Undefined: not queried. */
+  /** The timeline history of this standby, compared with those of all other nodes. Undefined: not queried. */
   readonly comparison?: HistoryComparison | undefined;
-  /** The names in rep_mode.conf; undefined: there is no such file, or it is not the agent's. */
+  /** The standby names in rep_mode.conf; undefined if the file is missing or does not have the agent's format. */
   readonly syncNames: readonly string[] | undefined;
   /** The slots in logical_wait.conf; undefined if there is no such file. */
   readonly logicalWait?: readonly string[] | undefined;
-  /** Undefined: not queried, or unreadable (then with `clusterFailure`). */
+  /** The state of the cluster from the CIB. Undefined: not queried, or unreadable; `clusterFailure` then has the error. */
   readonly cluster: Cluster | undefined;
   readonly clusterFailure?: string | undefined;
   /** The attribute `data-status` of each node in the CIB copy of each other member. A member that does not answer is missing. */

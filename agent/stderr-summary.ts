@@ -4,12 +4,12 @@ import { formatExitReason, formatReason } from './reasons.ts';
 import type { ActionResult } from './loop.ts';
 
 /**
- * Returns the result of an action as text for stderr. A failure has the complete text for the log, and a shorter one for Pacemaker's exit
- * reason.
+ * Returns the result of an action as text for stderr. For a failure, the result has the complete text for the log, and a shorter text as
+ * Pacemaker's exit reason.
  */
 export function formatActionResult({ exit, because }: Required<ActionResult>): string {
-  const well = exit === 'success' || exit === 'promoted' || exit === 'notRunning';
-  if (well && because.code !== 'MONITOR_BLIND') return formatStderrLine('INFO: ', formatReason(because));
+  const isHealthy = exit === 'success' || exit === 'promoted' || exit === 'notRunning';
+  if (isHealthy && because.code !== 'MONITOR_BLIND') return formatStderrLine('INFO: ', formatReason(because));
   const [whole, short] = [formatReason(because), formatExitReason(because)];
   return `${whole === short ? '' : formatStderrLine('ERROR: ', whole)}${formatStderrLine('ocf-exit-reason:', short)}`;
 }

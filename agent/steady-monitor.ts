@@ -1,4 +1,4 @@
-// Decides a recurring monitor that needs no step, for the watcher. The look and the rules are the agent's. docs/decisions/0030.
+// Lets the watcher answer a recurring monitor that needs no step. The watcher uses the agent's own look and rules. docs/decisions/0030.
 import { monotonicMs } from '../lib/host/clock.ts';
 import { findUser, getOwnIdentity } from '../lib/host/identity.ts';
 import type { Exec } from '../lib/host/processes/exec.ts';
@@ -15,8 +15,8 @@ import { validateAction } from './rules/validate.ts';
 export type SteadyExit = 'success' | 'promoted';
 
 /**
- * Returns the result of a recurring monitor if the agent would change nothing and log nothing; undefined if the agent must run. The function
- * changes nothing. `environment` is that of Pacemaker's call.
+ * Returns the result of a recurring monitor if the agent would change nothing and log nothing; undefined if the agent must run. The
+ * function changes nothing. `environment`: the variables that Pacemaker has passed to the monitor.
  */
 export async function findSteadyExit(environment: Environment, exec: Exec): Promise<SteadyExit | undefined> {
   const started = monotonicMs();
@@ -34,12 +34,15 @@ export async function findSteadyExit(environment: Environment, exec: Exec): Prom
   return decision && selectSteadyExit(decision);
 }
 
-/** Returns true if the agent may repeat the look without an effect. An administrator's monitor_sql may write. */
+/** Returns true if the look has no side effect, so that the agent can repeat it. An administrator's own monitor_sql might write. */
 function isRepeatable(call: AgentCall): boolean {
   return !call.probe && isReplicated(call) && call.parameters.monitor_sql === declared.monitor_sql.default;
 }
 
-/** Returns undefined if the look needs another program than cibadmin, which might fail only in the watcher's sandbox. */
+/**
+ * Returns the decision after one look; undefined if the look needs a program other than cibadmin. Such a program might fail only because of
+ * the watcher's sandbox.
+ */
 async function decideByOneLook(context: ActionContext): Promise<Decision | undefined> {
   const refused: string[] = [];
   const exec: Exec = (command) => {
@@ -51,7 +54,7 @@ async function decideByOneLook(context: ActionContext): Promise<Decision | undef
   return refused.length === 0 ? decide('monitor', snapshot, context.call) : undefined;
 }
 
-/** Returns the exit of a decision that has neither a step nor a reason, and reports a running server; otherwise undefined. */
+/** Returns the exit code if the decision has no step and no reason, and reports a running server. Otherwise returns undefined. */
 export function selectSteadyExit({ steps, then, because }: Decision): SteadyExit | undefined {
   const isSilent = steps.length === 0 && because === undefined;
   return isSilent && (then === 'success' || then === 'promoted') ? then : undefined;

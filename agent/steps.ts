@@ -1,4 +1,4 @@
-// The changes that the agent can make, as data. A step contains every decision and can be repeated without harm.
+// The changes that the agent can make, as data. A step leaves nothing to decide, and can be repeated without harm.
 import type { AttributeKey } from '../meta/attributes.ts';
 
 /** Files that the agent writes or removes. standby.signal and postmaster.pid are in the data directory, the others in tmpdir. */
@@ -12,7 +12,7 @@ export type AgentFileName =
   | 'standby.signal'
   | 'postmaster.pid';
 
-/** A setting for the server's command line. `instead`: the place of the value that it overrides, as text. */
+/** A setting for the server's command line. `instead`: the place of the overridden value, such as a file and line. */
 export type SettingOverride = { readonly name: string; readonly value: string; readonly instead: string };
 
 export type Step =
@@ -34,7 +34,7 @@ export type Step =
   | { readonly do: 'make directories' }
   | {
       readonly do: 'start server';
-      /** True if the step ends before the server is ready. The next monitor waits for that. */
+      /** True if the step ends before the server is ready. The next monitor waits until the server is ready. */
       readonly unattended?: true;
       /** True if the server starts with an empty restore_command, whatever the configuration has. */
       readonly withoutArchive?: true;
@@ -45,12 +45,12 @@ export type Step =
       /** True if the standby follows no primary and no WAL archive, because its data must be compared first. */
       readonly isolated?: true;
     }
-  /** Fails with the reason why the server ended soon after its start, from its log. */
+  /** Fails the action, and reports from the server's log why the server exited soon after its start. */
   | { readonly do: 'report ended server' }
   | { readonly do: 'promote server' }
   /**
-   * Runs a fast shutdown, after `fastSeconds` an immediate one, and sends SIGKILL before the deadline. The step ends when no postmaster
-   * runs.
+   * Starts a fast shutdown, changes to an immediate shutdown after `fastSeconds`, and sends SIGKILL before the deadline. The step ends when
+   * no postmaster runs.
    */
   | { readonly do: 'stop server'; readonly fastSeconds: number }
   | { readonly do: 'reload server' }
@@ -70,27 +70,30 @@ export type Step =
   | {
       readonly do: 'preserve diverged WAL';
       readonly folder: string;
-      /** What follows this step. A rewind needs more WAL than the diverged part. */
+      /** The method of the rejoin that follows this step. A rewind needs more WAL than the diverged part. */
       readonly before: 'rewind' | 'clone';
       readonly timeline: number;
       readonly fork: string;
       readonly end: string;
     }
   | { readonly do: 'rewind'; readonly folder: string }
-  /** Takes a base backup beside the data directory, and renames it when it is complete and on the disk. `bytes`: its approximate size. */
+  /**
+   * Takes a base backup into a sibling of the data directory. Renames that directory when the backup is complete and flushed. `bytes`: the
+   * approximate size of the backup.
+   */
   | {
       readonly do: 'take base backup';
       readonly bytes: number;
-      /** The primary's node, and whether an administrator has requested the backup. Both are recorded if it fails. */
+      /** The primary's node, and whether an administrator has requested the backup. Both are recorded if the backup fails. */
       readonly from?: string;
       readonly byConsent?: true;
     }
   /** Records that an administrator's consent to a base backup has been used. */
   | { readonly do: 'end consent' }
-  /** Makes the complete base backup the data directory. The old data remain beside the new directory. */
+  /** Makes the complete base backup the data directory. The old data remain in a sibling directory. */
   | { readonly do: 'put base backup in place' }
   | { readonly do: 'remove old data' }
-  /** Runs this start again in a systemd unit, which has no time limit. */
+  /** Runs the action `start` again in a systemd unit, where Pacemaker's time-out does not apply. */
   | { readonly do: 'start rejoin' }
   | { readonly do: 'end rejoin' }
   /** Bans the resource from this node until an administrator removes the ban. */

@@ -1,4 +1,5 @@
-// cfha backup take, list, check, prove and run. Each returns its exit code, and throws if it cannot do its work.
+// Implements `cfha backup take`, `list`, `check`, `prove` and `run`. Each command returns its exit code, and throws if it cannot do its
+// work.
 import { timeOfDayMs } from '../lib/host/clock.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { formatSize } from '../lib/host/size-text.ts';
@@ -6,16 +7,18 @@ import { describeError, type Job } from '../lib/jobs/job.ts';
 import { queryServerStatus } from '../lib/jobs/server.ts';
 import { isStreaming, primaryOf } from '../lib/pacemaker/cib/region-view.ts';
 import { formatLsn } from '../lib/postgres/wal/lsn.ts';
-import { findNewestJobResult, maxJobAges, type JobName } from '../meta/job-results.ts';
+import { findNewestJobResult, maxJobAgeSeconds, type JobName } from '../meta/job-results.ts';
 import type { Backup } from '../wal/archive-contents/backups.ts';
 import { writeMarker } from './markers.ts';
 import { planProof, proveRestore } from './proof.ts';
-import { dayMs, selectParent } from './rules/retention.ts';
+import { dayMs, selectParentBackup } from './rules/retention.ts';
 import { findDueWork } from './rules/schedule.ts';
-import { formatTime, isOnLineage, type Lineage } from './rules/target.ts';
-import { getBackupSettings, openStore } from './store.ts';
+import { formatTime, isInTimelineHistory, type Lineage } from './rules/target.ts';
+import { getBackupSettings, openBackupStore } from './store.ts';
 
-/** Publishes an error of `work` as the result of a job, and throws the error. An interruption is no result. */
+/**
+ * Runs `work`. If `work` throws, stores the error in the cluster as the job's result, and throws it again. An interruption is not stored.
+ */
 async function publishFailure<T>(job: Job, name: JobName, work: () => Promise<T>): Promise<T> {
   try {
     return await work();
@@ -29,16 +32,16 @@ export async function takeBackup(job: Job, isFull = false): Promise<0> {
   const { full_days: fullDays } = getBackupSettings(job);
   await expectCurrentData(job);
   await publishFailure(job, 'backup', async () => {
-    const { tool, backups, lineage } = await openStore(job);
+    const { tool, backups, lineage } = await openBackupStore(job);
     job.progress('taking a base backup');
-    // The last full backup has ended later in the day than this one begins.
+    // Half a day is subtracted, because the last full backup ended at a later time of day than this backup starts.
     await tool.take(
-      isFull ? undefined : selectParent(backups, lineage, timeOfDayMs() - (fullDays - 0.5) * dayMs),
+      isFull ? undefined : selectParentBackup(backups, lineage, timeOfDayMs() - (fullDays - 0.5) * dayMs),
       lineage,
     );
     const taken = (await tool.list()).findLast(({ id }) => !backups.some((one) => one.id === id));
     if (taken === undefined) throw new OperationalError('the tool lists no new complete backup. Read its log');
-    job.print(formatBackup(taken, lineage), describeBackup(taken, lineage));
+    job.print(formatBackup(taken, lineage), buildBackupJson(taken, lineage));
   });
   job.publish('backup', undefined);
   await writeMarker(job).catch((error: unknown) =>
@@ -47,7 +50,10 @@ export async function takeBackup(job: Job, isFull = false): Promise<0> {
   return 0;
 }
 
-/** The backup of a disconnected standby or of a rogue primary would count as new, and make good backups expire. */
+/**
+ * Throws unless this node runs the primary or a streaming standby. A backup of a disconnected standby or of a rogue primary has old data,
+ * but would count as new and make good backups expire.
+ */
 async function expectCurrentData({ settings, cluster }: Job): Promise<void> {
   const server = await queryServerStatus(settings.data);
   const isPromoted = cluster === undefined || primaryOf(cluster.view) === cluster.node;
@@ -57,7 +63,7 @@ async function expectCurrentData({ settings, cluster }: Job): Promise<void> {
     );
 }
 
-function describeBackup(backup: Backup, lineage: Lineage) {
+function buildBackupJson(backup: Backup, lineage: Lineage) {
   const { id, parent = null, endedMs, timeline, end, bytes } = backup;
   return {
     id,
@@ -66,35 +72,35 @@ function describeBackup(backup: Backup, lineage: Lineage) {
     timeline,
     end_lsn: formatLsn(end),
     bytes,
-    abandoned: !isOnLineage(backup, lineage),
+    abandoned: !isInTimelineHistory(backup, lineage),
   };
 }
 
-/** The time is rounded up, so that it is a valid target. */
-const formatEnd = ({ endedMs }: Backup): string => formatTime(Math.ceil(endedMs / 1000) * 1000);
+/** Returns the end time of a backup, rounded up to a second, so that a restore to the printed time can use this backup. */
+const formatEndTime = ({ endedMs }: Backup): string => formatTime(Math.ceil(endedMs / 1000) * 1000);
 
 function formatBackup(backup: Backup, lineage: Lineage): string {
   const { id, parent, timeline, bytes } = backup;
   const columns = [
     id,
     parent === undefined ? 'full       ' : 'incremental',
-    `ended ${formatEnd(backup)}`,
+    `ended ${formatEndTime(backup)}`,
     formatSize(bytes),
     `timeline ${timeline}`,
   ];
-  return `${columns.join('  ')}${isOnLineage(backup, lineage) ? '' : ' (abandoned)'}`;
+  return `${columns.join('  ')}${isInTimelineHistory(backup, lineage) ? '' : ' (abandoned)'}`;
 }
 
 export async function listBackups(job: Job): Promise<0> {
-  const { backups, lineage } = await openStore(job);
-  const first = backups.find((backup) => isOnLineage(backup, lineage));
+  const { backups, lineage } = await openBackupStore(job);
+  const first = backups.find((backup) => isInTimelineHistory(backup, lineage));
   const summary =
     first === undefined
       ? 'No backup leads to the present timeline. Take one: cfha backup take'
-      : `A restore on timeline ${lineage.timeline} can reach times from ${formatEnd(first)} on. To test the files: cfha backup check`;
+      : `A restore on timeline ${lineage.timeline} can reach times from ${formatEndTime(first)} on. To test the files: cfha backup check`;
   job.print([...backups.map((backup) => formatBackup(backup, lineage)), summary].join('\n'), {
     timeline: lineage.timeline,
-    backups: backups.map((backup) => describeBackup(backup, lineage)),
+    backups: backups.map((backup) => buildBackupJson(backup, lineage)),
   });
   return 0;
 }
@@ -102,19 +108,19 @@ export async function listBackups(job: Job): Promise<0> {
 type Finding = { readonly code: string; readonly says: string };
 const formatFinding = ({ code, says }: Finding): string => `[${code}] ${says}`;
 
-/** Returns 3 if a backup or its WAL is damaged, or if the newest backup is old. */
+/** Returns exit code 3 if a backup or its WAL is damaged, or if the newest backup is too old. */
 export async function checkBackups(job: Job): Promise<0 | 3> {
   getBackupSettings(job);
   const { usable, damage } = await publishFailure(job, 'check', async () => {
-    const { tool, backups, lineage } = await openStore(job);
-    const usable = backups.filter((backup) => isOnLineage(backup, lineage));
+    const { tool, backups, lineage } = await openBackupStore(job);
+    const usable = backups.filter((backup) => isInTimelineHistory(backup, lineage));
     job.progress('reading the backups and their WAL');
     return {
       usable,
       damage: [...(await tool.checkBackups()), ...((usable[0] && (await tool.checkWal(usable[0], lineage))) ?? [])],
     };
   });
-  const findings = [...damage, ...findOldBackup(usable.at(-1))];
+  const findings = [...damage, ...checkBackupAge(usable.at(-1))];
   job.publish('check', damage[0]?.says);
   job.print(
     findings.length === 0
@@ -125,14 +131,14 @@ export async function checkBackups(job: Job): Promise<0 | 3> {
   return findings.length === 0 ? 0 : 3;
 }
 
-function findOldBackup(newest: Backup | undefined): readonly Finding[] {
+function checkBackupAge(newest: Backup | undefined): readonly Finding[] {
   if (newest === undefined) return [{ code: 'BACKUP_OLD', says: 'no backup leads to the present timeline' }];
-  return timeOfDayMs() - newest.endedMs > maxJobAges.backup * 1000
-    ? [{ code: 'BACKUP_OLD', says: `the newest backup is of ${formatEnd(newest)}` }]
+  return timeOfDayMs() - newest.endedMs > maxJobAgeSeconds.backup * 1000
+    ? [{ code: 'BACKUP_OLD', says: `the newest backup is of ${formatEndTime(newest)}` }]
     : [];
 }
 
-/** `isScheduled`: the timer waits for the first backup and its marker without an error. */
+/** Runs a restore proof. `isScheduled`: true if the timer calls. In that case it is no error if no backup has a marker after it yet. */
 export async function proveBackup(job: Job, isScheduled = false): Promise<0> {
   getBackupSettings(job);
   await expectCurrentData(job);
@@ -145,7 +151,7 @@ export async function proveBackup(job: Job, isScheduled = false): Promise<0> {
   return 0;
 }
 
-/** Does what is due on this node. A failed step prevents no later one. */
+/** Runs the steps that are due on this node: marker, backup and restore proof. If a step fails, the later steps still run. */
 export async function runDueWork(job: Job): Promise<0> {
   if (job.cluster === undefined)
     throw new OperationalError('the cluster does not answer, so the role of this node is unknown. See cfha status');

@@ -1,4 +1,5 @@
-// Markers: rows that the primary writes each hour and sends to the archive. A restore that has the newest one has all commits before it.
+// Writes and reads markers: rows that the primary inserts each hour, and whose WAL it archives at once. If restored data contain the newest
+// marker, they also contain all earlier commits.
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../lib/host/clock.ts';
@@ -9,12 +10,12 @@ import { formatCreateTableSql, queryServer, queryServerStatus, readJobTable } fr
 import { readOptionalLsn, readText, requireRow } from '../lib/postgres/client/row.ts';
 import type { Lsn } from '../lib/postgres/wal/lsn.ts';
 
-/** `archived`: an LSN after the commit of the row, which the archive has. */
+/** `archived`: an LSN after the commit of the marker's row. The archive has the WAL up to this LSN. */
 export type Marker = { readonly token: string; readonly at: string; readonly archived: Lsn };
 
 const archiveSeconds = 300;
 
-/** Writes a marker and waits until the archive has it. Does nothing unless this node has the primary. */
+/** Writes a marker and waits until its WAL is archived. Does nothing unless this node runs the primary. */
 export async function writeMarker({ settings: { data }, signal }: Job): Promise<void> {
   if ((await queryServerStatus(data))?.inRecovery !== false) return;
   const token = randomUUID();
@@ -24,7 +25,7 @@ export async function writeMarker({ settings: { data }, signal }: Job): Promise<
  delete from cfha_jobs.markers where at < now() - interval '30 days'`,
   );
   await queryServer(data, 'insert into cfha_jobs.markers values ($1, now())', [token]);
-  // A recovery reaches an LSN only if a record follows. This update is one.
+  // A recovery reaches its target LSN only if a WAL record follows that LSN. This update writes such a record.
   const [written] = await queryServer(
     data,
     'update cfha_jobs.markers set at = at from (select pg_current_wal_lsn() as lsn offset 0) now where token = $1 returning lsn',
@@ -47,7 +48,7 @@ export async function writeMarker({ settings: { data }, signal }: Job): Promise<
   ]);
 }
 
-/** Returns the newest marker that the archive has, from the server of this node. */
+/** Queries the PostgreSQL server of this node, and returns the newest marker whose WAL is archived. */
 export async function findNewestMarker(data: string): Promise<Marker | undefined> {
   const markers = (await readJobTable(data, 'markers')).flatMap((row) => {
     const archived = readOptionalLsn(row, 'archived');

@@ -9,17 +9,20 @@ import { listConnectionOptions } from '../lib/jobs/server.ts';
 import type { Backup } from '../wal/archive-contents/backups.ts';
 import { findNewestMarker, type Marker } from './markers.ts';
 import { withRestoredServer } from './recovery.ts';
-import { locateScratch } from './restore.ts';
+import { buildScratchPath } from './restore.ts';
 import { selectBackup } from './rules/target.ts';
-import { openStore, type BackupStore } from './store.ts';
+import { openBackupStore, type BackupStore } from './store.ts';
 import { withWorkDirectory } from './work-directory.ts';
 
 export type ProofPlan = { readonly store: BackupStore; readonly backup: Backup; readonly marker: Marker };
 
-/** A restore to an older marker proves nothing about the present archive. The primary writes none during its own backup. */
+/**
+ * A restore to an older marker proves nothing about the present archive. The limit allows several hours, because the primary writes no
+ * marker while it takes a backup.
+ */
 const maxMarkerAgeMs = 12 * 3_600_000;
 
-/** Returns undefined while no marker follows a backup. */
+/** Returns the backup and the marker for a restore proof; undefined if no marker has been archived after a backup yet. */
 export async function planProof(job: Job): Promise<ProofPlan | undefined> {
   const marker = await findNewestMarker(job.settings.data);
   if (marker === undefined) return undefined;
@@ -27,7 +30,7 @@ export async function planProof(job: Job): Promise<ProofPlan | undefined> {
     throw new OperationalError(
       `the primary has archived no marker since ${marker.at}. Read journalctl -u cfha-backup there`,
     );
-  const store = await openStore(job);
+  const store = await openBackupStore(job);
   const backup = selectBackup(store.backups, store.lineage, { kind: 'lsn', at: marker.archived });
   return backup && { store, backup, marker };
 }
@@ -36,7 +39,7 @@ export async function planProof(job: Job): Promise<ProofPlan | undefined> {
 export async function proveRestore(job: Job, { store, backup, marker }: ProofPlan): Promise<void> {
   await lowerPriority(job, getOwnPid());
   const beganMs = monotonicMs();
-  await withWorkDirectory(locateScratch(job, 'cfha-proof'), (work) => {
+  await withWorkDirectory(buildScratchPath(job, 'cfha-proof'), (work) => {
     const data = join(work, 'data');
     return withRestoredServer(
       job,

@@ -1,11 +1,12 @@
-// Restores a backup into a directory and replays WAL up to a target. The server of that directory is isolated: it has no network, archives
-// nothing, and runs neither subscriptions nor background jobs of extensions. Each of these would act in the name of the real database.
+// Restores a backup into a directory and replays WAL up to a target. The restored PostgreSQL server is isolated: it has no network,
+// archives nothing, and runs neither subscriptions nor background jobs of extensions. Otherwise other systems would take the restored
+// server for the production database.
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { deleteFile, listDirectory } from '../lib/host/files/disk.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { formatCommandLine } from '../lib/host/processes/shell.ts';
-import { runTied } from '../lib/host/processes/spawn.ts';
+import { runTiedToProcess } from '../lib/host/processes/spawn.ts';
 import type { Job } from '../lib/jobs/job.ts';
 import { locateProgram, maxProgramHours, tryProgram } from '../lib/jobs/programs.ts';
 import { isServerReady } from '../lib/jobs/server.ts';
@@ -16,7 +17,7 @@ import { buildHistoryName } from '../lib/postgres/wal/timeline-history.ts';
 import type { Backup } from '../wal/archive-contents/backups.ts';
 import { buildTargetSetting, type RestoreTarget } from './rules/target.ts';
 import { fetchHistory, type BackupStore } from './store.ts';
-import { expectRoom, withTemporaryDirectory, writePrivateFile } from './work-directory.ts';
+import { expectFreeSpace, withTemporaryDirectory, writePrivateFile } from './work-directory.ts';
 import { listSegmentRuns } from '../lib/postgres/wal/segment-runs.ts';
 import { hasMarker, type Marker } from './markers.ts';
 
@@ -45,7 +46,9 @@ const formatSettings = (settings: Settings): string =>
     .map(([name, value]) => `${name} = ${quoteConfigValue(String(value))}\n`)
     .join('');
 
-/** Calls `use` while the restored server accepts connections, then shuts the server down. Throws with the server's error if recovery fails. */
+/**
+ * Calls `use` while the restored server accepts connections, then shuts the server down. Throws the server's error if the recovery fails.
+ */
 export async function withRestoredServer<T>(job: Job, recovery: Recovery, use: () => Promise<T>): Promise<T> {
   await prepareData(job, recovery);
   await expectFirstSegments(job, recovery);
@@ -57,7 +60,8 @@ export async function withRestoredServer<T>(job: Job, recovery: Recovery, use: (
     );
     job.progress('replaying WAL');
     const stop = new AbortController();
-    // Without an archive_command the files of the new timeline wait. The region archives them if these data become its own.
+    // archive_mode is on without an archive_command, so the WAL files of the new timeline stay queued. If the restored data later replace
+    // the region's data, the region archives these files.
     const argv = [
       locateProgram(job, 'postgres'),
       '-D',
@@ -65,7 +69,7 @@ export async function withRestoredServer<T>(job: Job, recovery: Recovery, use: (
       `--config-file=${folder}/postgresql.conf`,
       '--archive-mode=on',
     ] as const;
-    const running = runTied({ argv, env: { HOME: job.home } }, stop.signal, maxProgramHours);
+    const running = runTiedToProcess({ argv, env: { HOME: job.home } }, stop.signal, maxProgramHours);
     try {
       while (!isServerReady(recovery.data)) {
         const ended = await Promise.race([running, sleep(100, undefined, { signal: job.signal })]);
@@ -85,12 +89,12 @@ export async function withRestoredServer<T>(job: Job, recovery: Recovery, use: (
 }
 
 async function prepareData(job: Job, { store: { tool, lineage }, backup, data }: Recovery): Promise<void> {
-  expectRoom(dirname(data), backup.bytes);
+  expectFreeSpace(dirname(data), backup.bytes);
   job.progress(`copying the backup ${backup.id}`);
   await tool.fetch(backup, data);
   if (listDirectory(join(data, 'pg_tblspc')).length > 0)
     throw new OperationalError(`the backup ${backup.id} has tablespaces. Restore it with the tool that has taken it`);
-  // A backup from a standby has this file, with which the recovery would never end.
+  // A backup from a standby contains standby.signal. With that file the recovery would never end.
   deleteFile(join(data, 'standby.signal'));
   writePrivateFile(join(data, 'recovery.signal'), '');
   writePrivateFile(
@@ -101,7 +105,10 @@ async function prepareData(job: Job, { store: { tool, lineage }, backup, data }:
   if (history !== undefined) writePrivateFile(join(data, 'pg_wal', buildHistoryName(lineage.timeline)), history);
 }
 
-/** Without the first segment of a timeline, PostgreSQL would continue on the abandoned one before it, and report no error. */
+/**
+ * Throws if the archive lacks the first segment of a timeline after the backup. PostgreSQL would then continue on the previous, abandoned
+ * timeline, and report no error.
+ */
 async function expectFirstSegments(job: Job, { store: { tool, lineage }, backup, data }: Recovery): Promise<void> {
   const { systemId, segmentBytes } = readControlData(
     await tryProgram(job, controlDataArgv(locateProgram(job, 'pg_ctl'), data)),
@@ -133,7 +140,8 @@ async function buildRecoverySettings(job: Job, { store, target, data }: Recovery
       log_line_prefix: '',
       log_timezone: 'UTC',
     },
-    // PostgreSQL takes an exit code up to 125 for the end of the archive. Only 1 has that meaning for the tools.
+    // PostgreSQL treats every exit code from 1 to 125 as the end of the archive. The backup tools report a missing file only with 1, so
+    // other failures become 255.
     restore_command: `${formatCommandLine(store.tool.fetchWalArgv('%f', '%p', data))} || exit $(($? == 1 ? 1 : 255))`,
     ...{
       ...buildTargetSetting(target),

@@ -1,4 +1,4 @@
-// cfha backup restore: into a new directory, or into a server that ends with the command.
+// Implements `cfha backup restore`: restores into a new directory, or into a temporary server that is removed when the command ends.
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { isMissing, renameFile } from '../lib/host/files/disk.ts';
@@ -11,18 +11,18 @@ import { controlDataArgv, wasShutDownCleanly } from '../lib/postgres/data/contro
 import { findNewestMarker, writeMarker } from './markers.ts';
 import { restoredPort, withRestoredServer, type Recovery } from './recovery.ts';
 import { selectBackup, type RestoreTarget } from './rules/target.ts';
-import { getBackupSettings, openStore, type BackupStore } from './store.ts';
+import { getBackupSettings, openBackupStore, type BackupStore } from './store.ts';
 import { withWorkDirectory } from './work-directory.ts';
 import type { Backup } from '../wal/archive-contents/backups.ts';
 
 export type RestoreRequest = {
   readonly target: RestoreTarget;
-  /** The ID of the backup to start from; by default the best one. */
+  /** The ID of the backup to start from; by default `selectBackup` chooses the backup for the target. */
   readonly from: string | undefined;
   readonly timeline: number | undefined;
 };
 
-/** The directory gets its name when the recovery has reached the target. */
+/** Restores into a work directory, and renames the data directory to `into` only after the recovery has reached the target. */
 export async function restoreIntoDirectory(job: Job, request: RestoreRequest, into: string): Promise<0> {
   if (!isMissing(into))
     throw new OperationalError(
@@ -31,7 +31,7 @@ export async function restoreIntoDirectory(job: Job, request: RestoreRequest, in
   const pgctl = locateProgram(job, 'pg_ctl');
   const reached = await withWorkDirectory(`${into}.cfha-unfinished`, async (work) => {
     const recovery = await planRecovery(job, request, work);
-    const end = await withRestoredServer(job, recovery, () => describeEnd(recovery));
+    const end = await withRestoredServer(job, recovery, () => queryRecoveryEnd(recovery));
     if (!wasShutDownCleanly(await tryProgram(job, controlDataArgv(pgctl, recovery.data))))
       throw new OperationalError('the restored server did not shut down cleanly. Run the same command again');
     renameFile(recovery.data, into);
@@ -46,10 +46,10 @@ export async function restoreIntoDirectory(job: Job, request: RestoreRequest, in
 
 /** Runs the restored server until Ctrl-C, then removes its data. */
 export async function restoreTemporarily(job: Job, request: RestoreRequest): Promise<0> {
-  await withWorkDirectory(locateScratch(job, 'cfha-temporary'), async (work) => {
+  await withWorkDirectory(buildScratchPath(job, 'cfha-temporary'), async (work) => {
     const recovery = await planRecovery(job, request, work);
     await withRestoredServer(job, recovery, async () => {
-      const [reached, options] = [await describeEnd(recovery), listConnectionOptions(recovery.data)];
+      const [reached, options] = [await queryRecoveryEnd(recovery), listConnectionOptions(recovery.data)];
       job.print(
         `A temporary server has ${reached.says}\nTo read it, as postgres: psql ${options.join(' ')}\nCtrl-C removes the server and its data.`,
         { ...reached, options },
@@ -60,10 +60,11 @@ export async function restoreTemporarily(job: Job, request: RestoreRequest): Pro
   return 0;
 }
 
-export const locateScratch = (job: Job, name: string): string => join(getBackupSettings(job).scratch ?? job.home, name);
+export const buildScratchPath = (job: Job, name: string): string =>
+  join(getBackupSettings(job).scratch ?? job.home, name);
 
 async function planRecovery(job: Job, { target, from, timeline }: RestoreRequest, work: string): Promise<Recovery> {
-  // The marker sends the last commits to the archive. A broken primary must not prevent the restore.
+  // Writing a marker makes the primary archive its last commits. A broken primary must not prevent the restore.
   await writeMarker(job).catch((error: unknown) =>
     job.progress(`the archive may lack the last commits: ${describeError(error)}`),
   );
@@ -71,7 +72,7 @@ async function planRecovery(job: Job, { target, from, timeline }: RestoreRequest
     target.kind === 'latest' && timeline === undefined
       ? await findNewestMarker(job.settings.data).catch(() => undefined)
       : undefined;
-  const store = await openStore(job, timeline);
+  const store = await openBackupStore(job, timeline);
   const backup = requireBackup(store, { target, from });
   const [damage] = target.kind === 'latest' ? await store.tool.checkWal(backup, store.lineage) : [];
   if (damage !== undefined)
@@ -95,7 +96,7 @@ function requireBackup({ backups, lineage }: BackupStore, { target, from }: Omit
   return backup;
 }
 
-async function describeEnd({ data, backup }: Recovery) {
+async function queryRecoveryEnd({ data, backup }: Recovery) {
   const sql = `select pg_last_wal_replay_lsn()::text as lsn, coalesce(pg_last_xact_replay_timestamp()::text, '') as at`;
   const row = requireRow((await queryServer(data, sql))[0]);
   const [lsn, at] = [readText(row, 'lsn'), readText(row, 'at')];

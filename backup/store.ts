@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { readText } from '../lib/host/files/disk.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import type { Job } from '../lib/jobs/job.ts';
-import { readLastLines, tryProgram } from '../lib/jobs/programs.ts';
+import { formatLastOutputLines, tryProgram } from '../lib/jobs/programs.ts';
 import { queryServerStatus } from '../lib/jobs/server.ts';
 import type { BackupSettings } from '../lib/jobs/settings.ts';
 import { buildHistoryName, parseHistoryFile } from '../lib/postgres/wal/timeline-history.ts';
@@ -25,8 +25,11 @@ export function getBackupSettings({ settings: { backup } }: Job): BackupSettings
   return backup;
 }
 
-/** `timeline`: by default that of the primary, if this node has it or streams from it; otherwise the newest in the archive. */
-export async function openStore(job: Job, timeline?: number): Promise<BackupStore> {
+/**
+ * Returns the backup tool, its backups and the history of `timeline`. The default is the primary's timeline, if this node runs the primary
+ * or a streaming standby. On other nodes the default is the newest timeline in the archive.
+ */
+export async function openBackupStore(job: Job, timeline?: number): Promise<BackupStore> {
   const tool = openTool(job);
   const backups = await tool.list();
   const wanted = timeline ?? (await findPrimaryTimeline(job)) ?? (await findNewestTimeline(job, { tool, backups }));
@@ -46,7 +49,7 @@ function openTool(job: Job): BackupTool {
 }
 
 async function findPrimaryTimeline({ settings }: Job): Promise<number | undefined> {
-  // A restore must work while the server is broken.
+  // Errors are ignored, because a restore must also work while the local PostgreSQL server is broken.
   const server = await queryServerStatus(settings.data).catch(() => undefined);
   return server?.inRecovery === false || server?.walReceiver === true ? server.timeline : undefined;
 }
@@ -57,13 +60,16 @@ async function findNewestTimeline(job: Job, { tool, backups }: Omit<BackupStore,
   return newest;
 }
 
-/** Returns the text of a history file; undefined if there is none. A timeline that is older than the archive has its file in pg_wal only. */
+/**
+ * Returns the text of a history file; undefined if there is none. A timeline that is older than the archive has its history file only in
+ * pg_wal.
+ */
 export function fetchHistory(job: Job, tool: BackupTool, timeline: number): Promise<string | undefined> {
   const name = buildHistoryName(timeline);
   return withTemporaryDirectory(async (folder) => {
     const result = await tryProgram(job, tool.fetchWalArgv(name, join(folder, name), job.settings.data));
     if (result.code !== 0 && result.code !== 1)
-      throw new OperationalError(`the archive cannot be read: ${readLastLines(result)}`);
+      throw new OperationalError(`the archive cannot be read: ${formatLastOutputLines(result)}`);
     return readText(join(result.code === 0 ? folder : join(job.settings.data, 'pg_wal'), name));
   });
 }

@@ -1,4 +1,5 @@
-// The directories in which a backup or a restore is built. The process is the service user by then.
+// Creates and removes the work directories of backups and restores. The process already runs as the service user when it calls these
+// functions.
 import { statfsSync } from 'node:fs';
 import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -9,7 +10,10 @@ import { formatSize } from '../lib/host/size-text.ts';
 
 const removeTree = (path: string) => rm(path, { recursive: true, force: true, maxRetries: 20 });
 
-/** Calls `work` with an empty directory, which is removed afterwards. The caller has a lock, so an existing one is that of a killed run. */
+/**
+ * Calls `work` with an empty directory, which is removed afterwards. The caller holds a lock, so an existing directory is left from a
+ * killed run, and is removed first.
+ */
 export async function withWorkDirectory<T>(path: string, work: (path: string) => Promise<T>): Promise<T> {
   await removeTree(path);
   await mkdir(path, { recursive: true, mode: 0o700 });
@@ -20,7 +24,10 @@ export async function withWorkDirectory<T>(path: string, work: (path: string) =>
   }
 }
 
-/** The same for small files, without a lock. The path is short enough for a Unix socket. */
+/**
+ * Calls `work` with a new directory in /tmp, for small files, and removes the directory afterwards. The caller needs no lock. The path is
+ * short enough for a Unix socket.
+ */
 export async function withTemporaryDirectory<T>(work: (path: string) => Promise<T>): Promise<T> {
   const path = await mkdtemp(join('/tmp', 'cfha-backup-'));
   return work(path).finally(() => removeTree(path));
@@ -30,11 +37,14 @@ export function writePrivateFile(file: string, text: string): void {
   replaceFile(file, text, { ...getOwnIdentity(), mode: 0o600 });
 }
 
-/** Room for the WAL of a recovery, and for a server that uses the same file system. */
+/** The disk space that must remain free: for the WAL of a recovery, and for a PostgreSQL server on the same file system. */
 const reserveBytes = 2 * 1024 ** 3;
 
-/** Throws unless data of this size leave a reserve in the directory. A full disk would stop the running server or its archive. */
-export function expectRoom(directory: string, bytes: number): void {
+/**
+ * Throws unless the directory has free space for `bytes`, 20 % more, and the reserve. A full disk would stop the running server or its
+ * archive.
+ */
+export function expectFreeSpace(directory: string, bytes: number): void {
   const { bavail, bsize } = statfsSync(directory);
   const needed = 1.2 * bytes + reserveBytes;
   if (bavail * bsize < needed)

@@ -1,4 +1,4 @@
-// What every goal needs to know about a region: region file, paths, passwords, and the files that must be on the nodes.
+// The input that all goals of a region share: the region file, paths, passwords, and the files that must be on the nodes.
 import { randomBytes } from 'node:crypto';
 import { hashText, type FileDestination } from '../lib/host/files/transfer.ts';
 import { formatNewAccessFile } from './access/region-rules.ts';
@@ -7,7 +7,7 @@ import { buildLauncherScript } from '../meta/launcher.ts';
 import type { Dialect } from '../lib/pacemaker/dialect.ts';
 import { listFenceDevices, fencePasswordPath, fencePasswordScriptPath } from './inventory/fence-devices.ts';
 import type { NodeLayout } from './inventory/node-layout.ts';
-import { firewallScript, firewallUnitText } from './files/firewall.ts';
+import { formatFirewallScript, formatFirewallUnit } from './files/firewall.ts';
 import {
   accessFilePath,
   agentPath,
@@ -44,7 +44,7 @@ export type RegionContext = {
   readonly passwords: Passwords;
   /** The command syntax of the installed releases of pcs and Pacemaker. */
   readonly dialect: Dialect;
-  /** A new random password for the user hacluster. pcs needs it once, to authenticate the nodes. */
+  /** A new random password for the user hacluster. pcs needs the password once, to authenticate the nodes. */
   readonly hacluster: string;
   /** The SCRAM verifier of each role’s password, by the name of the role. */
   readonly verifiers: Readonly<Record<string, string>>;
@@ -61,17 +61,20 @@ export type RegionContext = {
   readonly routeFiles: Readonly<Record<string, readonly WantedFile[] | undefined>>;
   /** The logrotate configuration for PostgreSQL's log; none if PostgreSQL rotates the log itself. */
   readonly logFiles: readonly WantedFile[];
-  /** cfha.conf, which is in the data directory of every node. */
+  /** The files that bootstrap writes into the data directory of every node: cfha.conf. */
   readonly serverFiles: readonly WantedFile[];
   /** pg_hba.conf for a new PostgreSQL instance. */
   readonly accessFile: WantedFile;
-  /** Whether bootstrap removes the settings and lines of pg_hba.conf that an administrator has added. */
+  /** Whether bootstrap removes the PostgreSQL settings and the pg_hba.conf lines that an administrator has added (--remove-foreign). */
   readonly removeForeign?: boolean | undefined;
-  /** Whether settings come into force by a switchover instead of a restart of the primary. */
+  /** Whether settings that need a restart are applied by a switchover instead of a restart of the primary. */
   readonly switchover?: boolean | undefined;
-  /** `adopt`: bootstrap takes over a running cluster that it has not built. `release`: it restores that cluster's configuration. */
+  /**
+   * `adopt`: bootstrap takes over a running cluster that it has not built. `release`: bootstrap restores the configuration that the cluster
+   * had before the adoption.
+   */
   readonly adoption?: Adoption | undefined;
-  /** The node whose machine is new (--replace). `layout.first` is then another node. */
+  /** The name of the lost node that a new machine replaces (--replace). `layout.first` is then another node. */
   readonly replaced?: string | undefined;
   /** The settings of `cfha wal`, and the systemd service and timer that prune the WAL archive. */
   readonly archiveFiles: readonly WantedFile[];
@@ -81,17 +84,17 @@ export type RegionContext = {
   readonly jobFiles: readonly WantedFile[];
 };
 
-type ContextParts = Pick<
+type RegionContextInput = Pick<
   RegionContext,
   'spec' | 'layout' | 'passwords' | 'dialect' | 'executable' | 'removeForeign' | 'switchover' | 'adoption' | 'replaced'
 > & {
   readonly certificates?: Certificates;
 };
 
-export function buildRegionContext({ certificates = {}, ...given }: ContextParts): RegionContext {
+export function buildRegionContext({ certificates = {}, ...given }: RegionContextInput): RegionContext {
   const { spec, layout, passwords } = given;
   const { replication, port } = spec.postgres;
-  // The database field is *, because pg_rewind connects to a database and a standby does not.
+  // The database field is *, because the entry serves both pg_rewind (which connects to a database) and replication connections.
   const pgpass = [String(port), '*', replication.user, passwords.replication].map(escapePassfileField).join(':');
   return {
     ...given,
@@ -182,14 +185,14 @@ function listFirewallFiles(spec: RegionSpec): WantedFile[] {
       path: firewallScriptPath,
       mode: '0700',
       owner: 'root',
-      content: firewallScript(spec, program),
+      content: formatFirewallScript(spec, program),
       description: 'the firewall’s rules',
     }),
     addHash({
       path: firewallUnitPath,
       mode: '0644',
       owner: 'root',
-      content: firewallUnitText(program),
+      content: formatFirewallUnit(program),
       description: 'the systemd unit of the firewall’s rules',
     }),
   ];

@@ -9,19 +9,19 @@ import type { SideEffects } from './apply/goal-loop.ts';
 export type BootstrapRequest = {
   /** The region file: its name for messages, its text, and the directory to which its paths are relative. */
   readonly file: { readonly name: string; readonly text: string; readonly folder: string };
-  /** `check` prints the drift. `plan` prints the drift and the commands that would correct it. Both change nothing. */
+  /** `check` prints the drift. `plan` prints the drift and the commands that would correct it. Neither mode changes anything. */
   readonly mode: 'apply' | 'plan' | 'check';
-  /** Whether bootstrap may restart PostgreSQL and the virtual IP, which interrupts clients (--restart). */
+  /** Whether bootstrap is allowed to restart PostgreSQL and the virtual IP, which interrupts clients (--restart). */
   readonly mayRestart: boolean;
-  /** Whether bootstrap may restart the standbys and switch over, for settings that need a restart (--switchover). */
+  /** Whether bootstrap is allowed to restart the standbys and switch over, for settings that need a restart (--switchover). */
   readonly switchover: boolean;
-  /** Whether bootstrap removes the settings and lines of pg_hba.conf that an administrator has added. */
+  /** Whether bootstrap removes the PostgreSQL settings and the pg_hba.conf lines that an administrator has added (--remove-foreign). */
   readonly removeForeign: boolean;
   /** Whether the run adopts a running cluster, or releases it (`cfha adopt`); undefined for `cfha bootstrap`. */
   readonly adoption: Adoption | undefined;
-  /** The node whose machine is new (--replace). */
+  /** The name of the lost node that a new machine replaces (--replace). */
   readonly replaced: string | undefined;
-  /** Who runs this bootstrap. A second run prints this text in the message HOST_LOCKED. */
+  /** The user, host, process id and start time of this run. A concurrent run prints this text in the message HOST_LOCKED. */
   readonly administrator: string;
   /** Codes of the preflight warnings that the administrator accepts. */
   readonly acceptedCodes: readonly string[];

@@ -7,25 +7,25 @@ import { measureSchedulingDelays, testSettings, readClocks, probeNodes, testPort
 import { printDrift, reportOutcome, findOpenGoals, printPlan, type ExitCode } from './apply/run-result.ts';
 import { getHostFacts, type Facts } from './look/facts.ts';
 import {
-  nodeDifferenceFindings,
-  clockFindings,
+  listNodeDifferenceFindings,
+  listClockFindings,
   needsSchedulingTest,
-  schedulingFindings,
+  listSchedulingFindings,
 } from './preflight/findings/node-differences.ts';
-import { authorityFindings, certificateFindings } from './preflight/findings/certificates.ts';
-import { clearTextFindings, clientNameFindings, weakAccessFindings } from './preflight/findings/access.ts';
-import { agentKeyFindings } from './preflight/findings/agent.ts';
-import { hostFindings } from './preflight/findings/hosts.ts';
-import { settingLineFindings } from './preflight/findings/settings/setting-lines.ts';
-import { settingUseFindings } from './preflight/findings/settings/setting-use.ts';
-import { settingFindings } from './preflight/findings/settings/settings.ts';
+import { listAuthorityFindings, listCertificateFindings } from './preflight/findings/certificates.ts';
+import { listClearTextFindings, listClientNameFindings, listWeakAccessFindings } from './preflight/findings/access.ts';
+import { listAgentKeyFindings } from './preflight/findings/agent.ts';
+import { listHostFindings } from './preflight/findings/hosts.ts';
+import { listSettingLineFindings } from './preflight/findings/settings/setting-lines.ts';
+import { listSettingUseFindings } from './preflight/findings/settings/setting-use.ts';
+import { listSettingFindings } from './preflight/findings/settings/settings.ts';
 import { connectHosts, type Hosts } from './hosts/connections.ts';
 import { surveyAndInstall } from './apply/package-installation.ts';
 import { lockNodes } from './hosts/nodes-lock.ts';
 import { selectServerVersion } from './inventory/node-layout.ts';
 import { isRegionCluster } from './plan/goals/cluster.ts';
 import { listGoals } from './plan/plan.ts';
-import { isRegionBuilt, regionFindings, type PreflightInput } from './preflight/preflight.ts';
+import { isRegionBuilt, listRegionFindings, type PreflightInput } from './preflight/preflight.ts';
 import { reachGoals } from './apply/goal-loop.ts';
 import { parseRegionFile, type RegionFile } from './region-file/region-file.ts';
 import { isDriftNote, isNote, isAcceptable, type Message } from './messages/messages.ts';
@@ -82,9 +82,9 @@ async function surveyAndRun(
   const usable = selectUsableHosts(surveys);
   const findings = [
     ...(request.executable === undefined ? [{ code: 'NOT_BUILT' } as const] : []),
-    ...Object.entries(surveys).flatMap(([host, one]) => hostFindings(host, one, { spec, arch: request.arch })),
-    ...agentKeyFindings(spec),
-    ...nodeDifferenceFindings(spec, usable, selectServerVersion(spec, usable)),
+    ...Object.entries(surveys).flatMap(([host, one]) => listHostFindings(host, one, { spec, arch: request.arch })),
+    ...listAgentKeyFindings(spec),
+    ...listNodeDifferenceFindings(spec, usable, selectServerVersion(spec, usable)),
   ];
   const context = buildContextFromSurveys(
     {
@@ -125,7 +125,7 @@ async function surveyAndRun(
   }
 }
 
-/** Runs the preflight. If it passes, prints the plan or changes the nodes; otherwise nothing is changed. */
+/** Runs the preflight. If the preflight passes, prints the plan or changes the nodes; otherwise nothing is changed. */
 async function runPreflight(run: BootstrapRunContext, before: readonly Message[]): Promise<ExitCode> {
   const { request, context, hosts, world } = run;
   const accepted = [...request.acceptedCodes, ...context.spec.accept];
@@ -149,7 +149,10 @@ async function runPreflight(run: BootstrapRunContext, before: readonly Message[]
   return reachGoalsUnderLock(run, accepted).finally(lock.release);
 }
 
-/** Reaches the goals while all nodes are locked. Looks again first, because another run may have changed the nodes before the lock. */
+/**
+ * Reaches the goals while all nodes are locked. Collects the facts again first, because another run may have changed the nodes before the
+ * lock was taken.
+ */
 async function reachGoalsUnderLock(run: BootstrapRunContext, accepted: readonly string[]): Promise<ExitCode> {
   const { request, context, world } = run;
   const result = await world.look();
@@ -185,7 +188,7 @@ function findNeededRestart({ request, context }: BootstrapRunContext, facts: Fac
   return { code: 'RESTART_NEEDED', restarts: goal.restarts.join(' and '), what: goal.lacks.join('; ') };
 }
 
-/** Returns the findings about the nodes. Fence devices and ports are tested only for a new region: in a running one Pacemaker uses them. */
+/** Returns the findings about the nodes. Fence devices and ports are tested only for a new region: in a running region they are in use. */
 async function collectFindings(
   { request: { mode }, locateKey, certificates, context, hosts }: BootstrapRunContext,
   facts: Facts,
@@ -203,21 +206,24 @@ async function collectFindings(
         ? await probeRunningCluster(context, hosts, facts)
         : await probeAndCheckPorts(context, hosts, facts);
   return [
-    ...clockFindings(offsets),
-    ...schedulingFindings(context.spec, delays),
-    ...certificateFindings(context, { certificates, at: new Date(timeOfDayMs()), locateKey }),
-    ...authorityFindings(context, certificates, facts),
-    ...settingFindings(context, settings, locateKey),
-    ...settingLineFindings(context, facts, locateKey),
-    ...settingUseFindings(context, facts, locateKey),
-    ...weakAccessFindings(context.spec, locateKey),
-    ...clearTextFindings(context, facts),
-    ...clientNameFindings(context.spec, facts, locateKey),
-    ...regionFindings(context, { facts, ...evidence }),
+    ...listClockFindings(offsets),
+    ...listSchedulingFindings(context.spec, delays),
+    ...listCertificateFindings(context, { certificates, at: new Date(timeOfDayMs()), locateKey }),
+    ...listAuthorityFindings(context, certificates, facts),
+    ...listSettingFindings(context, settings, locateKey),
+    ...listSettingLineFindings(context, facts, locateKey),
+    ...listSettingUseFindings(context, facts, locateKey),
+    ...listWeakAccessFindings(context.spec, locateKey),
+    ...listClearTextFindings(context, facts),
+    ...listClientNameFindings(context.spec, facts, locateKey),
+    ...listRegionFindings(context, { facts, ...evidence }),
   ];
 }
 
-/** A region has been tested when it was built. So this tests only the fence devices that `cfha adopt` changes, and a new machine. */
+/**
+ * Probes a running cluster only for `cfha adopt`, which changes the fence devices, and for a replacement machine. Otherwise the tests have
+ * run when the region was built.
+ */
 async function probeRunningCluster(
   context: RegionContext,
   hosts: Hosts,
@@ -228,7 +234,7 @@ async function probeRunningCluster(
   const machine = facts.hosts[replaced];
   if (machine === undefined || isRegionCluster(context, machine.corosync)) return { probes: {}, ports: {} };
   const { probes, ports } = await probeAndCheckPorts(context, hosts, facts);
-  // The Corosync of a remaining node does not answer the test.
+  // Only the ports of the new machine count. On the remaining nodes Corosync uses the port and does not answer the test.
   const inbound = Object.entries(ports).map(
     ([from, all]) =>
       [from, all === undefined || 'untried' in all ? all : all.filter(({ to }) => to === replaced)] as const,

@@ -1,58 +1,67 @@
 // Every command of cfha, in the order of the help.
-import { addAdopt } from './commands/adopt.ts';
-import { addBootstrap } from './commands/bootstrap.ts';
-import { addCertificates } from './commands/certificates.ts';
-import { addCheck } from './commands/check.ts';
-import { addCleanup } from './commands/cleanup.ts';
-import { addDiagnose } from './commands/diagnose.ts';
-import { addExplain } from './commands/explain.ts';
-import { addExport } from './commands/export.ts';
-import { addFailover } from './commands/failover.ts';
-import { addFeed } from './commands/feed/index.ts';
-import { addHistory } from './commands/history.ts';
-import { addInit } from './commands/init.ts';
-import { addLb } from './commands/lb.ts';
-import { addMigrate } from './commands/migrate.ts';
-import { addPause } from './commands/pause.ts';
-import { addRejoin } from './commands/rejoin.ts';
-import { addReport } from './commands/report.ts';
-import { addRestart } from './commands/restart.ts';
-import { addResume } from './commands/resume.ts';
-import { addSchema } from './commands/schema.ts';
-import { addServe } from './commands/serve.ts';
-import { addStandby } from './commands/standby.ts';
-import { addStatus } from './commands/status.ts';
-import { addSwitchover } from './commands/switchover.ts';
-import { addUnlock } from './commands/unlock.ts';
-import { addUnstandby } from './commands/unstandby.ts';
-import { addVerify } from './commands/verify.ts';
-import { addWatcher } from './commands/watcher.ts';
-import { addWal } from './commands/wal/index.ts';
-import { addSites } from './commands/sites/index.ts';
-import { addBackup } from './commands/backup/index.ts';
-import { addMaintenance } from './commands/maintenance.ts';
-import { addScan } from './commands/scan.ts';
-import { addUpdate } from './commands/update.ts';
+import { addAdoptCommand } from './commands/adopt.ts';
+import { addBootstrapCommand } from './commands/bootstrap.ts';
+import { addCertificatesCommand } from './commands/certificates.ts';
+import { addCheckCommand } from './commands/check.ts';
+import { addCleanupCommand } from './commands/cleanup.ts';
+import { addDiagnoseCommand } from './commands/diagnose.ts';
+import { addExplainCommand } from './commands/explain.ts';
+import { addExportCommand } from './commands/export.ts';
+import { addFailoverCommand } from './commands/failover.ts';
+import { addFeedCommands } from './commands/feed/index.ts';
+import { addHistoryCommand } from './commands/history.ts';
+import { addInitCommand } from './commands/init.ts';
+import { addLbCommand } from './commands/lb.ts';
+import { addMigrateCommand } from './commands/migrate.ts';
+import { addPauseCommand } from './commands/pause.ts';
+import { addRejoinCommand } from './commands/rejoin.ts';
+import { addReportCommand } from './commands/report.ts';
+import { addRestartCommand } from './commands/restart.ts';
+import { addResumeCommand } from './commands/resume.ts';
+import { addSchemaCommand } from './commands/schema.ts';
+import { addServeCommand } from './commands/serve.ts';
+import { addStandbyCommand } from './commands/standby.ts';
+import { addStatusCommand } from './commands/status.ts';
+import { addSwitchoverCommand } from './commands/switchover.ts';
+import { addUnlockCommand } from './commands/unlock.ts';
+import { addUnstandbyCommand } from './commands/unstandby.ts';
+import { addVerifyCommand } from './commands/verify.ts';
+import { addWatcherCommand } from './commands/watcher.ts';
+import { addWalCommands } from './commands/wal/index.ts';
+import { addSitesCommands } from './commands/sites/index.ts';
+import { addBackupCommands } from './commands/backup/index.ts';
+import { addMaintenanceCommand } from './commands/maintenance.ts';
+import { addScanCommand } from './commands/scan.ts';
+import { addUpdateCommand } from './commands/update.ts';
 
 /** Functions that each add one command of cfha. */
 export const commands = [
-  ...[addInit, addSchema, addBootstrap, addAdopt, addCertificates, addExport, addVerify, addMigrate],
   ...[
-    addStatus,
-    addHistory,
-    addCheck,
-    addDiagnose,
-    addReport,
-    addExplain,
-    addSwitchover,
-    addFailover,
-    addRejoin,
-    addUnlock,
-    addCleanup,
-    addStandby,
-    addUnstandby,
+    addInitCommand,
+    addSchemaCommand,
+    addBootstrapCommand,
+    addAdoptCommand,
+    addCertificatesCommand,
+    addExportCommand,
+    addVerifyCommand,
+    addMigrateCommand,
   ],
-  ...[addRestart, addPause, addResume],
-  ...[addBackup, addMaintenance, addScan, addUpdate],
-  ...[addWal, addServe, addWatcher, addLb, addFeed, addSites],
+  ...[
+    addStatusCommand,
+    addHistoryCommand,
+    addCheckCommand,
+    addDiagnoseCommand,
+    addReportCommand,
+    addExplainCommand,
+    addSwitchoverCommand,
+    addFailoverCommand,
+    addRejoinCommand,
+    addUnlockCommand,
+    addCleanupCommand,
+    addStandbyCommand,
+    addUnstandbyCommand,
+  ],
+  ...[addRestartCommand, addPauseCommand, addResumeCommand],
+  ...[addBackupCommands, addMaintenanceCommand, addScanCommand, addUpdateCommand],
+  ...[addWalCommands, addServeCommand, addWatcherCommand, addLbCommand, addFeedCommands, addSitesCommands],
 ] as const;

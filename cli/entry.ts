@@ -1,20 +1,20 @@
 // One executable, two programs: under the name cfpgsql it is the resource agent, under any other name cfha. The executable contains a
-// snapshot of V8's heap with the agent and with `cfha wal archive` and `restore`, loaded and rehearsed in the build
-// (docs/decisions/0011). The rest of cfha is a separate bundle beside the snapshot.
+// snapshot of V8's heap with the agent, `cfha wal archive` and `cfha wal restore`. The build loads this code and warms the agent up
+// (docs/decisions/0011). The rest of cfha is a separate bundle in the same executable.
 // https://nodejs.org/docs/latest-v26.x/api/v8.html#startup-snapshot-api
 import { basename } from 'node:path';
 import { startupSnapshot } from 'node:v8';
 import { main as agent } from '../agent/main.ts';
 import { runToCompletion } from '../lib/host/processes/snapshot-start.ts';
 import { prefetchVariableName } from '../meta/launcher.ts';
-import { parseWalFileCall } from '../wal/command-line.ts';
-import { runWalFileCall } from '../wal/file-call.ts';
+import { parseWalFileCommand } from '../wal/command-line.ts';
+import { runWalFileCommand } from '../wal/file-call.ts';
 import type * as cfha from './main.ts';
 
 startupSnapshot.setDeserializeMainFunction(() => {
   const args = process.argv.slice(2);
-  const file = parseWalFileCall(args);
-  // The agent exits when it has its result, although a hung server may keep a connection open.
+  const file = parseWalFileCommand(args);
+  // The agent exits when it has its result, even if a hung server keeps a connection open.
   if (basename(process.argv0) === 'cfpgsql')
     runToCompletion(
       () => agent(args),
@@ -22,7 +22,7 @@ startupSnapshot.setDeserializeMainFunction(() => {
     );
   else if (file !== undefined)
     runToCompletion(
-      () => Promise.resolve(runWalFileCall(file)),
+      () => Promise.resolve(runWalFileCommand(file)),
       (code) => process.exit(code),
     );
   else
@@ -32,7 +32,7 @@ startupSnapshot.setDeserializeMainFunction(() => {
     );
 });
 
-/** Loads the bundle that scripts/build.ts puts beside the snapshot. */
+/** Loads the bundle that scripts/build.ts embeds in the executable. */
 function loadCfhaBundle(): typeof cfha {
   const { getAsset } = process.getBuiltinModule('node:sea');
   const { compileFunction } = process.getBuiltinModule('node:vm');
@@ -45,12 +45,16 @@ function loadCfhaBundle(): typeof cfha {
   return module.exports;
 }
 
-/** Runs one monitor for each node of a simulated cluster (scripts/rehearsal.ts) during the build, so that the snapshot contains its code. */
+/**
+ * Runs one monitor for each node of a simulated cluster (scripts/rehearsal.ts) during the build, so that the snapshot contains the
+ * monitor's compiled code.
+ */
 async function rehearseMonitors(nodes: readonly string[]): Promise<void> {
   const codes: number[] = [];
   for (const node of nodes) {
     process.env['OCF_RESKEY_CRM_meta_on_node'] = node;
-    // The first monitor queries the CIB; the second reads it from file descriptor 3, as the launcher passes it (scripts/build.ts).
+    // The first monitor queries the CIB; the second monitor reads the CIB from file descriptor 3, as the launcher passes it
+    // (scripts/build.ts).
     if (codes.length > 0) process.env[prefetchVariableName] = '3 0';
     codes.push(await agent(['monitor']));
   }

@@ -9,7 +9,7 @@ export function formatExitCodes(meanings: Readonly<Record<number, string>>): str
   return ['Exit codes:', ...rows].join('\n');
 }
 
-/** The options that `cfha bootstrap` and `cfha adopt` share: they perform the steps of one plan. */
+/** The options that `cfha bootstrap` and `cfha adopt` share, because both commands perform the steps of a plan. */
 export const planOptions = {
   plan: { type: 'boolean', default: false, describe: 'Print the steps and change nothing' },
   accept: { type: 'array', string: true, requiresArg: true, default: [], describe: 'Codes of the warnings to accept' },
@@ -22,7 +22,7 @@ export const resourceOption = {
   describe: 'ID of the PostgreSQL resource; required if the cluster has several',
 } as const;
 
-/** Adds the options and exit codes that all commands have that change a running region. */
+/** Adds the options and exit codes that are common to all commands that change a running region. */
 export function addRegionCommandOptions<T>(command: Argv<T>) {
   return command
     .option('resource', resourceOption)

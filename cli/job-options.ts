@@ -1,4 +1,4 @@
-// What the commands backup, maintenance and scan share.
+// The options and exit codes that `cfha backup`, `cfha maintenance` and `cfha scan` share.
 import type { Job, JobCall } from '../lib/jobs/job.ts';
 import type { CommandContext } from './context.ts';
 

@@ -1,4 +1,4 @@
-// cfha: the command line of the administrator. The code of a command is loaded when it is called.
+// cfha: the command line of the administrator. The code of a command is loaded only when that command runs.
 import { basename } from 'node:path';
 import yargs, { type Argv } from 'yargs';
 import { defectReportAdvice } from '../meta/defect-report.ts';
@@ -37,7 +37,10 @@ export async function main(): Promise<number> {
   return end;
 }
 
-/** Returns the command's arguments. A call by the name of a script of the reference architecture becomes `cfha sites JOB`. */
+/**
+ * Returns the command's arguments. If cfha was started under the name of a script of the reference architecture, the arguments become
+ * `sites JOB`.
+ */
 function resolveArguments(name: string, args: readonly string[]): readonly string[] {
   const job = findJobByScriptName(basename(name));
   return job === undefined ? args : ['sites', job, ...args];

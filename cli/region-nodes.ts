@@ -1,4 +1,5 @@
-// Opens the nodes of a region for commands that only read: those of a region file over ssh, or this host alone.
+// Connects to the nodes for commands that only read. With a region file, all its nodes are reached over ssh; without one, only this host is
+// read.
 import { hostname } from 'node:os';
 import { dirname, resolve } from 'node:path';
 import type { Command, Result } from '../lib/host/processes/exec.ts';
@@ -17,7 +18,8 @@ export async function openRegionNodes(file: string | undefined, output: Output):
   if (file === undefined) {
     const { localExec } = await import('../lib/host/processes/local.ts');
     const { readLocalName } = await import('../lib/pacemaker/attributes.ts');
-    // The messages of the agent are found by the name that Pacemaker gives the node. Without Pacemaker, that of the host is the usual one.
+    // The messages of the agent are found by the name that Pacemaker gives the node. If Pacemaker does not answer, the host name is used,
+    // which is usually the same.
     const name = (await readLocalName(localExec)) || hostname();
     return {
       region: '',

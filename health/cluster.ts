@@ -1,6 +1,6 @@
-// Describes the region with the names and values of Patroni's /cluster, which monitoring for Patroni reads.
+// Describes the region with the names and values of Patroni's /cluster, so that monitoring tools for Patroni work.
 // https://patroni.readthedocs.io/en/latest/rest_api.html#cluster-status-endpoints Pure.
-import { urlHost } from '../lib/host/network/address.ts';
+import { formatUrlHost } from '../lib/host/network/address.ts';
 import { isSameNode } from '../lib/pacemaker/node-name.ts';
 import { selectRegion, type NodeRecord, type RegionRecord, type StatusRecord } from '../lib/pacemaker/status-record.ts';
 import type { HealthState } from '../lib/postgres/server/health-state.ts';
@@ -10,11 +10,11 @@ export type ClusterFacts = {
   readonly record?: StatusRecord | undefined;
 };
 
-/** The name of this host, and the port of its endpoint. The other endpoints should have the same port. */
+/** The name of this host, and the port of its endpoint. The endpoints of the other nodes are assumed to use the same port. */
 export type EndpointAddress = { readonly host: string; readonly port: number; readonly encrypted?: boolean };
 
-/** Returns the members of the region. Without a record of the cluster, they are this server and those that stream from it. */
-export function describeCluster({ state, record }: ClusterFacts, own: EndpointAddress) {
+/** Returns the members of the region. Without a status record, the members are the local server and the standbys that stream from it. */
+export function buildPatroniCluster({ state, record }: ClusterFacts, own: EndpointAddress) {
   const region = selectRegion(record);
   if (region === undefined) return { members: listLocalMembers(state, own) };
   return {
@@ -40,7 +40,7 @@ function describeMember(
   { state, own }: { readonly state: HealthState | undefined; readonly own: EndpointAddress },
 ) {
   const host = node.address ?? node.name;
-  const base = { name: node.name, role: selectRole(node), state: selectState(node) };
+  const base = { name: node.name, role: toPatroniRole(node), state: toPatroniState(node) };
   const at = { api_url: formatApiUrl({ ...own, host }), host, port: region.port };
   // A standby that streams is on the timeline of its primary.
   const onTimeline = node.role === 'primary' || node.sync !== null;
@@ -50,21 +50,24 @@ function describeMember(
 }
 
 function formatApiUrl({ host, port, encrypted }: EndpointAddress): string {
-  return `${encrypted === true ? 'https' : 'http'}://${urlHost(host)}:${port}/patroni`;
+  return `${encrypted === true ? 'https' : 'http'}://${formatUrlHost(host)}:${port}/patroni`;
 }
 
-function selectRole({ role, sync }: NodeRecord): string {
+function toPatroniRole({ role, sync }: NodeRecord): string {
   if (role === 'primary') return 'leader';
   return sync === 'sync' || sync === 'quorum' ? `${sync}_standby` : 'replica';
 }
 
-function selectState({ role, sync, rejoining }: NodeRecord): string {
+function toPatroniState({ role, sync, rejoining }: NodeRecord): string {
   if (sync !== null) return 'streaming';
   if (rejoining) return 'creating replica';
   return role === null ? 'stopped' : 'running';
 }
 
-/** Returns the lag in bytes. This server knows its own, and as a primary that of each standby. */
+/**
+ * Returns a node's lag in bytes; undefined if it is unknown. A local standby reports only its own lag, a local primary that of each
+ * standby.
+ */
 function findLag(node: NodeRecord, region: RegionRecord, state: HealthState | undefined): number | undefined {
   if (node.sync === null || state === undefined) return undefined;
   if (state.inRecovery) return isSameNode(node.name, region.node) ? state.lagBytes : undefined;

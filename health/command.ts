@@ -16,7 +16,7 @@ import type { Argv } from '../lib/host/processes/exec.ts';
 import { becomeUser, findUser, getOwnIdentity } from '../lib/host/identity.ts';
 import { findOwnExecutable } from '../lib/host/processes/own-executable.ts';
 import { waitForStopSignal } from '../lib/host/processes/signals.ts';
-import { spawnExec } from '../lib/host/processes/spawn.ts';
+import { createSpawnExec } from '../lib/host/processes/spawn.ts';
 import { parseAllowedNetworks } from './connection-budget.ts';
 import { healthHbaLine, healthRole, proveWriteFunction } from '../lib/postgres/server/health-role.ts';
 import { query } from '../lib/postgres/client/session.ts';
@@ -34,12 +34,14 @@ import {
 } from './tls-files.ts';
 
 export type ServeOptions = TlsFiles & {
-  /** Empty: all addresses of the host. */
+  /** The address to listen on. If it is empty, the endpoint listens on all addresses of the host. */
   readonly address: string;
   readonly port: number;
   readonly socket: string;
   readonly serverPort: number;
-  /** The database user. Empty: the unprivileged role cfha_health if the server accepts it, otherwise postgres. */
+  /**
+   * The database user. If it is empty, the endpoint uses the unprivileged role cfha_health, or postgres if PostgreSQL rejects that role.
+   */
   readonly user: string;
   readonly database: string;
   /** The networks whose requests are answered; empty for all. */
@@ -49,7 +51,7 @@ export type ServeOptions = TlsFiles & {
 /** The time limits of a check in ms. With these limits every request is answered within a second, even if PostgreSQL hangs. */
 const checkLimits = { limitMs: 700, freshMs: 150, proofMs: 5000 };
 
-/** Only members of a cluster have this program. */
+/** A host counts as a cluster node if this program is installed. */
 const cibadminFile = '/usr/sbin/cibadmin';
 
 const isPort = (value: number): boolean => Number.isInteger(value) && value > 0 && value < 65536;
@@ -69,7 +71,7 @@ export function findInvalidOption({ port, serverPort, allow, socket, ...files }:
  */
 export async function serveCommand(options: ServeOptions, isGateOpen: () => boolean, output: Output): Promise<number> {
   const name = await chooseHealthUser(options, output);
-  const user = await findUser(name, spawnExec());
+  const user = await findUser(name, createSpawnExec());
   if (user === undefined || !becomeUser(user)) {
     output.err(
       `cfha serve: ${user === undefined ? `the user ${name} does not exist on this host` : `run cfha serve as root or as ${name}`}\n`,
@@ -78,7 +80,7 @@ export async function serveCommand(options: ServeOptions, isGateOpen: () => bool
   }
   const tls = readTlsIdentity(options);
   if ('problem' in tls) return refuseTlsFiles(tls.problem, name, output);
-  return answerUntilStopped({ ...options, user: name }, { isGateOpen, tls }, output);
+  return serveUntilStopped({ ...options, user: name }, { isGateOpen, tls }, output);
 }
 
 function refuseTlsFiles(problem: string, user: string, { err }: Output): 2 {
@@ -86,11 +88,11 @@ function refuseTlsFiles(problem: string, user: string, { err }: Output): 2 {
   return 2;
 }
 
-type EndpointParts = { readonly isGateOpen: () => boolean; readonly tls: { readonly identity?: TlsIdentity } };
+type EndpointDependencies = { readonly isGateOpen: () => boolean; readonly tls: { readonly identity?: TlsIdentity } };
 
-async function answerUntilStopped(
+async function serveUntilStopped(
   options: ServeOptions,
-  { isGateOpen, tls }: EndpointParts,
+  { isGateOpen, tls }: EndpointDependencies,
   output: Output,
 ): Promise<number> {
   const { socket: host, serverPort: port, allow } = options;
@@ -98,7 +100,7 @@ async function answerUntilStopped(
   const watched = watchServer({
     target,
     gate: () => Promise.resolve(isGateOpen()),
-    record: () => readStatusRecord(monotonicMs()) ?? describeMissingRecord(),
+    record: () => readStatusRecord(monotonicMs()) ?? buildMissingRecordProblem(),
     ...checkLimits,
   });
   const server = createHealthServer(watched.find, allow === '' ? undefined : parseAllowedNetworks(allow), tls.identity);
@@ -122,8 +124,11 @@ async function answerUntilStopped(
   return 0;
 }
 
-/** A host with the unit belongs to a region, and must not look like a site of a pair. */
-function describeMissingRecord() {
+/**
+ * Returns a record that reports a problem if cfha-status.service is installed; otherwise undefined. A host with that unit belongs to a
+ * region. Without any record, the endpoint would treat the host as a site of a pair.
+ */
+function buildMissingRecordProblem() {
   return isMissing(statusUnitFile)
     ? undefined
     : { at: 0, problem: `${statusUnitName} has written no status since the boot` };
@@ -135,11 +140,13 @@ function buildHealthTarget(user: string, as: Identity, { socket: host, serverPor
   return { host, port, database, user, as, owner: user !== healthRole, application: 'cfha serve' };
 }
 
-/** Returns the user as whom the endpoint runs: cfha_health, or postgres with a message if the server does not accept that role. */
+/**
+ * Returns the user that runs the endpoint: `--user`, or else cfha_health. If cfha_health cannot connect, prints why and returns postgres.
+ */
 async function chooseHealthUser(options: ServeOptions, { err }: Output): Promise<string> {
   if (options.user !== '') return options.user;
-  const user = await findUser(healthRole, spawnExec());
-  const because = user === undefined ? `there is no user ${healthRole}` : await findRoleObjection(user, options);
+  const user = await findUser(healthRole, createSpawnExec());
+  const because = user === undefined ? `there is no user ${healthRole}` : await findHealthRoleProblem(user, options);
   if (because === undefined) return healthRole;
   err(
     `cfha serve: HEALTH_ROLE: the service connects as postgres, a superuser, because ${healthRole} cannot connect (${because}). To change that: cfha bootstrap REGION, or cfha serve --sql | psql -d postgres on the primary and "${healthHbaLine}" in each pg_hba.conf; then cfha serve --install\n`,
@@ -148,7 +155,7 @@ async function chooseHealthUser(options: ServeOptions, { err }: Output): Promise
 }
 
 /** Returns why the role cfha_health cannot be used; undefined if it can. */
-async function findRoleObjection(user: Identity, options: ServeOptions): Promise<string | undefined> {
+async function findHealthRoleProblem(user: Identity, options: ServeOptions): Promise<string | undefined> {
   const target = { ...buildHealthTarget(healthRole, user, options), timeoutMs: 3000 };
   const [answer] = await query(target, (rows) => (rows.length === 0 ? isReadySql : undefined));
   if (answer !== undefined && 'failure' in answer) return answer.failure.message;
@@ -182,7 +189,7 @@ export async function serveInstallCommand(options: ServeOptions, output: Output)
 async function findTlsProblem(files: TlsFiles, name: string): Promise<string | undefined> {
   const hidden = listTlsOptions(files).find(([, path]) => /^\/(home|root)\//.test(path));
   if (hidden !== undefined) return `${hidden.join(' ')} is in a home directory, which the unit cannot see`;
-  const user = await findUser(name, spawnExec());
+  const user = await findUser(name, createSpawnExec());
   const read = user === undefined ? {} : asServiceUser(user, () => readTlsIdentity(files));
   return 'problem' in read ? read.problem : undefined;
 }
@@ -198,7 +205,7 @@ function installUnits(executable: string, options: ServeOptions, output: Output)
   ];
   replaceFile(unitFile, buildServeUnit({ user, argv }), { uid: 0, gid: 0, mode: 0o644 });
   const units = installStatusUnit(executable) ? [unitName, statusUnitName] : [unitName];
-  return createSystemctlRun(
+  return createSystemctlRunner(
     ['daemon-reload'],
     ['enable', ...units],
     ['restart', ...units],
@@ -208,7 +215,7 @@ function installUnits(executable: string, options: ServeOptions, output: Output)
   );
 }
 
-/** Writes the unit that reads the region, if this host belongs to a cluster. Returns false otherwise: a pair of sites has no Pacemaker. */
+/** Writes the unit file of cfha-status.service and returns true. Returns false on a host without Pacemaker, such as a site of a pair. */
 function installStatusUnit(executable: string): boolean {
   if (!isExecutableFile(cibadminFile)) return false;
   replaceFile(statusUnitFile, buildStatusUnit(executable), { uid: 0, gid: 0, mode: 0o644 });
@@ -216,27 +223,27 @@ function installStatusUnit(executable: string): boolean {
 }
 
 /**
- * Creates the system user cfha_health without home, shell and password. If the role cannot be created, `chooseHealthUser` reports the
+ * Creates the system user cfha_health without home, shell and password. If the user cannot be created, `chooseHealthUser` reports the
  * reason.
  */
 async function createHealthUser(): Promise<void> {
-  if ((await findUser(healthRole, spawnExec())) !== undefined) return;
+  if ((await findUser(healthRole, createSpawnExec())) !== undefined) return;
   const options = ['--system', '--user-group', '--no-create-home', '--home-dir', '/', '--shell', '/usr/sbin/nologin'];
-  await spawnExec()({ argv: ['useradd', ...options, healthRole], timeoutMs: 30_000 });
+  await createSpawnExec()({ argv: ['useradd', ...options, healthRole], timeoutMs: 30_000 });
 }
 
 export async function serveUninstallCommand(output: Output): Promise<number> {
   const units = isMissing(statusUnitFile) ? [unitName] : [unitName, statusUnitName];
-  const ended = await createSystemctlRun(['disable', '--now', ...units])(output, '');
+  const ended = await createSystemctlRunner(['disable', '--now', ...units])(output, '');
   deleteFile(unitFile);
   deleteFile(statusUnitFile);
   if (ended === 0) [monitoringFile, statusRecordFile, fenceProofFile, deliveryFailureFile].forEach(deleteFile);
-  return ended === 0 ? createSystemctlRun(['daemon-reload'])(output, `${units.join(' and ')} removed\n`) : ended;
+  return ended === 0 ? createSystemctlRunner(['daemon-reload'])(output, `${units.join(' and ')} removed\n`) : ended;
 }
 
-function createSystemctlRun(...calls: readonly (readonly string[])[]) {
+function createSystemctlRunner(...calls: readonly (readonly string[])[]) {
   return async ({ out, err }: Output, says: string): Promise<number> => {
-    const exec = spawnExec();
+    const exec = createSpawnExec();
     for (const call of calls) {
       const argv: Argv = ['systemctl', ...call];
       const { code, stderr, failure } = await exec({ argv, timeoutMs: 60_000 });

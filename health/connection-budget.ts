@@ -1,12 +1,12 @@
 // Limits the number of HTTP connections in total and per address, so that one address cannot use up all of them. If a client opens too many
 // connections, or sends its requests too slowly, its own oldest connections are closed. https://nodejs.org/api/net.html#class-netblocklist
 import { BlockList, type Socket } from 'node:net';
-import { isLoopback, readFamily, readRange } from '../lib/host/network/address.ts';
+import { isLoopback, findAddressFamily, parseAddressRange } from '../lib/host/network/address.ts';
 
 export type ConnectionBudget = {
   /** Accepts a new connection, or closes it. */
   readonly admit: (socket: Socket) => void;
-  /** Marks a connection as busy, so that it is not closed in favour of a new one. */
+  /** Marks a connection as busy, so that it is not closed to make room for a new connection. */
   readonly begin: (socket: Socket) => void;
   readonly end: (socket: Socket) => void;
 };
@@ -18,12 +18,12 @@ export type ConnectionLimits = {
   readonly allow?: BlockList | undefined;
 };
 
-type HeldConnection = { readonly socket: Socket; readonly address: string; answers: boolean };
+type OpenConnection = { readonly socket: Socket; readonly address: string; answers: boolean };
 
 export function createConnectionBudget({ ofAll, ofAddress, allow }: ConnectionLimits): ConnectionBudget {
   // The connections, oldest first.
-  const held = new Map<Socket, HeldConnection>();
-  const closeOldest = (among: readonly HeldConnection[]): boolean => {
+  const held = new Map<Socket, OpenConnection>();
+  const closeOldest = (among: readonly OpenConnection[]): boolean => {
     const idle = among.find(({ answers }) => !answers);
     if (idle !== undefined) drop(idle.socket);
     return idle !== undefined;
@@ -36,7 +36,7 @@ export function createConnectionBudget({ ofAll, ofAddress, allow }: ConnectionLi
     const all = [...held.values()];
     const own = all.filter((one) => one.address === address);
     if (own.length >= ofAddress) return closeOldest(own);
-    return all.length < ofAll || closeOldest(listBusiestConnections(all));
+    return all.length < ofAll || closeOldest(listConnectionsOfBusiestAddress(all));
   };
   const mark = (socket: Socket, answers: boolean): void => {
     const one = held.get(socket) ?? [...held.values()].find((other) => isSameConnection(other.socket, socket));
@@ -54,32 +54,32 @@ export function createConnectionBudget({ ofAll, ofAddress, allow }: ConnectionLi
   };
 }
 
-/** With TLS, requests arrive on another socket object than the one that was admitted. */
+/** Compares the client's address and port. With TLS, requests do not arrive on the socket object that `admit` has received. */
 const isSameConnection = (a: Socket, b: Socket): boolean =>
   a.remotePort === b.remotePort && a.remoteAddress === b.remoteAddress;
 
 /** Returns the connections of the address that has the most. */
-function listBusiestConnections(all: readonly HeldConnection[]): readonly HeldConnection[] {
-  const listConnections = (address: string): readonly HeldConnection[] => all.filter((one) => one.address === address);
+function listConnectionsOfBusiestAddress(all: readonly OpenConnection[]): readonly OpenConnection[] {
+  const listConnections = (address: string): readonly OpenConnection[] => all.filter((one) => one.address === address);
   const addresses = [...new Set(all.map(({ address }) => address))];
   return addresses.map(listConnections).reduce((most, own) => (own.length > most.length ? own : most), []);
 }
 
-/** Returns true if requests of this address are answered. A closed socket has no address. */
+/** Returns true if requests of this address are answered. Returns false for an empty address, which means that the socket is closed. */
 function isAllowedAddress(address: string, allow: BlockList | undefined): boolean {
   if (address === '') return false;
   if (allow === undefined || isLoopback(address)) return true;
-  return allow.check(address, readFamily(address) ?? 'ipv6');
+  return allow.check(address, findAddressFamily(address) ?? 'ipv6');
 }
 
-/** Removes the prefix that a socket for IPv4 and IPv6 adds to an IPv4 address. */
+/** Removes the prefix `::ffff:` that a dual-stack socket adds to an IPv4 address. */
 const removeIpv6Prefix = (address = ''): string => address.replace(/^::ffff:(?=\d+\.)/, '');
 
-/** Returns the networks in a list such as `10.0.0.0/24,fd00::5`; undefined if it is invalid. */
+/** Returns the networks in a list such as `10.0.0.0/24,fd00::5`; undefined if the list is invalid. */
 export function parseAllowedNetworks(text: string): BlockList | undefined {
   const list = new BlockList();
   for (const part of text.split(',')) {
-    const range = readRange(part.trim());
+    const range = parseAddressRange(part.trim());
     if (range === undefined) return undefined;
     list.addSubnet(part.trim().split('/')[0] ?? '', range.prefix, range.family);
   }

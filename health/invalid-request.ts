@@ -1,4 +1,4 @@
-// Answers an HTTP request that Node's parser rejects. The answer has the reason, for an administrator who tests by hand.
+// Answers an HTTP request that Node's parser rejects. The answer includes the reason, to help an administrator who tests by hand.
 import { STATUS_CODES } from 'node:http';
 import type { Duplex } from 'node:stream';
 
@@ -16,7 +16,7 @@ const refusalsByErrorCode: Readonly<Record<string, readonly [status: number, say
 };
 
 function selectRefusal({ code = '', rawPacket }: ParserError): readonly [status: number, says: string] {
-  // A request starts with a method. Other protocols, such as TLS, do not.
+  // An HTTP request starts with a method name. Data of other protocols, such as a TLS handshake, do not.
   const isRequest = rawPacket === undefined || /^[A-Za-z]+ /.test(rawPacket.toString('latin1', 0, 32));
   return (isRequest ? refusalsByErrorCode[code] : undefined) ?? [400, 'this is not an HTTP request'];
 }

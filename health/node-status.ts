@@ -2,10 +2,10 @@
 import { selectRegion } from '../lib/pacemaker/status-record.ts';
 import type { HealthState } from '../lib/postgres/server/health-state.ts';
 import { findServerWarnings } from '../lib/postgres/server/warnings.ts';
-import { isWritable, type HealthFinding } from './answer.ts';
+import { isWritable, type HealthCheckResult } from './answer.ts';
 
-/** `host`: the name of this host, for a node without a record of the cluster. */
-export function describeNodeStatus(finding: HealthFinding, host: string) {
+/** Returns the body of /status. `host` is used as the node's name if there is no status record. */
+export function buildNodeStatusBody(finding: HealthCheckResult, host: string) {
   const { record } = finding;
   const { node = host, status = null } = selectRegion(record) ?? {};
   return {
@@ -16,7 +16,7 @@ export function describeNodeStatus(finding: HealthFinding, host: string) {
   };
 }
 
-function describeServer(finding: HealthFinding, node: string) {
+function describeServer(finding: HealthCheckResult, node: string) {
   const { state, failure, gateOpen } = finding;
   return {
     ...(state === undefined ? { role: null, lag_bytes: null, warnings: [] } : describeState(state, node)),

@@ -1,4 +1,4 @@
-// Reads the path of a request to the health endpoint. The paths and their meaning are Patroni's, with additions.
+// Parses the URL of a request to the health endpoint. The paths are those of Patroni, with the same meaning, plus a few of cfha.
 // https://patroni.readthedocs.io/en/latest/rest_api.html Pure.
 
 export type MaximumLag = { readonly unit: 'bytes' | 'seconds'; readonly atMost: number };
@@ -6,7 +6,7 @@ export type MaximumLag = { readonly unit: 'bytes' | 'seconds'; readonly atMost: 
 export type SyncState = 'async' | 'sync' | 'quorum';
 
 export type StandbyCondition = {
-  /** How far the standby may be behind; undefined: any distance. */
+  /** The largest lag that the request accepts; undefined if there is no limit. */
   readonly lag?: MaximumLag;
   /** True if WAL that is received but not replayed does not count as lag. */
   readonly ignoresReplay?: true;
@@ -14,35 +14,35 @@ export type StandbyCondition = {
   readonly streams?: true;
   /** A Patroni tag that the request expects. No server of cfha has tags. */
   readonly tag?: string;
-  /** How commits must wait for the standby. */
+  /** The `sync_state` that the standby must have. */
   readonly sync?: SyncState;
 };
 
-/** Asks whether the server has a role. */
-export type RoleQuestion = {
+/** A request that checks whether the server is a primary or a standby. */
+export type RoleRequest = {
   readonly asks: 'role';
-  /** True if a primary fits. */
+  /** True if a primary gets status 200. */
   readonly primary: boolean;
-  /** The condition under which a standby fits; undefined if none does. */
+  /** The condition under which a standby gets status 200; undefined if every standby gets 503. */
   readonly standby: StandbyCondition | undefined;
 };
 
-export type HealthQuestion =
-  | RoleQuestion
+export type HealthRequest =
+  | RoleRequest
   | { readonly asks: 'health' | 'liveness' | 'patroni' | 'cluster' | 'metrics' | 'status' | 'history' | 'events' };
 
 /** An HTTP status, and a body that becomes JSON. */
 export type HealthAnswer = { readonly status: number; readonly body: unknown };
 
-const primary: RoleQuestion = { asks: 'role', primary: true, standby: undefined };
-const standby: RoleQuestion = { asks: 'role', primary: false, standby: {} };
+const primary: RoleRequest = { asks: 'role', primary: true, standby: undefined };
+const standby: RoleRequest = { asks: 'role', primary: false, standby: {} };
 
-const synchronous = (primaryFits: boolean, sync: SyncState): RoleQuestion => ({
-  ...{ asks: 'role', primary: primaryFits },
+const buildSyncRequest = (acceptsPrimary: boolean, sync: SyncState): RoleRequest => ({
+  ...{ asks: 'role', primary: acceptsPrimary },
   standby: { sync },
 });
 
-const pathQuestions: Readonly<Record<string, HealthQuestion>> = {
+const requestsByPath: Readonly<Record<string, HealthRequest>> = {
   '/': primary,
   '/primary': primary,
   '/read-write': primary,
@@ -51,15 +51,15 @@ const pathQuestions: Readonly<Record<string, HealthQuestion>> = {
   '/standby': standby,
   '/replica': standby,
   '/read-only': { asks: 'role', primary: true, standby: {} },
-  '/sync': synchronous(false, 'sync'),
-  '/synchronous': synchronous(false, 'sync'),
-  '/quorum': synchronous(false, 'quorum'),
-  '/async': synchronous(false, 'async'),
-  '/asynchronous': synchronous(false, 'async'),
-  '/read-only-sync': synchronous(true, 'sync'),
-  '/read-only-quorum': synchronous(true, 'quorum'),
+  '/sync': buildSyncRequest(false, 'sync'),
+  '/synchronous': buildSyncRequest(false, 'sync'),
+  '/quorum': buildSyncRequest(false, 'quorum'),
+  '/async': buildSyncRequest(false, 'async'),
+  '/asynchronous': buildSyncRequest(false, 'async'),
+  '/read-only-sync': buildSyncRequest(true, 'sync'),
+  '/read-only-quorum': buildSyncRequest(true, 'quorum'),
   '/readiness': { asks: 'role', primary: true, standby: { streams: true } },
-  // No region has a primary that is the standby of another cluster.
+  // Always 503: cfha has no equivalent of Patroni's standby leader, which replicates from another cluster.
   '/standby-leader': { asks: 'role', primary: false, standby: undefined },
   '/health': { asks: 'health' },
   '/liveness': { asks: 'liveness' },
@@ -72,14 +72,14 @@ const pathQuestions: Readonly<Record<string, HealthQuestion>> = {
 };
 
 /**
- * Returns what a request asks for, or the answer to an invalid request. The target may be a path, an absolute URL
- * (`http://db1:8008/primary`), or `*`. RFC 9112, 3.2: a server accepts an absolute URL in any request.
+ * Returns the parsed request, or the error response if the request is invalid. `url` is a path, `*`, or an absolute URL such as
+ * `http://db1:8008/primary`. RFC 9112, section 3.2, requires a server to accept an absolute URL in any request.
  */
-export function parseQuestion(url: string): HealthQuestion | HealthAnswer {
+export function parseHealthRequest(url: string): HealthRequest | HealthAnswer {
   const { path, query } = splitUrl(url);
-  const question = Object.hasOwn(pathQuestions, path) ? pathQuestions[path] : undefined;
-  if (question === undefined) return buildBadRequest(404, `there are ${Object.keys(pathQuestions).join(', ')}`);
-  // Other paths ignore a query string, because a load balancer may add one to each request.
+  const question = Object.hasOwn(requestsByPath, path) ? requestsByPath[path] : undefined;
+  if (question === undefined) return buildBadRequest(404, `there are ${Object.keys(requestsByPath).join(', ')}`);
+  // Only paths that accept a standby read the query string. The others ignore it, because a load balancer may add one to each request.
   if (question.asks !== 'role' || question.standby === undefined) return question;
   const condition = parseCondition([...new URLSearchParams(query)], question.standby);
   return typeof condition === 'string' ? buildBadRequest(400, condition) : { ...question, standby: condition };
@@ -92,7 +92,7 @@ function splitUrl(url: string): { readonly path: string; readonly query: string 
   return { path: plain === '' || url === '*' ? '/' : plain, query: query.join('?') };
 }
 
-/** Returns the condition with the parameters of a request added; a text about the first invalid one. */
+/** Returns `condition` extended by the query parameters, or an error message about the first invalid parameter. */
 function parseCondition(
   parameters: readonly (readonly [string, string])[],
   condition: StandbyCondition,
@@ -107,7 +107,7 @@ function parseCondition(
   }, condition);
 }
 
-const wordParameters: Readonly<Record<string, StandbyCondition>> = {
+const fixedValueParameters: Readonly<Record<string, StandbyCondition>> = {
   'replication_state=streaming': { streams: true },
   'mode=write': { ignoresReplay: true },
   'mode=apply': {},
@@ -118,9 +118,10 @@ function parseParameter(name: string, value: string): StandbyCondition | string 
   const lag = name === 'lag' ? parseLag(value) : undefined;
   if (lag !== undefined) return { lag };
   const word = `${name}=${value}`;
-  const known = Object.hasOwn(wordParameters, word) ? wordParameters[word] : undefined;
+  const known = Object.hasOwn(fixedValueParameters, word) ? fixedValueParameters[word] : undefined;
   return (
-    known ?? `the parameters are lag=BYTES (16MB, 65536), lag=SECONDSs (10s), ${Object.keys(wordParameters).join(', ')}`
+    known ??
+    `the parameters are lag=BYTES (16MB, 65536), lag=SECONDSs (10s), ${Object.keys(fixedValueParameters).join(', ')}`
   );
 }
 

@@ -1,4 +1,4 @@
-// Describes the server with the names and values of Patroni's REST API, which monitoring for Patroni reads.
+// Describes the server with the names and values of Patroni's REST API, so that monitoring tools for Patroni work.
 // https://patroni.readthedocs.io/en/latest/rest_api.html Pure.
 import { programVersion } from '../meta/program-version.ts';
 import { isSameNode } from '../lib/pacemaker/node-name.ts';
@@ -6,14 +6,14 @@ import { selectRegion, type NodeRecord, type RegionRecord } from '../lib/pacemak
 import type { ClusterFacts } from './cluster.ts';
 import type { ConnectedStandby, HealthState, WalPositions } from '../lib/postgres/server/health-state.ts';
 
-/** The version of Patroni whose fields these are. For one before 3.0.4, check_patroni takes the state `streaming` for a failure. */
-const interfaceVersion = '4.0.0';
+/** The Patroni version that the endpoint reports. With a version before 3.0.4, check_patroni treats the state `streaming` as a failure. */
+const reportedPatroniVersion = '4.0.0';
 
 /** Patroni's names for the states of a server that does not answer. */
 const failureStates: Readonly<Record<string, string>> = { ABSENT: 'stopped', STARTING: 'starting' };
 
-/** Returns the fields that each answer of Patroni has. `failure`: the code of a server that did not answer. */
-export function describePatroniServer({ state, record }: ClusterFacts, failure: string | undefined) {
+/** Returns the fields that each answer of Patroni has. `failure` is the failure code if PostgreSQL did not answer. */
+export function buildPatroniServerFields({ state, record }: ClusterFacts, failure: string | undefined) {
   return {
     ...(state === undefined
       ? { state: failureStates[failure ?? ''] ?? 'unknown', role: 'unknown' }
@@ -35,19 +35,19 @@ function describeRunningServer({ server, wal, inRecovery, standbys, lagBytes }: 
   };
 }
 
-/** Returns the node that has written the record. */
+/** Returns the entry of the local node, which has written the status record. */
 export function findOwnNode(region: RegionRecord | undefined): NodeRecord | undefined {
   return region?.nodes.find(({ name }) => isSameNode(name, region.node));
 }
 
 function describeOwnNode(region: RegionRecord | undefined) {
-  if (region === undefined) return { patroni: { version: interfaceVersion } };
+  if (region === undefined) return { patroni: { version: reportedPatroniVersion } };
   const sync = findOwnNode(region)?.sync;
   return {
     ...(sync === 'sync' && { sync_standby: true }),
     ...(sync === 'quorum' && { quorum_standby: true }),
     ...(region.maintenance && { pause: true }),
-    patroni: { version: interfaceVersion, scope: region.name, name: region.node },
+    patroni: { version: reportedPatroniVersion, scope: region.name, name: region.node },
   };
 }
 

@@ -13,14 +13,14 @@ import { hostname } from 'node:os';
 import { TLSSocket } from 'node:tls';
 import { cleanLine } from '../lib/host/foreign-text.ts';
 import { createConnectionBudget, type ConnectionLimits } from './connection-budget.ts';
-import { buildAnswer, type HealthFinding } from './answer.ts';
+import { buildHealthAnswer, type HealthCheckResult } from './answer.ts';
 import { formatMetrics, metricsContentType } from './metrics/text.ts';
-import { buildBadRequest, parseQuestion, type HealthAnswer, type HealthQuestion } from './paths.ts';
+import { buildBadRequest, parseHealthRequest, type HealthAnswer, type HealthRequest } from './paths.ts';
 import { maxHeaderSize, allowedMethods, refuseRequest } from './invalid-request.ts';
 import type { TlsIdentity } from './tls-files.ts';
-import { describeNodeStatus } from './node-status.ts';
+import { buildNodeStatusBody } from './node-status.ts';
 
-// HAProxy sends HTTP/1.1 requests without a Host header, which this server does not need.
+// HAProxy sends HTTP/1.1 requests without a Host header, so the header is not required.
 const serverOptions = {
   ...{ maxHeaderSize, headersTimeout: 2000, requestTimeout: 3000, keepAliveTimeout: 30_000 },
   ...{ connectionsCheckingInterval: 1000, requireHostHeader: false },
@@ -30,15 +30,15 @@ const serverOptions = {
 const maxConnections = 512;
 const maxConnectionsPerAddress = 32;
 
-/** The size limit of a request's body. A valid request has none. */
+/** The size limit of a request's body. A valid request has no body. */
 const maxBodyBytes = 4096;
 
-/** The time after which the connection of a client is closed if it does not read its answer. */
+/** A client's connection is closed if the client has not read its answer within this time. */
 const answerTimeoutMs = 5000;
 
-/** Returns an HTTP server that calls `find` for each valid request. `find` must limit its own time. */
+/** Returns an HTTP server that calls `find` for each valid request. `find` must have its own timeout. */
 export function createHealthServer(
-  find: () => Promise<HealthFinding>,
+  find: () => Promise<HealthCheckResult>,
   allow?: ConnectionLimits['allow'],
   identity?: TlsIdentity,
 ): Server {
@@ -50,7 +50,7 @@ export function createHealthServer(
     limitBody(request);
     const send = (answer: TextAnswer): void => {
       sendAnswer(request, response, answer);
-      limitDelivery(socket, response, connections.end);
+      enforceSendTimeout(socket, response, connections.end);
     };
     // After an internal error the status is 503, so that a load balancer sends no clients.
     answerRequest(request, find).then(send, (bug: unknown) =>
@@ -70,8 +70,10 @@ function createEncryptedServer(identity: TlsIdentity): Server {
   );
 }
 
-/** Calls `done` when the answer has left this process, and closes the connection if that takes too long. Most answers leave at once. */
-function limitDelivery(socket: Socket, response: ServerResponse, done: (socket: Socket) => void): void {
+/**
+ * Calls `done` when the answer has left this process, and closes the connection if that takes too long. Most answers are sent immediately.
+ */
+function enforceSendTimeout(socket: Socket, response: ServerResponse, done: (socket: Socket) => void): void {
   if (response.writableLength === 0) return done(socket);
   const deadline = setTimeout(() => socket.destroy(), answerTimeoutMs);
   response.once('close', () => {
@@ -80,7 +82,7 @@ function limitDelivery(socket: Socket, response: ServerResponse, done: (socket: 
   });
 }
 
-/** Discards the body of a request, and closes the connection if it is too long. */
+/** Discards the body of a request, and closes the connection if the body is too long. */
 function limitBody(request: IncomingMessage): void {
   if (!request.rawHeaders.some((name) => /^(content-length|transfer-encoding)$/i.test(name))) return;
   let bytes = 0;
@@ -109,11 +111,11 @@ function formatJsonAnswer({ status, body }: HealthAnswer): TextAnswer {
 
 async function answerRequest(
   { method = '', url = '', socket }: IncomingMessage,
-  find: () => Promise<HealthFinding>,
+  find: () => Promise<HealthCheckResult>,
 ): Promise<TextAnswer> {
   if (!allowedMethods.includes(method))
     return formatJsonAnswer(buildBadRequest(405, `only ${allowedMethods.join(', ')}`));
-  const question = parseQuestion(url);
+  const question = parseHealthRequest(url);
   if ('status' in question) return formatJsonAnswer(question);
   const finding = await find();
   const known = formattedAnswers.get(finding) ?? new Map<string, TextAnswer>();
@@ -122,24 +124,24 @@ async function answerRequest(
   return answer;
 }
 
-/** The answers to the requests that share a check, by their URL. Formatting /metrics costs more than sending it. */
-const formattedAnswers = new WeakMap<HealthFinding, Map<string, TextAnswer>>();
+/** Caches the formatted answers for each check result, by URL. Formatting /metrics costs more than sending it. */
+const formattedAnswers = new WeakMap<HealthCheckResult, Map<string, TextAnswer>>();
 const maxFormattedAnswers = 32;
 
-function formatAnswer(question: HealthQuestion, finding: HealthFinding, socket: Socket): TextAnswer {
+function formatAnswer(question: HealthRequest, finding: HealthCheckResult, socket: Socket): TextAnswer {
   const own = { host: hostname(), port: socket.localPort ?? 0, encrypted: socket instanceof TLSSocket };
   const { timelines = [], events = [] } = finding.record ?? {};
   switch (question.asks) {
     case 'metrics':
       return formatTextAnswer(200, formatMetrics(finding), metricsContentType);
     case 'status':
-      return formatJsonAnswer({ status: 200, body: describeNodeStatus(finding, own.host) });
+      return formatJsonAnswer({ status: 200, body: buildNodeStatusBody(finding, own.host) });
     case 'history':
       return formatJsonAnswer({ status: 200, body: timelines });
     case 'events':
       return formatJsonAnswer({ status: 200, body: events });
     default:
-      return formatJsonAnswer(buildAnswer(question, finding, own));
+      return formatJsonAnswer(buildHealthAnswer(question, finding, own));
   }
 }
 

@@ -1,12 +1,15 @@
-// Shares one run of a function between simultaneous callers, with a time limit for each caller. While a run hangs, no other one starts.
+// Shares one run of a function between simultaneous callers, with a time limit for each caller. While a run hangs, no second run starts.
 
 export type TimedResult<T> = { readonly value: T } | { readonly sinceMs: number };
 
 /**
- * Returns a function that runs `work` at most once at a time. A caller gets its result. After the caller's time limit, it gets the time
- * since the run began.
+ * Returns a function that starts `work`, or joins the run that is in progress. That function resolves to the result of `work`. If the
+ * caller's time limit expires first, it resolves to the milliseconds since the run started.
  */
-export function shareRun<T>(work: () => Promise<T>, nowMs: () => number): (limitMs: number) => Promise<TimedResult<T>> {
+export function shareConcurrentCalls<T>(
+  work: () => Promise<T>,
+  nowMs: () => number,
+): (limitMs: number) => Promise<TimedResult<T>> {
   let running: { readonly done: Promise<T>; readonly began: number } | undefined;
   return async (limitMs) => {
     const now = running ?? { done: work(), began: nowMs() };
@@ -26,7 +29,7 @@ export function shareRun<T>(work: () => Promise<T>, nowMs: () => number): (limit
   };
 }
 
-/** Returns a function that returns the last result of `ask` again while it is younger than `freshMs`. */
+/** Returns a function that calls `ask` and caches the result for `freshMs` milliseconds. */
 export function cacheResult<T>(ask: () => Promise<T>, freshMs: number, nowMs: () => number): () => Promise<T> {
   let last: { readonly at: number; readonly value: Promise<T> } | undefined;
   return () => {
@@ -34,7 +37,7 @@ export function cacheResult<T>(ask: () => Promise<T>, freshMs: number, nowMs: ()
       const value = ask();
       const mine = { at: Infinity, value };
       last = mine;
-      // The age counts from the start of the call, because the state may have changed during it.
+      // The age counts from the start of the call, because the state may have changed during the call.
       const began = nowMs();
       value.then(
         () => void (mine.at = began),

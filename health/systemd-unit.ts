@@ -11,8 +11,9 @@ export const statusUnitFile = `/etc/systemd/system/${statusUnitName}`;
 
 /**
  * Returns the text of the unit. `user` is cfha_health, or the service user if the server does not accept that role. Every distribution's
- * pg_hba.conf admits the service user over the Unix socket, also on reserved connections. The sandbox removes that user's other rights: the
- * service writes no file, reads none in /home, /root or the server's log, and gains no privilege.
+ * pg_hba.conf admits the service user over the Unix socket, and that user may also use the reserved connection slots. The sandbox removes
+ * that user's other rights: the service cannot write files or gain privileges. The service also cannot read /home, /root or PostgreSQL's
+ * log.
  */
 export function buildServeUnit({ user, argv }: { user: string; argv: readonly string[] }): string {
   return `# Written by cfha serve --install. Each call replaces this file.

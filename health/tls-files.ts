@@ -1,4 +1,4 @@
-// Reads the certificate of the endpoint from its files, and again after a renewal.
+// Reads the TLS certificate of the endpoint from its files, and reloads it when the files change.
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { createSecureContext } from 'node:tls';
 import { readSmallFile } from '../lib/host/files/transfer.ts';
@@ -6,15 +6,15 @@ import { readSmallFile } from '../lib/host/files/transfer.ts';
 /** The paths of PEM files; empty if not set. */
 export type TlsFiles = {
   readonly tlsCert: string;
-  /** Empty: the key is in the certificate's file. */
+  /** If this path is empty, the key is read from the certificate's file. */
   readonly tlsKey: string;
   readonly tlsClientCa: string;
 };
 
-/** The texts of these files. With `ca`, a client needs a certificate of that CA. */
+/** The contents of the PEM files. If `ca` is set, a client must present a certificate signed by that CA. */
 export type TlsIdentity = { readonly cert: string; readonly key: string; readonly ca?: string };
 
-type TlsReading = { readonly identity?: TlsIdentity } | { readonly problem: string };
+type TlsReadResult = { readonly identity?: TlsIdentity } | { readonly problem: string };
 
 /** Returns the options that are set, each with its path. */
 export function listTlsOptions({ tlsCert, tlsKey, tlsClientCa }: TlsFiles): [option: string, path: string][] {
@@ -31,8 +31,8 @@ export function findInvalidTlsOption(files: TlsFiles): string | undefined {
   return undefined;
 }
 
-/** Returns the identity, which is undefined without `tlsCert`, or why OpenSSL cannot use the files. */
-export function readTlsIdentity(files: TlsFiles): TlsReading {
+/** Returns the certificate, key and CA, or the reason why OpenSSL cannot use the files. Without `tlsCert` the result is empty. */
+export function readTlsIdentity(files: TlsFiles): TlsReadResult {
   const texts: Record<string, string> = {};
   for (const [option, path] of listTlsOptions(files)) {
     const read = readSmallFile(path);
@@ -46,7 +46,10 @@ export function readTlsIdentity(files: TlsFiles): TlsReading {
   return error === undefined ? { identity } : { problem: `${listTlsOptions(files).flat().join(' ')}: ${error}` };
 }
 
-/** Node.js skips empty and unreadable parts. With an empty `ca` it would trust every public CA. */
+/**
+ * Returns why the certificate, key or CA is unusable; undefined if all are valid. Node.js itself ignores empty and unreadable PEM data, and
+ * with an empty `ca` it would trust every public CA.
+ */
 function findTlsError({ cert, key, ca }: TlsIdentity): string | undefined {
   try {
     if (ca !== undefined) new X509Certificate(ca);
@@ -59,14 +62,14 @@ function findTlsError({ cert, key, ca }: TlsIdentity): string | undefined {
   }
 }
 
-const renewalIntervalMs = 5000;
+const reloadIntervalMs = 5000;
 
-/** Calls `renew` with the result of `readTlsIdentity`, each time that it differs from the one before. */
-export function watchTlsFiles(files: TlsFiles, first: TlsReading, renew: (read: TlsReading) => void): void {
+/** Reads the files every 5 s, and calls `renew` whenever the result of `readTlsIdentity` has changed. */
+export function watchTlsFiles(files: TlsFiles, first: TlsReadResult, renew: (read: TlsReadResult) => void): void {
   let last = JSON.stringify(first);
   setInterval(() => {
     const read = readTlsIdentity(files);
     if (JSON.stringify(read) !== last) renew(read);
     last = JSON.stringify(read);
-  }, renewalIntervalMs).unref();
+  }, reloadIntervalMs).unref();
 }

@@ -1,12 +1,12 @@
-// Checks the PostgreSQL server by one persistent session, a test of the postmaster, and the state of the site's gate. Simultaneous requests
-// share one check.
+// Checks the PostgreSQL server: queries it in a persistent session, tests whether the postmaster answers, and reads the site's gate.
+// Simultaneous requests share one check.
 import { createPersistentSession, type PersistentSession } from '../lib/postgres/client/persistent-session.ts';
 import { probeServer } from '../lib/postgres/server/ssl-probe.ts';
 import type { SessionFailure } from '../lib/postgres/client/failure.ts';
 import type { ConnectionTarget } from '../lib/postgres/client/session.ts';
 import type { StatusRecord } from '../lib/pacemaker/status-record.ts';
-import { cacheResult, shareRun, type TimedResult } from './shared-answer.ts';
-import type { HealthFailure, HealthFinding } from './answer.ts';
+import { cacheResult, shareConcurrentCalls, type TimedResult } from './shared-answer.ts';
+import type { HealthFailure, HealthCheckResult } from './answer.ts';
 import {
   selectTestWriteSql,
   readHealthState,
@@ -14,26 +14,26 @@ import {
   type HealthState,
 } from '../lib/postgres/server/health-state.ts';
 
-export type ServerWatch = { readonly find: () => Promise<HealthFinding>; readonly end: () => void };
+export type ServerWatch = { readonly find: () => Promise<HealthCheckResult>; readonly end: () => void };
 
 export type WatchOptions = {
   readonly target: Omit<ConnectionTarget, 'timeoutMs'>;
-  /** Returns true if this site's gate is open. Clients may use its primary only then. */
+  /** Returns true if this site's gate is open. Clients are allowed to use the site's primary only while the gate is open. */
   readonly gate: () => Promise<boolean>;
-  /** Returns the record of the region, if this host has one. */
+  /** Returns the region's status record; undefined if this host has none. */
   readonly record?: () => StatusRecord | undefined;
   /** The time limit of one request. */
   readonly limitMs: number;
-  /** How long the result of a check is valid for further requests. */
+  /** How long the result of a check is reused for further requests. */
   readonly freshMs: number;
-  /** How long one test write proves that the primary accepts writes. */
+  /** How long the primary counts as writable after a successful test write. */
   readonly proofMs: number;
 };
 
 /** The time after which a check that hangs is abandoned and repeated. A session to a server that was replaced may hang forever. */
 const maxCheckMs = 10_000;
 
-/** The size limit of one answer. A row for each of 100 standbys has 20 kB. */
+/** The size limit of one query result. The answer of a primary with 100 standbys has 20 kB. */
 const maxAnswerBytes = 256 * 1024;
 
 /**
@@ -51,23 +51,34 @@ export function watchServer({ target, gate, record, limitMs, freshMs, proofMs }:
     timeoutMs: maxCheckMs,
     maxBytes: maxAnswerBytes,
   });
-  const asked = shareRun(createServerProbe(session, { proofMs, proofSql: selectTestWriteSql(target.user) }), getTimeMs);
-  const knocked = shareRun(() => probeServer(target, maxCheckMs), getTimeMs);
-  const gated = shareRun(gate, getTimeMs);
-  const find = async (): Promise<HealthFinding> => {
-    const [said, door, open] = await Promise.all([asked(limitMs), knocked(limitMs), valueOrUndefined(gated(limitMs))]);
+  const querySession = shareConcurrentCalls(
+    createServerProbe(session, { proofMs, proofSql: selectTestWriteSql(target.user) }),
+    getTimeMs,
+  );
+  const probePostmaster = shareConcurrentCalls(() => probeServer(target, maxCheckMs), getTimeMs);
+  const readGate = shareConcurrentCalls(gate, getTimeMs);
+  const find = async (): Promise<HealthCheckResult> => {
+    const [queried, postmaster, open] = await Promise.all([
+      querySession(limitMs),
+      probePostmaster(limitMs),
+      valueOrUndefined(readGate(limitMs)),
+    ]);
     const own = { gateOpen: open !== undefined && 'value' in open && open.value, record: record?.() };
-    const failure = findHang('the postmaster', door) ?? findPostmasterFailure(door) ?? findHang('the session', said);
+    const failure =
+      findHang('the postmaster', postmaster) ?? findPostmasterFailure(postmaster) ?? findHang('the session', queried);
     if (failure !== undefined) return { state: undefined, written: false, failure, ...own };
-    return { ...('value' in said ? said.value : { state: undefined, written: false, failure: undefined }), ...own };
+    return {
+      ...('value' in queried ? queried.value : { state: undefined, written: false, failure: undefined }),
+      ...own,
+    };
   };
   return { find: cacheResult(find, freshMs, getTimeMs), end: session.end };
 }
 
 /** Returns the value of a promise; undefined if it fails. A gate whose state cannot be read counts as closed. */
-async function valueOrUndefined<T>(asking: Promise<T>): Promise<T | undefined> {
+async function valueOrUndefined<T>(promise: Promise<T>): Promise<T | undefined> {
   try {
-    return await asking;
+    return await promise;
   } catch {
     return undefined;
   }
@@ -78,27 +89,30 @@ function findHang(who: string, timed: TimedResult<unknown>): HealthFailure | und
   return { code: 'HUNG', says: `${who} has not answered for ${(timed.sinceMs / 1000).toFixed(1)} s` };
 }
 
-function findPostmasterFailure(door: TimedResult<string>): HealthFailure | undefined {
-  if (!('value' in door) || door.value === 'answers') return undefined;
-  if (door.value === 'ETIMEDOUT') return { code: 'HUNG', says: 'the postmaster does not answer' };
-  return { code: 'ABSENT', says: `no server answers (${door.value})` };
+function findPostmasterFailure(postmaster: TimedResult<string>): HealthFailure | undefined {
+  if (!('value' in postmaster) || postmaster.value === 'answers') return undefined;
+  if (postmaster.value === 'ETIMEDOUT') return { code: 'HUNG', says: 'the postmaster does not answer' };
+  return { code: 'ABSENT', says: `no server answers (${postmaster.value})` };
 }
 
-type ServerFinding = Omit<HealthFinding, 'gateOpen' | 'record'>;
+type ServerCheckResult = Omit<HealthCheckResult, 'gateOpen' | 'record'>;
 
-type WriteProof = { readonly proofMs: number; readonly proofSql: string };
+type TestWriteOptions = { readonly proofMs: number; readonly proofSql: string };
 
-/** Returns a function that reads the state of the server. On a primary it also tests a write, if the last test is too old. */
+/**
+ * Returns a function that reads the state of the server. On a primary that function also makes a test write, if the last one is older than
+ * `proofMs`.
+ */
 function createServerProbe(
   session: PersistentSession,
-  { proofMs, proofSql }: WriteProof,
-): () => Promise<ServerFinding> {
+  { proofMs, proofSql }: TestWriteOptions,
+): () => Promise<ServerCheckResult> {
   let proven = -Infinity;
-  const failed = (failure: HealthFailure): ServerFinding => {
+  const failed = (failure: HealthFailure): ServerCheckResult => {
     proven = -Infinity;
     return { state: undefined, written: false, failure };
   };
-  const proof = async (state: HealthState): Promise<ServerFinding> => {
+  const proof = async (state: HealthState): Promise<ServerCheckResult> => {
     const answer = await session.ask(proofSql);
     if ('failure' in answer) return { ...failed(convertFailure(answer.failure)), state };
     proven = getTimeMs();

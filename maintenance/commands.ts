@@ -1,4 +1,4 @@
-// cfha maintenance: the plan, one round of its tasks, and the service that repeats the round on whichever node has the primary.
+// // cfha maintenance: prints the plan, runs the tasks once, or runs as a service that repeats the tasks while this node is the primary.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../lib/host/clock.ts';
 import { cleanLine } from '../lib/host/foreign-text.ts';
@@ -7,12 +7,12 @@ import { formatSize } from '../lib/host/size-text.ts';
 import { describeError, type Job } from '../lib/jobs/job.ts';
 import { queryServerStatus, withSession } from '../lib/jobs/server.ts';
 import { maintenanceSchema } from '../lib/jobs/settings.ts';
-import { dropLeftovers } from './index-records.ts';
+import { dropLeftoverIndexes } from './index-records.ts';
 import { createLoadMeter, isBlockingSession } from './look/region-load.ts';
 import { listAgedObjects, measureRelations } from './look/relations.ts';
 import { listAdvice, type Advice } from './rules/advice.ts';
 import { blockedSessionObstacle, findObstacle } from './rules/governor.ts';
-import { nameTask, planTasks, type Task } from './rules/tasks.ts';
+import { formatTaskName, planTasks, type Task } from './rules/tasks.ts';
 import { runGoverned, runTask, type Governor } from './task-run.ts';
 
 const getLimits = ({ settings }: Job) => settings.maintenance ?? maintenanceSchema.parse({});
@@ -34,12 +34,13 @@ async function readPlan(job: Job) {
   };
 }
 
-/** Any role may name a table, so each text with a name is cleaned. */
-const formatTask = (task: Task): string => cleanLine(`${nameTask(task)} (${formatSize(task.bytes)}): ${task.why}`);
+/** Formats a task. Any role can choose a table's name, so control characters are removed from each text that contains a name. */
+const formatTask = (task: Task): string =>
+  cleanLine(`${formatTaskName(task)} (${formatSize(task.bytes)}): ${task.why}`);
 const formatAdvice = ({ code, says, todo }: Advice): string =>
   `[${code}] ${cleanLine(says)}\n  To do: ${cleanLine(todo)}`;
 
-/** Returns 3 if an administrator has to act. */
+/** Prints the tasks and the advice. Returns 3 if an administrator has to act, otherwise 0. */
 export async function printPlan(job: Job): Promise<0 | 3> {
   await expectPrimary(job);
   const { tasks, advice } = await readPlan(job);
@@ -53,10 +54,10 @@ export async function printPlan(job: Job): Promise<0 | 3> {
   return advice.length === 0 ? 0 : 3;
 }
 
-/** Returns 3 if work remains. */
+/** Runs the tasks once. Returns 3 if work remains, otherwise 0. */
 export async function maintainOnce(job: Job): Promise<0 | 3> {
   await expectPrimary(job);
-  await cleanUp(job);
+  await dropInvalidIndexes(job);
   const { tasks, advice } = await readPlan(job);
   const failed: Task[] = [];
   const obstacle = await runTasks(job, tasks, (task) => failed.push(task));
@@ -71,18 +72,20 @@ export async function maintainOnce(job: Job): Promise<0 | 3> {
   return remains === undefined ? 0 : 3;
 }
 
-/** The drop gives way only to a session that waits for it, and also runs after an interruption. */
-async function cleanUp(job: Job): Promise<void> {
+/**
+ * Drops the invalid indexes of interrupted rebuilds, even after a signal to stop. A drop is cancelled only if it blocks another session.
+ */
+async function dropInvalidIndexes(job: Job): Promise<void> {
   const { data } = job.settings;
   const governor: Governor = async (pid) => ((await isBlockingSession(data, pid)) ? blockedSessionObstacle : undefined);
   const uninterrupted = { ...job, signal: new AbortController().signal };
-  for (const index of await dropLeftovers(data, (session, sql) =>
+  for (const index of await dropLeftoverIndexes(data, (session, sql) =>
     runGoverned(uninterrupted, { session, sql }, governor),
   ))
     job.print(cleanLine(`dropped ${index}, the invalid index of an interrupted rebuild`), { dropped: index });
 }
 
-/** Returns why further tasks have not started; undefined if all have. */
+/** Runs the tasks in order. Returns the obstacle that kept the remaining tasks from starting; undefined if all tasks have started. */
 function runTasks(job: Job, tasks: readonly Task[], onFailure: (task: Task) => void): Promise<string | undefined> {
   return withSession({ data: job.settings.data, timeoutMs: 10_000 }, async (session) => {
     const measure = createLoadMeter(session, job.settings.standbys);
@@ -92,7 +95,7 @@ function runTasks(job: Job, tasks: readonly Task[], onFailure: (task: Task) => v
       if (obstacle !== undefined) return obstacle;
       if (!(await runAndReport(job, task, governor))) {
         onFailure(task);
-        await cleanUp(job);
+        await dropInvalidIndexes(job);
       }
       job.signal.throwIfAborted();
     }
@@ -103,7 +106,7 @@ function runTasks(job: Job, tasks: readonly Task[], onFailure: (task: Task) => v
 /** Returns true if the task is done. */
 async function runAndReport(job: Job, task: Task, governor: Governor): Promise<boolean> {
   job.progress(formatTask(task));
-  const [name, beganMs] = [cleanLine(nameTask(task)), monotonicMs()];
+  const [name, beganMs] = [cleanLine(formatTaskName(task)), monotonicMs()];
   try {
     const freedBytes = await runTask(job, task, governor);
     const seconds = Math.round((monotonicMs() - beganMs) / 100) / 10;
@@ -119,16 +122,16 @@ async function runAndReport(job: Job, task: Task, governor: Governor): Promise<b
   }
 }
 
-/** A new primary is cleaned up within this time. */
+/** How often the service checks whether this node is the primary, in ms. A new primary starts to drop invalid indexes within this time. */
 const roleIntervalMs = 10_000;
 const hourMs = 3_600_000;
-/** A stopped rebuild begins again from nothing, so the task rests for this number of intervals. */
-const restingIntervals = 12;
+/** A stopped task is not retried for this number of intervals, because a stopped rebuild has to start again from the beginning. */
+const retryDelayIntervals = 12;
 
-/** Works until a signal ends it. */
+/** Repeats the maintenance until a signal stops the service. */
 export async function maintainContinuously(job: Job): Promise<0> {
   const intervalMs = getLimits(job).interval * 1000;
-  // Until when each round, task and message rests, by its name.
+  // // The earliest time (monotonic clock, ms) at which each round, task or log message is due again, by name.
   const rests = new Map<string, number>();
   const isDue = (name: string): boolean => monotonicMs() >= (rests.get(name) ?? 0);
   const rest = (name: string, ms: number): void => void rests.set(name, monotonicMs() + ms);
@@ -141,9 +144,9 @@ export async function maintainContinuously(job: Job): Promise<0> {
   let isClean = false;
   const runRound = async (): Promise<void> => {
     if (!(await hasPrimary(job))) return;
-    // An old transaction prevents the drop, and would spoil each further rebuild too. Vacuums and advice continue.
+    // // An old transaction prevents dropping an invalid index, and would make each further rebuild fail too. Vacuums and advice continue.
     if (isDue('rebuilds'))
-      isClean = await cleanUp(job).then(
+      isClean = await dropInvalidIndexes(job).then(
         () => true,
         (error: unknown) => {
           logHourly(`rebuilds wait, because an invalid index cannot be dropped: ${describeError(error)}`);
@@ -157,8 +160,8 @@ export async function maintainContinuously(job: Job): Promise<0> {
     advice.map(formatAdvice).forEach(logHourly);
     const obstacle = await runTasks(
       job,
-      tasks.filter((task) => isDue(nameTask(task)) && (isClean || task.action === 'vacuum')),
-      (task) => rest(nameTask(task), restingIntervals * intervalMs),
+      tasks.filter((task) => isDue(formatTaskName(task)) && (isClean || task.action === 'vacuum')),
+      (task) => rest(formatTaskName(task), retryDelayIntervals * intervalMs),
     );
     if (obstacle !== undefined) logHourly(`work waits, because ${obstacle}`);
   };

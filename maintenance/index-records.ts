@@ -1,17 +1,22 @@
-// What maintenance records about indexes, in the database postgres. The records are replicated, so a new primary has them too.
+// // The records that maintenance stores about indexes, in the database `postgres`. The records are replicated, so a new primary has them
+// too.
 import * as z from 'zod';
 import { formatCreateTableSql, listDatabases, queryServer, readJobTable, withSession } from '../lib/jobs/server.ts';
 import { readCount, readText, requireRow } from '../lib/postgres/client/row.ts';
 import type { Session } from '../lib/postgres/client/session.ts';
 import { emptyIndexBytes, quoteRelation, type Relation } from './rules/tasks.ts';
 
-/** The name of the session that runs a task. */
+/** The application_name of the session that runs a task. */
 export const workerName = 'cfha maintenance';
 
-/** The limit is above any usual deadlock_timeout, after which autovacuum gives way. No reader or writer queues behind these locks. */
+/**
+ * The lock_timeout of a task. The value exceeds any usual deadlock_timeout, after which PostgreSQL cancels a blocking autovacuum. No reader
+ * or writer queues behind the locks that a task waits for.
+ */
 export const lockTimeout = '15s';
 
-// `rebuilding`: the table of a rebuild that has started and is not cleaned up. `spared`: its invalid indexes from before, which are not cfha's.
+// // `rebuilding`: the table's OID, from the start of a rebuild until the cleanup.
+// `spared`: the table's indexes that were invalid before the rebuild. cfha did not create those indexes, and does not drop them.
 const createSql = formatCreateTableSql(
   'indexes (database text, name text, bytes_per_row float8, rebuilding oid, spared oid[], primary key (database, name))',
 );
@@ -28,14 +33,17 @@ const recordsSchema = z.array(
 const readRecords = async (data: string) => recordsSchema.parse(await readJobTable(data, 'indexes'));
 
 /** Returns a function that finds the bytes per row of an index after its last rebuild. */
-export async function readFreshSizes(data: string): Promise<(index: Relation) => number | undefined> {
+export async function readRebuiltIndexSizes(data: string): Promise<(index: Relation) => number | undefined> {
   const sizes = new Map(
     (await readRecords(data)).map(({ database, name, bytes_per_row: bytes }) => [database + name, bytes]),
   );
   return (index) => sizes.get(index.database + quoteRelation(index)) ?? undefined;
 }
 
-/** The record comes before the rebuild in the WAL, so every server that has the invalid index has the record. */
+/**
+ * Records that a rebuild starts. The record precedes the rebuild in the WAL, so every server that has the invalid index also has the
+ * record.
+ */
 export async function recordRebuild(data: string, index: Relation, { query }: Session): Promise<void> {
   const sql =
     'select indrelid, array(select indexrelid from pg_index where indrelid = i.indrelid and not indisvalid)::text as spared from pg_index i where indexrelid = $1';
@@ -48,11 +56,11 @@ export async function recordRebuild(data: string, index: Relation, { query }: Se
   );
 }
 
-/** Below this number, the last page decides the bytes per row. */
+/** With fewer rows, the bytes per row are not recorded: the partly filled last page would distort the value. */
 const minMeasuredRows = 1000;
 
 /** Records the size of a rebuilt index, and returns it in bytes. */
-export async function recordFreshSize(data: string, index: Relation, { query }: Session): Promise<number> {
+export async function recordRebuiltIndexSize(data: string, index: Relation, { query }: Session): Promise<number> {
   const [found] = await query(
     'select pg_relation_size(oid)::float8 as bytes, greatest(reltuples, 0) as rows from pg_class where oid = $1::regclass',
     [quoteRelation(index)],
@@ -71,10 +79,10 @@ const leftoversSql = `select nspname, relname from pg_index join pg_class c on c
  where indrelid = $1 and not indisvalid and relname ~ '_cc(new|old)[0-9]*$' and indexrelid <> all ($2::oid[])`;
 
 /**
- * Drops the invalid indexes of interrupted rebuilds, and returns their names. Each write would update such an index for ever.
- * The caller has the lock of maintenance, so a session with the worker's name is that of a killed run.
+ * Drops the invalid indexes of interrupted rebuilds, and returns their names. Otherwise every write would keep updating such an index. The
+ * caller holds the maintenance lock, so any session named `workerName` is left from a killed run, and is terminated.
  */
-export async function dropLeftovers(
+export async function dropLeftoverIndexes(
   data: string,
   run: (session: Session, sql: string) => Promise<void>,
 ): Promise<readonly string[]> {

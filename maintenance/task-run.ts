@@ -1,4 +1,4 @@
-// Runs one task, while the governor watches the region from another session.
+// // Runs one maintenance task, while the governor checks the region's load from another session.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../lib/host/clock.ts';
 import { describeError, type Job } from '../lib/jobs/job.ts';
@@ -6,18 +6,18 @@ import { maxProgramHours } from '../lib/jobs/programs.ts';
 import { queryServer, withSession } from '../lib/jobs/server.ts';
 import { readCount, readText, requireRow } from '../lib/postgres/client/row.ts';
 import type { Session } from '../lib/postgres/client/session.ts';
-import { lockTimeout, recordFreshSize, recordRebuild, workerName } from './index-records.ts';
+import { lockTimeout, recordRebuiltIndexSize, recordRebuild, workerName } from './index-records.ts';
 import { formatTaskSql, type Task } from './rules/tasks.ts';
 
-/** Returns why no task may run now. `pid`: the process of the running task; 0 without one. */
+/** Returns why no task is allowed to run now, or undefined. `pid`: the backend of the running task; 0 if no task runs. */
 export type Governor = (pid: number) => Promise<string | undefined>;
 
 const [checkIntervalMs, progressIntervalMs] = [100, 30_000];
 
-/** One process, and a VACUUM with the pauses of autovacuum. */
+/** The settings of a task's session: no parallel workers, and VACUUM is throttled like autovacuum. */
 const workerSettings = { lock_timeout: lockTimeout, max_parallel_maintenance_workers: '0', vacuum_cost_delay: '2ms' };
 
-/** Returns the bytes that the task has freed on the disk. Throws if it fails, or with the reason of the governor. */
+/** Runs a task, and returns the bytes freed on the disk. Throws if the task fails, or if the governor stops the task. */
 export function runTask(job: Job, task: Task, governor: Governor): Promise<number> {
   const { data } = job.settings;
   const request = {
@@ -30,11 +30,14 @@ export function runTask(job: Job, task: Task, governor: Governor): Promise<numbe
   return withSession(request, async (session) => {
     if (task.action === 'reindex') await recordRebuild(data, task, session);
     await runGoverned(job, { session, sql: formatTaskSql(task) }, governor);
-    return task.action === 'reindex' ? task.bytes - (await recordFreshSize(data, task, session)) : 0;
+    return task.action === 'reindex' ? task.bytes - (await recordRebuiltIndexSize(data, task, session)) : 0;
   });
 }
 
-/** Runs a statement, and ends its session as soon as the governor finds an obstacle. Throws if it fails, or with that obstacle. */
+/**
+ * Runs a statement, and terminates its session as soon as the governor finds an obstacle. Throws the statement's error, or an error with
+ * that obstacle.
+ */
 export async function runGoverned(
   job: Job,
   { session, sql }: { readonly session: Session; readonly sql: string },
@@ -54,7 +57,7 @@ const progressSql = `select format('%s, %s of %s blocks', phase, blocks_done, bl
 
 type RunningTask = { readonly pid: number; readonly running: Promise<object> };
 
-/** Returns undefined when the task has ended, or why it must stop. A governor that cannot measure stops the task. */
+/** Returns why the task must stop; undefined when the task has finished. The task also stops if the governor cannot measure the load. */
 async function watchTask(
   { signal, settings, progress }: Job,
   { pid, running }: RunningTask,

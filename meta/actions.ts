@@ -1,5 +1,5 @@
-// The actions of the agent, with the timeouts and intervals in its metadata (seconds).
-// The values are those of ClusterLabs' pgsql, so a configuration without them behaves the same with both agents.
+// The actions of the agent, with the timeouts and intervals in its metadata (seconds). The values are those of ClusterLabs' pgsql agent, so
+// a configuration that sets no timeouts behaves the same with both agents.
 
 /** One `<action>` element of the OCF metadata. Times are in seconds. */
 export type AdvertisedAction = {
@@ -27,7 +27,10 @@ export const advertisedActions = [
 /** The timeout that the reference architecture sets for every operation. The agent advertises up to 120 s. */
 const referenceTimeoutSeconds = 60;
 
-/** Returns the shortest safe timeout of an operation in seconds; 0 for an unknown one. With `role`: the timeout of that role's monitor. */
+/**
+ * Returns the shortest safe timeout of an operation in seconds; 0 for an unknown operation. With `role`: the timeout of that role's
+ * monitor.
+ */
 export function findRequiredTimeoutSeconds(name: string, role: string | undefined): number {
   const fitting = advertisedActions.filter((action) => action.name === name);
   const own = fitting.find((action) => 'role' in action === (role !== undefined)) ?? fitting[0];

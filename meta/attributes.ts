@@ -1,7 +1,10 @@
-// The agent's node attributes in Pacemaker. Scripts and monitoring systems read the names, lifetimes and values of ClusterLabs' pgsql,
-// so new information goes into new attributes, never into new values.
+// The agent's node attributes in Pacemaker. Scripts and monitoring systems read the names, lifetimes and values that ClusterLabs' pgsql
+// agent uses, so new information goes into new attributes, never into new values.
 
-/** `reboot`: Pacemaker deletes the attribute when the node leaves the cluster. `forever`: it is stored in the cluster configuration. */
+/**
+ * `reboot`: Pacemaker deletes the attribute when the node leaves the cluster. `forever`: the attribute is stored in the cluster
+ * configuration.
+ */
 export type AttributeLifetime = 'reboot' | 'forever';
 
 type AttributeDeclaration = {
@@ -128,7 +131,7 @@ export const attributes = {
   },
 } as const satisfies Record<string, AttributeDeclaration>;
 
-/** The name of a node attribute in this program. `name` builds its name in Pacemaker. */
+/** The name of a node attribute in this program. The function `name` of its declaration builds the name in Pacemaker. */
 export type AttributeKey = keyof typeof attributes;
 
 /** Returns true if commits wait for a standby whose attribute `dataStatus` has this value. */

@@ -1,4 +1,4 @@
-// The results of the periodic jobs. Each is a permanent node attribute, so every node reports the results of all nodes.
+// The results of the periodic jobs. Each result is a permanent node attribute, so every node reports the results of all nodes.
 
 /** `backup`: a base backup. `check`: the test of the stored files. `proof`: a trial restore. `scan`: the search for damage on a node. */
 export const jobNames = ['backup', 'check', 'proof', 'scan'] as const;
@@ -7,7 +7,7 @@ export type JobName = (typeof jobNames)[number];
 /** All times are in seconds since 1970. */
 export type JobResult = {
   readonly endedAt: number;
-  /** The last success on this node; 0 if there was none. */
+  /** The time of the last success on this node; 0 if there was none. */
   readonly succeededAt: number;
   /** Why the job has failed, or the damage that it has found; undefined after a success. */
   readonly problem: string | undefined;
@@ -15,19 +15,22 @@ export type JobResult = {
 
 const day = 86_400;
 
-/** The longest time between two successes, in seconds: the interval of the job, and time for one late run. */
-export const maxJobAges = { backup: 1.5 * day, proof: 9 * day } as const;
+/** The longest permitted time between two successes, in seconds: the interval of the job, plus a margin for one late run. */
+export const maxJobAgeSeconds = { backup: 1.5 * day, proof: 9 * day } as const;
 
 export const buildJobAttributeName = (job: JobName): string => `cfha-${job}`;
 
-/** When bootstrap gave a node the timer of backups. A job that never ends is late from this time on. */
+/**
+ * The attribute with the time when bootstrap installed the backup timer on a node. If a job has never finished, its age counts from this
+ * time.
+ */
 export const backupStartAttribute = 'cfha-backup-since';
 
 export function formatJobResult({ endedAt, succeededAt, problem }: JobResult): string {
   return `${endedAt} ${succeededAt} ${problem === undefined ? 'ok' : `failed: ${problem}`}`;
 }
 
-/** Returns the result of a job from the attributes of a node; undefined if the job has never ended there. */
+/** Returns the result of a job from the attributes of a node; undefined if the job has never finished on that node. */
 export function readJobResult(
   attributes: Readonly<Record<string, string | undefined>>,
   job: JobName,
@@ -38,7 +41,7 @@ export function readJobResult(
 
 type NodeAttributes = { readonly name: string; readonly attributes: Parameters<typeof readJobResult>[0] };
 
-/** Returns the newest result of a job on any node, with the last success on any node. */
+/** Returns the newest result of a job on any node, with the time of the last success on any node. */
 export function findNewestJobResult(
   nodes: readonly NodeAttributes[],
   job: JobName,
@@ -51,8 +54,11 @@ export function findNewestJobResult(
   return newest && { ...newest, succeededAt: Math.max(...results.map(({ succeededAt }) => succeededAt)) };
 }
 
-/** Returns when the first node got the timer of backups; undefined in a region without backups. */
-export function findBackupStart(nodes: readonly NodeAttributes[]): number | undefined {
+/**
+ * Returns the earliest time when bootstrap installed the backup timer on a node, in seconds since 1970; undefined in a region without
+ * backups.
+ */
+export function findBackupTimerInstallTime(nodes: readonly NodeAttributes[]): number | undefined {
   const times = nodes.flatMap(({ attributes }) => /^\d{1,11}$/.exec(attributes[backupStartAttribute] ?? '') ?? []);
   return times.length === 0 ? undefined : Math.min(...times.map(Number));
 }

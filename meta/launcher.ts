@@ -1,16 +1,16 @@
 // The script that Pacemaker calls as the resource agent. docs/decisions/0011 has the measured times.
 import { exitCodes } from './exit-codes.ts';
-import { answerSeconds, locateMonitorChannel, watcherDirectory } from './watcher.ts';
+import { watcherReplyTimeoutSeconds, locateMonitorChannel, watcherDirectory } from './watcher.ts';
 
 /**
- * The environment variable by which the script tells the agent of a running CIB query: the file descriptor of its output, and the pid of
- * cibadmin.
+ * The environment variable by which the script passes a running CIB query to the agent. The value has the file descriptor of the query's
+ * output, and the pid of cibadmin.
  */
 export const prefetchVariableName = 'CFPGSQL_ASKED';
 
 /**
- * Ends the script for a notification at which the agent does nothing (selectNotifyQueries). Clients wait for most of them in a
- * failover. A call without the node's name goes to the agent.
+ * The part of the script that exits at once for a notification for which the agent would do nothing (selectNotifyQueries). In a failover,
+ * clients wait for most of these notifications. A call without the node's name is always passed to the agent.
  */
 const notificationFilter = `has_this_node() { [[ " $* " == *" $OCF_RESKEY_CRM_meta_on_node "* ]]; }
 case $1/\${OCF_RESKEY_CRM_meta_on_node:+$OCF_RESKEY_CRM_meta_notify_type-$OCF_RESKEY_CRM_meta_notify_operation} in
@@ -24,13 +24,16 @@ case $1/\${OCF_RESKEY_CRM_meta_on_node:+$OCF_RESKEY_CRM_meta_notify_type-$OCF_RE
   notify/pre-promote) [[ $OCF_RESKEY_rep_mode == sync && $OCF_RESKEY_node_list =~ ([^[:space:]]+[[:space:]]+){2}[^[:space:]] ]] || exit 0 ;;
 esac`;
 
-/** From this timeout on, the agent's margin (calculateMarginMs) is twice the wait for the watcher. */
-const minWatchedTimeoutMs = 20_000 * answerSeconds;
+/**
+ * The launcher asks the watcher only if the monitor's timeout is at least this long. The agent's margin (calculateMarginMs) is then at
+ * least twice the wait for the watcher.
+ */
+const minWatchedTimeoutMs = 20_000 * watcherReplyTimeoutSeconds;
 
 /**
- * Returns the resource agent as a bash script, which replaces itself by the executable with the agent's name. For a recurring monitor it
- * first asks the watcher, if one runs. Then it starts the CIB query (cibadmin(8), this node's copy), which takes half as long as the start
- * of the executable. A link to the executable works too, but takes longer.
+ * Returns the bash script that is installed as the resource agent. The script runs the executable by `exec`, under the name cfpgsql. For a
+ * recurring monitor the script first asks the watcher, if one runs. Then the script starts the query of this node's CIB (cibadmin(8)). That
+ * query takes half as long as the start of the executable. A link to the executable works as the agent too, but is slower.
  */
 export function buildLauncherScript(executable: string, directory = watcherDirectory): string {
   const { requests, replies, program } = locateMonitorChannel(directory, '${OCF_RESOURCE_INSTANCE%%:*}');
@@ -43,7 +46,7 @@ ask_watcher() {
   # An unread request shows that the watcher hangs. More requests would fill the pipe, and block this script.
   read -r -t 0 -u 3 && return
   echo "$ticket" >&3
-  while read -r -t ${answerSeconds} -u 4 answered code; do
+  while read -r -t ${watcherReplyTimeoutSeconds} -u 4 answered code; do
     [[ $answered == "$ticket" ]] || continue
     [[ $code == ${exitCodes.success.code} || $code == ${exitCodes.promoted.code} ]] && exit "$code"
     return

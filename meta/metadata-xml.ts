@@ -29,7 +29,7 @@ function formatAction(action: AdvertisedAction): string {
   return `\n    <action ${words.join(' ')}/>`;
 }
 
-/** Returns the output of the action `meta-data`. The default of the parameter `config` is a file in `pgdata`, as with pgsql. */
+/** Returns the output of the action `meta-data`. The default of the parameter `config` is a file in `pgdata`, as with the pgsql agent. */
 export function formatMetadata(pgdata: string = parameters.pgdata.default): string {
   return `<?xml version="1.0"?>
 <!DOCTYPE resource-agent SYSTEM "ra-api-1.dtd">

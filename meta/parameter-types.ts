@@ -34,14 +34,16 @@ export const parameterTypes = {
 export type RejoinMethod = 'rewind' | 'clone';
 
 /**
- * Returns the methods in a list such as `rewind,clone`; undefined if it is invalid or repeats one. `manual` means no method, and must stand
- * alone.
+ * Returns the methods in a list such as `rewind,clone`; undefined if the list is invalid or repeats a method. `manual` means no method, and
+ * must stand alone.
  */
 export function parseRejoinMethods(raw: string): readonly RejoinMethod[] | undefined {
   const words = raw.split(/[\s,]+/).filter(Boolean);
   if (words.length === 1 && words[0] === 'manual') return [];
-  const ways = words.filter((word): word is RejoinMethod => word === 'rewind' || word === 'clone');
-  return ways.length > 0 && ways.length === words.length && new Set(ways).size === ways.length ? ways : undefined;
+  const methods = words.filter((word): word is RejoinMethod => word === 'rewind' || word === 'clone');
+  return methods.length > 0 && methods.length === words.length && new Set(methods).size === methods.length
+    ? methods
+    : undefined;
 }
 
 function createChoiceParser<const W extends string>(...words: readonly W[]): (raw: string) => W | undefined {

@@ -1,5 +1,5 @@
-// Every parameter of the resource. Names, types and defaults are those of ClusterLabs' pgsql.
-// Metadata, validation, docs/parameters.md and the arguments of `pcs resource create` follow from this declaration.
+// Every parameter of the resource. Names, types and defaults are those of ClusterLabs' pgsql agent. Metadata, validation,
+// docs/parameters.md and the arguments of `pcs resource create` are generated from this declaration.
 import type { TypeName, ParameterValue } from './parameter-types.ts';
 
 export type ParameterDeclaration = {
@@ -209,7 +209,7 @@ export const parameters = {
     short: 'Standbys outside the cluster',
     long: 'Values of application_name, separated by spaces, of standbys outside the cluster that take part in synchronous replication. Requires rep_mode=sync.',
   },
-  // The agent pgsql does not have the following parameters. The defaults keep its behaviour.
+  // The pgsql agent does not have the following parameters. The defaults keep the behaviour of the pgsql agent.
   demote_to: {
     type: 'string',
     default: 'stopped',
@@ -266,7 +266,7 @@ export const parameters = {
   },
 } as const satisfies Record<string, ParameterDeclaration>;
 
-/** Parameters that ClusterLabs' pgsql does not have. Remove these parameters from a resource that returns to pgsql. */
+/** Parameters that ClusterLabs' pgsql agent does not have. Remove these parameters from a resource that returns to the pgsql agent. */
 export const parametersUnknownToPgsql: readonly string[] = [
   'demote_to',
   'passfile',

@@ -1,4 +1,5 @@
-// Every problem that `cfha status` can report, by its code, with its meaning and remedy. The report names the object and the exact command.
+// Every problem that `cfha status` can report, by its code, with its meaning and remedy. The output of `cfha status` adds the affected node
+// or resource, and the exact command.
 
 /** `text`: the problem. `remedy`: what to do, in Markdown. */
 type ProblemText = readonly [text: string, remedy: string];
@@ -131,7 +132,7 @@ export type Problem = {
   readonly todo: string;
 };
 
-/** What needs an administrator, although clients can write and a failover works. Each makes the exit code 3. */
+/** Conditions that need an administrator, although clients can write and a failover works. With any of them, `cfha status` exits with 3. */
 export const statusWarnings = {
   ARCHIVE_FAILING: [
     'the primary cannot archive WAL, which fills its disk',
@@ -187,12 +188,12 @@ export const statusWarnings = {
   ],
 } as const satisfies Readonly<Record<string, ProblemText>>;
 
-/** A certificate that no standby verifies is a warning only. */
+/** A warning of `cfha status`. CERTIFICATE_EXPIRES is only a warning if no standby verifies the certificate. */
 export type Warning = Omit<Problem, 'code'> & { readonly code: keyof typeof statusWarnings | 'CERTIFICATE_EXPIRES' };
 
-/** The limits of the warnings and of their alerts, in bytes. */
+/** The thresholds, in bytes, for the warnings and for the monitoring alerts that match them. */
 export const warningLimits = { lagBytes: 256 * 1024 ** 2, safeBytes: 512 * 1024 ** 2 } as const;
 
-/** The remedy of a node without quorum. */
+/** The remedy for a node without quorum. */
 export const quorumRemedy =
   'start the other node: pcs cluster start --all, or its power. Only if you have made sure that it is off: pcs quorum unblock';

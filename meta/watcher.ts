@@ -1,12 +1,12 @@
 // The names by which the watcher appears in systemd and in Pacemaker.
 
-/** The name of its unit, and the tag of its requests for a fencing. */
+/** The name of the watcher's systemd unit, and the tag of the watcher's fencing requests. */
 export const watcherName = 'cfha-watcher';
 
-/** What a failure means that Pacemaker calls `asyncmon` and "Simulated failure". */
-export const reportedFailure = `the postmaster has died (journalctl -u ${watcherName}), or an administrator ran crm_resource --fail`;
+/** The explanation for a failure that Pacemaker shows as `asyncmon` and "Simulated failure". */
+export const asyncFailureExplanation = `the postmaster has died (journalctl -u ${watcherName}), or an administrator ran crm_resource --fail`;
 
-/** The RuntimeDirectory of its unit, which only root may enter. */
+/** The RuntimeDirectory of the watcher's unit. Only root may enter the directory. */
 export const watcherDirectory = `/run/${watcherName}`;
 
 /** The files through which the launcher passes a monitor to the watcher. docs/decisions/0030. */
@@ -15,7 +15,7 @@ export type MonitorChannel = {
   readonly requests: string;
   /** A pipe with one line for each request: the ticket, and an exit code or the word `agent`. */
   readonly replies: string;
-  /** A link to /proc/PID/exe of the watcher, which shows that the watcher runs, and in which version. */
+  /** A link to /proc/PID/exe of the watcher. The link shows that the watcher runs, and in which version. */
   readonly program: string;
 };
 
@@ -25,4 +25,4 @@ export function locateMonitorChannel(directory: string, resource: string): Monit
 }
 
 /** The launcher waits this long for a reply, and then starts the agent. */
-export const answerSeconds = 1;
+export const watcherReplyTimeoutSeconds = 1;

@@ -4,16 +4,16 @@ import { findNode, nameOf, type View } from '../lib/pacemaker/cib/region-view.ts
 import { readExitReason } from './status/exit-reason.ts';
 import {
   endCommand,
-  runsOn,
+  isPostgresRunning,
   refuseUnknownNode,
   waitUntilLimit,
-  type Move,
+  type CommandStep,
   type CommandPlan,
   type CommandProgress,
   type RegionCommand,
 } from './region-command.ts';
 
-function failedOn(view: View, only: string | undefined): readonly string[] {
+function listFailedNodes(view: View, only: string | undefined): readonly string[] {
   const chosen = view.nodes.filter(({ name }) => only === undefined || isSameNode(name, only));
   return chosen.filter((node) => node.failures > 0).map(({ name }) => name);
 }
@@ -28,7 +28,7 @@ export function clearRecordedFailures(name?: string): RegionCommand {
 
 function planCleanup(view: View, name: string | undefined): CommandPlan {
   if (name !== undefined && findNode(view, name) === undefined) return refuseUnknownNode(view, name);
-  const failed = failedOn(view, name).join(', ');
+  const failed = listFailedNodes(view, name).join(', ');
   return failed === ''
     ? { nothing: 'no failure of PostgreSQL is recorded' }
     : {
@@ -37,18 +37,18 @@ function planCleanup(view: View, name: string | undefined): CommandPlan {
       };
 }
 
-/** A failure that is recorded this many milliseconds after the cleanup is a new one. */
+/** A failure that is recorded this many milliseconds after the cleanup is a new failure. */
 const repeatedFailureMs = 5000;
 
-function nextCleanupStep(view: View, progress: CommandProgress, name: string | undefined): Move {
+function nextCleanupStep(view: View, progress: CommandProgress, name: string | undefined): CommandStep {
   const node = name === undefined ? [] : [`--node=${nameOf(findNode(view, name))}`];
   const argv = ['crm_resource', '--cleanup', `--resource=${view.clone}`, ...node] as const;
   if (!progress.done.includes('cleanup')) return { do: 'run', mark: 'cleanup', says: 'clear the failures', argv };
-  const wanted = failedOn(progress.before, name);
-  const failed = failedOn(view, name);
+  const wanted = listFailedNodes(progress.before, name);
+  const failed = listFailedNodes(view, name);
   if (failed.length > 0 && progress.sinceMs > repeatedFailureMs)
     return endCommand(1, ...failed.map((one) => describeRepeatedFailure(view, one)));
-  if (failed.length === 0 && wanted.every((name) => runsOn(findNode(view, name))))
+  if (failed.length === 0 && wanted.every((name) => isPostgresRunning(findNode(view, name))))
     return endCommand(0, `PostgreSQL runs on ${wanted.join(', ')} again`);
   return waitUntilLimit(progress, `PostgreSQL runs on ${wanted.join(', ')}`, 'see cfha status for the remedy');
 }

@@ -5,9 +5,9 @@ import { cleanLine } from '../lib/host/foreign-text.ts';
 import { getOwnIdentity } from '../lib/host/identity.ts';
 import { OperationalError, type Exec, type Result } from '../lib/host/processes/exec.ts';
 import type { Terminal } from '../lib/host/terminal.ts';
-import { spawnExec } from '../lib/host/processes/spawn.ts';
+import { createSpawnExec } from '../lib/host/processes/spawn.ts';
 import { queryCibArgv } from '../lib/pacemaker/cib/state.ts';
-import type { Move, CommandPlan, CommandProgress, RegionCommand } from './region-command.ts';
+import type { CommandStep, CommandPlan, CommandProgress, RegionCommand } from './region-command.ts';
 import { readRegionView, type View } from '../lib/pacemaker/cib/region-view.ts';
 import { readPoolers } from '../lib/postgres/client/pooler.ts';
 import { isPromotionPlan } from './history/signs.ts';
@@ -25,7 +25,7 @@ export type RegionCommandOptions = {
 export type RegionCommandExitCode = 0 | 1 | 2 | 130;
 
 /** Returns why `cibadmin` printed no CIB, and what to do. `uid`: the user who called it. */
-export function describeClusterSilence({ failure }: Pick<Result, 'failure'>, uid: number): string {
+export function describeCibQueryFailure({ failure }: Pick<Result, 'failure'>, uid: number): string {
   if (failure === 'not found')
     return 'Pacemaker is not installed on this host. Run cfha on a node of the region, as root';
   if (uid !== 0)
@@ -40,20 +40,20 @@ export async function readRegion(exec: Exec, resource: string | undefined): Prom
 /** Returns the output of cibadmin. Throws `OperationalError` with the reason why the cluster does not answer. */
 export async function queryCib(exec: Exec): Promise<Result> {
   const cib = await exec({ argv: queryCibArgv, timeoutMs: 10_000 });
-  if (cib.code !== 0) throw new OperationalError(describeClusterSilence(cib, getOwnIdentity().uid));
+  if (cib.code !== 0) throw new OperationalError(describeCibQueryFailure(cib, getOwnIdentity().uid));
   return cib;
 }
 
-/** Lifetime of a temporary constraint. The lifetime is longer than any switchover, so that only a killed cfha leaves one to expire. */
+/** The lifetime of a temporary constraint. No switchover takes this long, so a constraint expires only if cfha was killed. */
 const constraintLifetimeMs = 600_000;
 
-/** Returns when a temporary location constraint expires that is created now. */
-export function calculateConstraintEnd(): Date {
+/** Returns the expiry time for a temporary location constraint that is created now. */
+export function calculateConstraintExpiry(): Date {
   return new Date(timeOfDayMs() + constraintLifetimeMs);
 }
 
 const pollIntervalMs = 250;
-/** The interval while poolers are paused, whose clients wait for the next look. */
+/** The poll interval while poolers are paused. The interval is shorter, because their clients wait until the next poll. */
 const pausedPollIntervalMs = 100;
 
 /** Prints the plan, asks the administrator, and takes the steps until the region has the intended state. */
@@ -62,7 +62,7 @@ export async function performRegionCommand(
   options: RegionCommandOptions,
   terminal: Terminal,
 ): Promise<RegionCommandExitCode> {
-  const world = { ...terminal, exec: spawnExec() };
+  const world = { ...terminal, exec: createSpawnExec() };
   const printer = createPrinter(options.json, world);
   try {
     const before = await readRegion(world.exec, options.resource);
@@ -80,21 +80,24 @@ export async function performRegionCommand(
   }
 }
 
-/** Asks for consent. Returns the region as it is after the answer; undefined without consent, or if the region needs another plan by then. */
+/**
+ * Asks the administrator to confirm the plan, and returns the state of the region after the answer. Returns undefined without a
+ * confirmation, or if the region now needs another plan.
+ */
 async function askForConsent(
   command: RegionCommand,
   plan: CommandPlan,
-  { options, world }: PerformContext,
+  { options, world }: CommandRunContext,
 ): Promise<View | undefined> {
   if (!(await confirmPlan(world))) return undefined;
-  return readIfPlanHolds(command, plan, { options, world });
+  return readRegionIfPlanUnchanged(command, plan, { options, world });
 }
 
-/** Returns the region as it is after a wait; undefined if it needs another plan by then. */
-async function readIfPlanHolds(
+/** Reads the region again, and returns its state; undefined if the region now needs another plan. */
+async function readRegionIfPlanUnchanged(
   command: RegionCommand,
   plan: CommandPlan,
-  { options, world }: Omit<PerformContext, 'printer'>,
+  { options, world }: Omit<CommandRunContext, 'printer'>,
 ): Promise<View | undefined> {
   const present = await readRegion(world.exec, options.resource);
   if (isDeepStrictEqual(command.plan(present), plan)) return present;
@@ -104,8 +107,8 @@ async function readIfPlanHolds(
   return undefined;
 }
 
-/** Writes who has confirmed which plan to the journal of this host, for `cfha history`. A failure does not matter. */
-async function recordConsent(plan: readonly string[], { exec, caller }: PerformContext['world']): Promise<void> {
+/** Logs the administrator and the confirmed plan in the journal of this host, for `cfha history`. A failure to log is ignored. */
+async function recordConsent(plan: readonly string[], { exec, caller }: CommandRunContext['world']): Promise<void> {
   const line = plan.find(isPromotionPlan) ?? plan[0] ?? '';
   if (caller !== undefined)
     await exec({
@@ -123,24 +126,24 @@ async function confirmPlan({ ask, err }: Terminal): Promise<boolean> {
   return consent;
 }
 
-type PerformContext = {
+type CommandRunContext = {
   readonly options: RegionCommandOptions;
   readonly world: Terminal & { exec: Exec };
   readonly printer: ReturnType<typeof createPrinter>;
 };
 
-/** Takes the steps. The poolers are paused at most once, and run again at the end, also after an error. */
+/** Takes the steps. The poolers are paused at most once, and are resumed at the end, even after an error. */
 async function performWithPoolers(
   command: RegionCommand,
   before: View,
-  context: PerformContext,
+  context: CommandRunContext,
 ): Promise<RegionCommandExitCode> {
   const { pausesPoolers } = command;
   const poolers = context.options.pause === false ? undefined : readPoolers();
   if (pausesPoolers === undefined || poolers === undefined)
     return performSteps(command, before, { ...context, beforeStep: () => Promise.resolve(pollIntervalMs) });
   await checkpointBeforePause(before, context.world.exec, context.printer.poolers);
-  const present = await readIfPlanHolds(command, command.plan(before), context);
+  const present = await readRegionIfPlanUnchanged(command, command.plan(before), context);
   if (present === undefined) return 2;
   const setPaused = createPoolerSwitch(poolers, context.world.exec, context.printer.poolers);
   let isPaused = !context.world.stopping();
@@ -151,13 +154,13 @@ async function performWithPoolers(
   return performSteps(command, present, { ...context, beforeStep }).finally(() => setPaused(false));
 }
 
-/** Returns the ms until the next look, if the step is a wait. */
+/** Runs before each step. Returns the poll interval in ms, which applies if the step is a wait. */
 type StepPreparation = (view: View, progress: CommandProgress) => Promise<number>;
 
 async function performSteps(
   command: RegionCommand,
   before: View,
-  { options, world, printer, beforeStep }: PerformContext & { readonly beforeStep: StepPreparation },
+  { options, world, printer, beforeStep }: CommandRunContext & { readonly beforeStep: StepPreparation },
 ): Promise<RegionCommandExitCode> {
   let progress: CommandProgress = { before, done: [], sinceMs: 0, quietMs: 0, nowMs: timeOfDayMs(), stopping: false };
   let since = monotonicMs();
@@ -182,8 +185,8 @@ async function performSteps(
 
 type AwaitedState = { readonly for: string; readonly at: number };
 
-/** Returns the text of the awaited state, and since when it is unchanged. */
-function updateAwaitedState(step: Move, before: AwaitedState, now: number): AwaitedState {
+/** Returns the text of the awaited state, and the time at which that text last changed. */
+function updateAwaitedState(step: CommandStep, before: AwaitedState, now: number): AwaitedState {
   const waitsFor = step.do === 'wait' ? step.for : '';
   return waitsFor !== '' && waitsFor === before.for ? before : { for: waitsFor, at: now };
 }
@@ -198,7 +201,7 @@ async function readRegionIfAnswering(exec: Exec, resource: string | undefined): 
   }
 }
 
-async function runStep({ argv, says }: Extract<Move, { do: 'run' }>, exec: Exec): Promise<void> {
+async function runStep({ argv, says }: Extract<CommandStep, { do: 'run' }>, exec: Exec): Promise<void> {
   const { code, stderr, failure } = await exec({ argv, timeoutMs: 60_000 });
   if (code !== 0)
     throw new OperationalError(
@@ -218,7 +221,7 @@ function createPrinter(json: boolean, { out, err }: Pick<Terminal, 'out' | 'err'
       else out(`${plan.plan.map((line, n) => `${n + 1}. ${line}\n`).join('')}Clients wait: ${plan.wait}\n`);
     },
     poolers: (says: string): void => (json ? event('poolers', { says }) : out(`${says}\n`)),
-    step: (step: Move): void => {
+    step: (step: CommandStep): void => {
       if (step.do === 'wait' && step.for === waitingFor) return;
       waitingFor = step.do === 'wait' ? step.for : '';
       if (json) return event(step.do, { ...step, do: undefined });

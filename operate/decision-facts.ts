@@ -1,4 +1,4 @@
-// `cfha explain --facts`: the facts on which the agent decides, as JSON without passwords. test/stories replays them.
+// `cfha explain --facts`: the facts on which the agent decides, as JSON without passwords. The tests in test/stories replay these facts.
 import type { AgentCall } from '../agent/invocation.ts';
 import { classifyServer, type Snapshot } from '../agent/snapshot.ts';
 import type { ClusterNode } from '../lib/pacemaker/cib/state.ts';
@@ -6,7 +6,7 @@ import { formatLsn } from '../lib/postgres/wal/lsn.ts';
 import { attributes } from '../meta/attributes.ts';
 import { parameters as declared, type ParameterName } from '../meta/parameters.ts';
 
-/** The agent's parameters on which its decisions depend. The others may contain a password, or describe only this host. */
+/** The agent's parameters on which its decisions depend. The other parameters might contain a password, or describe only this host. */
 const decisionParameters: readonly ParameterName[] = [
   'rep_mode',
   'node_list',

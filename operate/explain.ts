@@ -1,7 +1,7 @@
 // cfha explain: the state that the agent finds on this node, its next actions, and whether the node can be promoted.
 import { explainState, type Explanation } from '../agent/explain.ts';
 import { formatDecisionFacts } from './decision-facts.ts';
-import { takeSnapshot, type LookCache } from '../agent/look/look.ts';
+import { takeSnapshot, type ActionCache } from '../agent/look/look.ts';
 import { addStartFacts, readRejoinFacts } from '../agent/look/rejoin-facts.ts';
 import type { Snapshot } from '../agent/snapshot.ts';
 import { readActionCall, calculateDeadline, buildPacemakerEnvironment, type ActionContext } from '../agent/context.ts';
@@ -9,8 +9,8 @@ import type { Environment } from '../agent/invocation.ts';
 import { monotonicMs } from '../lib/host/clock.ts';
 import { OperationalError, type Exec } from '../lib/host/processes/exec.ts';
 import { findUser, getOwnIdentity } from '../lib/host/identity.ts';
-import { spawnExec } from '../lib/host/processes/spawn.ts';
-import { describeClusterSilence } from './command-run.ts';
+import { createSpawnExec } from '../lib/host/processes/spawn.ts';
+import { describeCibQueryFailure } from './command-run.ts';
 import { defaultLogPath, findLastFailure } from '../lib/pacemaker/failure-log.ts';
 import { queryCibArgv } from '../lib/pacemaker/cib/state.ts';
 import { readConfiguration, type Configuration } from '../lib/pacemaker/cib/configuration.ts';
@@ -20,7 +20,7 @@ type ExplainOptions = { readonly resource: string | undefined; readonly json: bo
 
 /** Returns the exit code. 0: explained; 1: the cluster does not answer, or the service user does not exist; 2: unknown resource. */
 export async function explainCommand(options: ExplainOptions, env: Environment, { out, err }: Output): Promise<number> {
-  const exec = spawnExec(() => buildPacemakerEnvironment(env));
+  const exec = createSpawnExec(() => buildPacemakerEnvironment(env));
   const found = await readAgentEnvironment(options.resource, exec);
   if ('problem' in found) {
     err(`cfha: ${found.problem}\n`);
@@ -34,7 +34,7 @@ export async function explainCommand(options: ExplainOptions, env: Environment, 
     );
     return 1;
   }
-  const memory: LookCache = {
+  const memory: ActionCache = {
     cluster: undefined,
     clusterFailure: undefined,
     isClusterRead: false,
@@ -56,13 +56,14 @@ export async function explainCommand(options: ExplainOptions, env: Environment, 
   return 0;
 }
 
-type AgentEnvironment = { readonly environment: Environment } | { readonly problem: string; readonly exitCode: number };
+type AgentEnvironmentResult =
+  { readonly environment: Environment } | { readonly problem: string; readonly exitCode: number };
 
-async function readAgentEnvironment(wanted: string | undefined, exec: Exec): Promise<AgentEnvironment> {
+async function readAgentEnvironment(wanted: string | undefined, exec: Exec): Promise<AgentEnvironmentResult> {
   const cib = await exec({ argv: queryCibArgv, timeoutMs: 10_000 });
   if (cib.code !== 0)
     return {
-      problem: describeClusterSilence(cib, getOwnIdentity().uid),
+      problem: describeCibQueryFailure(cib, getOwnIdentity().uid),
       exitCode: 1,
     };
   try {
@@ -74,7 +75,10 @@ async function readAgentEnvironment(wanted: string | undefined, exec: Exec): Pro
 }
 
 /** Returns the environment variables that Pacemaker would pass to the agent of this resource. */
-function buildAgentEnvironment({ resources, clones }: Configuration, wanted: string | undefined): AgentEnvironment {
+function buildAgentEnvironment(
+  { resources, clones }: Configuration,
+  wanted: string | undefined,
+): AgentEnvironmentResult {
   const postgresResources = Object.entries(resources).filter(([, resource]) =>
     /:(cfpgsql|pgsql)$/.test(resource?.agent ?? ''),
   );
@@ -112,8 +116,8 @@ Result of each action now:
 ${next.join('')}${failure === undefined ? '' : `\nLast failure in Pacemaker's log on this node:\n  ${failure}\n`}`;
 }
 
-/** Returns the state of this node, with the checks that a start makes on the data directory. */
-async function takeStartSnapshot(context: ActionContext, memory: LookCache): Promise<Snapshot> {
+/** Returns the state of this node, including the checks of the data directory that the action `start` performs. */
+async function takeStartSnapshot(context: ActionContext, memory: ActionCache): Promise<Snapshot> {
   const starting: ActionContext = { ...context, action: 'start' };
   const seen = await takeSnapshot(context, memory);
   return addStartFacts(starting, { ...seen, ...(await readRejoinFacts(starting, seen.postmaster !== undefined)) });

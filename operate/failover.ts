@@ -8,7 +8,7 @@ import {
   endCommand,
   firstDefined,
   refusePlan,
-  type Move,
+  type CommandStep,
   type CommandPlan,
   type CommandProgress,
   type RegionCommand,
@@ -39,8 +39,8 @@ export function promoteWithoutPrimary(to: string, loss: string | undefined): Reg
 function planFailover(view: View, to: string, loss: string | undefined): CommandPlan {
   const node = findNode(view, to);
   return (
-    firstDefined(refuseIfPrimaryExists(primaryOf(view), to), ...refuseFailover(view, node, to)) ??
-    describeFailover(view, node, loss)
+    firstDefined(refuseIfPrimaryExists(primaryOf(view), to), ...listFailoverRefusals(view, node, to)) ??
+    buildFailoverPlan(view, node, loss)
   );
 }
 
@@ -58,7 +58,7 @@ function describeSlotLoss(view: View, node: NodeView | undefined, loss: string |
     : [`logical slots are dropped, because their subscribers may be ahead: ${slots.join(' ')}`];
 }
 
-function describeFailover(view: View, node: NodeView | undefined, loss: string | undefined): CommandPlan {
+function buildFailoverPlan(view: View, node: NodeView | undefined, loss: string | undefined): CommandPlan {
   const may = findPossibleLosses(view, node);
   const name = nameOf(node);
   if (may.length > 0 && loss === undefined)
@@ -82,13 +82,13 @@ function describeFailover(view: View, node: NodeView | undefined, loss: string |
   };
 }
 
-/** Returns the possible loss for each node that can be promoted; empty if there is only one. */
+/** Returns the possible loss for each node that can be promoted; empty with fewer than two such nodes. */
 function formatCandidateLosses(view: View): string {
   const all = listCandidateLosses(view);
   return all.length > 1 ? `. The choices: ${all.join('. ')}` : '';
 }
 
-function refuseFailover(view: View, node: NodeView | undefined, to: string): (CommandPlan | undefined)[] {
+function listFailoverRefusals(view: View, node: NodeView | undefined, to: string): (CommandPlan | undefined)[] {
   const maintenance = findMaintenanceObjection(view);
   return [
     refuseIf(
@@ -114,17 +114,17 @@ export function findPossibleLosses(view: View, node: NodeView | undefined): read
     : [record, ...lost];
 }
 
-type FailoverRequest = { readonly to: string; readonly loss: string | undefined };
+type FailoverTarget = { readonly to: string; readonly loss: string | undefined };
 
-function nextFailoverStep(view: View, progress: CommandProgress, { to, loss }: FailoverRequest): Move {
+function nextFailoverStep(view: View, progress: CommandProgress, { to, loss }: FailoverTarget): CommandStep {
   const name = nameOf(findNode(progress.before, to));
   const accepted = progress.done.includes('accept');
   if (primaryOf(view)?.name === name)
-    return forgetAcceptedLoss(view, progress, endCommand(0, `${name} is the primary`));
+    return deleteAcceptedLoss(view, progress, endCommand(0, `${name} is the primary`));
   if (loss !== undefined && !accepted)
     return { do: 'run', mark: 'accept', says: 'record the accepted loss', argv: acceptedLossArgv(view, name, loss) };
   if (progress.stopping || progress.done.includes('forget') || progress.sinceMs >= promotionLimitSeconds * 1000)
-    return forgetAcceptedLoss(
+    return deleteAcceptedLoss(
       view,
       progress,
       endCommand(1, `${name} was not promoted`, `for the cause: cfha explain, on ${name}`),
@@ -132,7 +132,7 @@ function nextFailoverStep(view: View, progress: CommandProgress, { to, loss }: F
   return { do: 'wait', for: `${name} is promoted`, seconds: promotionLimitSeconds };
 
   /** Deletes the node attribute with the accepted loss, which applies to one promotion only. */
-  function forgetAcceptedLoss(now: View, { done }: CommandProgress, last: Move): Move {
+  function deleteAcceptedLoss(now: View, { done }: CommandProgress, last: CommandStep): CommandStep {
     const argv = acceptedLossArgv(now, name, undefined);
     return accepted && !done.includes('forget')
       ? { do: 'run', mark: 'forget', says: 'delete the record of the accepted loss', argv }

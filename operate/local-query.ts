@@ -26,7 +26,7 @@ export function queryInContext(
   return query({ ...buildServerTarget(context, readOwnPidFile(context)), settings }, (rows) => statements[rows.length]);
 }
 
-/** Returns the call, the user and the deadline of a monitor on this node; undefined if the service user does not exist. */
+/** Returns the context in which the agent would run a monitor on this node; undefined if the service user does not exist. */
 export async function createMonitorContext(view: View, exec: Exec): Promise<ActionContext | undefined> {
   const environment = Object.fromEntries(
     Object.entries(view.parameters).map(([name, value]) => [`OCF_RESKEY_${name}`, value]),

@@ -1,4 +1,4 @@
-// cfha pause and resume: maintenance mode with an end, a reason and the administrator's name.
+// cfha pause and resume: maintenance mode with an end time, a reason and the administrator's name.
 import { deleteOptionArgv, endPauseArgv, pauseArgv, type Pause } from '../lib/pacemaker/cib/pause.ts';
 import {
   findNode,
@@ -16,14 +16,17 @@ import {
   firstDefined,
   refusePlan,
   waitUntilLimit,
-  type Move,
+  type CommandStep,
   type CommandPlan,
   type CommandProgress,
   type RegionCommand,
   refuseIf,
 } from './region-command.ts';
 
-/** Begins a pause: Pacemaker's maintenance mode for a limited time. In a paused region it changes the end and the reason. */
+/**
+ * Begins a pause: Pacemaker's maintenance mode for a limited time. In a region that is paused already, the command changes the end time and
+ * the reason.
+ */
 export function pauseRegion(wanted: Pause): RegionCommand {
   return { plan: (view) => planPause(view, wanted), next: (view, progress) => nextPauseStep(view, progress, wanted) };
 }
@@ -49,23 +52,23 @@ function planPause(view: View, { until, why }: Pause): CommandPlan {
       `Pacemaker neither monitors, starts, stops nor fences anything until ${formatLocalTime(until)}${present}: ${why}`,
       'PostgreSQL and the virtual IP keep running; no failure is answered, and no standby is promoted',
       'the pause ends by itself, also if this node is off; cfha resume ends it earlier',
-      ...unreachedNodes(view),
+      ...describeUnreachedNodes(view),
     ],
     wait: 'not at all',
   };
 }
 
-/** During a partition, each side has its own copy of the CIB. Returns what happens on nodes that do not receive a new end. */
-function unreachedNodes({ pause: present, nodes }: View): readonly string[] {
+/** During a partition, each side has its own copy of the CIB. Returns what happens on nodes that do not receive the new end time. */
+function describeUnreachedNodes({ pause: present, nodes }: View): readonly string[] {
   const names = nodes
     .filter(({ online }) => !online)
     .map(({ name }) => name)
     .join(', ');
   if (present === undefined || names === '') return [];
-  return [`${names} cannot receive the new end. ${describeOtherSide(names, present)}`];
+  return [`${names} cannot receive the new end. ${describePartitionRisk(names, present)}`];
 }
 
-function describeOtherSide(names: string, { until }: Pause): string {
+function describePartitionRisk(names: string, { until }: Pause): string {
   return `If PostgreSQL runs there without a connection to this node, run the same command on ${names}, too: otherwise that side ends the pause at ${formatLocalTime(until)} and fences this one`;
 }
 
@@ -83,7 +86,7 @@ function refuseDuringFailover(view: View): CommandPlan | undefined {
     : refusePlan('a failover may be under way: there is no primary', todo);
 }
 
-function nextPauseStep(view: View, progress: CommandProgress, wanted: Pause): Move {
+function nextPauseStep(view: View, progress: CommandProgress, wanted: Pause): CommandStep {
   if (!progress.done.includes('pause'))
     return progress.nowMs < wanted.until
       ? beginPause(progress, wanted)
@@ -94,11 +97,11 @@ function nextPauseStep(view: View, progress: CommandProgress, wanted: Pause): Mo
       'Pacemaker has stopped its monitors',
       'the clocks of the nodes may differ (timedatectl); to end the pause: cfha resume',
     );
-  return describeBegunPause(view, progress.before, `the region is paused until ${formatLocalTime(view.pause.until)}`);
+  return finishPauseCommand(view, progress.before, `the region is paused until ${formatLocalTime(view.pause.until)}`);
 }
 
 /** Fails if the region has lost its primary or a connection while the pause began. */
-function describeBegunPause(view: View, before: View, result: string): Move {
+function finishPauseCommand(view: View, before: View, result: string): CommandStep {
   if (isPrimary(before, primaryOf(before)) && !isPrimary(view, primaryOf(view)))
     return endCommand(
       1,
@@ -106,19 +109,20 @@ function describeBegunPause(view: View, before: View, result: string): Move {
       'to let Pacemaker promote a node: cfha resume',
     );
   const lost = view.nodes.filter(({ name, online }) => !online && findNode(before, name)?.online === true);
-  if (lost.length === 0) return endCommand(0, `${result}; to end the pause: cfha resume`, ...unreachedNodes(before));
+  if (lost.length === 0)
+    return endCommand(0, `${result}; to end the pause: cfha resume`, ...describeUnreachedNodes(before));
   const names = lost.map(({ name }) => name).join(', ');
   return endCommand(
     1,
     `${result}, but ${names} has lost its connection meanwhile and may not have received that`,
     before.pause === undefined
       ? 'a side without the pause fences the other. To let Pacemaker answer the loss on this side, too: cfha resume'
-      : describeOtherSide(names, before.pause),
+      : describePartitionRisk(names, before.pause),
   );
 }
 
 /** First deletes maintenance options without a time rule: they take precedence over a pause, even with the value false. */
-function beginPause({ before, done, stopping }: CommandProgress, wanted: Pause): Move {
+function beginPause({ before, done, stopping }: CommandProgress, wanted: Pause): CommandStep {
   if (stopping) return endCommand(1, 'interrupted; the region is not paused');
   const option = before.permanentMaintenance.find((id) => !done.includes(id));
   if (option !== undefined)
@@ -147,7 +151,7 @@ function planResume(view: View, servers: ServerStates): CommandPlan {
   };
 }
 
-function nextResumeStep(view: View, progress: CommandProgress): Move {
+function nextResumeStep(view: View, progress: CommandProgress): CommandStep {
   if (!progress.done.includes('resume'))
     return progress.stopping
       ? endCommand(1, 'interrupted; the region is still paused')

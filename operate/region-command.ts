@@ -1,4 +1,5 @@
-// What each command that changes a region consists of: a plan, which is printed first, and steps until the region has the intended state.
+// The common form of the commands that change a region. A command first prints a plan, then takes steps until the region has the intended
+// state.
 import type { Argv } from '../lib/host/processes/exec.ts';
 import type { NodeView, View } from '../lib/pacemaker/cib/region-view.ts';
 
@@ -8,7 +9,7 @@ export type CommandPlan =
   | { readonly nothing: string }
   | { readonly refused: string; readonly todo: string };
 
-export type Move =
+export type CommandStep =
   | { readonly do: 'run'; readonly says: string; readonly argv: Argv; readonly mark: string }
   | { readonly do: 'wait'; readonly for: string; readonly seconds: number }
   | {
@@ -21,7 +22,7 @@ export type Move =
 export type CommandProgress = {
   /** The region before the first step. */
   readonly before: View;
-  /** The marks of the finished `run` steps. */
+  /** The `mark` of each finished `run` step. */
   readonly done: readonly string[];
   /** Milliseconds since the last `run` step. */
   readonly sinceMs: number;
@@ -35,7 +36,7 @@ export type CommandProgress = {
 
 export type RegionCommand = {
   readonly plan: (view: View) => CommandPlan;
-  readonly next: (view: View, progress: CommandProgress) => Move;
+  readonly next: (view: View, progress: CommandProgress) => CommandStep;
   /** Returns true if the poolers must be paused during the next step. */
   readonly pausesPoolers?: (view: View, progress: CommandProgress) => boolean;
 };
@@ -48,12 +49,12 @@ export function refuseIf(holds: boolean, because: string, todo: string): Command
   return holds ? refusePlan(because, todo) : undefined;
 }
 
-/** `mark` tells the next steps that this one has been done. */
-export function runStep(mark: string, says: string, argv: Argv): Move {
+/** Returns a step that runs a program. Afterwards `mark` is added to `CommandProgress.done`. */
+export function runStep(mark: string, says: string, argv: Argv): CommandStep {
   return { do: 'run', mark, says, argv };
 }
 
-export function endCommand(code: 0 | 1, ...says: readonly string[]): Move {
+export function endCommand(code: 0 | 1, ...says: readonly string[]): CommandStep {
   return { do: 'end', code, says };
 }
 
@@ -69,14 +70,14 @@ export function refuseUnknownNode(view: View, name: string): CommandPlan {
 }
 
 /** True if PostgreSQL runs on the node, according to Pacemaker. */
-export function runsOn(node: NodeView | undefined): boolean {
+export function isPostgresRunning(node: NodeView | undefined): boolean {
   return node?.role !== undefined;
 }
 
 const waitLimitSeconds = 120;
 
 /** Waits for the state `what`. After 120 s the command fails with the advice `late`. */
-export function waitUntilLimit({ sinceMs, stopping }: CommandProgress, what: string, late: string): Move {
+export function waitUntilLimit({ sinceMs, stopping }: CommandProgress, what: string, late: string): CommandStep {
   if (stopping) return endCommand(1, `interrupted before this was reached: ${what}`);
   return sinceMs < waitLimitSeconds * 1000
     ? { do: 'wait', for: what, seconds: waitLimitSeconds }

@@ -12,7 +12,7 @@ import {
   endCommand,
   firstDefined,
   refusePlan,
-  type Move,
+  type CommandStep,
   type CommandPlan,
   type CommandProgress,
   type RegionCommand,
@@ -32,14 +32,14 @@ import { quorumRemedy } from '../meta/status-problems.ts';
 const constraintId = 'cfha-rejoin';
 /** A rejoin fails after this many seconds without progress. A node that is being cloned reports progress every few seconds. */
 const stallSeconds = 180;
-/** A failure that is recorded this many milliseconds after the last step is a new one. */
+/** A failure that is recorded this many milliseconds after the last step is a new failure. */
 const repeatedFailureMs = 5000;
 
 export type RejoinRequest = {
   readonly name: string;
   /** `rewind` or `clone`; undefined: rewind if possible, otherwise clone. */
   readonly way: RejoinMethod | undefined;
-  /** When the constraint expires that keeps PostgreSQL stopped on the node. */
+  /** The expiry time of the constraint that keeps PostgreSQL stopped on the node. */
   readonly until: Date;
 };
 
@@ -55,11 +55,11 @@ function planRejoin(view: View, { name, way }: RejoinRequest): CommandPlan {
   const node = findNode(view, name);
   if (way === undefined && isStreaming(view, node) && !isRejoining(view, node))
     return { nothing: `${name} streams from ${nameOf(primaryOf(view))}` };
-  return firstDefined(...refuseRejoin(view, node, name)) ?? describeRejoin(view, node, way);
+  return firstDefined(...listRejoinRefusals(view, node, name)) ?? buildRejoinPlan(view, node, way);
 }
 
 /** Returns the reasons to refuse `cfha rejoin` or `cfha unlock` for a node. */
-export function refuseRejoin(view: View, node: NodeView | undefined, name: string): (CommandPlan | undefined)[] {
+export function listRejoinRefusals(view: View, node: NodeView | undefined, name: string): (CommandPlan | undefined)[] {
   const maintenance = findMaintenanceObjection(view);
   const primary = primaryOf(view);
   const [what, ours, theirs] = valueOf(view, node, 'evidence')?.split(' ') ?? [];
@@ -87,7 +87,7 @@ export function refuseRejoin(view: View, node: NodeView | undefined, name: strin
   ];
 }
 
-function describeRejoin(view: View, node: NodeView | undefined, way: RejoinMethod | undefined): CommandPlan {
+function buildRejoinPlan(view: View, node: NodeView | undefined, way: RejoinMethod | undefined): CommandPlan {
   const [name, primary] = [nameOf(node), nameOf(primaryOf(view))];
   const ways: Record<RejoinMethod | 'either', string> = {
     rewind: `${name} is rewound to ${primary}: the blocks that changed since their divergence are copied`,
@@ -112,7 +112,7 @@ function isRejoining(view: View, node: NodeView | undefined): boolean {
 
 type ConsentedRejoin = { readonly name: string; readonly consent: string; readonly until: Date };
 
-function nextRejoinStep(view: View, progress: CommandProgress, work: ConsentedRejoin): Move {
+function nextRejoinStep(view: View, progress: CommandProgress, work: ConsentedRejoin): CommandStep {
   const before = findNode(progress.before, work.name);
   // If a rejoin is under way already, the command only waits for its end.
   if (isRejoining(progress.before, before)) return waitForStreaming(view, progress, work.name);
@@ -121,7 +121,7 @@ function nextRejoinStep(view: View, progress: CommandProgress, work: ConsentedRe
   return (runs ? restartServer : clearFailures)(view, progress, work) ?? waitForStreaming(view, progress, work.name);
 }
 
-export function recordConsent(view: View, { name, consent }: Pick<ConsentedRejoin, 'name' | 'consent'>): Move {
+export function recordConsent(view: View, { name, consent }: Pick<ConsentedRejoin, 'name' | 'consent'>): CommandStep {
   const says = `record the consent for ${nameOf(findNode(view, name))}: ${consent}`;
   return { do: 'run', mark: 'word', says, argv: consentArgv(view, name, consent) };
 }
@@ -132,7 +132,11 @@ function consentArgv(view: View, name: string, value: string | undefined): Argv 
 }
 
 /** Restarts PostgreSQL on one node, by a temporary constraint. */
-function restartServer(view: View, progress: CommandProgress, { name, until }: ConsentedRejoin): Move | undefined {
+function restartServer(
+  view: View,
+  progress: CommandProgress,
+  { name, until }: ConsentedRejoin,
+): CommandStep | undefined {
   const { done } = progress;
   const node = findNode(view, name);
   if (done.includes('return')) return undefined;
@@ -148,8 +152,11 @@ function restartServer(view: View, progress: CommandProgress, { name, until }: C
     : { do: 'wait', for: `PostgreSQL has stopped on ${name}`, seconds: stallSeconds };
 }
 
-/** Clears a failure first that was recorded since the command began: Pacemaker would wait for failure-timeout before it starts the server. */
-function allowStart(view: View, progress: CommandProgress, name: string): Move {
+/**
+ * Removes the constraint, but first clears any failure on the node. Otherwise Pacemaker would wait for failure-timeout before it starts
+ * PostgreSQL.
+ */
+function allowStart(view: View, progress: CommandProgress, name: string): CommandStep {
   const hasFailed = (findNode(view, name)?.failures ?? 0) > 0;
   const says = `allow PostgreSQL to start on ${name}`;
   return (
@@ -167,7 +174,7 @@ export function clearFailures(
   view: View,
   { done }: CommandProgress,
   { name }: Pick<ConsentedRejoin, 'name'>,
-): Move | undefined {
+): CommandStep | undefined {
   if (done.includes('cleanup')) return undefined;
   const argv = [
     'crm_resource',
@@ -179,7 +186,7 @@ export function clearFailures(
 }
 
 /** Waits until the node streams from the primary, then deletes the administrator's consent. */
-export function waitForStreaming(view: View, progress: CommandProgress, name: string): Move {
+export function waitForStreaming(view: View, progress: CommandProgress, name: string): CommandStep {
   const node = findNode(view, name);
   if (isStreaming(view, node) && !isRejoining(view, node))
     return deleteConsent(view, progress, {
@@ -198,7 +205,7 @@ export function waitForStreaming(view: View, progress: CommandProgress, name: st
     : { do: 'wait', for: describeAwaitedStream(view, name, progress), seconds: stallSeconds };
 }
 
-function endIfFailed(node: NodeView | undefined, { done, sinceMs }: CommandProgress): Move | undefined {
+function endIfFailed(node: NodeView | undefined, { done, sinceMs }: CommandProgress): CommandStep | undefined {
   if (node === undefined || node.failures === 0 || done.length === 0 || sinceMs < repeatedFailureMs) return undefined;
   return endCommand(
     1,
@@ -219,13 +226,17 @@ function describeAwaitedStream(view: View, name: string, { nowMs }: CommandProgr
 }
 
 /** Deletes the administrator's consent, which applies to one rejoin only. */
-function deleteConsent(view: View, { done }: CommandProgress, { name, last }: { name: string; last: Move }): Move {
+function deleteConsent(
+  view: View,
+  { done }: CommandProgress,
+  { name, last }: { name: string; last: CommandStep },
+): CommandStep {
   return done.includes('word') && !done.includes('forget')
     ? { do: 'run', mark: 'forget', says: 'delete the consent', argv: consentArgv(view, name, undefined) }
     : last;
 }
 
-function stopServerTemporarily({ clone }: View, node: string, until: Date): Move {
+function stopServerTemporarily({ clone }: View, node: string, until: Date): CommandStep {
   const last = `${until.toISOString().slice(0, 19).replace('T', ' ')}Z`;
   const rule = `<rule id="${constraintId}-rule" score="-INFINITY" boolean-op="and"><expression id="${constraintId}-node" attribute="#uname" operation="eq" value="${node}"/><date_expression id="${constraintId}-until" operation="lt" end="${last}"/></rule>`;
   const xml = `<rsc_location id="${constraintId}" rsc="${clone}">${rule}</rsc_location>`;

@@ -1,5 +1,5 @@
-// cfha restart: restarts PostgreSQL in place, so that settings take effect which need it. The agent's monitor restarts the server, on
-// request. Pure.
+// cfha restart: restarts PostgreSQL in place, for settings that need a restart. The command writes a request into a node attribute, and the
+// agent's monitor restarts the server. Pure.
 import {
   findNode,
   isPrimary,
@@ -18,10 +18,10 @@ import {
   endCommand,
   firstDefined,
   refusePlan,
-  runsOn,
+  isPostgresRunning,
   refuseUnknownNode,
   waitUntilLimit,
-  type Move,
+  type CommandStep,
   type CommandPlan,
   type CommandProgress,
   type RegionCommand,
@@ -42,12 +42,12 @@ export function restartPostgres(name: string, id: number): RegionCommand {
 function planRestart(view: View, node: NodeView | undefined, name: string): CommandPlan {
   if (node === undefined) return refuseUnknownNode(view, name);
   return (
-    firstDefined(...refuseRestart(view, node)) ??
+    firstDefined(...listRestartRefusals(view, node)) ??
     (node === primaryOf(view) ? planPrimaryRestart(node) : planStandbyRestart(view, node))
   );
 }
 
-function refuseRestart(view: View, node: NodeView): (CommandPlan | undefined)[] {
+function listRestartRefusals(view: View, node: NodeView): (CommandPlan | undefined)[] {
   const maintenance = findMaintenanceObjection(view);
   return [
     maintenance && refusePlan(maintenance.says, maintenance.todo),
@@ -56,7 +56,7 @@ function refuseRestart(view: View, node: NodeView): (CommandPlan | undefined)[] 
       'the agent restarts PostgreSQL only in the modes async and sync',
       `pcs resource restart ${view.clone}`,
     ),
-    refuseIf(!runsOn(node), `PostgreSQL does not run on ${node.name}`, statusAdvice),
+    refuseIf(!isPostgresRunning(node), `PostgreSQL does not run on ${node.name}`, statusAdvice),
     refuseIf(
       node.pendingOperation !== undefined,
       `Pacemaker waits for the ${node.pendingOperation ?? ''} of PostgreSQL on ${node.name}`,
@@ -96,7 +96,7 @@ function planStandbyRestart(view: View, { name }: NodeView): CommandPlan {
 
 type RestartRequest = { readonly name: string; readonly id: string };
 
-function nextRestartStep(view: View, progress: CommandProgress, request: RestartRequest): Move {
+function nextRestartStep(view: View, progress: CommandProgress, request: RestartRequest): CommandStep {
   const { done, stopping } = progress;
   const node = findNode(view, request.name);
   if (done.includes('withdraw')) return endCommand(1, `PostgreSQL was not restarted on ${request.name}`, statusAdvice);
@@ -106,7 +106,7 @@ function nextRestartStep(view: View, progress: CommandProgress, request: Restart
     : runStep('request', `request the restart on ${nameOf(node)}`, restartRequestArgv(view, node, request.id));
 }
 
-function waitForRestart(view: View, progress: CommandProgress, { name, id }: RestartRequest): Move {
+function waitForRestart(view: View, progress: CommandProgress, { name, id }: RestartRequest): CommandStep {
   const node = findNode(view, name);
   const state = valueOf(view, node, 'restart');
   if (state === id && (progress.stopping || progress.sinceMs > requestLimitMs))
@@ -119,16 +119,19 @@ function waitForRestart(view: View, progress: CommandProgress, { name, id }: Res
     : waitUntilLimit(progress, `PostgreSQL has restarted on ${name} and all standbys stream`, statusAdvice);
 }
 
-/** Returns the node that has replaced this one as the primary; undefined: none has. */
+/** Returns the node that has replaced the node `name` as the primary; undefined if there is none. */
 function findNewPrimary(view: View, before: View, name: string): NodeView | undefined {
   const present = primaryOf(view);
   return primaryOf(before) === findNode(before, name) && present !== findNode(view, name) ? present : undefined;
 }
 
-/** The agent's next monitor sees the request, if it is alive and of a version that has restarts. */
+/**
+ * The time limit for the agent to accept a request. The next monitor reads the request, if monitors run and the agent's version supports
+ * restarts.
+ */
 const requestLimitMs = 60_000;
 
-/** Returns true if there is a primary, and every standby streams that did so before. */
+/** Returns true if there is a primary, and every standby that streamed before the restart streams again. */
 function hasPrimaryAndStandbys(view: View, before: View): boolean {
   const standbys = before.nodes.filter((node) => isStreaming(before, node));
   return isPrimary(view, primaryOf(view)) && standbys.every(({ name }) => isStreaming(view, findNode(view, name)));

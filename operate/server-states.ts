@@ -3,7 +3,7 @@ import { isSameNode } from '../lib/pacemaker/node-name.ts';
 import { queryPrimaryHistory, withPrimaryClient } from '../agent/look/primary-connection.ts';
 import type { ActionContext } from '../agent/context.ts';
 import { OperationalError, type Exec } from '../lib/host/processes/exec.ts';
-import { spawnExec } from '../lib/host/processes/spawn.ts';
+import { createSpawnExec } from '../lib/host/processes/spawn.ts';
 import type { View } from '../lib/pacemaker/cib/region-view.ts';
 import { readRegion } from './command-run.ts';
 import { createMonitorContext, queryLocalServer } from './local-query.ts';
@@ -12,7 +12,7 @@ import type { ServerState, ServerStates } from './status/pause-end.ts';
 
 /** Returns the role of PostgreSQL on each online node; empty if the region is not paused, or the cluster does not answer. */
 export async function findServerStates(resource: string | undefined): Promise<ServerStates> {
-  const exec = spawnExec();
+  const exec = createSpawnExec();
   try {
     const view = await readRegion(exec, resource);
     return view.pause === undefined ? {} : await readServerStates(view, exec);
@@ -54,7 +54,7 @@ async function queryNodeServer(node: string, context: ActionContext): Promise<Se
   }
 }
 
-/** Adds whether the standby streams, if this node is the primary and so can report it. */
+/** Adds whether the standby streams. The state is unchanged unless this node is the primary, which reports its standbys. */
 function addStreamingState(state: ServerState, node: string, local: LocalReplication | undefined): ServerState {
   if (state.role !== 'standby' || local?.role !== 'primary') return state;
   const sender = local.standbys.find((standby) => isSameNode(standby.node, node));

@@ -2,10 +2,10 @@
 import {
   endCommand,
   refusePlan,
-  runsOn,
+  isPostgresRunning,
   refuseUnknownNode,
   waitUntilLimit,
-  type Move,
+  type CommandStep,
   type CommandPlan,
   type CommandProgress,
   type RegionCommand,
@@ -25,7 +25,7 @@ function findSuccessor(view: View, without: string): NodeView | undefined {
   return view.nodes.find((node) => node.name !== without && isStreaming(view, node));
 }
 
-/** Stops PostgreSQL on a node; if it is the primary, the standby is promoted. */
+/** Stops PostgreSQL on a node; if the node is the primary, a standby is promoted. */
 export function putIntoStandby(name: string): RegionCommand {
   return {
     plan: (view) => planStandby(view, findNode(view, name), name),
@@ -35,7 +35,7 @@ export function putIntoStandby(name: string): RegionCommand {
 
 function planStandby(view: View, node: NodeView | undefined, name: string): CommandPlan {
   if (node === undefined) return refuseUnknownNode(view, name);
-  if (node.standby && !runsOn(node)) return { nothing: `${node.name} is in standby already` };
+  if (node.standby && !isPostgresRunning(node)) return { nothing: `${node.name} is in standby already` };
   const stops = `PostgreSQL stops on ${node.name} until cfha unstandby ${node.name}`;
   if (primaryOf(view) !== node) return { plan: [stops], wait: 'not at all' };
   const next = findSuccessor(view, node.name);
@@ -47,11 +47,11 @@ function planStandby(view: View, node: NodeView | undefined, name: string): Comm
   };
 }
 
-function nextStandbyStep(view: View, progress: CommandProgress, name: string): Move {
+function nextStandbyStep(view: View, progress: CommandProgress, name: string): CommandStep {
   if (!progress.done.includes('standby')) return setStandbyStep('standby', nameOf(findNode(view, name)), 'on');
   const primary = primaryOf(view);
   const node = findNode(view, name);
-  if (node?.standby === true && !runsOn(node) && isPrimary(view, primary))
+  if (node?.standby === true && !isPostgresRunning(node) && isPrimary(view, primary))
     return endCommand(0, `${name} is in standby; the primary is ${nameOf(primary)}`);
   return waitUntilLimit(
     progress,
@@ -70,11 +70,11 @@ export function endStandby(name: string): RegionCommand {
 
 function planStandbyEnd(view: View, node: NodeView | undefined, name: string): CommandPlan {
   if (node === undefined) return refuseUnknownNode(view, name);
-  if (!node.standby && runsOn(node)) return { nothing: `${node.name} is not in standby` };
+  if (!node.standby && isPostgresRunning(node)) return { nothing: `${node.name} is not in standby` };
   return { plan: [`PostgreSQL starts on ${node.name}, as a standby if there is a primary`], wait: 'not at all' };
 }
 
-function nextStandbyEndStep(view: View, progress: CommandProgress, name: string): Move {
+function nextStandbyEndStep(view: View, progress: CommandProgress, name: string): CommandStep {
   const node = findNode(view, name);
   if (!progress.done.includes('unstandby')) return setStandbyStep('unstandby', nameOf(node), 'off');
   if (isStreaming(view, node)) return endCommand(0, `${name} streams from ${nameOf(primaryOf(view))}`);
@@ -83,7 +83,7 @@ function nextStandbyEndStep(view: View, progress: CommandProgress, name: string)
   return waitUntilLimit(progress, `${name} streams`, `${now}; see cfha status for the remedy`);
 }
 
-function setStandbyStep(mark: 'standby' | 'unstandby', node: string, value: 'on' | 'off'): Move {
+function setStandbyStep(mark: 'standby' | 'unstandby', node: string, value: 'on' | 'off'): CommandStep {
   const what = value === 'on' ? '--update=on' : '--delete';
   return {
     do: 'run',

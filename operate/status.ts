@@ -1,9 +1,9 @@
 // cfha status: reads the CIB, and queries PostgreSQL if it runs on this node.
 import { readParameters } from '../agent/invocation.ts';
 import { OperationalError, type Exec } from '../lib/host/processes/exec.ts';
-import { spawnExec } from '../lib/host/processes/spawn.ts';
+import { createSpawnExec } from '../lib/host/processes/spawn.ts';
 import { fenceHistoryArgv, readFenceHistory } from '../lib/pacemaker/fence-history.ts';
-import { checkSwapSpace } from '../lib/postgres/data/data-directory.ts';
+import { checkReplacementSpace } from '../lib/postgres/data/data-directory.ts';
 import { readLocalName } from '../lib/pacemaker/attributes.ts';
 import { addNodeReports } from './observation/node-reports.ts';
 import { readOwnServer } from './observation/own-server.ts';
@@ -11,7 +11,7 @@ import { readFenceProof } from './recorder/fence-proof.ts';
 import { formatStatus } from './status/status-text.ts';
 import { judgeRegion, selectExitCode, type FactsOutsideCib, type RegionStatus } from './status/region-status.ts';
 import { formatStatusJson } from './observation/status-json.ts';
-import { answerLimitMs, findSilentNodes } from './observation/silent-nodes.ts';
+import { answerLimitMs, findUnresponsiveNodes } from './observation/silent-nodes.ts';
 import { measureStandbyLags } from './observation/standby-lags.ts';
 import { findNode, type View } from '../lib/pacemaker/cib/region-view.ts';
 import { createMonitorContext } from './local-query.ts';
@@ -29,7 +29,7 @@ export async function statusCommand(
   { resource, json }: StatusOptions,
   { out, err }: Pick<Terminal, 'out' | 'err'>,
 ): Promise<number> {
-  const exec = spawnExec();
+  const exec = createSpawnExec();
   try {
     const view = await readRegion(exec, resource);
     const [own, node] = await Promise.all([collectStatusFacts(view, exec), readLocalName(exec)]);
@@ -49,13 +49,13 @@ export async function readRegionStatus(view: View, exec: Exec): Promise<RegionSt
   return judgeRegion(view, await collectStatusFacts(view, exec));
 }
 
-/** Reads everything besides the CIB on which the status depends, each within its time limit. */
+/** Reads the facts of the status that are not in the CIB. Each query has its own time limit. */
 export async function collectStatusFacts(view: View, exec: Exec): Promise<FactsOutsideCib> {
   const [own, history, servers, silent] = await Promise.all([
     measureReplication(view, exec),
     exec({ argv: fenceHistoryArgv, timeoutMs: answerLimitMs }),
     view.maintenance ? readServerStates(view, exec) : undefined,
-    findSilentNodes(view, exec),
+    findUnresponsiveNodes(view, exec),
   ]);
   const copyObstacle = findCloneObstacle(view);
   return {
@@ -92,7 +92,7 @@ function findCloneObstacle({ parameters }: View): string | undefined {
     Object.fromEntries(Object.entries(parameters).map(([name, value]) => [`OCF_RESKEY_${name}`, value])),
   ).parameters;
   try {
-    return rejoin.includes('clone') ? checkSwapSpace(pgdata).obstacle : undefined;
+    return rejoin.includes('clone') ? checkReplacementSpace(pgdata).obstacle : undefined;
   } catch {
     return undefined;
   }

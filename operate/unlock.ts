@@ -1,11 +1,12 @@
-// cfha unlock: start a former primary that its lock keeps stopped. A loss must be accepted by its exact number of bytes.
+// cfha unlock: start a former primary that PGSQL.lock keeps stopped. To accept a loss, an administrator must give its exact number of
+// bytes.
 import { describeDivergedWal } from './status/refused-start.ts';
-import { recordConsent, waitForStreaming, refuseRejoin, clearFailures } from './rejoin.ts';
+import { recordConsent, waitForStreaming, listRejoinRefusals, clearFailures } from './rejoin.ts';
 import {
   endCommand,
   firstDefined,
   refusePlan,
-  type Move,
+  type CommandStep,
   type CommandPlan,
   type CommandProgress,
   type RegionCommand,
@@ -24,7 +25,7 @@ type UnlockRequest = { readonly name: string; readonly accept: string | undefine
 
 function planUnlock(view: View, node: NodeView | undefined, { name, accept }: UnlockRequest): CommandPlan {
   if (node?.role !== undefined) return { nothing: `PostgreSQL runs on ${name}: there is no lock` };
-  return firstDefined(...refuseRejoin(view, node, name)) ?? planRejoinByEvidence(view, node, accept);
+  return firstDefined(...listRejoinRefusals(view, node, name)) ?? planRejoinByEvidence(view, node, accept);
 }
 
 function planRejoinByEvidence(view: View, node: NodeView | undefined, accept: string | undefined): CommandPlan {
@@ -66,7 +67,7 @@ function planComparison(view: View, node: NodeView | undefined, accept: string |
   };
 }
 
-function nextUnlockStep(view: View, progress: CommandProgress, { name, accept }: UnlockRequest): Move {
+function nextUnlockStep(view: View, progress: CommandProgress, { name, accept }: UnlockRequest): CommandStep {
   if (accept !== undefined && !progress.done.includes('word'))
     return recordConsent(view, { name, consent: `rewind,clone accept ${accept}` });
   const last = clearFailures(view, progress, { name }) ?? waitForStreaming(view, progress, name);

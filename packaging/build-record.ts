@@ -1,10 +1,10 @@
-// What scripts/build.ts records beside an executable, for the packages.
+// The record that scripts/build.ts writes into the folder of an executable. The packages are built with this record.
 
 /** A processor architecture, as Node.js names it. */
 export type Architecture = 'x64' | 'arm64';
 
 export type BuildRecord = Readonly<{
-  /** As `cfha --version` prints it. */
+  /** The git commit, as `cfha --version` prints it. */
   commit: string;
   /** The folders of the npm packages that have code in the executable, such as `node_modules/pg`. */
   packageFolders: readonly string[];

@@ -7,7 +7,7 @@ export type Component = Readonly<{
   version: string;
   /** An SPDX expression. */
   licence: string;
-  /** The copyright notice and the terms, which each copy must include. */
+  /** The copyright notice and the licence text, which each copy must include. */
   notice: string;
 }>;
 
@@ -22,14 +22,14 @@ export type Components = Readonly<{
 const nodeLicences =
   'MIT AND Apache-2.0 AND BlueOak-1.0.0 AND BSD-2-Clause AND BSD-3-Clause AND ISC AND Unicode-3.0 AND Zlib';
 
-/** The entries of `process.versions` that are no libraries: Node.js itself, its interfaces, and the data of ICU. */
-const otherVersions = ['node', 'modules', 'napi', 'cldr', 'tz', 'unicode'];
+/** The entries of `process.versions` that are not libraries: Node.js itself, its interfaces, and the data of ICU. */
+const nonLibraryVersionKeys = ['node', 'modules', 'napi', 'cldr', 'tz', 'unicode'];
 
 /** Returns the running Node.js, and the npm packages in these folders. Throws if a package lacks its licence. */
 export function readComponents(packageFolders: readonly string[]): Components {
   const notice = readFileSync(join(realpathSync(process.execPath), '../../LICENSE'), 'utf8');
   const libraries = Object.entries(process.versions).flatMap(([name, version = '']) =>
-    version === '' || otherVersions.includes(name) ? [] : [[name, version] as const],
+    version === '' || nonLibraryVersionKeys.includes(name) ? [] : [[name, version] as const],
   );
   const packages = new Map(packageFolders.map(readPackage).map((one) => [`${one.name}@${one.version}`, one]));
   return {

@@ -1,4 +1,4 @@
-// Builds the .deb and .rpm packages, and the signed archive of all. See scripts/package --help.
+// Builds the .deb and .rpm packages, and the signed archive with all packages. See scripts/package --help.
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
@@ -8,7 +8,7 @@ import { makeOfflineArchive } from './offline-archive.ts';
 import type { PackageKind, Release } from './package-contents.ts';
 import { makeDeb, makeRpm, type ToolOptions } from './package-tools.ts';
 import { prepareSources, readBuildRecord } from './package-tree.ts';
-import { isPresentCommit, readRelease, repositoryFolder } from './repository.ts';
+import { isCheckedOutUnchanged, readRelease, repositoryFolder } from './repository.ts';
 
 const usageText = `scripts/package [deb] [rpm] [x64] [arm64] [--sign KEY] [--packager 'NAME <ADDRESS>'] [--quick]
 
@@ -22,11 +22,11 @@ const usageText = `scripts/package [deb] [rpm] [x64] [arm64] [--sign KEY] [--pac
   --quick      compress less, for tests`;
 
 const distFolder = join(repositoryFolder, 'dist');
-const packageMakers = { deb: makeDeb, rpm: makeRpm } as const;
+const packageBuilders = { deb: makeDeb, rpm: makeRpm } as const;
 const packageKinds: readonly PackageKind[] = ['deb', 'rpm'];
 const architectures: readonly Architecture[] = ['x64', 'arm64'];
 
-type Order = Readonly<{
+type PackageOptions = Readonly<{
   release: Release;
   kinds: readonly PackageKind[];
   architectures: readonly Architecture[];
@@ -34,8 +34,8 @@ type Order = Readonly<{
   key: string | undefined;
 }>;
 
-/** Returns undefined if the help is wanted. Throws for an invalid command line. */
-function readOrder(args: readonly string[]): Order | undefined {
+/** Returns the options of the command line; undefined for --help. Throws for an invalid command line. */
+function parsePackageOptions(args: readonly string[]): PackageOptions | undefined {
   const { values, positionals } = parseArgs({
     args,
     allowPositionals: true,
@@ -63,28 +63,28 @@ function readOrder(args: readonly string[]): Order | undefined {
 
 function ensureExecutable(architecture: Architecture): void {
   const isBuilt = existsSync(join(repositoryFolder, findBuildFolder(architecture), buildRecordName));
-  if (isBuilt && isPresentCommit(readBuildRecord(architecture).commit)) return;
+  if (isBuilt && isCheckedOutUnchanged(readBuildRecord(architecture).commit)) return;
   execFileSync(process.execPath, [join(repositoryFolder, 'scripts/build.ts'), architecture], { stdio: 'inherit' });
 }
 
 /** Builds everything in the folder `work`, and returns the paths. */
-function makeFiles({ release, kinds, compression, key, ...order }: Order, work: string): readonly string[] {
-  const packages = order.architectures.flatMap((architecture) => {
+function makeFiles({ release, kinds, compression, key, ...options }: PackageOptions, work: string): readonly string[] {
+  const packages = options.architectures.flatMap((architecture) => {
     ensureExecutable(architecture);
     const own = join(work, architecture);
     mkdirSync(own);
     const sources = prepareSources(release, architecture, own);
-    return kinds.map((kind) => packageMakers[kind](sources, { work: own, compression }));
+    return kinds.map((kind) => packageBuilders[kind](sources, { work: own, compression }));
   });
   return key === undefined ? packages : [...packages, ...makeOfflineArchive(packages, { release, key, work })];
 }
 
-function fulfilOrder(order: Order): void {
+function buildIntoDistFolder(options: PackageOptions): void {
   process.umask(0o022); // the modes of folders in a package must not depend on the caller
   mkdirSync(distFolder, { recursive: true });
   const work = mkdtempSync(join(distFolder, '.package-'));
   try {
-    for (const file of makeFiles(order, work)) {
+    for (const file of makeFiles(options, work)) {
       const to = join(distFolder, basename(file));
       renameSync(file, to);
       process.stdout.write(`${to}\n`);
@@ -95,9 +95,9 @@ function fulfilOrder(order: Order): void {
 }
 
 try {
-  const order = readOrder(process.argv.slice(2));
-  if (order === undefined) process.stdout.write(`${usageText}\n`);
-  else fulfilOrder(order);
+  const options = parsePackageOptions(process.argv.slice(2));
+  if (options === undefined) process.stdout.write(`${usageText}\n`);
+  else buildIntoDistFolder(options);
 } catch (problem) {
   process.stderr.write(`scripts/package: ${problem instanceof Error ? problem.message : String(problem)}\n`);
   process.exitCode = 1;

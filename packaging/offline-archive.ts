@@ -1,4 +1,4 @@
-// One signed file for servers without the Internet: the packages, their checksums, and the page about the installation.
+// Builds one signed archive for hosts without Internet access: the packages, their checksums, and the page about the installation.
 import { execFileSync } from 'node:child_process';
 import { hash } from 'node:crypto';
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';

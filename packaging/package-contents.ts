@@ -8,11 +8,11 @@ export type PackagedFile = Readonly<{ path: string; from: string; mode: number }
 
 /** The folders from which the files come, besides the repository. */
 export type Origins = Readonly<{
-  /** Has the executable and the agent. */
+  /** The folder with the executable and the agent. */
   build: string;
-  /** Has the files of `generatedNames`. */
+  /** The folder with the files of `generatedNames`. */
   generated: string;
-  /** Has the output of scripts/share/main.ts. */
+  /** The folder with the output of scripts/share/main.ts. */
   share: string;
   /** Returns the files below a folder, relative to it. */
   listFiles: (folder: string) => readonly string[];
@@ -28,8 +28,8 @@ export const generatedNames = {
 const documentsFolder = '/usr/share/doc/cfha';
 
 /**
- * Returns the files that a package installs. The list has no unit, user or link that a command of cfha creates: their content follows from
- * the region file or global.yaml, and the command repairs and removes them.
+ * Returns the files that a package installs. The list has no unit, user or link that a command of cfha creates. Those depend on the region
+ * file or global.yaml, and the command itself repairs and removes them.
  */
 export function listPackagedFiles(
   kind: PackageKind,
@@ -59,7 +59,7 @@ export function listPackagedFiles(
   ];
 }
 
-/** Whether an upgrade keeps an administrator's changes of this file. */
+/** Returns true if an upgrade keeps an administrator's changes of this file. */
 export const isConfigurationFile = ({ path }: PackagedFile): boolean => path.startsWith('/etc/');
 
 /** Returns the directories that only this package uses. Removing the package removes these directories too. */
@@ -80,11 +80,14 @@ export type Release = Readonly<{ version: string; committed: Date; packager: str
 export type ReleaseVersion = Readonly<{
   /** The version in package.json. */
   version: string;
-  /** The packaged commit; undefined if it is the release itself. */
+  /** The packaged commit; undefined if that commit has the tag of the release. */
   since?: Readonly<{ committed: Date; commit: string }> | undefined;
 }>;
 
-/** Returns the package version, such as 0.1.0, or 0.1.0~git20261222.COMMIT for a build between releases, which sorts before 0.1.0. */
+/**
+ * Returns the package version, such as 0.1.0, or 0.1.0~git20261222093000.COMMIT for a build between releases. The second form sorts before
+ * 0.1.0.
+ */
 export function formatVersion({ version, since }: ReleaseVersion): string {
   if (since === undefined) return version;
   const time = since.committed.toISOString().replaceAll(/\D/g, '').slice(0, 14);
@@ -102,7 +105,7 @@ export const packageDescription: readonly string[] = [
 
 /**
  * The oldest versions of the C and C++ libraries with which cfha runs. EL 8 and Debian 11 have these versions. On arm64 cfha also needs
- * libatomic, which the build replaces only for x86-64.
+ * libatomic, because the build has a substitute for that library only on x86-64.
  */
 export const requiredLibraries = { glibc: '2.28', libstdcxx: '8' } as const;
 

@@ -31,7 +31,7 @@ export function readBuildRecord(architecture: Architecture): BuildRecord {
   return JSON.parse(readFileSync(path, 'utf8')) as BuildRecord;
 }
 
-/** Generates in the folder `work` what neither the repository nor the build has, and returns the list of all files. */
+/** Generates the files that neither the repository nor the build has, in the folder `work`. Returns the sources of both packages. */
 export function prepareSources(release: Release, architecture: Architecture, work: string): PackageSources {
   const { version, committed } = release;
   const record = readBuildRecord(architecture);

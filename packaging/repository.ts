@@ -1,4 +1,4 @@
-// What the packages take from git: version, time and packager. None of it depends on the machine or the time of the build.
+// Reads the version, time and packager of the packages from git. These values do not depend on the machine or the time of the build.
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,7 +10,7 @@ function runGit(...args: string[]): string {
   return execFileSync('git', ['-C', repositoryFolder, ...args], { encoding: 'utf8' }).trim();
 }
 
-/** Returns the release that the present commit gives. Without `packager`, the author of the commit is the packager. */
+/** Returns the release for the checked-out commit. Without `packager`, the author of the commit is the packager. */
 export function readRelease(packager = runGit('log', '-1', '--format=%an <%ae>')): Release {
   const { version } = JSON.parse(readFileSync(join(repositoryFolder, 'package.json'), 'utf8')) as { version: string };
   const committed = new Date(Number(runGit('log', '-1', '--format=%ct')) * 1000);
@@ -19,8 +19,8 @@ export function readRelease(packager = runGit('log', '-1', '--format=%an <%ae>')
   return { version: formatVersion({ version, since }), committed, packager };
 }
 
-/** Whether this is the present commit, and no file has changed since. */
-export function isPresentCommit(commit: string): boolean {
+/** Returns true if `commit` is checked out, and no tracked file has changed since. */
+export function isCheckedOutUnchanged(commit: string): boolean {
   return (
     commit === runGit('rev-parse', '--short=12', 'HEAD') &&
     runGit('status', '--porcelain', '--untracked-files=no') === ''

@@ -13,21 +13,24 @@ import {
 export type SpecValues = Release & Readonly<{ licence: string; architecture: string; files: readonly PackagedFile[] }>;
 
 function formatFileEntry(file: PackagedFile): string {
-  return `${findFileMark(file)}%attr(${file.mode.toString(8).padStart(4, '0')}, root, root) ${file.path}`;
+  return `${selectFileDirective(file)}%attr(${file.mode.toString(8).padStart(4, '0')}, root, root) ${file.path}`;
 }
 
 /** rpm itself marks the files below /usr/share/doc and /usr/share/man as documentation. */
-function findFileMark(file: PackagedFile): string {
+function selectFileDirective(file: PackagedFile): string {
   if (isConfigurationFile(file)) return '%config(noreplace) ';
   return /\/(LICENSE|THIRD-PARTY-NOTICES)$/.test(file.path) ? '%license ' : '';
 }
 
-/** Returns a date as a changelog of rpm has it: Thu Dec 24 2026. */
+/** Returns a date in the format of an rpm changelog: Thu Dec 24 2026. */
 function formatChangelogDate(date: Date): string {
   return date.toUTCString().replace(/^(\w+), (\d+) (\w+) (\d+).*/, '$1 $3 $2 $4');
 }
 
-/** Returns the spec file. The file prevents rpmbuild from stripping the executable, which would remove cfha's program from it. */
+/**
+ * Returns the spec file. The file prevents rpmbuild from stripping the executable, because stripping would remove the embedded code of
+ * cfha.
+ */
 export function formatSpecFile({ version, committed, packager, licence, architecture, files }: SpecValues): string {
   return `%global debug_package %{nil}
 %global __os_install_post %{nil}

@@ -5,7 +5,10 @@ import { ownLicence } from './notices.ts';
 
 export type SbomValues = Readonly<{ version: string; committed: Date; record: BuildRecord; components: Components }>;
 
-/** Returns the SBOM as JSON. The text has neither a random serial number nor the time of the build, so each build of a commit gives the same. */
+/**
+ * Returns the SBOM as JSON. The text has neither a random serial number nor the time of the build, so each build of a commit gives the same
+ * SBOM.
+ */
 export function formatSbom({ version, committed, record, components }: SbomValues): string {
   const contained = [describeNode(components), ...components.packages.map(describePackage)];
   const bundles = Object.entries(record.bundles).map(([name, content]) => ({

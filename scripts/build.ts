@@ -1,6 +1,6 @@
-// Builds dist/cfha, a single executable that contains Node.js, and two scripts that Pacemaker can call as the resource agent: dist/cfpgsql
-// starts dist/cfha, dist/launcher starts the installed /usr/sbin/cfha. With the argument `arm64`, an x86-64 machine builds into dist/arm64/.
-// https://nodejs.org/docs/latest-v26.x/api/single-executable-applications.html
+// Builds dist/cfha, a single executable that contains Node.js. Also writes two scripts that Pacemaker can call as the resource agent.
+// dist/cfpgsql starts dist/cfha, and dist/launcher starts the installed /usr/sbin/cfha. With the argument `arm64`, an x86-64 machine builds
+// into dist/arm64/. https://nodejs.org/docs/latest-v26.x/api/single-executable-applications.html
 import { execFileSync, spawn } from 'node:child_process';
 import { hash } from 'node:crypto';
 import { once } from 'node:events';
@@ -50,8 +50,11 @@ function readCommit(): string {
   }
 }
 
-/** Loads node:crypto only when the PostgreSQL client needs a password. The agent's monitors need none, and start faster without it. */
-const lateCrypto: Plugin = {
+/**
+ * Loads node:crypto only when the PostgreSQL client needs a password. The agent's monitors need no password, and start faster without the
+ * module.
+ */
+const lazyCryptoPlugin: Plugin = {
   name: 'late-crypto',
   setup: (builder) => {
     builder.onLoad({ filter: /\/pg\/lib\/crypto\/utils\.js$/ }, ({ suffix }) =>
@@ -62,8 +65,8 @@ const lateCrypto: Plugin = {
   },
 };
 
-/** Loads node:tls only for the first encrypted connection, because a start-up snapshot of Node.js cannot contain it. */
-const lateTls: Plugin = {
+/** Loads node:tls only for the first encrypted connection, because a start-up snapshot of Node.js cannot contain that module. */
+const lazyTlsPlugin: Plugin = {
   name: 'late-tls',
   setup: (builder) => {
     builder.onResolve({ filter: /^node:tls$/ }, () => ({ path: 'tls', namespace: 'late' }));
@@ -89,7 +92,7 @@ async function bundlePrograms(outdir: string): Promise<BuildRecord> {
     format: 'cjs',
     external: ['pg-native', 'pg-cloudflare'],
     define: {
-      // The bundle is CommonJS, which has no import.meta.url. yargs needs it.
+      // The bundle is CommonJS, which lacks import.meta.url. yargs needs that value.
       'import.meta.url': 'cfhaUrl',
       // The package pg calls `new Response` to detect Cloudflare. The real class would load Node's fetch implementation, and add 48 ms to
       // each start.
@@ -104,9 +107,9 @@ async function bundlePrograms(outdir: string): Promise<BuildRecord> {
     build({
       ...options,
       entryPoints: { entry: join(repositoryFolder, 'cli/entry.ts') },
-      plugins: [lateCrypto, lateTls],
+      plugins: [lazyCryptoPlugin, lazyTlsPlugin],
     }),
-    build({ ...options, entryPoints: { cfha: join(repositoryFolder, 'cli/main.ts') }, plugins: [lateCrypto] }),
+    build({ ...options, entryPoints: { cfha: join(repositoryFolder, 'cli/main.ts') }, plugins: [lazyCryptoPlugin] }),
   ]);
   return { commit, ...describeBundles(results.flatMap(({ metafile }) => Object.entries(metafile.outputs))) };
 }
@@ -131,17 +134,18 @@ function stripExecutable({ path, strip }: TargetNode, to: string): void {
   writeFileSync(to, bytes);
 }
 
-async function sealExecutable({ command: [program, ...args] }: TargetNode): Promise<void> {
+async function buildSingleExecutable({ command: [program, ...args] }: TargetNode): Promise<void> {
   const stage = await setUpRehearsal(workFolder);
   try {
-    // Node warns that a snapshot with node:child_process is not fully verified. The tests of the executable verify it.
+    // Node warns that a snapshot with node:child_process is not fully verified. The warning is suppressed, because the executable's tests
+    // cover that case.
     const stdio = ['ignore', 'ignore', 'inherit', 'pipe'] as const;
     const child = spawn(program, [...args, '--no-warnings', '--build-sea', join(workFolder, 'sea.json')], {
       env: stage.env,
       stdio: [...stdio],
     });
     const pipe = child.stdio[3] as Writable;
-    pipe.on('error', () => undefined); // Node closes the pipe if the build fails, which its exit code reports
+    pipe.on('error', () => undefined); // Node closes the pipe if the build fails; the exit code reports that failure
     pipe.end(stage.cib);
     const [code] = (await once(child, 'close')) as [number | null];
     if (code !== 0) throw new Error(`the build of the executable ended with ${String(code)}`);
@@ -171,7 +175,7 @@ try {
       execArgvExtension: 'none',
     }),
   );
-  await sealExecutable(node);
+  await buildSingleExecutable(node);
   renameSync(join(workFolder, 'cfha'), join(distFolder, 'cfha'));
   rmSync(join(distFolder, 'cfpgsql'), { force: true });
   writeFileSync(join(distFolder, 'cfpgsql'), buildLauncherScript(join(distFolder, 'cfha')), { mode: 0o755 });

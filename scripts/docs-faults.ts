@@ -16,21 +16,23 @@ function replaceSection(page: string, name: string, text: string): string {
   return `${before}${begin}\n${text}\n${end}${after}`;
 }
 
-const factNames = {
+const requiredFactLabels = {
   configuration: 'a CIB',
   status: 'a CIB with status',
   nodes: 'the nodes',
   region: 'the region file',
 };
 
-function checksTable(table: FormatTable): string {
+function formatChecksTable(table: FormatTable): string {
   const rows = staticChecks.map(({ code, severity, asks, says, source, remedy }) => [
-    ...[formatAnchor(code), severity, factNames[asks], says, source, remedy].map((cell) => cell.replaceAll('|', '\\|')),
+    ...[formatAnchor(code), severity, requiredFactLabels[asks], says, source, remedy].map((cell) =>
+      cell.replaceAll('|', '\\|'),
+    ),
   ]);
   return table(['code', 'severity', 'needs', 'condition', 'source', 'remedy'], rows);
 }
 
-function drillsTable(table: FormatTable): string {
+function formatDrillsTable(table: FormatTable): string {
   const rows = regionDrills.map(({ name, says, breaks, clients, undone, source }) => [
     `\`${name}\``,
     says,
@@ -44,10 +46,10 @@ function drillsTable(table: FormatTable): string {
 
 export function formatVerifyPage(table: FormatTable): string {
   const page = readFileSync(join(import.meta.dirname, '../docs/verify.md'), 'utf8');
-  return replaceSection(replaceSection(page, 'checks', checksTable(table)), 'drills', drillsTable(table));
+  return replaceSection(replaceSection(page, 'checks', formatChecksTable(table)), 'drills', formatDrillsTable(table));
 }
 
-function formatAnswer(answer: FaultCover): string {
+function formatFaultCover(answer: FaultCover): string {
   if ('drill' in answer) return `drill [\`${answer.drill}\`](verify.md)`;
   return 'check' in answer
     ? `check \`${answer.check}\``
@@ -59,7 +61,7 @@ export function formatFaultsPage(table: FormatTable): string {
     const rows = faults.map(({ n, fault, answers, without }) => [
       String(n),
       fault,
-      [...answers.map(formatAnswer), ...(without === undefined ? [] : [`_${without}_`])].join('; '),
+      [...answers.map(formatFaultCover), ...(without === undefined ? [] : [`_${without}_`])].join('; '),
     ]);
     return `## ${title}\n\n${table(['', 'fault', 'covered by'], rows)}`;
   });

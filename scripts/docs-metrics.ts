@@ -50,7 +50,10 @@ The first step is always \`cfha status\` on a node of the region: it names the c
 ${formatTable(['alert', 'severity', 'meaning', 'condition and duration', 'drill'], alertRows)}`;
 }
 
-/** Returns the rule file. https://prometheus.io/docs/prometheus/latest/configuration/alerting_rules/ Texts are in JSON, which YAML includes. */
+/**
+ * Returns the rule file. https://prometheus.io/docs/prometheus/latest/configuration/alerting_rules/ Strings are quoted as JSON, which is
+ * valid YAML.
+ */
 export function formatRuleFile(): string {
   const rules = Object.entries(alerts).flatMap(([name, { severity, seconds, when, says, code }]) => [
     `      - alert: ${name}`,
@@ -69,7 +72,7 @@ export function formatRuleFile(): string {
 
 type Panel = { readonly title: string; readonly metrics: readonly MetricName[]; readonly unit: string };
 
-/** The four answers of cfha status, each as one number of the region. */
+/** One panel for each of the four summary lines of `cfha status`. Each panel shows one value per region. */
 const statusPanels: readonly (Panel & { readonly of: 'min' | 'max'; readonly red: 0 | 1 })[] = [
   { title: 'Writable', metrics: ['cfha_region_writable'], unit: 'bool_yes_no', of: 'max', red: 0 },
   { title: 'Failover works', metrics: ['cfha_failover_ready'], unit: 'bool_yes_no', of: 'min', red: 0 },
@@ -95,7 +98,7 @@ export function formatDashboard(): string {
   const stats = statusPanels.map(({ title, metrics: [name = ''], unit, of, red }, n) => ({
     ...{ id: n + 1, type: 'stat', title, datasource: prometheusSource, gridPos: { x: n * 6, y: 0, w: 6, h: 4 } },
     targets: [{ refId: 'A', datasource: prometheusSource, expr: `${of} by (region) (${name}{region=~"$region"})` }],
-    fieldConfig: { defaults: { unit, thresholds: { mode: 'absolute', steps: buildSteps(red) } }, overrides: [] },
+    fieldConfig: { defaults: { unit, thresholds: { mode: 'absolute', steps: buildThresholdSteps(red) } }, overrides: [] },
   }));
   const lines = metricPanels.map(({ title, metrics: names, unit }, n) => ({
     ...{ id: statusPanels.length + n + 1, type: 'timeseries', title, datasource: prometheusSource },
@@ -120,8 +123,10 @@ export function formatDashboard(): string {
   return `${JSON.stringify(dashboard, undefined, 2)}\n`;
 } // prettier-ignore
 
-/** Returns the colours of a value: the first from minus infinity on, the second from 1 on. */
-function buildSteps(red: 0 | 1) {
+/**
+ * Returns Grafana's threshold steps: one colour for values below 1, and another for 1 and above. `red` is the value that means a problem.
+ */
+function buildThresholdSteps(red: 0 | 1) {
   const [below, from] = red === 0 ? ['red', 'green'] : ['green', 'orange'];
   return [
     { color: below, value: null },

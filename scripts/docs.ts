@@ -1,4 +1,4 @@
-// Generates the pages in docs/ that are derived from the code. With --check it only compares them, and fails if one is out of date.
+// Generates the pages in docs/ that are derived from the code. With --check the script writes nothing, and fails if a page is out of date.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { notificationRules } from '../agent/rules/notify.ts';
@@ -33,7 +33,7 @@ function formatTable(head: readonly string[], rows: readonly (readonly string[])
 }
 
 /** Returns the text for a cell of the behaviour table: the steps and the exit code, or the name of the rule. */
-function cellText(cell: Decision | Rule): string {
+function formatBehaviourCell(cell: Decision | Rule): string {
   if (typeof cell === 'function') return cell.name === 'wait' ? 'wait, then fail' : `_${splitCamelCase(cell.name)}_`;
   const because = cell.because === undefined ? '' : ` (${cell.because.code})`;
   return [...cell.steps.map(describeStep), cell.then === 'look again' ? cell.then : `exit ${cell.then}${because}`].join(
@@ -47,9 +47,9 @@ function splitCamelCase(name: string): string {
 
 type BehaviourCells = Record<string, Record<string, Decision | Rule>>;
 
-function behaviourTable(cells: BehaviourCells): string {
+function formatBehaviourTable(cells: BehaviourCells): string {
   const actions = Object.keys(Object.values(cells)[0] ?? {});
-  const rows = Object.entries(cells).map(([state, of]) => [state, ...Object.values(of).map(cellText)]);
+  const rows = Object.entries(cells).map(([state, of]) => [state, ...Object.values(of).map(formatBehaviourCell)]);
   return formatTable(['state', ...actions], rows);
 }
 
@@ -76,10 +76,10 @@ Arrows show the actions that change the state, in a healthy region with \`rep_mo
 ${await drawAgentDiagram()}
 ## rep_mode async and sync
 
-${behaviourTable(replicatedTable)}
+${formatBehaviourTable(replicatedTable)}
 ## rep_mode none and slave
 
-${behaviourTable(singleServerTable)}
+${formatBehaviourTable(singleServerTable)}
 ## Notifications
 
 ${formatTable(['moment', 'this node'], moments)}
@@ -119,7 +119,7 @@ const escapeCell = (text: string): string => text.replaceAll('|', '\\|').replace
 
 type MessageTexts = Readonly<Record<string, (details: never) => readonly [string, string]>>;
 
-function messageTable(texts: MessageTexts): string {
+function formatMessageTable(texts: MessageTexts): string {
   const rows = Object.entries(texts).map(([code, text]) => {
     const [sentence, remedy] = fillPlaceholders(text);
     return [formatAnchor(code), escapeCell(sentence), escapeCell(remedy)];
@@ -158,20 +158,20 @@ The preflight prints all its messages about all nodes at once, before it changes
 
 cfha bootstrap changes nothing until they are corrected.
 
-${messageTable(preflightErrors)}
+${formatMessageTable(preflightErrors)}
 ## Warnings of the preflight
 
 cfha bootstrap changes nothing until they are corrected or accepted: for one run with \`--accept CODE\`, permanently with \`accept: [CODE]\` in the region file.
 
-${messageTable(preflightWarnings)}
+${formatMessageTable(preflightWarnings)}
 ## Notes of the preflight
 
 cfha bootstrap prints them and continues.
 
-${messageTable(preflightNotes)}
+${formatMessageTable(preflightNotes)}
 ## Failures of a run
 
-${messageTable(runFailures)}`;
+${formatMessageTable(runFailures)}`;
 }
 
 export function formatRegionFilePage(): string {

@@ -34,7 +34,7 @@ export function readElf(elf: Buffer) {
     if (segment === undefined) throw new Error(`no segment of the executable holds address ${address.toString(16)}`);
     return address - segment.address + segment.offset;
   };
-  const entries = dynamicEntries(word, segments.find((segment) => segment.type === dynamic)?.offset ?? 0);
+  const entries = readDynamicEntries(word, segments.find((segment) => segment.type === dynamic)?.offset ?? 0);
   const readTag = (tag: number): number => entries.find((entry) => entry.tag === tag)?.value ?? 0;
   const text = (offset: number): string => {
     const at = fileOffset(readTag(dynamicTags.strings)) + offset;
@@ -45,7 +45,7 @@ export function readElf(elf: Buffer) {
 
 export type ElfFile = ReturnType<typeof readElf>;
 
-function dynamicEntries(word: (at: number) => number, offset: number): readonly DynamicEntry[] {
+function readDynamicEntries(word: (at: number) => number, offset: number): readonly DynamicEntry[] {
   const entries: DynamicEntry[] = [];
   for (let at = offset; offset > 0 && word(at) !== dynamicTags.end; at += 16)
     entries.push({ at, tag: word(at), value: word(at + 8) });

@@ -1,5 +1,5 @@
-// The faults that a region can have, each with the drills, checks and tests that cover it, or the reason why none does. docs/faults.md is
-// generated from this list.
+// Lists the faults that a region can have. Each entry names the drills, checks and tests that cover the fault, or why it is not covered.
+// docs/faults.md is generated from this list.
 export type FaultCover =
   { readonly drill: string } | { readonly check: string } | { readonly test: string; readonly says: string };
 
@@ -14,8 +14,8 @@ export type Fault = {
 const drill = (name: string): FaultCover => ({ drill: name });
 const check = (code: string): FaultCover => ({ check: code });
 const test = (file: string, says: string): FaultCover => ({ test: `test/${file}`, says });
-type CoverAndGap = readonly [answers: readonly FaultCover[], without?: string];
-const fault = (n: number, title: string, ...[answers, without]: CoverAndGap): Fault => ({
+type CoverageArguments = readonly [answers: readonly FaultCover[], without?: string];
+const fault = (n: number, title: string, ...[answers, without]: CoverageArguments): Fault => ({
   ...{ n, fault: title, answers },
   ...(without === undefined ? {} : { without }),
 });

@@ -1,6 +1,6 @@
-// Removes the dependency on libatomic.so.1 from Node's executable for x86-64. `cfha bootstrap` copies the executable to bare
-// servers, a bare Debian has no libatomic1, and without it the executable would not start. Node needs the library for one
-// function, which is written into the executable instead. docs/decisions/0001-one-sealed-executable.md
+// Removes the dependency on libatomic.so.1 from Node's executable for x86-64. `cfha bootstrap` copies the executable to freshly installed
+// hosts. A minimal Debian lacks the package libatomic1, so the executable would not start there. Node needs only one function of the
+// library, and this script writes a replacement for that function into the executable. docs/decisions/0001-one-sealed-executable.md
 import { executable, loadable, readElf, dynamicTags, type ElfFile } from './elf.ts';
 
 const atomicDependency = { library: 'libatomic.so.1', symbol: '__atomic_compare_exchange' };
@@ -26,7 +26,7 @@ const replacementCode = Buffer.from(
 const tagVersions = 0x6ffffffe;
 const jumpSlot = 7;
 
-/** Removes the dependency on libatomic from an executable's bytes, in place. Throws if its structure is not the expected one. */
+/** Removes the dependency on libatomic from an executable's bytes, in place. Throws if the ELF structure is not as expected. */
 export function removeLibatomic(elf: Buffer): void {
   const file = readElf(elf);
   const needed = file.entries.filter((entry) => entry.tag === dynamicTags.needed);
@@ -35,14 +35,14 @@ export function removeLibatomic(elf: Buffer): void {
   if (entry === undefined) return;
   if (elf.readUInt16LE(18) !== 62) throw new Error(`${atomicDependency.library} is needed, and this is not x86-64`);
   if (other === undefined) throw new Error(`no library is needed after ${atomicDependency.library}`);
-  bindFunction(file, addCode(file));
-  retargetVersion(file);
+  redirectAtomicCalls(file, writeReplacementCode(file));
+  replaceVersionRequirement(file);
   // libatomic's entry now names another required library a second time. The loader loads that library once.
   elf.writeBigUInt64LE(BigInt(other.value), entry.at + 8);
 }
 
 /** Writes the replacement function into the unused end of the last code page. Returns the function's address. */
-function addCode({ elf, segments }: ElfFile): number {
+function writeReplacementCode({ elf, segments }: ElfFile): number {
   const text = segments.find(({ type, flags }) => type === loadable && (flags & executable) !== 0);
   if (text === undefined) throw new Error('the executable has no code');
   const start = Math.ceil(text.size / 16) * 16;
@@ -53,8 +53,11 @@ function addCode({ elf, segments }: ElfFile): number {
   return text.address + start;
 }
 
-/** Makes calls of the libatomic function use the replacement: writes its address into the call table, and removes the relocation. */
-function bindFunction(file: ElfFile, address: number): void {
+/**
+ * Makes calls of the libatomic function use the replacement: writes the replacement's address into the global offset table, and removes the
+ * relocation.
+ */
+function redirectAtomicCalls(file: ElfFile, address: number): void {
   const { elf, word, fileOffset, readTag, text } = file;
   const first = fileOffset(readTag(dynamicTags.pltRelocations));
   const count = readTag(dynamicTags.pltRelocationsSize) / 24;
@@ -70,8 +73,11 @@ function bindFunction(file: ElfFile, address: number): void {
   elf.writeBigUInt64LE(0n, at + 8); // R_X86_64_NONE
 }
 
-/** Replaces the version requirement for libatomic by a copy of another library's requirement, so that the loader does not look for it. */
-function retargetVersion({ elf, fileOffset, readTag, text }: ElfFile): void {
+/**
+ * Replaces the version requirement for libatomic by a copy of another library's requirement, so that the loader does not look for
+ * libatomic.
+ */
+function replaceVersionRequirement({ elf, fileOffset, readTag, text }: ElfFile): void {
   let at = fileOffset(readTag(tagVersions));
   const records = [at];
   for (let next = elf.readUInt32LE(at + 12); next > 0; next = elf.readUInt32LE(at + 12)) records.push((at += next));

@@ -16,7 +16,7 @@ export type Rehearsal = {
 
 type ServerRow = Readonly<Record<string, string | boolean | number | null>>;
 
-/** The simulated PostgreSQL's answers to the agent's monitors: first those of a primary, then those of a standby. */
+/** The simulated PostgreSQL's answers to the agent's monitors: first a primary's row, then a standby's row. */
 const serverRows: readonly ServerRow[] = [
   {
     ...{ in_recovery: false, written: '0/3000060', received: null, replayed: null, wal_receiver: false },
@@ -129,7 +129,10 @@ function formatQueryAnswer(row: ServerRow): readonly Buffer[] {
   ];
 }
 
-/** Answers a client of the simulated PostgreSQL: its startup message, one query, and the end. Each message arrives in one piece. */
+/**
+ * Serves one client of the simulated PostgreSQL: answers the startup message and the query, then closes. The code assumes that each message
+ * arrives in one piece.
+ */
 function answerClient(socket: Socket, row: ServerRow): void {
   socket.once('data', () => {
     socket.write(Buffer.concat(startupMessages));
@@ -140,7 +143,7 @@ function answerClient(socket: Socket, row: ServerRow): void {
   });
 }
 
-/** Creates the simulated server and cluster in a directory. `end` of the result removes them. */
+/** Creates the simulated server and cluster in a directory. Call `end` on the result to stop the simulation. */
 export async function setUpRehearsal(folder: string): Promise<Rehearsal> {
   const sockets = mkdtempSync(join(tmpdir(), 'cfpgsql-')); // Linux limits the path of a Unix socket to 107 bytes
   const waiting = [...serverRows];

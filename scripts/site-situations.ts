@@ -1,4 +1,4 @@
-// Generates docs/site-situations.md: plays simulated sites through the rules, and draws which situations follow each other.
+// Generates docs/site-situations.md: runs the site rules on simulated sites, and draws the transitions between situations.
 import type { Facts, Step } from '../sites/rules/facts.ts';
 import { findSituation, type Situation } from '../sites/rules/classification.ts';
 import { decideSiteSteps, rulesBySituation } from '../sites/rules/situations.ts';
@@ -8,8 +8,10 @@ import type { FormatTable } from './docs-faults.ts';
 
 /** An event that changes the facts of a site, such as the loss of the other site. */
 type SiteEvent = Readonly<{ label: string; changes: Partial<Facts> }>;
-/** A site and the events that happen to it. After each event the site looks and acts until nothing changes any more. */
-type Story = readonly [site: Facts, ...events: readonly SiteEvent[]];
+/**
+ * The initial facts of a site, and the events that happen to it. After each event the site runs its look-decide-act loop `maxLooks` times.
+ */
+type Scenario = readonly [site: Facts, ...events: readonly SiteEvent[]];
 
 const createEvent = (label: string, changes: Partial<Facts>): SiteEvent => ({ label, changes });
 
@@ -26,7 +28,7 @@ const laterEpochEvent = createEvent('the other site has a later epoch', {
 const laterTimelineEvent = createEvent('the other site has a later timeline', { other: otherAsPrimary });
 const { state } = aStandby;
 
-const storiesWithWitnesses: readonly Story[] = [
+const scenariosWithWitnesses: readonly Scenario[] = [
   [{ ...aStandby, gate: 'absent' }],
   [
     { ...aStandby, reports: activeLeaseReports },
@@ -46,7 +48,7 @@ const storiesWithWitnesses: readonly Story[] = [
   ],
   [aStandby, createEvent('both servers are standbys', { other: aPrimary.other })],
 ];
-const storiesWithoutWitnesses: readonly Story[] = [
+const scenariosWithoutWitnesses: readonly Scenario[] = [
   [{ ...aStandby, reports: undefined }, otherLostEvent, laterTimelineEvent],
 ];
 
@@ -75,8 +77,8 @@ const maxLooks = 5;
 const describeSteps = (steps: readonly Step[]): string =>
   [...new Set(steps.map((step) => step.do))].filter((words) => words !== 'save state' && words !== 'wait').join(', ');
 
-/** Plays a story. Returns the changes from one situation to another, and adds an example of each situation to `examples`. */
-function playStory([site, ...events]: Story, examples: Map<Situation, Facts>): readonly Edge[] {
+/** Simulates a scenario. Returns the transitions between situations, and adds an example of each situation to `examples`. */
+function simulateScenario([site, ...events]: Scenario, examples: Map<Situation, Facts>): readonly Edge[] {
   let facts = site;
   const edges: Edge[] = [];
   const enter = (next: Facts, label: string): void => {
@@ -104,11 +106,11 @@ const formatCells = (facts: Facts): readonly string[] => {
   ];
 };
 
-/** Returns the text of docs/site-situations.md. Throws if a situation occurs in no story. */
-export function formatSituationsPage(tableOf: FormatTable): string {
+/** Returns the text of docs/site-situations.md. Throws if a situation occurs in no scenario. */
+export function formatSituationsPage(formatTable: FormatTable): string {
   const examples = new Map<Situation, Facts>();
-  const [withWitnesses = '', without = ''] = [storiesWithWitnesses, storiesWithoutWitnesses].map((stories) =>
-    formatDiagram(stories.flatMap((story) => playStory(story, examples))),
+  const [withWitnesses = '', without = ''] = [scenariosWithWitnesses, scenariosWithoutWitnesses].map((stories) =>
+    formatDiagram(stories.flatMap((story) => simulateScenario(story, examples))),
   );
   const missing = Object.keys(rulesBySituation).filter((name) => !examples.has(name as Situation));
   if (missing.length > 0) throw new Error(`no story of scripts/site-situations.ts meets: ${missing.join(', ')}`);
@@ -130,7 +132,7 @@ ${without}
 
 \`db1\` is the other site. The log of the watch is \`/var/log/cfha-global.log\`, without the lines of the level DEBUG.
 
-${tableOf(
+${formatTable(
   ['situation', 'steps', 'log'],
   [...examples].map(([name, facts]) => [name, ...formatCells(facts)]),
 )}`;

@@ -11,7 +11,7 @@ import { dropRetentionSlot } from './wal-retention/slot.ts';
 import { removeInstallation } from './commands/removal.ts';
 import { readPairStatus } from './commands/status.ts';
 import { findOwnExecutable } from '../lib/host/processes/own-executable.ts';
-import { spawnExec } from '../lib/host/processes/spawn.ts';
+import { createSpawnExec } from '../lib/host/processes/spawn.ts';
 import { askToContinue, runReportingErrors, type Terminal } from '../lib/host/terminal.ts';
 import { runAtSite, readPairHost, printRefusal, type ConfigOption, type CommandTerminal } from './site-command.ts';
 
@@ -25,7 +25,9 @@ export async function jobCommand(
   if (found === undefined || job === undefined) return 2;
   if (!terminal.root && job !== 'archive-wal')
     return printRefusal(terminal, `${job} needs root: run sudo cfha sites ${job}`);
-  return runReportingErrors(terminal, () => runJob(job, rest, { ...found, exec: spawnExec(), out: terminal.out }));
+  return runReportingErrors(terminal, () =>
+    runJob(job, rest, { ...found, exec: createSpawnExec(), out: terminal.out }),
+  );
 }
 
 export async function installCommand(
@@ -40,7 +42,7 @@ export async function installCommand(
   if (cfha === undefined || !terminal.root)
     return printRefusal(terminal, 'install needs root and the built executable: run sudo cfha sites install');
   return runReportingErrors(terminal, () =>
-    installOnHost({ ...found, cron, cfha, exec: spawnExec(), out: terminal.out }),
+    installOnHost({ ...found, cron, cfha, exec: createSpawnExec(), out: terminal.out }),
   );
 }
 
@@ -55,7 +57,7 @@ export async function removeCommand(
     return printRefusal(terminal, 'remove needs root and the built executable: run sudo cfha sites remove');
   if (!(await askToContinue(yes, terminal, removalConsequences))) return 2;
   return runReportingErrors(terminal, async () => {
-    const exec = spawnExec();
+    const exec = createSpawnExec();
     const dropSlot = async (): Promise<void> => {
       if (found.site !== undefined)
         await dropRetentionSlot({ ...found, site: found.site, user: await findServiceUser(found.spec, exec) });

@@ -6,7 +6,7 @@ import { formatLogLine } from './rules/log-line.ts';
 
 export type LogSink = (line: LogLine) => void;
 
-/** Returns a function that appends lines to /var/log/NAME.log. If the file cannot be written, it does nothing. */
+/** Returns a function that appends lines to /var/log/NAME.log. The function ignores write errors. */
 export function createFileLog(name: string, folder = logFolder): LogSink {
   return (line) => {
     try {

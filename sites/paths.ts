@@ -2,15 +2,17 @@
 export const stateFolder = '/var/lib/cfha';
 export const stateFile = `${stateFolder}/global.json`;
 export const voterFile = `${stateFolder}/global-keeper.json`;
-/** Exists while pg_rewind runs, and after an interrupted one: the data are then inconsistent and need a base backup. */
+/** This file exists while pg_rewind runs, and remains after an interruption. The data are then inconsistent and need a base backup. */
 export const rewindMarkFile = `${stateFolder}/global-rewinding`;
-/** The lock of a site. A program takes this lock before it changes the site, so that no two programs do so at the same time. */
+/** The lock file of a site. A program takes this lock before changing the site, so that only one program changes the site at a time. */
 export const lockFile = '/run/cfha-global/lock';
-/** A job writes this file when it ends, and the watch then looks at once. */
+/** A job writes this file when it finishes. The watch then starts its next check at once. */
 export const wakeFile = '/run/cfha-global/wake';
 export const logFolder = '/var/log';
 
-/** How systemd units and the other site call `cfha sites`: by its former name `cfha global`, which older versions have too. */
+/**
+ * The command with which systemd units and the other site call `cfha sites`. The former name `cfha global` also works with older versions.
+ */
 export const remoteCommand = ['cfha', 'global'] as const;
 
 /** The jobs, by the names that their scripts have in the reference architecture. /usr/sbin has a link with each of these names. */

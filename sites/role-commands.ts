@@ -1,5 +1,6 @@
-// The commands that change the role of a site: `cfha sites rejoin`, `failover` and `switchover`, and the parts that the other site calls.
-import { parseBackupDescription, receiveBackup, testBackupPlace } from './commands/failback-folder.ts';
+// // The commands that change the role of a site: `cfha sites rejoin`, `failover` and `switchover`.
+// This file also has the internal commands that the other site calls over ssh.
+import { parseBackupDescription, receiveBackup, requireBackupFolder } from './commands/failback-folder.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { getStandardInput } from '../lib/host/files/open-file.ts';
 import { wakeWatch } from './site/saved-state.ts';
@@ -18,7 +19,9 @@ const logName = 'cfha-global';
 /** Changes a site and returns an exit code: 0 done or nothing to do, 1 failed, 2 refused. */
 type SiteWork = (site: Site) => Promise<number>;
 
-/** Runs a command while it holds the site's lock. The watch renews no lease meanwhile, so an open gate closes when its lease expires. */
+/**
+ * Wraps `work` so that it runs with the site's lock. The watch renews no lease meanwhile, so an open gate closes when the lease expires.
+ */
 function runWithSiteLock(name: string, work: SiteWork): SiteWork {
   return async (site) => {
     const lock = await waitForSiteLock(`cfha sites ${name}`);
@@ -74,7 +77,8 @@ export async function switchoverCommand(
   const what =
     'The primary closes its port and stops, and this site takes over: clients wait some seconds. Nothing is lost.';
   if (!(await askToContinue(yes, terminal, what))) return 2;
-  // The other site's rejoin runs without the lock, because it may take as long as a base backup: this site's watch must renew the lease.
+  // // This site releases its lock before the other site rejoins. The rejoin may need a base backup, and this site's watch must renew the
+  // lease during that time.
   const handsOver = 'The switchover continues: if it stopped now, no site would serve.';
   const work: SiteWork = async (site) =>
     (await terminal.runUninterrupted(handsOver, () => runWithSiteLock('switchover', switchOverToSite)(site))) ||
@@ -98,15 +102,15 @@ export function receiveBackupCommand(
       const described = about === undefined ? undefined : parseBackupDescription(about);
       if (described === undefined && bytes === undefined)
         throw new OperationalError('receive-backup needs the option --bytes or --about');
-      if (described === undefined) testBackupPlace(spec, bytes ?? 0);
+      if (described === undefined) requireBackupFolder(spec, bytes ?? 0);
       else await receiveBackup(spec, described, getStandardInput());
       return 0;
     },
   });
 }
 
-/** Runs a part of a switchover that the other site requests: `hand-over` stops this primary, `take-back` starts it again. */
-export function otherSiteCommand(name: string, options: ConfigOption, terminal: RoleTerminal): Promise<number> {
+/** Runs a part of a switchover for the other site: `hand-over` stops this primary, and `take-back` starts this primary again. */
+export function switchoverStepCommand(name: string, options: ConfigOption, terminal: RoleTerminal): Promise<number> {
   const work = runWithSiteLock(name, (site) =>
     name === 'hand-over' ? handOverPrimary(site, terminal.out) : resumeAsPrimary(site),
   );

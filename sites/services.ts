@@ -1,7 +1,7 @@
 // The services that systemd starts on the hosts of a pair: the watch, the voter, the gate, and the pruning of the WAL archive.
 import { runReportingErrors } from '../lib/host/terminal.ts';
 import { pruneArchive } from './commands/wal-archive.ts';
-import { readGateState, makeGate } from './gate/gate.ts';
+import { readGateState, createGate } from './gate/gate.ts';
 import { readVoterRecord, serveVoterWhenAddressExists } from './lease/voter-service.ts';
 import { openFirewallPort } from './gate/host-firewall.ts';
 import { findOwnVoterAddress, type Site } from './config/site.ts';
@@ -27,9 +27,9 @@ async function runSiteService(name: string, site: Site, terminal: CommandTermina
   return 0;
 }
 
-/** Creates the gate if it is missing, and opens the port in the host's own firewall. An error of that firewall is only logged. */
+/** Creates the gate if it is missing, and opens the port in the host's own firewall. A failure to open the port is only logged. */
 async function prepareGate(site: Site): Promise<void> {
-  if ((await readGateState(site.exec, site.spec.postgres.port)) === 'absent') await makeGate(site);
+  if ((await readGateState(site.exec, site.spec.postgres.port)) === 'absent') await createGate(site);
   const said = await openFirewallPort(site.spec, site.exec);
   if (said !== undefined) site.log(said);
 }

@@ -1,17 +1,17 @@
-// Functions that all `cfha sites` commands use: they read the configuration, check for root, ask for consent and report errors.
+// // Helpers for all `cfha sites` commands: read the configuration, check that the caller is root, and report errors.
 import { createFileLog } from './log.ts';
 import { configFile } from './config/site-name.ts';
 import { readHostConfig, findServiceUser, type PairHost, type Site } from './config/site.ts';
 import { formatLogLine } from './rules/log-line.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
-import { spawnExec } from '../lib/host/processes/spawn.ts';
+import { createSpawnExec } from '../lib/host/processes/spawn.ts';
 import { formatProblem } from '../lib/config-file/yaml-file.ts';
 import { runReportingErrors, type Terminal } from '../lib/host/terminal.ts';
 
 export type ConfigOption = { readonly config: string | undefined };
 export type CommandTerminal = Pick<Terminal, 'out' | 'err' | 'stopping'> & { readonly root: boolean };
 
-/** Returns global.yaml and this host's place in the pair. If the file has problems, prints all of them and returns undefined. */
+/** Returns the content of global.yaml, and which site this host is. If the file has problems, prints all of them and returns undefined. */
 export function readPairHost(
   { config = configFile }: ConfigOption,
   { err }: Pick<CommandTerminal, 'err'>,
@@ -30,7 +30,7 @@ export function printRefusal({ err }: Pick<CommandTerminal, 'err'>, text: string
   return 2;
 }
 
-/** Runs a command that only a site can run, as root. Returns its exit code. Errors are printed and logged. */
+/** Runs a command that needs root and one of the two sites. Returns the command's exit code. Errors are printed and logged. */
 export async function runAtSite(
   options: ConfigOption,
   terminal: CommandTerminal,
@@ -64,7 +64,7 @@ async function findSite(options: ConfigOption, terminal: CommandTerminal, name: 
     );
     return undefined;
   }
-  const exec = spawnExec();
+  const exec = createSpawnExec();
   const file = createFileLog(name);
   const log: Site['log'] = (line) => {
     file(line);

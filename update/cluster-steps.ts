@@ -6,10 +6,18 @@ import { findNode, isPrimary, isStreaming, primaryOf, valueOf, type View } from 
 import { attributes, type AttributeKey } from '../meta/attributes.ts';
 import { readAgentParameters } from '../operate/status/agent-parameters.ts';
 import { formatRejoinProgress, listRejoins } from '../operate/status/rejoin-progress.ts';
-import { describeStep, type Step } from './procedure.ts';
-import { listNodes, readView, runAsPostgres, runOn, waitUntil, type Installation, type Region } from './region.ts';
+import { createStep, type Step } from './procedure.ts';
+import {
+  listNodes,
+  readView,
+  runAsPostgres,
+  runOn,
+  waitUntil,
+  type Installation,
+  type ConnectedRegion,
+} from './region.ts';
 
-/** An absent node could return with the former data as a primary. */
+/** Throws if a node is absent, or if the region is paused. An absent node could return as a primary with the former data. */
 export function expectAllNodes({ nodes, maintenance }: View): void {
   const absent = nodes.find(({ online }) => !online);
   if (absent !== undefined)
@@ -25,8 +33,8 @@ const changeCloneArgv = ({ clone }: View, ...options: readonly string[]): Argv =
   ...options,
 ];
 
-export function stopRegion(region: Region, on: string): Step {
-  return describeStep('stop PostgreSQL on all nodes: clients are disconnected', async () => {
+export function stopRegion(region: ConnectedRegion, on: string): Step {
+  return createStep('stop PostgreSQL on all nodes: clients are disconnected', async () => {
     const view = await readView(region);
     expectAllNodes(view);
     await runOn(
@@ -38,9 +46,13 @@ export function stopRegion(region: Region, on: string): Step {
   });
 }
 
-/** Returns a step that first proves that the region is stopped. An administrator may have started it since an interrupted run. */
-export function whileStopped(region: Region, says: string, run: (view: View) => Promise<unknown>): Step {
-  return describeStep(says, async () => {
+/** Returns a step that first proves that the region is stopped. An administrator might have started the region since an interrupted run. */
+export function createStepWhileStopped(
+  region: ConnectedRegion,
+  says: string,
+  run: (view: View) => Promise<unknown>,
+): Step {
+  return createStep(says, async () => {
     const view = await readView(region);
     if (!isStopped(view) || view.meta['target-role'] !== 'Stopped')
       throw new OperationalError('the region was started in the middle of the procedure, or a node is absent');
@@ -48,8 +60,8 @@ export function whileStopped(region: Region, says: string, run: (view: View) => 
   });
 }
 
-export function startRegion(region: Region, on: string): Step {
-  return describeStep('start PostgreSQL: clients can connect again', async () => {
+export function startRegion(region: ConnectedRegion, on: string): Step {
+  return createStep('start PostgreSQL: clients can connect again', async () => {
     await runOn(region, on, changeCloneArgv(await readView(region), '--meta', '--delete-parameter=target-role'));
     await waitUntil(region, 'a node has the primary', () =>
       readView(region).then(
@@ -60,17 +72,17 @@ export function startRegion(region: Region, on: string): Step {
 }
 
 /** Returns the steps that make `first` the primary, and clone it into the empty data directories of the other nodes. */
-export function listBeginningSteps(
-  region: Region,
+export function listStartAndCloneSteps(
+  region: ConnectedRegion,
   first: string,
   installation: Installation,
 ): readonly [record: Step, start: Step, ...clones: Step[]] {
   const others = listNodes(region).filter((node) => node !== first);
   return [
-    whileStopped(region, `record that only ${first} has the data`, async (view) => {
+    createStepWhileStopped(region, `record that only ${first} has the data`, async (view) => {
       for (const node of others) await runOn(region, node, setStandbyArgv(node, 'on'));
       await Promise.all(listNodes(region).map((node) => resetRecords(region, view, { node, isFirst: node === first })));
-      // The agent would put the copy of an interrupted clone in place of the data.
+      // Remove what an interrupted clone has left. Otherwise the agent would replace the data directory with that copy.
       for (const node of listNodes(region))
         await runAsPostgres(region, node, ['rm', '-rf', '--', `${installation.data}.cfpgsql-new`]);
       await setPaths(region, view, { ...installation, on: first });
@@ -78,7 +90,7 @@ export function listBeginningSteps(
     }),
     startRegion(region, first),
     ...others.map((node) =>
-      describeStep(`clone ${node} from ${first}: until then, no failover is possible`, () => cloneNode(region, node)),
+      createStep(`clone ${node} from ${first}: until then, no failover is possible`, () => cloneNode(region, node)),
     ),
   ];
 }
@@ -90,9 +102,11 @@ function setAttributeArgv({ resource }: View, node: string, [key, value]: readon
   return writeAttributeArgv({ node, name: attributes[key].name(resource), lifetime: attributes[key].lifetime, value });
 }
 
-/** The agent's records and its lock describe the former data, and would forbid the promotion of the new ones. */
+/**
+ * Resets the agent's node attributes and removes its lock. Both describe the former data, and would forbid a promotion with the new data.
+ */
 async function resetRecords(
-  region: Region,
+  region: ConnectedRegion,
   view: View,
   { node, isFirst }: { node: string; isFirst: boolean },
 ): Promise<void> {
@@ -106,7 +120,7 @@ async function resetRecords(
 }
 
 async function setPaths(
-  region: Region,
+  region: ConnectedRegion,
   { resource, parameters }: View,
   { data, bindir, on }: Installation & { on: string },
 ): Promise<void> {
@@ -121,7 +135,7 @@ async function setPaths(
       ]);
 }
 
-async function cloneNode(region: Region, node: string): Promise<void> {
+async function cloneNode(region: ConnectedRegion, node: string): Promise<void> {
   const before = await readView(region);
   if (!isStreaming(before, findNode(before, node)))
     await runOn(region, node, setAttributeArgv(before, node, ['rejoinConsent', 'clone']));

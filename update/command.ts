@@ -6,10 +6,10 @@ import { readFileWithoutPasswords } from '../bootstrap/region-file/file-without-
 import { cleanLine } from '../lib/host/foreign-text.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { askToContinue, type Terminal } from '../lib/host/terminal.ts';
-import { tryUpgrade } from './major.ts';
-import { planProcedure, type Plan, type ProcedureRequest } from './plan.ts';
-import { listOpenSteps, removeProcedure, takeSteps } from './procedure.ts';
-import { listNodes, type Region } from './region.ts';
+import { createDryRunStep } from './major.ts';
+import { planProcedure, type ProcedurePlan, type ProcedureRequest } from './plan.ts';
+import { listRemainingSteps, removeProcedure, takeSteps } from './procedure.ts';
+import { listNodes, type ConnectedRegion } from './region.ts';
 
 type ProcedureOptions = ProcedureRequest &
   Readonly<Record<'yes' | 'json' | 'plan', boolean>> & { readonly file: string; readonly dryRun?: boolean | undefined };
@@ -26,7 +26,9 @@ export async function procedureCommand(options: ProcedureOptions, terminal: Term
     if (!('release' in lock))
       throw new OperationalError('a node does not answer over ssh, or another bootstrap, update or restore is running');
     const plan = await planProcedure(region, options);
-    return await (options.dryRun === true ? runDry(region, plan) : performPlan(region, plan, { options, terminal }));
+    return await (options.dryRun === true
+      ? performDryRun(region, plan)
+      : performPlan(region, plan, { options, terminal }));
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
     terminal.err(`cfha: ${cleanLine(error.message, 1000)}\nNothing was changed.\n`);
@@ -37,12 +39,12 @@ export async function procedureCommand(options: ProcedureOptions, terminal: Term
   }
 }
 
-async function runDry(region: Region, { procedure }: Plan): Promise<0> {
+async function performDryRun(region: ConnectedRegion, { procedure }: ProcedurePlan): Promise<0> {
   if (procedure.kind !== 'major upgrade' || procedure.done.length > 0)
     throw new OperationalError(
       '--dry-run is for a major upgrade that has not started. Raise postgres.version in the region file',
     );
-  const { says, run } = tryUpgrade(region, procedure);
+  const { says, run } = createDryRunStep(region, procedure);
   region.report(says);
   await run();
   region.report('The new version accepts the data and the settings.');
@@ -50,14 +52,14 @@ async function runDry(region: Region, { procedure }: Plan): Promise<0> {
 }
 
 async function performPlan(
-  region: Region,
-  plan: Plan,
+  region: ConnectedRegion,
+  plan: ProcedurePlan,
   { options, terminal }: { options: ProcedureOptions; terminal: Terminal },
 ): Promise<number> {
   const { procedure, steps, losses, next } = plan;
   [
     `The ${procedure.kind} of ${region.spec.region} has these open steps:`,
-    ...listOpenSteps(procedure, steps).map(({ says }) => `- ${says}`),
+    ...listRemainingSteps(procedure, steps).map(({ says }) => `- ${says}`),
     ...losses,
   ].forEach(region.report);
   if (options.plan) return 0;

@@ -1,14 +1,21 @@
-// The steps of a major upgrade. pg_upgrade links the files of a standby, which takes seconds for any size and spoils only that standby's data.
+// The steps of a major upgrade. pg_upgrade runs with --link on a standby. Linking takes seconds for a database of any size, and makes only
+// that standby's former data unusable.
 import { upgradeArgv } from '../bootstrap/files/source-upgrade.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import type { ControlData } from '../lib/postgres/data/controldata.ts';
-import { listBeginningSteps, whileStopped } from './cluster-steps.ts';
-import { describeStep, type Procedure, type Step } from './procedure.ts';
-import { clientArgv, readControl, runAsPostgres, runOn, scriptArgv, type Region } from './region.ts';
-import { copyNodeFiles, expectNoPromotion, listStoppingSteps, locateNext, replaceDirectories } from './replacement.ts';
+import { listStartAndCloneSteps, createStepWhileStopped } from './cluster-steps.ts';
+import { createStep, type Procedure, type Step } from './procedure.ts';
+import { clientArgv, readControl, runAsPostgres, runOn, scriptArgv, type ConnectedRegion } from './region.ts';
+import {
+  copyNodeFiles,
+  expectNoPromotion,
+  listStoppingSteps,
+  locateNextData,
+  replaceDirectories,
+} from './replacement.ts';
 import { describeError } from '../lib/jobs/job.ts';
 
-// The mark moves last, so a folder with a mark is complete.
+// The file cfha-archive.json moves last, so a directory with that file is complete.
 const moveArchive = `move() {
   mkdir -p "$2"; find "$1" -mindepth 1 -maxdepth 1 ! -name 'before-*' ! -name 'abandoned-*' ! -name lost+found ! -name .snapshot ! -name cfha-archive.json -exec mv -t "$2" -- {} +
   [ ! -e "$1/cfha-archive.json" ] || mv "$1/cfha-archive.json" "$2"
@@ -17,7 +24,7 @@ const moveArchive = `move() {
 export const upgradeScripts = {
   expectRoom: `needed=$(($(du -sk --exclude=pg_wal "$1" | cut -f 1) * 12 / 10 + 2097152)) free=$(df -k --output=avail "$1" | tail -n 1)
 [ "$free" -gt "$needed" ] || { echo "a copy of $1 needs $((needed / 1024)) MB with its reserve, and $((free / 1024)) MB are free" >&2; exit 1; }`,
-  // pg_upgrade needs the data of a primary. An interrupted one has renamed pg_control, and has changed no linked file.
+  // pg_upgrade needs the data of a primary. An interrupted pg_upgrade has renamed pg_control, and has changed no linked file.
   prepare: `rm -rf -- "$2" "$1/standby.signal" "\${1:?}"/pg_replslot/*; mkdir -m 700 "$2"
 [ -e "$1/global/pg_control" ] || mv "$1/global/pg_control.old" "$1/global/pg_control"`,
   setArchiveAside: `${moveArchive}; [ -e "$1/before-$2/cfha-archive.json" ] || move "$1" "$1/before-$2"`,
@@ -26,7 +33,7 @@ export const upgradeScripts = {
 } as const;
 
 async function upgradeData(
-  region: Region,
+  region: ConnectedRegion,
   procedure: Procedure,
   [old, data]: readonly [string, string],
 ): Promise<void> {
@@ -40,12 +47,15 @@ async function upgradeData(
   await copyNodeFiles(region, procedure, data);
 }
 
-/** Upgrades a copy of the standby, and starts it with the region's settings. Throws with what the new version refuses. */
-export function tryUpgrade(region: Region, procedure: Procedure): Step {
+/**
+ * Returns the step that upgrades a copy of the standby's data, and starts the copy with the region's settings. The step throws if the new
+ * version rejects the data or a setting.
+ */
+export function createDryRunStep(region: ConnectedRegion, procedure: Procedure): Step {
   const { successor, from, to } = procedure;
   const trial = `${from.data}.cfha-trial`;
   const run = runAsPostgres.bind(undefined, region, successor);
-  return describeStep(`dry run: upgrade a copy of the data on ${successor}`, async () => {
+  return createStep(`dry run: upgrade a copy of the data on ${successor}`, async () => {
     await run(['rm', '-rf', '--', trial]);
     for (const { name } of region.spec.nodes)
       await runAsPostgres(region, name, scriptArgv(upgradeScripts.expectRoom, from.data));
@@ -54,7 +64,7 @@ export function tryUpgrade(region: Region, procedure: Procedure): Step {
         clientArgv(from, 'pg_basebackup', `--pgdata=${trial}/old`, '--checkpoint=fast', '--no-sync', '--no-manifest'),
       );
       await upgradeData(region, procedure, [`${trial}/old`, `${trial}/new`]);
-      // A single process reads the settings and opens a database, without a network or an archiver.
+      // In single-user mode, PostgreSQL reads the settings and opens a database, without a network or an archiver.
       await run([
         `${to.bindir}/postgres`,
         '--single',
@@ -72,7 +82,7 @@ export function tryUpgrade(region: Region, procedure: Procedure): Step {
   });
 }
 
-const findEnd = ({ checkpoint, minRecoveryEnd }: ControlData) =>
+const findWalEnd = ({ checkpoint, minRecoveryEnd }: ControlData) =>
   minRecoveryEnd > checkpoint ? minRecoveryEnd : checkpoint;
 
 /** Returns true if the standby has replayed all WAL of the primary. Only a clean shutdown writes the end of WAL into pg_control. */
@@ -81,11 +91,11 @@ export function hasAllWal(standby: ControlData, primary: ControlData): boolean {
     ({ state, systemId, timeline }) =>
       state.startsWith('shut down') && systemId === primary.systemId && timeline === primary.timeline,
   );
-  return isComparable && findEnd(standby) >= findEnd(primary);
+  return isComparable && findWalEnd(standby) >= findWalEnd(primary);
 }
 
-function changeArchive(
-  region: Region,
+function listArchiveSteps(
+  region: ConnectedRegion,
   { successor, stamp }: Procedure,
   [script, says]: readonly [keyof typeof upgradeScripts, string],
 ): readonly Step[] {
@@ -93,40 +103,40 @@ function changeArchive(
   return directory === undefined
     ? []
     : [
-        whileStopped(region, says, () =>
+        createStepWhileStopped(region, says, () =>
           runAsPostgres(region, successor, scriptArgv(upgradeScripts[script], directory, stamp)),
         ),
       ];
 }
 
-export function listMajorSteps(region: Region, procedure: Procedure): readonly Step[] {
+export function listMajorSteps(region: ConnectedRegion, procedure: Procedure): readonly Step[] {
   const { primary, successor, from, to, stamp } = procedure;
-  const [record, start, ...clones] = listBeginningSteps(region, successor, to);
+  const [record, start, ...clones] = listStartAndCloneSteps(region, successor, to);
   return [
-    tryUpgrade(region, procedure),
+    createDryRunStep(region, procedure),
     ...listStoppingSteps(region, procedure, async () => {
       if (!hasAllWal(await readControl(region, successor, from), await readControl(region, primary, from)))
         throw new OperationalError(
           `${successor} has not replayed all WAL of ${primary}. Use --back, then begin again without lag`,
         );
     }),
-    whileStopped(region, `upgrade the data of ${successor}`, (view) => {
+    createStepWhileStopped(region, `upgrade the data of ${successor}`, (view) => {
       expectNoPromotion(view, procedure);
-      return upgradeData(region, procedure, [from.data, locateNext(procedure)]);
+      return upgradeData(region, procedure, [from.data, locateNextData(procedure)]);
     }),
     replaceDirectories(region, procedure),
-    ...changeArchive(region, procedure, [
+    ...listArchiveSteps(region, procedure, [
       'setArchiveAside',
       `move the WAL archive and its backups into its folder before-${stamp}`,
     ]).flatMap((step) => [
       step,
-      describeStep('begin a new WAL archive', () =>
+      createStep('begin a new WAL archive', () =>
         runOn(region, successor, ['cfha', 'wal', 'init', `--data=${to.data}`]),
       ),
     ]),
     record,
     start,
-    describeStep('collect the statistics of the planner', () =>
+    createStep('collect the statistics of the planner', () =>
       runAsPostgres(region, successor, [
         'timeout',
         '1h',
@@ -141,12 +151,12 @@ export function listMajorSteps(region: Region, procedure: Procedure): readonly S
   ];
 }
 
-export function listArchiveBackSteps(region: Region, procedure: Procedure): readonly Step[] {
+export function listArchiveBackSteps(region: ConnectedRegion, procedure: Procedure): readonly Step[] {
   return [
-    ...changeArchive(region, procedure, [
+    ...listArchiveSteps(region, procedure, [
       'abandonArchive',
       `move the new WAL archive into its folder abandoned-${procedure.stamp}`,
     ]),
-    ...changeArchive(region, procedure, ['returnArchive', 'put the former WAL archive back']),
+    ...listArchiveSteps(region, procedure, ['returnArchive', 'put the former WAL archive back']),
   ];
 }

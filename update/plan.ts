@@ -1,7 +1,7 @@
 // Finds the procedure that a request begins or continues, and its steps. Throws `OperationalError` for a refusal, and changes nothing.
 import { dirname } from 'node:path';
 import { findNodeLayout } from '../bootstrap/inventory/node-layout.ts';
-import { readSurvey, surveyScript } from '../bootstrap/inventory/survey.ts';
+import { readSurvey, formatSurveyScript } from '../bootstrap/inventory/survey.ts';
 import { timeOfDayMs } from '../lib/host/clock.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { findNode, valueOf, type View } from '../lib/pacemaker/cib/region-view.ts';
@@ -9,17 +9,17 @@ import { readAgentParameters } from '../operate/status/agent-parameters.ts';
 import { findDamagedNodes } from '../operate/observation/job-findings.ts';
 import { expectAllNodes } from './cluster-steps.ts';
 import { listArchiveBackSteps, listMajorSteps } from './major.ts';
-import { listOpenSteps, readProcedure, type Procedure, type Step } from './procedure.ts';
-import { clientArgv, listNodes, readView, runAsPostgres, type Installation, type Region } from './region.ts';
+import { listRemainingSteps, readProcedure, type Procedure, type Step } from './procedure.ts';
+import { clientArgv, listNodes, readView, runAsPostgres, type Installation, type ConnectedRegion } from './region.ts';
 import {
-  acceptance,
-  changeDirectories,
-  expectWayBack,
+  acceptStepName,
+  runDirectoryScripts,
+  expectRollbackPossible,
   hasChangedData,
   listPromotions,
   listAcceptSteps,
   listBackSteps,
-  locateFormer,
+  locateFormerData,
 } from './replacement.ts';
 import { listRestoreSteps } from './restore.ts';
 import { expectStreaming, listRollingSteps, type RollingOptions } from './rolling.ts';
@@ -31,10 +31,10 @@ export type ProcedureRequest = RollingOptions & {
   readonly accept?: boolean | undefined;
 };
 
-export type Plan = {
+export type ProcedurePlan = {
   readonly procedure: Procedure;
   readonly steps: readonly Step[];
-  /** What the administrator consents to, besides the steps. */
+  /** The losses that the administrator accepts by confirming the plan. */
   readonly losses: readonly string[];
   /** What the administrator does afterwards; undefined if the procedure ends with these steps. */
   readonly next?: string;
@@ -44,7 +44,7 @@ function refuseIf(holds: boolean, because: string): void {
   if (holds) throw new OperationalError(because);
 }
 
-export async function planProcedure(region: Region, request: ProcedureRequest): Promise<Plan> {
+export async function planProcedure(region: ConnectedRegion, request: ProcedureRequest): Promise<ProcedurePlan> {
   const recorded = await readProcedure(region);
   if (recorded === undefined) {
     refuseIf(
@@ -68,7 +68,7 @@ export async function planProcedure(region: Region, request: ProcedureRequest): 
   return planForward(region, recorded, request);
 }
 
-async function beginProcedure(region: Region, { target }: ProcedureRequest): Promise<Procedure> {
+async function beginProcedure(region: ConnectedRegion, { target }: ProcedureRequest): Promise<Procedure> {
   const view = await readView(region);
   expectAllNodes(view);
   const { pgdata: data, pgctl, config, rejoin } = readAgentParameters(view);
@@ -89,17 +89,17 @@ async function beginProcedure(region: Region, { target }: ProcedureRequest): Pro
   };
   const procedure: Procedure =
     target === undefined
-      ? { ...common, ...(await describeUpdate(region, view, common)) }
+      ? { ...common, ...(await chooseUpdateKind(region, view, common)) }
       : { ...common, kind: 'restore', successor: primary, to: from, target: [...target] };
   if (procedure.kind === 'rolling update') return procedure;
   refuseIf(dirname(config) !== data, `${config} is outside the data directory, so cfha cannot replace the data`);
   refuseIf(rejoin.length === 0, 'the agent could not clone the standbys afterwards. Set its parameter rejoin=rewind');
-  await changeDirectories(region, procedure, () => 'check');
+  await runDirectoryScripts(region, procedure, () => 'check');
   return procedure;
 }
 
-async function describeUpdate(
-  region: Region,
+async function chooseUpdateKind(
+  region: ConnectedRegion,
   view: View,
   { primary, from }: Pick<Procedure, 'primary' | 'from'>,
 ): Promise<Pick<Procedure, 'kind' | 'successor' | 'to' | 'target'>> {
@@ -118,15 +118,18 @@ async function describeUpdate(
 }
 
 /** Returns the paths that bootstrap uses for a version. */
-async function findInstallation(region: Region, version: number): Promise<Installation> {
-  // The new data begin at timeline 1, and would fetch the histories of the former ones. cfha and pgBackRest compare the system identifier.
+async function findInstallation(region: ConnectedRegion, version: number): Promise<Installation> {
+  // The upgraded server starts at timeline 1, and would fetch the timeline history files of the former version. cfha and pgBackRest prevent
+  // that, because they compare the system identifier.
   refuseIf(
     region.spec.postgres.archive?.restore_command?.includes('pgbackrest') === false,
     'postgres.archive.restore_command would give the new version WAL of the former one. Remove postgres.archive for the upgrade',
   );
   const surveys = await Promise.all(
     listNodes(region).map(async (node) =>
-      readSurvey(await region.hosts.run(node, { argv: ['sh', '-s'], input: surveyScript(['sh']), timeoutMs: 120_000 })),
+      readSurvey(
+        await region.hosts.run(node, { argv: ['sh', '-s'], input: formatSurveyScript(['sh']), timeoutMs: 120_000 }),
+      ),
     ),
   );
   const [first] = surveys;
@@ -141,10 +144,14 @@ async function findInstallation(region: Region, version: number): Promise<Instal
   return { data, bindir };
 }
 
-const listReplacingSteps = (region: Region, procedure: Procedure) =>
+const listReplacingSteps = (region: ConnectedRegion, procedure: Procedure) =>
   (procedure.kind === 'restore' ? listRestoreSteps : listMajorSteps)(region, procedure);
 
-async function planForward(region: Region, procedure: Procedure, request: ProcedureRequest): Promise<Plan> {
+async function planForward(
+  region: ConnectedRegion,
+  procedure: Procedure,
+  request: ProcedureRequest,
+): Promise<ProcedurePlan> {
   if (procedure.kind === 'rolling update')
     return { procedure, steps: listRollingSteps(region, procedure, request), losses: [] };
   refuseIf(
@@ -156,10 +163,12 @@ async function planForward(region: Region, procedure: Procedure, request: Proced
     ...{ procedure, steps: listReplacingSteps(region, procedure) },
     losses: [
       ...(isRestore
-        ? [`The region loses all commits after ${procedure.target.join(' ')}; they stay in ${locateFormer(procedure)}.`]
+        ? [
+            `The region loses all commits after ${procedure.target.join(' ')}; they stay in ${locateFormerData(procedure)}.`,
+          ]
         : []),
       'Unlogged tables lose their rows, as they do in a switchover.',
-      ...(await describeFeeds(region, procedure)),
+      ...(await describeFeedLosses(region, procedure)),
     ],
     next: `${isRestore ? '' : 'run cfha bootstrap REGION.yaml, '}take a full backup and test the application. Then --accept removes the former data, or --back returns to them`,
   };
@@ -168,7 +177,7 @@ async function planForward(region: Region, procedure: Procedure, request: Proced
 const feedsSql = `select string_agg(name, ', ') from (select 'slot ' || slot_name from pg_replication_slots where slot_type = 'logical'
  union all select 'subscription ' || subname from pg_subscription) names (name)`;
 
-async function describeFeeds(region: Region, { primary, from }: Procedure): Promise<readonly string[]> {
+async function describeFeedLosses(region: ConnectedRegion, { primary, from }: Procedure): Promise<readonly string[]> {
   const names = await runAsPostgres(region, primary, clientArgv(from, 'psql', '-XAtc', feedsSql)).catch(
     () => 'any slot or subscription',
   );
@@ -177,7 +186,7 @@ async function describeFeeds(region: Region, { primary, from }: Procedure): Prom
     : [`Logical replication loses its position (${names}). Afterwards compare the rows: cfha feed repair.`];
 }
 
-async function planBack(region: Region, recorded: Procedure): Promise<Plan> {
+async function planBack(region: ConnectedRegion, recorded: Procedure): Promise<ProcedurePlan> {
   const procedure = { ...recorded, undone: recorded.undone ?? [] };
   if (procedure.kind === 'rolling update')
     return {
@@ -186,10 +195,10 @@ async function planBack(region: Region, recorded: Procedure): Promise<Plan> {
       losses: ['The update is given up, and the nodes stay as they are. Afterwards follow cfha status.'],
     };
   refuseIf(
-    procedure.done.includes(acceptance),
+    procedure.done.includes(acceptStepName),
     'the removal of the former data has started. Continue it with --accept',
   );
-  if (recorded.undone === undefined) await expectWayBack(region, procedure, await readView(region));
+  if (recorded.undone === undefined) await expectRollbackPossible(region, procedure, await readView(region));
   const steps = listBackSteps(
     region,
     procedure,
@@ -204,9 +213,10 @@ async function planBack(region: Region, recorded: Procedure): Promise<Plan> {
   };
 }
 
-async function planAccept(region: Region, procedure: Procedure): Promise<Plan> {
+async function planAccept(region: ConnectedRegion, procedure: Procedure): Promise<ProcedurePlan> {
   refuseIf(
-    procedure.kind === 'rolling update' || listOpenSteps(procedure, listReplacingSteps(region, procedure)).length > 0,
+    procedure.kind === 'rolling update' ||
+      listRemainingSteps(procedure, listReplacingSteps(region, procedure)).length > 0,
     `the ${procedure.kind} has not ended. Continue it without --accept`,
   );
   expectStreaming(await readView(region));

@@ -1,33 +1,33 @@
-// A procedure is a list of steps, each of which can be repeated. The first node records the finished ones, so the same command continues
-// after a kill, from any host. docs/decisions/0028.
+// A procedure is a list of steps, each of which can be repeated. The first node records the finished steps. So after a kill, the same
+// command continues the procedure from any host. See docs/decisions/0028.
 import * as z from 'zod';
 import { absolutePath } from '../lib/config-file/values.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { parseJson } from '../lib/json.ts';
-import { listNodes, runOn, scriptArgv, type Region } from './region.ts';
+import { listNodes, runOn, scriptArgv, type ConnectedRegion } from './region.ts';
 
 /** `says` is unique in its procedure, and is the name under which the step is recorded. */
 export type Step = { readonly says: string; readonly run: () => Promise<unknown> };
 
-export const describeStep = (says: string, run: Step['run']): Step => ({ says, run });
+export const createStep = (says: string, run: Step['run']): Step => ({ says, run });
 
 const installationSchema = z.object({ data: absolutePath, bindir: absolutePath });
 
 const procedureSchema = z.object({
   kind: z.enum(['rolling update', 'major upgrade', 'restore']),
-  /** The time of the start, as a part of names. */
+  /** The start time of the procedure, in a form that can be part of a directory name. */
   stamp: z.string().regex(/^\w+$/),
-  /** The primary at the start, and the node that has the primary afterwards. */
+  /** The primary at the start, and the node that is the primary afterwards. */
   primary: z.string(),
   successor: z.string(),
-  /** The promotions that the cluster had recorded at the start. Each start of the region adds one. */
+  /** The promotions that the cluster had recorded at the start. Each start of the region adds a promotion. */
   promotions: z.string(),
   from: installationSchema,
   to: installationSchema,
   /** The options of `cfha backup restore`. */
   target: z.array(z.string()),
   done: z.array(z.string()),
-  /** The finished steps of --back; undefined until it begins. */
+  /** The finished steps of --back; undefined until --back has started. */
   undone: z.array(z.string()).optional(),
 });
 
@@ -41,34 +41,35 @@ export const recordScripts = {
   remove: 'rm -f "$1"',
 } as const;
 
-const runOnFirst = (region: Region, script: string, ...words: readonly string[]) =>
+const runOnFirstNode = (region: ConnectedRegion, script: string, ...words: readonly string[]) =>
   runOn(region, listNodes(region)[0] ?? '', scriptArgv(script, procedureFile, ...words));
 
 /** Returns the procedure that is under way or waits for --accept; undefined if there is none. */
-export async function readProcedure(region: Region): Promise<Procedure | undefined> {
-  const text = await runOnFirst(region, recordScripts.read);
+export async function readProcedure(region: ConnectedRegion): Promise<Procedure | undefined> {
+  const text = await runOnFirstNode(region, recordScripts.read);
   const { data } = procedureSchema.safeParse(parseJson(text));
   if (text !== '' && data === undefined)
     throw new OperationalError(`${procedureFile} on the first node is damaged, or of another version of cfha`);
   return data;
 }
 
-export const removeProcedure = (region: Region): Promise<unknown> => runOnFirst(region, recordScripts.remove);
+export const removeProcedure = (region: ConnectedRegion): Promise<unknown> =>
+  runOnFirstNode(region, recordScripts.remove);
 
-export function listOpenSteps({ done, undone }: Procedure, steps: readonly Step[]): readonly Step[] {
+export function listRemainingSteps({ done, undone }: Procedure, steps: readonly Step[]): readonly Step[] {
   return steps.filter(({ says }) => !(undone ?? done).includes(says));
 }
 
-export async function takeSteps(region: Region, procedure: Procedure, steps: readonly Step[]): Promise<void> {
+export async function takeSteps(region: ConnectedRegion, procedure: Procedure, steps: readonly Step[]): Promise<void> {
   const finished = [...(procedure.undone ?? procedure.done)];
   const record = () =>
-    runOnFirst(
+    runOnFirstNode(
       region,
       recordScripts.write,
       JSON.stringify({ ...procedure, [procedure.undone === undefined ? 'done' : 'undone']: finished }),
     );
   await record();
-  for (const step of listOpenSteps(procedure, steps)) {
+  for (const step of listRemainingSteps(procedure, steps)) {
     region.report(`[${steps.indexOf(step) + 1}/${steps.length}] ${step.says}`);
     await step.run();
     finished.push(step.says);

@@ -1,32 +1,36 @@
-// The nodes of a region, as a procedure reaches them from an administrator's host.
+// Runs the commands of a procedure on the nodes of a region, from an administrator's host.
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Hosts } from '../bootstrap/hosts/connections.ts';
 import type { RegionSpec } from '../bootstrap/region-file/schema.ts';
 import { monotonicMs, timeOfDayMs } from '../lib/host/clock.ts';
 import { rootScriptArgv } from '../lib/host/files/owner-script.ts';
 import { OperationalError, type Argv } from '../lib/host/processes/exec.ts';
-import { maxProgramHours, readLastLines } from '../lib/jobs/programs.ts';
+import { maxProgramHours, formatLastOutputLines } from '../lib/jobs/programs.ts';
 import { readRegionView, type View } from '../lib/pacemaker/cib/region-view.ts';
 import { queryCibArgv } from '../lib/pacemaker/cib/state.ts';
 import { buildPgOptions } from '../lib/postgres/client/session-settings.ts';
 import { controlDataArgv, readControlData, type ControlData } from '../lib/postgres/data/controldata.ts';
 
-export type Region = { readonly spec: RegionSpec; readonly hosts: Hosts; readonly report: (line: string) => void };
+export type ConnectedRegion = {
+  readonly spec: RegionSpec;
+  readonly hosts: Hosts;
+  readonly report: (line: string) => void;
+};
 
-export const listNodes = ({ spec }: Region): readonly string[] => spec.nodes.map(({ name }) => name);
+export const listNodes = ({ spec }: ConnectedRegion): readonly string[] => spec.nodes.map(({ name }) => name);
 
-/** Runs a command as root, and returns its output. Throws `OperationalError` with its last lines if it fails. */
-export async function runOn({ hosts }: Region, node: string, argv: Argv): Promise<string> {
+/** Runs a command as root, and returns its output. Throws `OperationalError` with the last lines of the output if the command fails. */
+export async function runOn({ hosts }: ConnectedRegion, node: string, argv: Argv): Promise<string> {
   const result = await hosts.run(node, { argv, timeoutMs: maxProgramHours * 3_600_000 });
   if (result.code !== 0)
     throw new OperationalError(
-      `${node}: ${result.failure ?? (readLastLines(result) || `exit code ${String(result.code)}`)}`,
+      `${node}: ${result.failure ?? (formatLastOutputLines(result) || `exit code ${String(result.code)}`)}`,
     );
   return result.stdout.trim();
 }
 
-/** The same as the service user, who alone touches data directories and the archive. */
-export function runAsPostgres(region: Region, node: string, argv: Argv): Promise<string> {
+/** Like `runOn`, but runs the command as the service user. Only that user touches data directories and the archive. */
+export function runAsPostgres(region: ConnectedRegion, node: string, argv: Argv): Promise<string> {
   return runOn(region, node, rootScriptArgv('cd /; as_user postgres "$@"', ['update', 'env', 'LC_ALL=C', ...argv]));
 }
 
@@ -38,7 +42,7 @@ export const scriptArgv = (script: string, ...words: readonly string[]): Argv =>
   ...words,
 ];
 
-/** A data directory, and the programs of its version. */
+/** A data directory, and the bindir of its PostgreSQL version. */
 export type Installation = { readonly data: string; readonly bindir: string };
 
 /** Lines 4 and 5 of postmaster.pid are the port and the directory of the socket. */
@@ -51,7 +55,7 @@ export function clientArgv({ data, bindir }: Installation, program: string, ...o
 }
 
 /** Returns the state of the cluster from the first node that answers. */
-export async function readView(region: Region): Promise<View> {
+export async function readView(region: ConnectedRegion): Promise<View> {
   for (const node of listNodes(region)) {
     const cib = await region.hosts.run(node, { argv: queryCibArgv, timeoutMs: 30_000 });
     if (cib.code === 0) return readRegionView(cib, region.spec.cluster.resources.postgresql, timeOfDayMs());
@@ -61,8 +65,12 @@ export async function readView(region: Region): Promise<View> {
 
 const [limitSeconds, pollMs] = [600, 500];
 
-/** Waits until `probe` returns true. A text from `probe` is progress, and each new one extends the time limit. */
-export async function waitUntil(region: Region, state: string, probe: () => Promise<boolean | string>): Promise<void> {
+/** Waits until `probe` returns true. `probe` can also return a text that describes the progress. Each new text restarts the time limit. */
+export async function waitUntil(
+  region: ConnectedRegion,
+  state: string,
+  probe: () => Promise<boolean | string>,
+): Promise<void> {
   let last: { progress: string | false; atMs: number } = { progress: false, atMs: monotonicMs() };
   for (let progress = await probe(); progress !== true; progress = await probe()) {
     if (progress !== false && progress !== last.progress) {
@@ -75,7 +83,11 @@ export async function waitUntil(region: Region, state: string, probe: () => Prom
   }
 }
 
-export async function readControl(region: Region, node: string, { data, bindir }: Installation): Promise<ControlData> {
+export async function readControl(
+  region: ConnectedRegion,
+  node: string,
+  { data, bindir }: Installation,
+): Promise<ControlData> {
   return readControlData({
     code: 0,
     stderr: '',

@@ -1,19 +1,19 @@
 // Replaces the data of a region, for a restore and for a major upgrade. Directories are only renamed:
 //
 //   DATA.cfha-next               the new data, while they are built on the successor
-//   DATA.cfha-former             the data from before, until --accept. The former primary's are unchanged, and are the way back
-//   DATA.cfha-abandoned-STAMP    what --back has replaced; only an administrator removes it
+//   DATA.cfha-former             the former data, until --accept. On the former primary they are unchanged, and --back returns to them
+//   DATA.cfha-abandoned-STAMP    the data that --back has replaced; only an administrator removes them
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { findNode, valueOf, type View } from '../lib/pacemaker/cib/region-view.ts';
 import { restoreNodeFilesArgv, saveNodeFilesArgv } from '../lib/postgres/data/node-files.ts';
-import { listBeginningSteps, startRegion, stopRegion, whileStopped } from './cluster-steps.ts';
-import { describeStep, type Procedure, type Step } from './procedure.ts';
-import { listNodes, readControl, runAsPostgres, scriptArgv, type Region } from './region.ts';
+import { listStartAndCloneSteps, startRegion, stopRegion, createStepWhileStopped } from './cluster-steps.ts';
+import { createStep, type Procedure, type Step } from './procedure.ts';
+import { listNodes, readControl, runAsPostgres, scriptArgv, type ConnectedRegion } from './region.ts';
 
-export const locateNext = ({ from }: Procedure): string => `${from.data}.cfha-next`;
-export const locateFormer = ({ from }: Procedure): string => `${from.data}.cfha-former`;
+export const locateNextData = ({ from }: Procedure): string => `${from.data}.cfha-next`;
+export const locateFormerData = ({ from }: Procedure): string => `${from.data}.cfha-former`;
 
-// All get the same arguments: the former path, the new path, and the stamp.
+// All scripts get the same arguments: the former data directory, the new data directory, and the time stamp.
 export const directoryScripts = {
   check: `fail() { echo "$*" >&2; exit 1; }
 if [ -L "$1" ] || [ -L "$1/pg_wal" ] || mountpoint -q "$1"; then fail "$1 is a link or a mount point, or its pg_wal is a link, so cfha cannot replace it"; fi
@@ -34,8 +34,8 @@ mkdir "$1"; sync "\${1%/*}"`,
 } as const;
 
 /** Runs on each node the script that `select` returns for it. */
-export async function changeDirectories(
-  region: Region,
+export async function runDirectoryScripts(
+  region: ConnectedRegion,
   { from, to, stamp }: Procedure,
   select: (node: string) => keyof typeof directoryScripts,
 ): Promise<void> {
@@ -43,8 +43,12 @@ export async function changeDirectories(
     await runAsPostgres(region, node, scriptArgv(directoryScripts[select(node)], from.data, to.data, stamp));
 }
 
-/** Gives new data the present configuration files of the successor. */
-export async function copyNodeFiles(region: Region, { successor, from }: Procedure, data: string): Promise<void> {
+/** Copies the successor's present configuration files into the new data directory. */
+export async function copyNodeFiles(
+  region: ConnectedRegion,
+  { successor, from }: Procedure,
+  data: string,
+): Promise<void> {
   const file = `${data}.tar`;
   for (const argv of [
     saveNodeFilesArgv(from.data, file),
@@ -54,12 +58,12 @@ export async function copyNodeFiles(region: Region, { successor, from }: Procedu
     await runAsPostgres(region, successor, argv);
 }
 
-/** Before this step has ended, no data of the region have changed. */
-const lastProof = 'prove that no failover has happened meanwhile';
+/** The name of the last step before the region's data change. Until this step has finished, the data are unchanged. */
+const lastCheckStepName = 'prove that no failover has happened meanwhile';
 
 export const listPromotions = (view: View): string => view.nodes.map((node) => valueOf(view, node, 'timeline')).join();
 
-/** Throws if the region has had another primary, or has run again since its stop. The new data would lack those commits. */
+/** Throws if the region has had another primary, or has run again since its stop. The new data would lack the commits of that time. */
 export function expectNoPromotion(view: View, { promotions }: Procedure): void {
   if (listPromotions(view) !== promotions)
     throw new OperationalError('a node was promoted since the start of the procedure. Use --back, then start again');
@@ -67,77 +71,80 @@ export function expectNoPromotion(view: View, { promotions }: Procedure): void {
 
 /** Returns the steps that stop the region. `prove` throws if the new data would be wrong. */
 export function listStoppingSteps(
-  region: Region,
+  region: ConnectedRegion,
   procedure: Procedure,
   prove: (view: View) => Promise<void>,
 ): readonly Step[] {
   return [
     stopRegion(region, procedure.primary),
-    whileStopped(region, lastProof, (view) => {
+    createStepWhileStopped(region, lastCheckStepName, (view) => {
       expectNoPromotion(view, procedure);
       return prove(view);
     }),
   ];
 }
 
-const renaming = 'give the data of each node the suffix .cfha-former, and put the new data in place';
+const renameStepName = 'give the data of each node the suffix .cfha-former, and put the new data in place';
 
-export function replaceDirectories(region: Region, procedure: Procedure): Step {
-  return whileStopped(region, renaming, (view) => {
+export function replaceDirectories(region: ConnectedRegion, procedure: Procedure): Step {
+  return createStepWhileStopped(region, renameStepName, (view) => {
     expectNoPromotion(view, procedure);
-    return changeDirectories(region, procedure, () => 'replace');
+    return runDirectoryScripts(region, procedure, () => 'replace');
   });
 }
 
-/** Throws if the data of the former primary are not those to return to, or could not start beside the restored timeline. */
-export async function expectWayBack(region: Region, procedure: Procedure, view: View): Promise<void> {
+/**
+ * Throws if --back cannot use the former primary's data. Either another node has later data, or the former data cannot start with the
+ * restored timeline in the archive.
+ */
+export async function expectRollbackPossible(region: ConnectedRegion, procedure: Procedure, view: View): Promise<void> {
   const { kind, done, primary, from } = procedure;
-  if (!done.includes(renaming)) {
+  if (!done.includes(renameStepName)) {
     if (hasChangedData(procedure) && valueOf(view, findNode(view, primary), 'dataStatus') !== 'LATEST')
       throw new OperationalError(
         `another node than ${primary} has the latest data. Run cfha switchover --to ${primary} first`,
       );
   } else if (kind === 'restore') {
-    // Only `cfha wal restore` withholds the restored timeline from a server, and only if its pg_control shows later WAL.
-    const { state, timeline } = await readControl(region, primary, { ...from, data: locateFormer(procedure) });
+    // Only `cfha wal restore` withholds the restored timeline from a server, and only if the server's pg_control shows later WAL.
+    const { state, timeline } = await readControl(region, primary, { ...from, data: locateFormerData(procedure) });
     if (!state.startsWith('shut down') || region.spec.postgres.archive?.directory === undefined)
       throw new OperationalError(
-        `the former data cannot start with this archive. Save a copy of ${locateFormer(procedure)}, use --accept, then restore with --to latest --timeline ${timeline}`,
+        `the former data cannot start with this archive. Save a copy of ${locateFormerData(procedure)}, use --accept, then restore with --to latest --timeline ${timeline}`,
       );
   }
 }
 
-export const hasChangedData = ({ done }: Procedure): boolean => done.includes(lastProof);
+export const hasChangedData = ({ done }: Procedure): boolean => done.includes(lastCheckStepName);
 
 /** `more`: further steps while the region is stopped. */
-export function listBackSteps(region: Region, procedure: Procedure, more: readonly Step[]): readonly Step[] {
+export function listBackSteps(region: ConnectedRegion, procedure: Procedure, more: readonly Step[]): readonly Step[] {
   const { primary, successor, from, stamp } = procedure;
-  const removeNext = describeStep(`remove ${locateNext(procedure)}`, () =>
-    runAsPostgres(region, successor, ['rm', '-rf', '--', locateNext(procedure)]),
+  const removeNext = createStep(`remove ${locateNextData(procedure)}`, () =>
+    runAsPostgres(region, successor, ['rm', '-rf', '--', locateNextData(procedure)]),
   );
   if (!hasChangedData(procedure)) return [removeNext, startRegion(region, primary)];
   return [
     stopRegion(region, primary),
-    whileStopped(
+    createStepWhileStopped(
       region,
       `put the former data of ${primary} back; all other data get the suffix .cfha-abandoned-${stamp}`,
-      () => changeDirectories(region, procedure, (node) => (node === primary ? 'returnFormer' : 'empty')),
+      () => runDirectoryScripts(region, procedure, (node) => (node === primary ? 'returnFormer' : 'empty')),
     ),
     ...more,
-    ...listBeginningSteps(region, primary, from),
+    ...listStartAndCloneSteps(region, primary, from),
     removeNext,
   ];
 }
 
-/** The first step is only recorded. From then on, --back is refused. */
-export const acceptance = 'give up the way back';
+/** The name of the first step of --accept. The step does nothing, but once it is recorded, --back is refused. */
+export const acceptStepName = 'give up the way back';
 
-export function listAcceptSteps(region: Region, procedure: Procedure): readonly Step[] {
+export function listAcceptSteps(region: ConnectedRegion, procedure: Procedure): readonly Step[] {
   return [
-    describeStep(acceptance, () => Promise.resolve()),
+    createStep(acceptStepName, () => Promise.resolve()),
     ...listNodes(region).map((node) =>
-      describeStep(`remove ${locateFormer(procedure)} on ${node}`, () =>
-        runAsPostgres(region, node, ['rm', '-rf', '--', locateFormer(procedure)]),
+      createStep(`remove ${locateFormerData(procedure)} on ${node}`, () =>
+        runAsPostgres(region, node, ['rm', '-rf', '--', locateFormerData(procedure)]),
       ),
     ),
   ];

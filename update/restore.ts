@@ -1,24 +1,26 @@
-// The steps that make a restored point the new beginning of a region. Clients continue until the restore is complete.
+// The steps that reset a whole region to a restored point in time. Clients keep working until the backup is restored into a separate
+// directory.
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { valueOf } from '../lib/pacemaker/cib/region-view.ts';
-import { listBeginningSteps } from './cluster-steps.ts';
-import { describeStep, type Procedure, type Step } from './procedure.ts';
-import { readControl, runAsPostgres, runOn, scriptArgv, type Region } from './region.ts';
-import { copyNodeFiles, listStoppingSteps, locateNext, replaceDirectories } from './replacement.ts';
+import { listStartAndCloneSteps } from './cluster-steps.ts';
+import { createStep, type Procedure, type Step } from './procedure.ts';
+import { readControl, runAsPostgres, runOn, scriptArgv, type ConnectedRegion } from './region.ts';
+import { copyNodeFiles, listStoppingSteps, locateNextData, replaceDirectories } from './replacement.ts';
 
-export function listRestoreSteps(region: Region, procedure: Procedure): readonly Step[] {
+export function listRestoreSteps(region: ConnectedRegion, procedure: Procedure): readonly Step[] {
   const { successor, from, target } = procedure;
-  const next = locateNext(procedure);
+  const next = locateNextData(procedure);
   const exists = async (path: string) =>
     (await runAsPostgres(region, successor, scriptArgv('[ ! -e "$1" ] || echo yes', path))) !== '';
   return [
-    describeStep(`restore into ${next} on ${successor}`, async () => {
+    createStep(`restore into ${next} on ${successor}`, async () => {
       if (!(await exists(next)))
         region.report(
           (await runOn(region, successor, ['cfha', 'backup', 'restore', ...target, `--into=${next}`])).split('\n')[0] ??
             '',
         );
-      // If the data directory is lost, the files of the backup stay, without the settings that isolate a restored server.
+      // If the present data directory is lost, the backup's configuration files stay. Only postgresql.auto.conf is emptied, which has the
+      // settings that isolate a restored server.
       if (await exists(`${from.data}/postgresql.conf`)) await copyNodeFiles(region, procedure, next);
       else await runAsPostgres(region, successor, ['truncate', '--size=0', `${next}/postgresql.auto.conf`]);
     }),
@@ -30,6 +32,6 @@ export function listRestoreSteps(region: Region, procedure: Procedure): readonly
         );
     }),
     replaceDirectories(region, procedure),
-    ...listBeginningSteps(region, successor, from),
+    ...listStartAndCloneSteps(region, successor, from),
   ];
 }

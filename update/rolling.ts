@@ -1,8 +1,18 @@
-// The steps of a minor update of PostgreSQL or of the operating system: the standbys, a switchover, the former primary.
+// The steps of a minor update of PostgreSQL or of the operating system. The standbys are updated first, then a switchover follows, then the
+// former primary is updated.
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { findNode, isPrimary, isStreaming, primaryOf, type View } from '../lib/pacemaker/cib/region-view.ts';
-import { describeStep, type Procedure, type Step } from './procedure.ts';
-import { clientArgv, listNodes, readView, runAsPostgres, runOn, scriptArgv, waitUntil, type Region } from './region.ts';
+import { createStep, type Procedure, type Step } from './procedure.ts';
+import {
+  clientArgv,
+  listNodes,
+  readView,
+  runAsPostgres,
+  runOn,
+  scriptArgv,
+  waitUntil,
+  type ConnectedRegion,
+} from './region.ts';
 
 export type RollingOptions = {
   /** The administrator's shell command that installs the packages; undefined if they are installed already. */
@@ -11,7 +21,9 @@ export type RollingOptions = {
   readonly switchBack?: boolean | undefined;
 };
 
-/** Throws unless one node has the primary and all others stream. `except`: a node that may be stopped, and is not the primary. */
+/**
+ * Throws unless one node is the primary and all others stream. `except`: a node that is allowed to be stopped, and must not be the primary.
+ */
 export function expectStreaming(view: View, except = ''): void {
   const others = view.nodes.filter((node) => node !== findNode(view, except));
   if (
@@ -23,10 +35,14 @@ export function expectStreaming(view: View, except = ''): void {
     );
 }
 
-export function listRollingSteps(region: Region, procedure: Procedure, options: RollingOptions): readonly Step[] {
+export function listRollingSteps(
+  region: ConnectedRegion,
+  procedure: Procedure,
+  options: RollingOptions,
+): readonly Step[] {
   const { primary, successor } = procedure;
   const switchOver = (from: string, to: string) =>
-    describeStep(`switch over to ${to}: clients wait about two seconds`, () =>
+    createStep(`switch over to ${to}: clients wait about two seconds`, () =>
       runCfha(region, from, ['switchover', `--to=${to}`]),
     );
   const update = (node: string) => listNodeSteps(region, procedure, { ...options, node });
@@ -40,26 +56,26 @@ export function listRollingSteps(region: Region, procedure: Procedure, options: 
   ];
 }
 
-const runCfha = (region: Region, node: string, words: readonly string[]) =>
+const runCfha = (region: ConnectedRegion, node: string, words: readonly string[]) =>
   runOn(region, node, ['cfha', ...words, `--resource=${region.spec.cluster.resources.postgresql}`, '--yes']);
 
 function listNodeSteps(
-  region: Region,
+  region: ConnectedRegion,
   { from }: Procedure,
   { node, command, reboot }: RollingOptions & { node: string },
 ): readonly Step[] {
   return [
-    describeStep(`stop PostgreSQL on ${node}`, async () => {
+    createStep(`stop PostgreSQL on ${node}`, async () => {
       expectStreaming(await readView(region), node);
       await runCfha(region, node, ['standby', node]);
     }),
     // The packages may include Pacemaker and Corosync.
-    describeStep(`stop the cluster on ${node}`, () => runOn(region, node, ['pcs', 'cluster', 'stop'])),
+    createStep(`stop the cluster on ${node}`, () => runOn(region, node, ['pcs', 'cluster', 'stop'])),
     ...(command === undefined
       ? []
-      : [describeStep(`run the command on ${node}`, () => runOn(region, node, ['sh', '-ec', command]))]),
-    ...(reboot === true ? [describeStep(`reboot ${node}`, () => rebootNode(region, node))] : []),
-    describeStep(`start ${node}, and wait until it streams`, async () => {
+      : [createStep(`run the command on ${node}`, () => runOn(region, node, ['sh', '-ec', command]))]),
+    ...(reboot === true ? [createStep(`reboot ${node}`, () => rebootNode(region, node))] : []),
+    createStep(`start ${node}, and wait until it streams`, async () => {
       await runOn(region, node, ['pcs', 'cluster', 'start', '--wait=300']);
       await runCfha(region, node, ['unstandby', node]);
       region.report(
@@ -69,10 +85,10 @@ function listNodeSteps(
   ];
 }
 
-/** A reboot empties /run. */
+/** A reboot empties /run, so the node has rebooted when this file is gone. */
 const rebootMark = '/run/cfha-before-reboot';
 
-async function rebootNode(region: Region, node: string): Promise<void> {
+async function rebootNode(region: ConnectedRegion, node: string): Promise<void> {
   await runOn(
     region,
     node,

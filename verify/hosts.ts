@@ -20,7 +20,7 @@ export async function findLocalNode(): Promise<ReachableHosts> {
   return { names: [name], run: (_, command) => localExec(command) };
 }
 
-/** Runs a script from standard input: it may be long, and ps does not show it. */
+/** Runs a shell script on a node. The script is passed on standard input, so it can be long and ps does not show it. */
 export function runScript(
   { run }: ReachableHosts,
   node: string,

@@ -1,4 +1,4 @@
-// The result of `cfha verify` or `cfha sites verify`, from which all reports are made.
+// The result of `cfha verify` or `cfha sites verify`, from which all reports are generated.
 import type { DrillResult } from './drills/result.ts';
 import type { JudgedCheck } from './static/check.ts';
 
@@ -6,7 +6,7 @@ export type VerificationResult = {
   readonly subject: 'region' | 'pair';
   readonly checks: readonly JudgedCheck[];
   readonly drills: readonly DrillResult[];
-  /** Why no drill could be played. */
+  /** Why no drill could run; undefined if the drills were not refused. */
   readonly refused: string | undefined;
   /** The differences between the state before and after the drills; undefined: the states were not compared. */
   readonly changed: readonly string[] | undefined;
@@ -14,7 +14,7 @@ export type VerificationResult = {
   readonly endedMs: number;
 };
 
-/** Returns the critical checks that have failed, which forbid every drill; undefined if there are none. */
+/** Returns a message that lists the failed critical checks; undefined if there are none. Any such failure prevents all drills. */
 export function describeCriticalProblem({
   subject,
   checks,

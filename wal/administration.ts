@@ -3,7 +3,7 @@ import { statfsSync } from 'node:fs';
 import { timeOfDayMs } from '../lib/host/clock.ts';
 import { becomeUser, findUser } from '../lib/host/identity.ts';
 import { readText } from '../lib/host/files/disk.ts';
-import { spawnExec } from '../lib/host/processes/spawn.ts';
+import { createSpawnExec } from '../lib/host/processes/spawn.ts';
 import { readWalHeader, walHeaderBytes } from '../lib/postgres/wal/wal-header.ts';
 import { queryWalServer } from './server-query.ts';
 import { readFirstBytes, nodeFileSystem } from './disk.ts';
@@ -14,7 +14,7 @@ import { ExpectedError, formatError } from './outcome.ts';
 import { formatPruningJson, formatPruningText } from './pruning-text.ts';
 import { parseWalSettings, settingsFile, type WalSettings } from './settings.ts';
 import { buildWalStatus, formatWalStatus } from './status.ts';
-import { initArchive, noteRequiredWal, planPruning, removeArchivedFiles } from './archive-changes.ts';
+import { initArchive, writeStandbyNote, planPruning, removeArchivedFiles } from './archive-changes.ts';
 import type { Output } from '../lib/host/terminal.ts';
 
 type ArchiveOptions = { readonly directory: string | undefined; readonly data: string | undefined };
@@ -40,15 +40,18 @@ export function walPruneCommand(
         options,
         output,
       });
-    if (!options.dryRun) noteRequiredWal(settings.directory, asked.server);
+    if (!options.dryRun) writeStandbyNote(settings.directory, asked.server);
     return reportNothingToDo(options, output, 'this node is a standby; only the primary prunes the archive');
   });
 }
 
 type ActiveSettings = WalSettings & { readonly directory: string };
-type PruneContext = { readonly options: { readonly dryRun: boolean; readonly json: boolean }; readonly output: Output };
+type PruneOptionsAndOutput = {
+  readonly options: { readonly dryRun: boolean; readonly json: boolean };
+  readonly output: Output;
+};
 
-function pruneArchive(settings: ActiveSettings, server: WalServer, { options, output }: PruneContext): number {
+function pruneArchive(settings: ActiveSettings, server: WalServer, { options, output }: PruneOptionsAndOutput): number {
   const { directory } = settings;
   const pruning = planPruning(directory, server, settings);
   if ('refused' in pruning) throw new ExpectedError(`${pruning.refused}; nothing was removed`);
@@ -88,7 +91,7 @@ function findSegmentBytes(directory: string, { files }: ArchiveListing): number 
   return header?.segmentBytes ?? 16 * 1024 * 1024;
 }
 
-/** Runs `cfha wal init`. Exit code 0: the directory is the archive of this database cluster; 1: it is not. */
+/** Runs `cfha wal init`. Exit code 0: the directory is now the archive of this database cluster; 1: after an error. */
 export function walInitCommand(options: ArchiveOptions, output: Output): Promise<number> {
   return reportErrors('init', output, async () => {
     const { directory, data } = await becomeServiceUser(options);
@@ -108,7 +111,7 @@ async function becomeServiceUser({ directory, data }: ArchiveOptions): Promise<A
     throw new ExpectedError(
       `no archive directory is configured: set directory = … in ${settingsFile}, or use --directory`,
     );
-  const user = await findUser(settings.user, spawnExec());
+  const user = await findUser(settings.user, createSpawnExec());
   if (user === undefined)
     throw new ExpectedError(
       `the service user ${settings.user} does not exist on this node: correct user = … in ${settingsFile}`,

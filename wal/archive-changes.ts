@@ -21,13 +21,16 @@ import { selectFilesToPrune, type RetentionLimits, type Pruning } from './prunin
 import { readBackupCatalog } from './archive-contents/backups.ts';
 
 /**
- * The name of this node in the archive. The name is the host name, which may differ from the cluster's name for the node: notes only need
- * distinct names.
+ * The name of this node in the archive. The host name is used, although Pacemaker may have another name for the node. The standbys' note
+ * files only need names that differ from each other.
  */
 const nodeName = hostname();
 
-/** Writes a note for the primary into the archive: the LSN from which this standby would need WAL after a restart. */
-export function noteRequiredWal(directory: string, { restart, systemId }: WalServer): void {
+/**
+ * Writes a note file into the archive, which the primary reads before it prunes. The note has the LSN from which this standby would need
+ * WAL after a restart.
+ */
+export function writeStandbyNote(directory: string, { restart, systemId }: WalServer): void {
   expectSameSystem(directory, systemId);
   writeNoteFile(directory, { node: nodeName, from: restart, at: timeOfDayMs() });
 }
@@ -56,8 +59,8 @@ export function planPruning(directory: string, server: WalServer, limits: Retent
 }
 
 /**
- * Returns the present time in ms since 1970: by the clock of the archive's file server, or by this host's if that is behind. So no file
- * appears too old.
+ * Returns the present time in ms since 1970, by the clock of the archive's file server or of this host, whichever is earlier. So no file
+ * appears older than it is.
  */
 function readArchiveTime(directory: string): number {
   const probe = join(directory, `.clock.${nodeName}${unfinishedSuffix}`);

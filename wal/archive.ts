@@ -1,4 +1,4 @@
-// Implements archive_command: copies one file into the WAL archive, completely or not at all, and never replaces another file.
+// Implements archive_command: copies one file into the WAL archive, atomically, and never overwrites an existing file.
 // https://www.postgresql.org/docs/current/continuous-archiving.html#BACKUP-ARCHIVING-WAL
 import { join } from 'node:path';
 import { formatLsn } from '../lib/postgres/wal/lsn.ts';
@@ -18,7 +18,7 @@ import { readArchiveMark } from './archive-contents/mark.ts';
 import { queueInheritedSegments } from './inherited-segments.ts';
 import { getErrorCode, ExpectedError, formatError, type WalOutcome } from './outcome.ts';
 
-export type ArchiveRequest = {
+export type ArchiveCommandArguments = {
   /** The path of the file, PostgreSQL's %p. */
   readonly path: string;
   /** The name of the file in the archive, PostgreSQL's %f. */
@@ -29,10 +29,10 @@ export type ArchiveRequest = {
 };
 
 /**
- * Copies a file into the archive. Returns exit code 0 if the file is in the archive and on disk. With 1, PostgreSQL retains the file and
- * tries again.
+ * Copies a file into the archive. Returns exit code 0 if the file is in the archive and on disk. After exit code 1, PostgreSQL retains the
+ * file and tries again.
  */
-export function archiveFile(request: ArchiveRequest, disk: FileSystem): WalOutcome {
+export function archiveFile(request: ArchiveCommandArguments, disk: FileSystem): WalOutcome {
   try {
     const named = parseWalName(request.name);
     if (named === undefined) throw new ExpectedError(`${request.name} is not the name of a WAL file`);
@@ -45,11 +45,11 @@ export function archiveFile(request: ArchiveRequest, disk: FileSystem): WalOutco
 }
 
 /**
- * Returns the header of a WAL segment; undefined for a file without one. Throws `ExpectedError` if the file belongs to another database system
- * than the archive.
+ * Returns the header of a WAL segment; undefined for a file without one. Throws `ExpectedError` if the file and the archive have different
+ * system identifiers.
  */
 function readCheckedHeader(
-  { path, directory }: ArchiveRequest,
+  { path, directory }: ArchiveCommandArguments,
   { kind }: WalName,
   disk: FileSystem,
 ): WalHeader | undefined {
@@ -67,7 +67,7 @@ function readCheckedHeader(
   return header;
 }
 
-function placeInArchive(request: ArchiveRequest, header: WalHeader | undefined, disk: FileSystem): void {
+function placeInArchive(request: ArchiveCommandArguments, header: WalHeader | undefined, disk: FileSystem): void {
   const { path, name, directory, writer } = request;
   const target = join(directory, name);
   if (isArchivedAlready(request, header, disk)) return syncFile(disk, target, directory);
@@ -103,7 +103,7 @@ function linkFile(disk: FileSystem, from: string, to: string): boolean {
  * result. Throws `ExpectedError` if the content differs.
  */
 function isArchivedAlready(
-  { path, name, directory }: ArchiveRequest,
+  { path, name, directory }: ArchiveCommandArguments,
   header: WalHeader | undefined,
   disk: FileSystem,
 ): boolean {

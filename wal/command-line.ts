@@ -1,16 +1,17 @@
 // Reads the command lines of cfha wal archive and cfha wal restore.
 import { parseArgs } from 'node:util';
 
-export type WalFileCall = {
+export type WalFileCommand = {
   readonly action: 'archive' | 'restore';
   readonly arguments: readonly [string, string];
   readonly directory: string | undefined;
 };
 
 /**
- * Returns the command, its arguments and the option --directory. Undefined for another command or an invalid call, which cfha then reports.
+ * Returns the command, its arguments and the option --directory. Returns undefined for another command or invalid arguments; the main
+ * parser of cfha then handles the command line.
  */
-export function parseWalFileCall([command, action, ...args]: readonly string[]): WalFileCall | undefined {
+export function parseWalFileCommand([command, action, ...args]: readonly string[]): WalFileCommand | undefined {
   if (command !== 'wal' || (action !== 'archive' && action !== 'restore')) return undefined;
   const { words, directory } = parseArguments(args);
   const [first, second] = words;

@@ -20,12 +20,12 @@ export type FileSystem = Pick<
 
 export const nodeFileSystem: FileSystem = fs;
 
-/** The size of one read. The size is large enough for few NFS requests, and small enough for the memory of any server. */
+/** The size of one read. The size is large enough for few NFS requests, and small enough for the memory of any host. */
 const chunkBytes = 1 << 20;
 
 /**
- * Calls `use` with an open file and always closes it. Without `flags`, the file is opened for reading. An error of close is thrown too,
- * because NFS reports failed writes there.
+ * Calls `use` with an open file, and always closes the file. Without `flags`, the file is opened for reading. An error of close(2) is
+ * thrown too, because NFS reports failed writes when the file is closed.
  */
 export function withOpenFile<T>(
   disk: FileSystem,
@@ -83,7 +83,7 @@ export function copyBytes(
       const buffer = Buffer.alloc(chunkBytes);
       let bytes = 0;
       for (let read = fillBuffer(disk, source, buffer); read > 0; read = fillBuffer(disk, source, buffer)) {
-        // A full disk may accept a part of the bytes.
+        // On a full disk, one call may write only a part of the bytes.
         for (let done = 0; done < read;) done += disk.writeSync(target, buffer, done, read - done, null);
         bytes += read;
       }

@@ -2,7 +2,7 @@
 // executable's startup snapshot, like the agent, and load no modules.
 import { hostname } from 'node:os';
 import { archiveFile } from './archive.ts';
-import type { WalFileCall } from './command-line.ts';
+import type { WalFileCommand } from './command-line.ts';
 import { cleanLine, cleanLines } from '../lib/host/foreign-text.ts';
 import { primaryHistoryVariable } from '../lib/postgres/wal/timeline-fit.ts';
 import { nodeFileSystem, type FileSystem } from './disk.ts';
@@ -12,14 +12,14 @@ import { restoreFile } from './restore.ts';
 import { parseWalSettings, settingsFile } from './settings.ts';
 
 /** Runs the command and returns its exit code. Prints at most one line, which appears in PostgreSQL's log. */
-export function runWalFileCall(call: WalFileCall, disk: FileSystem = nodeFileSystem): number {
-  const { code, says } = performFileCall(call, disk);
+export function runWalFileCommand(call: WalFileCommand, disk: FileSystem = nodeFileSystem): number {
+  const { code, says } = transferWalFile(call, disk);
   if (says !== undefined) process.stderr.write(cleanLines(`cfha wal ${call.action}: ${cleanLine(says, 2000)}\n`));
   return code;
 }
 
-function performFileCall(
-  { action, arguments: [first, second], directory: given }: WalFileCall,
+function transferWalFile(
+  { action, arguments: [first, second], directory: given }: WalFileCommand,
   disk: FileSystem,
 ): WalOutcome {
   const standby = disk.existsSync('standby.signal');

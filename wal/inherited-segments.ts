@@ -7,8 +7,9 @@ import { readSize, type FileSystem } from './disk.ts';
 import { getErrorCode } from './outcome.ts';
 
 /**
- * Makes PostgreSQL archive the segments of earlier timelines that are in pg_wal and not in the archive. PostgreSQL then also retains them,
- * while the archive is away. `history`: the path of the new timeline's history in pg_wal, the first file that a promoted server archives.
+ * Makes PostgreSQL archive the segments of earlier timelines that are in pg_wal and not in the archive. PostgreSQL then also retains these
+ * segments while the archive is unavailable. `history`: the path of the new timeline's history file in pg_wal. A promoted server archives
+ * that file first.
  */
 export function queueInheritedSegments(history: string, archive: string, disk: FileSystem): void {
   const wal = dirname(history);
@@ -24,7 +25,10 @@ export function queueInheritedSegments(history: string, archive: string, disk: F
     }
 }
 
-/** Returns true if a segment ends before its timeline does. The segment with a promotion is archived under the new timeline's name. */
+/**
+ * Returns true if a segment ends before its timeline does. The segment in which the promotion happened is archived under the new timeline's
+ * name.
+ */
 function isBeforePromotion(name: string, bytes: number, ancestors: readonly EarlierTimeline[]): boolean {
   const ancestor = ancestors.find(({ timeline }) => timeline === parseWalName(name)?.timeline);
   return ancestor !== undefined && bytes > 0 && name < buildSegmentName(ancestor.timeline, ancestor.until, bytes);

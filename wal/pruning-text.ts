@@ -4,13 +4,13 @@ import { formatSize } from '../lib/host/size-text.ts';
 
 export type PruningPlan = Exclude<Pruning, { refused: string }>;
 
-type ReportContext = { readonly directory: string; readonly dryRun: boolean };
+type PruningReportOptions = { readonly directory: string; readonly dryRun: boolean };
 
 const sumBytes = (files: PruningPlan['kept']): number => files.reduce((sum, { bytes }) => sum + bytes, 0);
 
 export function formatPruningJson(
   { remove, kept, holds, warnings, parts }: PruningPlan,
-  { directory, dryRun }: ReportContext,
+  { directory, dryRun }: PruningReportOptions,
 ): string {
   const of = (files: PruningPlan['kept']) => ({
     files: files.length,
@@ -23,7 +23,7 @@ export function formatPruningJson(
 
 export function formatPruningText(
   { remove, kept, holds, warnings, parts }: PruningPlan,
-  { directory, dryRun }: ReportContext,
+  { directory, dryRun }: PruningReportOptions,
 ): string {
   const verb = dryRun ? 'would remove' : 'removed';
   const lines = [

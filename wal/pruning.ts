@@ -19,7 +19,7 @@ export type PruningFacts = {
   readonly catalog: BackupCatalog;
   readonly server: WalServer;
   readonly notes: readonly StandbyNote[];
-  /** The name of this node. The node's note is ignored, because it is from its time as a standby. */
+  /** The name of this node. This node's note file is ignored, because the node wrote it while it was a standby. */
   readonly node: string;
   readonly nowMs: number;
 };
@@ -33,7 +33,7 @@ export type Pruning =
       /** Unfinished copies whose writer has ended. */
       readonly parts: readonly string[];
       readonly kept: readonly WalFile[];
-      /** The reasons to retain WAL. The first one requires the oldest WAL. */
+      /** The reasons to retain WAL. The first reason requires the oldest WAL. */
       readonly holds: readonly RetentionReason[];
       readonly warnings: readonly string[];
     };
@@ -72,8 +72,8 @@ function findRetentionReasons(found: PruningFacts, { keepDays, standbyDays }: Re
   const since = nowMs - keepDays * dayMs;
   const others = notes.filter((note) => note.node !== node && nowMs - note.at < standbyDays * dayMs);
   return [
-    ...retainByAge(listing, since, keepDays),
-    ...retainByBackups(found, since),
+    ...listAgeRetentionReasons(listing, since, keepDays),
+    ...listBackupRetentionReasons(found, since),
     ...found.catalog.backups.map(({ id, end }) => ({
       by: 'backup' as const,
       why: `base backup ${id}`,
@@ -113,7 +113,7 @@ function findRetentionReasons(found: PruningFacts, { keepDays, standbyDays }: Re
 }
 
 /** Retains the first segment that is younger than the time limit, and everything after it, whatever the times of later files are. */
-function retainByAge({ files }: ArchiveListing, since: number, keepDays: number): RetentionReason[] {
+function listAgeRetentionReasons({ files }: ArchiveListing, since: number, keepDays: number): RetentionReason[] {
   const first = files.find((file) => isSegmentFile(file) && file.at >= since);
   return first === undefined
     ? []
@@ -121,11 +121,11 @@ function retainByAge({ files }: ArchiveListing, since: number, keepDays: number)
 }
 
 /**
- * Retains the WAL of the base backups that are younger than the time limit, and of the last one before it. Without that one, no restore
- * could reach a time between the two. If there is none before the limit, the oldest base backup counts. A backup from a standby
- * leaves no NAME.backup, so the catalog may have a later one before the limit.
+ * Retains the WAL of the base backups that are younger than the time limit, and of the last backup before the limit. Without that backup,
+ * no restore could reach a time between the limit and the next backup. If no backup is older than the limit, WAL is retained from the
+ * oldest backup on. A backup from a standby leaves no NAME.backup file, so the catalog may have a later backup before the limit.
  */
-function retainByBackups({ listing: { files }, catalog }: PruningFacts, since: number): RetentionReason[] {
+function listBackupRetentionReasons({ listing: { files }, catalog }: PruningFacts, since: number): RetentionReason[] {
   const replacedMs = catalog.backups.findLast(({ endedMs }) => endedMs < since)?.endedMs ?? -Infinity;
   const backups = files.filter(({ wal, at }) => wal.kind === 'backup' && at >= replacedMs).sort((a, b) => a.at - b.at);
   const oldest = backups.findLast(({ at }) => at < since) ?? backups[0];

@@ -1,4 +1,4 @@
-// Queries the role of the server on this node, and the WAL that it and its standbys may still need.
+// Queries the role of the PostgreSQL server on this node, and the WAL that the server and its standbys may still need.
 import {
   requireRow,
   readBoolean,
@@ -6,7 +6,7 @@ import {
   readLsn,
   readCount,
   readText,
-  refuseColumn,
+  throwInvalidColumn,
   type Row,
 } from '../lib/postgres/client/row.ts';
 import { parseLsn, type Lsn } from '../lib/postgres/wal/lsn.ts';
@@ -31,11 +31,12 @@ export type WalServer = {
 export type ArchiverState = {
   /** The number of files that wait to be archived. */
   readonly waiting: number;
-  /** The file that could not be archived; undefined if another one has been archived since. */
+  /** The file that could not be archived; undefined if a file has been archived since that failure. */
   readonly failing: string | undefined;
 };
 
-// Works on PostgreSQL 13 and later. The WAL sender of a base backup has no LSNs; `backups` counts it.
+// Works on PostgreSQL 13 and later. The WAL sender of a base backup has no LSNs, so it is counted in `backups` and not listed in
+// `standbys`.
 export const walServerSql = `select pg_is_in_recovery() as in_recovery,
  (select system_identifier::text from pg_control_system()) as system_id,
  case when pg_is_in_recovery() then (select timeline_id from pg_control_checkpoint())
@@ -69,8 +70,8 @@ export function readWalServer(answer: Row | undefined): WalServer {
 function readWalRequirements(row: Row, column: string): readonly WalRequirement[] {
   return readList(row, column).map((entry) => {
     const [who, from] = Array.isArray(entry) ? (entry as unknown[]) : [];
-    if (typeof who !== 'string') return refuseColumn(column, entry);
+    if (typeof who !== 'string') return throwInvalidColumn(column, entry);
     // An invalid value must not count as "needs no WAL", because it may be the earliest LSN.
-    return { who, from: typeof from === 'string' ? (parseLsn(from) ?? refuseColumn(column, entry)) : undefined };
+    return { who, from: typeof from === 'string' ? (parseLsn(from) ?? throwInvalidColumn(column, entry)) : undefined };
   });
 }

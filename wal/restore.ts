@@ -1,4 +1,4 @@
-// Implements restore_command: copies one file from the WAL archive, completely or not at all.
+// Implements restore_command: copies one file from the WAL archive, atomically.
 // https://www.postgresql.org/docs/current/runtime-config-wal.html#GUC-RESTORE-COMMAND
 import { join } from 'node:path';
 import { readWalHeader, walHeaderBytes } from '../lib/postgres/wal/wal-header.ts';
@@ -14,16 +14,16 @@ export type RestoreRequest = {
   /** The path of the copy, PostgreSQL's %p. */
   readonly path: string;
   readonly directory: string;
-  /** True if a standby calls, which repeats a failed call. */
+  /** True if the caller is a standby. A standby repeats a failed call. */
   readonly standby: boolean;
   /** The standby that requests the file; undefined for a point-in-time recovery, whose timeline an administrator chooses. */
   readonly requester?: RequestingServer | undefined;
 };
 
 /**
- * Returns the exit code after an error. For PostgreSQL, a code up to 125 means that the archive has no more files, and a higher one stops
- * the server. A standby must not stop: it streams, and calls again in seconds. A point-in-time recovery must stop: otherwise it would end
- * at the unreadable file and become a primary without the rest.
+ * Returns the exit code after an error. For PostgreSQL, a code up to 125 means that the archive has no more files, and a higher code stops
+ * the server. A standby must not stop: it can stream instead, and calls restore_command again within seconds. A point-in-time recovery must
+ * stop: otherwise it would end at the unreadable file and become a primary without the remaining WAL.
  */
 const selectFailureCode = (standby: boolean): number => (standby ? 1 : 255);
 

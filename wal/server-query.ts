@@ -8,7 +8,7 @@ import { query } from '../lib/postgres/client/session.ts';
 import { readWalServer, walServerSql, type WalServer } from './required-wal.ts';
 import type { WalSettings } from './settings.ts';
 
-/** The answer of the server. `absent`: no server runs on this node, which is no error. `silent`: it does not answer. */
+/** The answer of the server. `absent`: no server runs on this node, which is no error. `silent`: the server does not answer. */
 export type WalServerAnswer =
   { readonly server: WalServer } | { readonly absent: string } | { readonly silent: string };
 

@@ -17,12 +17,12 @@ export type WalStatus = {
   /** How much WAL is archived per day, measured over the last day, or since the oldest file if that is younger. */
   readonly bytesPerDay: number;
   readonly freeBytes: number;
-  /** After how many days the file system is full if no file is removed; undefined if none was archived. */
+  /** After how many days the file system is full if no file is removed; undefined if no segment was archived in the last day. */
   readonly daysUntilFull: number | undefined;
   readonly unfinished: number;
   /**
-   * The timeline histories in the archive that the primary on this node does not have. Another server of this database system has archived
-   * them.
+   * The timeline histories in the archive that the primary on this node does not have. Another server with the same system identifier has
+   * archived these files.
    */
   readonly foreign: readonly string[];
   readonly server: Pick<WalServer, 'archiver' | 'inRecovery'> | { readonly silent: string };
@@ -72,8 +72,8 @@ export function buildWalStatus(seen: StatusFacts): WalStatus {
 }
 
 /**
- * Returns the timeline histories that are newer than the primary's timeline. A primary is on the newest timeline of its cluster, so they
- * belong to an unrelated promotion.
+ * Returns the timeline histories that are newer than the primary's timeline. A primary is on the newest timeline of its cluster, so these
+ * histories come from the promotion of another server.
  */
 function findForeignHistories({ files }: ArchiveListing, server: StatusFacts['server']): readonly string[] {
   if ('silent' in server || server.inRecovery) return [];

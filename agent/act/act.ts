@@ -3,11 +3,11 @@ import { attributes } from '../../meta/attributes.ts';
 import { writeAttributeArgv } from '../../lib/pacemaker/attributes.ts';
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import { executeFileStep, prepareDirectories } from './files.ts';
-import { changeRejoinJob } from './rejoin-job.ts';
+import { executeRejoinJobStep } from './rejoin-job.ts';
 import { executeRejoinStep } from './rejoin.ts';
 import {
   findStartFailure,
-  changeSlot,
+  executeSlotStep,
   runCheckpoint,
   promoteServer,
   reloadServer,
@@ -15,16 +15,16 @@ import {
   startServer,
   stopServer,
 } from './server.ts';
-import type { LookCache } from '../look/look.ts';
+import type { ActionCache } from '../look/look.ts';
 import { timeLeftMs, type ActionContext } from '../context.ts';
 import { describeProgramExit, convertToOutcome, type StepOutcome, type NamedStep } from './outcome.ts';
 import type { Reason } from '../reasons.ts';
 import type { Step } from '../steps.ts';
 
-export async function executeStep(step: Step, context: ActionContext, memory: LookCache): Promise<StepOutcome> {
+export async function executeStep(step: Step, context: ActionContext, cache: ActionCache): Promise<StepOutcome> {
   switch (step.do) {
     case 'set attribute':
-      return setAttribute(step, context, memory);
+      return setAttribute(step, context, cache);
     case 'write file':
     case 'remove file':
     case 'include in configuration':
@@ -48,7 +48,7 @@ export async function executeStep(step: Step, context: ActionContext, memory: Lo
     case 'create slot':
     case 'drop slot':
     case 'renew slot':
-      return changeSlot(step, context);
+      return executeSlotStep(step, context);
     case 'recover server':
     case 'preserve diverged WAL':
     case 'rewind':
@@ -59,7 +59,7 @@ export async function executeStep(step: Step, context: ActionContext, memory: Lo
     case 'start rejoin':
     case 'end rejoin':
     case 'end consent':
-      return changeRejoinJob(step, context);
+      return executeRejoinJobStep(step, context);
     case 'ban this node':
       return convertToOutcome(step, await context.exec({ argv: banArgv(context), timeoutMs: timeLeftMs(context) }));
     case 'wait':
@@ -75,17 +75,17 @@ function banArgv({ call }: ActionContext): Argv {
 async function setAttribute(
   step: NamedStep<'set attribute'>,
   context: ActionContext,
-  memory: LookCache,
+  cache: ActionCache,
 ): Promise<StepOutcome> {
   const { name, lifetime } = attributes[step.key];
   const attribute = name(context.call.resource);
   // A node's name may have upper-case letters in the CIB. The snapshot has the node's name in lower case.
-  const node = memory.cluster?.nodes[step.node]?.name ?? step.node;
+  const node = cache.cluster?.nodes[step.node]?.name ?? step.node;
   const limit = lifetime === 'forever' ? context.call.parameters.crm_attr_timeout * 1000 : 10_000;
   const argv = writeAttributeArgv({ node, name: attribute, lifetime, value: step.value });
   const result = await context.exec({ argv, timeoutMs: Math.max(500, Math.min(limit, timeLeftMs(context))) });
   if (result.code === 0) {
-    cacheAttribute(memory, step, { attribute, lifetime });
+    cacheAttribute(cache, step, { attribute, lifetime });
     return {};
   }
   const reason: Reason = {
@@ -98,14 +98,14 @@ async function setAttribute(
 
 /** Applies the written value to the cached CIB, so that the agent does not read the CIB again. */
 function cacheAttribute(
-  memory: LookCache,
+  cache: ActionCache,
   step: NamedStep<'set attribute'>,
   to: { attribute: string; lifetime: 'reboot' | 'forever' },
 ): void {
-  const node = memory.cluster?.nodes[step.node];
-  if (memory.cluster === undefined || node === undefined) return;
+  const node = cache.cluster?.nodes[step.node];
+  if (cache.cluster === undefined || node === undefined) return;
   const { [to.attribute]: _, ...others } = node.attributes[to.lifetime];
   const values = step.value === undefined ? others : { ...others, [to.attribute]: step.value };
   const changed = { ...node, attributes: { ...node.attributes, [to.lifetime]: values } };
-  memory.cluster = { ...memory.cluster, nodes: { ...memory.cluster.nodes, [step.node]: changed } };
+  cache.cluster = { ...cache.cluster, nodes: { ...cache.cluster.nodes, [step.node]: changed } };
 }

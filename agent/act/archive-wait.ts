@@ -1,10 +1,10 @@
-// Waits for pg_ctl while the server recovers, unless restore_command waits for a WAL archive that does not answer.
+// Waits for pg_ctl while the server recovers. The wait ends early if restore_command hangs on a WAL archive that does not answer.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import type { Result } from '../../lib/host/processes/exec.ts';
 import { measureRestoreMs } from '../../lib/postgres/server/children.ts';
 import { readOwnPidFile, findOwnPostmaster } from '../look/files.ts';
-import { isArchiveSilent } from '../rules/settings/recovery-archive.ts';
+import { isArchiveUnresponsive } from '../rules/settings/recovery-archive.ts';
 import { timeLeftMs, type ActionContext } from '../context.ts';
 
 const pollMs = 200;
@@ -20,10 +20,10 @@ export async function waitWhileArchiveAnswers(
     for (const startedMs = monotonicMs(); !isFinished; await sleep(pollMs, undefined, { ref: false })) {
       const postmaster = findOwnPostmaster(context, readOwnPidFile(context));
       const remainingMs =
-        context.patience === undefined ? timeLeftMs(context) : context.patience - (monotonicMs() - startedMs);
+        context.maxWaitMs === undefined ? timeLeftMs(context) : context.maxWaitMs - (monotonicMs() - startedMs);
       if (
         postmaster !== undefined &&
-        isArchiveSilent(action, { restoringMs: measureRestoreMs(postmaster), remainingMs }, context.call)
+        isArchiveUnresponsive(action, { restoringMs: measureRestoreMs(postmaster), remainingMs }, context.call)
       )
         return;
     }

@@ -21,8 +21,8 @@ import { withPrimaryClient } from '../look/primary-connection.ts';
 import { createProgressWriter } from './rejoin-progress.ts';
 
 /**
- * Takes a base backup, verifies it, restores this node's own files in it, and adds standby.signal. Only then is the copy renamed to
- * "complete".
+ * Takes a base backup, verifies it, restores this node's own files in it, and adds standby.signal. Only then is the directory of the backup
+ * renamed, to mark the backup as complete.
  */
 export async function takeBaseBackup(
   { bytes, from, byConsent }: NamedStep<'take base backup'>,
@@ -61,8 +61,8 @@ function buildDataReplacement({ call, user, exec }: ActionContext): DataReplacem
 }
 
 /**
- * Records a failed base backup, so that it is not repeated before an administrator repairs the cause. A killed program, an exceeded
- * deadline and an unreachable primary are not recorded.
+ * Records a failed base backup, so that the agent stops repeating it until an administrator has repaired the cause. A killed program, an
+ * exceeded deadline and an unreachable primary are not recorded.
  */
 async function recordBackupFailure(
   { result }: FailedProgram,

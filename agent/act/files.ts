@@ -27,7 +27,7 @@ export type FileStep = NamedStep<
 
 export function executeFileStep(step: FileStep, context: ActionContext): StepOutcome {
   try {
-    changeStepFile(step, context);
+    applyFileStep(step, context);
     return {};
   } catch (error) {
     return buildFileFailure(step, error instanceof Error ? error.message : String(error));
@@ -38,7 +38,7 @@ function buildFileFailure(step: FileStep, message: string): StepOutcome {
   return { failed: { code: 'STEP_FAILED', step: describeStep(step), message } };
 }
 
-function changeStepFile(step: FileStep, context: ActionContext): void {
+function applyFileStep(step: FileStep, context: ActionContext): void {
   switch (step.do) {
     case 'write file':
       return writeStepFile(step, context);
@@ -52,7 +52,7 @@ function changeStepFile(step: FileStep, context: ActionContext): void {
   }
 }
 
-/** Writes a file of the service user. Only the record of a rewind belongs to root, because root acts on it. */
+/** Writes a file of the service user. Only the record of a rewind belongs to root, because the agent, as root, decides by that record. */
 function writeStepFile({ file, content }: NamedStep<'write file'>, context: ActionContext): void {
   if (file === 'rejoin') return writeStartedRewind(context.call, content.trim());
   const path = buildAgentFilePath(file, context);
@@ -81,7 +81,8 @@ function changeInclude(
 }
 
 /**
- * Creates the missing directories of the server and the agent. Fails if the service user cannot write to an existing one, as pgsql does.
+ * Creates the missing directories of the server and the agent. Fails if the service user cannot write to an existing directory, as the
+ * pgsql agent does.
  */
 export async function prepareDirectories(
   step: NamedStep<'make directories'>,

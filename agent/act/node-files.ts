@@ -17,7 +17,7 @@ function runAsServiceUser(context: ActionContext, argv: Argv): Promise<Result> {
 }
 
 /**
- * Saves this node's own files beside the preserved WAL. This must happen before the rewind starts, because a rewind can leave the data
+ * Saves this node's own files as a tar file in `folder`. This must happen before the rewind starts, because a rewind can leave the data
  * inconsistent.
  */
 export async function saveNodeFiles(folder: string, context: ActionContext): Promise<void> {
@@ -25,7 +25,9 @@ export async function saveNodeFiles(folder: string, context: ActionContext): Pro
   expectSuccess('saving the files of this node', await runAsServiceUser(context, argv));
 }
 
-/** Restores this node's own files after a rewind. Does nothing without an archive, because an earlier version of the agent made none. */
+/**
+ * Restores this node's own files after a rewind. Does nothing if the tar file is missing, because earlier versions of the agent wrote none.
+ */
 export async function restoreNodeFiles(folder: string, context: ActionContext): Promise<void> {
   const file = `${folder}/${archiveName}`;
   if (asServiceUser(context.user, () => exists(file)))
@@ -37,8 +39,8 @@ async function extractNodeFiles(file: string, data: string, context: ActionConte
 }
 
 /**
- * Saves this node's own files before a base backup, and returns the path of the archive; undefined if there are no data. After an
- * interrupted rewind it returns the archive that was made before the rewind.
+ * Saves this node's own files before a base backup, and returns the path of the tar file; undefined if there are no data. After an
+ * interrupted rewind the function returns the tar file from before the rewind.
  */
 export async function archiveNodeFiles(context: ActionContext): Promise<string | undefined> {
   const { pgdata, tmpdir } = context.call.parameters;
@@ -50,7 +52,7 @@ export async function archiveNodeFiles(context: ActionContext): Promise<string |
   return `${tmpdir}/${archiveName}`;
 }
 
-/** Restores this node's own files in an unfinished base backup. Removes the archive, unless it belongs to a rewind. */
+/** Restores this node's own files in an unfinished base backup. Then removes the tar file, unless that file was saved for a rewind. */
 export async function restoreNodeFilesInCopy(from: string, copy: string, context: ActionContext): Promise<void> {
   await extractNodeFiles(from, copy, context);
   if (from !== `${context.call.parameters.tmpdir}/${archiveName}`) return;

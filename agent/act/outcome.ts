@@ -9,7 +9,7 @@ export type StepOutcome = { readonly failed?: Reason; readonly remark?: Reason }
 /** The type of the step with this name, such as `NamedStep<'start server'>`. */
 export type NamedStep<D extends Step['do']> = Extract<Step, { do: D }>;
 
-/** Returns the last line that a program wrote to stderr. For a program without errors on stderr: its exit code, or why it was ended. */
+/** Returns why a program could not run or was killed. Otherwise returns its last line on stderr or, without such a line, its exit code. */
 export function describeProgramExit(result: Result): string {
   const line = result.stderr.trim().split('\n').pop() ?? '';
   return result.failure ?? (line === '' ? `exit code ${String(result.code)}` : line);

@@ -10,7 +10,7 @@ import { describeProgramExit, type StepOutcome, type NamedStep } from './outcome
 import { writeRejoinProgress } from './rejoin-progress.ts';
 import { describeStep } from '../steps.ts';
 
-export async function changeRejoinJob(
+export async function executeRejoinJobStep(
   step: NamedStep<'start rejoin' | 'end rejoin' | 'end consent'>,
   context: ActionContext,
 ): Promise<StepOutcome> {
@@ -34,7 +34,7 @@ async function startRejoinJob(step: NamedStep<'start rejoin'>, context: ActionCo
 const pollMs = 500;
 
 /**
- * Stops the unit; a missing one counts as stopped. The job's record remains while the unit is active, because the unit could still start a
+ * Stops the unit; a missing unit counts as stopped. The job's record remains while the unit is active, because the unit could still start a
  * server.
  */
 async function stopRejoinJob(context: ActionContext): Promise<StepOutcome> {

@@ -12,16 +12,16 @@ const minProgressIntervalMs = 5000;
 type ProgressWriter = { readonly follow: (text: string) => void; readonly settled: () => Promise<unknown> };
 
 /**
- * Returns a writer that reads the progress from the output of pg_rewind or pg_basebackup. Outside the background job it records nothing,
- * because such a rejoin is short.
+ * Returns a writer that reads the progress from the output of pg_rewind or pg_basebackup. Outside the background job the writer records
+ * nothing, because such a rejoin is short.
  */
-export function createProgressWriter(way: RejoinMethod, context: ActionContext, bytes = 0): ProgressWriter {
+export function createProgressWriter(method: RejoinMethod, context: ActionContext, bytes = 0): ProgressWriter {
   const since = Math.floor(timeOfDayMs() / 1000);
   let last = 0;
   let writing: Promise<unknown> = Promise.resolve();
   const write = (done: number, total: number): void => {
     last = monotonicMs();
-    const value = `${way} ${done}/${Math.max(done, total)} since ${since}`;
+    const value = `${method} ${done}/${Math.max(done, total)} since ${since}`;
     writing = writing.then(() => writeRejoinProgress(context, value));
   };
   if (context.job === true) write(0, bytes);
@@ -38,7 +38,7 @@ export async function writeRejoinProgress(
   value: string | undefined,
 ): Promise<void> {
   const name = attributes.rejoin.name(call.resource);
-  const node = environment?.()['OCF_RESKEY_CRM_meta_on_node'] ?? call.node; // as the CIB has it
+  const node = environment?.()['OCF_RESKEY_CRM_meta_on_node'] ?? call.node; // in the CIB's spelling, not in lower case
   const argv = writeAttributeArgv({ node, name, lifetime: 'reboot', value });
   await exec({ argv, timeoutMs: 5000 });
 }

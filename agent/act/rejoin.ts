@@ -112,7 +112,7 @@ function copyControlFile(from: string, to: string, { user }: ActionContext): voi
 }
 
 /**
- * Saves the WAL that a rewind needs, a list of the diverged transactions, and pg_control. A folder without pg_control is incomplete: this
+ * Saves the WAL that a rewind needs, a list of the diverged transactions, and pg_control. A folder without pg_control is incomplete: the
  * function removes that file first and writes it last.
  */
 async function preserveDivergedWal(step: NamedStep<'preserve diverged WAL'>, context: ActionContext): Promise<void> {
@@ -158,15 +158,15 @@ async function findRewindStart(fork: Lsn, context: ActionContext): Promise<Rewin
 }
 
 /**
- * Returns an error message if the primary lacks WAL that a rewound server needs to start. With restore_command, the WAL archive may have
- * it.
+ * Returns an error message if the primary lacks WAL that a rewound server needs to start. Returns undefined if restore_command is set,
+ * because the WAL archive may have that WAL.
  */
 async function findMissingWal(fork: Lsn, context: ActionContext): Promise<string | undefined> {
   return context.call.parameters.restore_command === '' ? findMissingSegmentAt(context, fork) : undefined;
 }
 
 /**
- * Returns the error of a rewind that would fail again. Throws if a repetition may succeed: the primary did not answer, or pg_rewind was
+ * Returns the error of a rewind that would fail again. Throws if another attempt may succeed: the primary did not answer, or pg_rewind was
  * killed.
  */
 function describePermanentFailure(result: Result): string {
@@ -193,12 +193,12 @@ const runPgRewind = (context: ActionContext, argv: Argv, follow?: (text: string)
   );
 
 /**
- * Returns the record of the preserved WAL. Throws if the data directory is of another database system, because another resource may share
- * tmpdir, or initdb may have created new data.
+ * Returns the record of the preserved WAL. Throws if the data directory belongs to another database system than the record. That happens if
+ * another resource shares tmpdir, or if initdb has created new data.
  */
 async function expectSameSystem(name: string, context: ActionContext): Promise<PreservedWalRecord> {
   const record = readPreservedWalRecord(context.call, name);
-  // An interrupted rewind may have damaged pg_control. The caller then restores the preserved one.
+  // An interrupted rewind may have damaged pg_control. The caller then restores the preserved pg_control.
   const own = await readControlData(context).catch(() => undefined);
   if (record !== undefined && (own === undefined || record.systemId === own.systemId)) return record;
   const of = `${buildPreservedWalPath(name, context)} is of system ${record?.systemId ?? 'unknown'}`;

@@ -1,5 +1,5 @@
-// Builds the environment variables of the PostgreSQL server, in which archive_command and restore_command run. Like pgsql, it passes on
-// those of Pacemaker. Pure.
+// Builds the environment variables of the PostgreSQL server, in which archive_command and restore_command run. Like the pgsql agent, this
+// agent passes on Pacemaker's variables. Pure.
 import { programPath, type Argv } from '../../lib/host/processes/exec.ts';
 import { prefetchVariableName } from '../../meta/launcher.ts';
 import type { Environment } from '../invocation.ts';
@@ -34,23 +34,26 @@ export function withoutUnitVariables(environment: Environment): Environment {
 /** Variables of the shell and user that started the agent. */
 const shellVariables = /^(PWD|OLDPWD|SHLVL|_|HOME|USER|LOGNAME|SHELL|MAIL|LANG|LANGUAGE|LC_.*|PATH|LD_LIBRARY_PATH)$/;
 /**
- * Parameters of the resource, which may include a password, and connection settings of the monitor. pgsql removes only the connection
- * settings.
+ * Parameters of the resource, which may include a password, and connection settings of the monitor. The pgsql agent removes only the
+ * connection settings.
  */
 const resourceVariables = /^(OCF_.*|PGUSER|PGPASSWORD)$/;
 
-type ServerProperties = { readonly port: number; readonly home: string; readonly libraries: string };
+type ServerEnvironmentValues = { readonly port: number; readonly home: string; readonly libraries: string };
 
 /**
- * Returns all variables of the server except PATH. PATH is set after the change to the service user, because root must not run programs
- * from it.
+ * Returns all variables of the server except PATH. PATH is set only after the change to the service user, because root must not run
+ * programs from the server's PATH.
  */
-export function buildServerEnvironment(given: Environment, server: ServerProperties): Readonly<Record<string, string>> {
-  const inherited = Object.entries(withoutUnitVariables(given)).filter(
+export function buildServerEnvironment(
+  agentEnvironment: Environment,
+  server: ServerEnvironmentValues,
+): Readonly<Record<string, string>> {
+  const inherited = Object.entries(withoutUnitVariables(agentEnvironment)).filter(
     (entry): entry is [string, string] =>
       entry[1] !== undefined && !shellVariables.test(entry[0]) && !resourceVariables.test(entry[0]),
   );
-  const libraries = [given['LD_LIBRARY_PATH'] ?? '', server.libraries].filter(Boolean).join(':');
+  const libraries = [agentEnvironment['LD_LIBRARY_PATH'] ?? '', server.libraries].filter(Boolean).join(':');
   return {
     // Only the postmaster is protected from the OOM killer. The postmaster's children return to the normal score:
     // https://www.postgresql.org/docs/current/kernel-resources.html
@@ -62,11 +65,13 @@ export function buildServerEnvironment(given: Environment, server: ServerPropert
 }
 
 /**
- * Returns the server's PATH: that of Pacemaker and the directories that pgsql adds. Relative paths are removed, because the server would
- * search them in its data directory.
+ * Returns the server's PATH: Pacemaker's PATH and the directories that the pgsql agent adds. Relative paths are removed, because the server
+ * would resolve them against its data directory.
  */
-export function buildServerPath(given: Environment): string {
-  const folders = `${given['PATH'] ?? ''}:${programPath}`.split(':').filter((folder) => folder.startsWith('/'));
+export function buildServerPath(agentEnvironment: Environment): string {
+  const folders = `${agentEnvironment['PATH'] ?? ''}:${programPath}`
+    .split(':')
+    .filter((folder) => folder.startsWith('/'));
   return [...new Set(folders)].join(':');
 }
 
@@ -78,7 +83,7 @@ exec "$@"`;
 
 /**
  * Returns a command line that runs a program with protection from the OOM killer. Where that is not permitted, as in a container, the
- * program runs without it.
+ * program runs unprotected.
  */
 export function withOomProtection(argv: Argv): Argv {
   return ['sh', '-c', oomProtectionScript, 'sh', ...argv];

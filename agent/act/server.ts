@@ -21,7 +21,10 @@ import type { Reason } from '../reasons.ts';
 import { withOomProtection, buildServerEnvironment, buildServerPath } from './server-environment.ts';
 import { describeStep, type SettingOverride } from '../steps.ts';
 
-/** Returns the time limit for pg_ctl. The limit ends one second before the agent's deadline, so that the agent can report its error. */
+/**
+ * Returns the time limit for pg_ctl. The limit ends one second before the agent's deadline, so that the agent can report the error of
+ * pg_ctl.
+ */
 function calculatePgCtlSeconds(context: ActionContext): number {
   return Math.max(1, Math.floor(timeLeftMs(context) / 1000) - 1);
 }
@@ -72,12 +75,12 @@ export async function startServer(step: NamedStep<'start server'>, context: Acti
   return step.overrides === undefined ? {} : { remark: buildOverrideRemark(step.overrides) };
 }
 
-/** Returns why the server ended during or after its start. `message`: what is reported if its log has no reason. */
+/** Returns why the server ended during or after its start. `message`: the text to report if the server's log has no reason. */
 export async function findStartFailure(context: ActionContext, message: string): Promise<Reason> {
   const { logfile, pgdata, pgdba: user } = context.call.parameters;
   const what = isServerAlive(context) ? undefined : await renameForeignHistoryFiles(context);
   if (what !== undefined) return { code: 'FOREIGN_HISTORY', what };
-  // If the directory exists, the message is from an earlier start.
+  // If the directory exists, the log message about a missing tablespace is from an earlier start.
   return asServiceUser(context.user, () => {
     const directory = readTablespaceDirectories(logfile, pgdata).find((one) => !exists(one));
     return directory === undefined
@@ -104,31 +107,31 @@ export async function promoteServer(context: ActionContext): Promise<StepOutcome
   return result === undefined ? remark : { ...remark, ...convertToOutcome({ do: 'promote server' }, result) };
 }
 
-/** Runs a program as the service user with all its groups, because the server's TLS key may be readable only by a group. */
+/** Runs a program as the service user with all groups of that user, because the server's TLS key may be readable only by a group. */
 async function runAsServiceUser(
   context: ActionContext,
   argv: Argv,
   more: Readonly<Record<string, string>> = {},
 ): Promise<Result> {
   const p = context.call.parameters;
-  const given = context.environment?.() ?? {};
+  const agentEnvironment = context.environment?.() ?? {};
   const server = { port: p.pgport, home: context.user.home, libraries: p.pglibs };
-  const env = { ...buildServerEnvironment(given, server), ...more };
-  const own = asUserArgv(context.user, ['env', `PATH=${buildServerPath(given)}`, ...argv]);
+  const env = { ...buildServerEnvironment(agentEnvironment, server), ...more };
+  const own = asUserArgv(context.user, ['env', `PATH=${buildServerPath(agentEnvironment)}`, ...argv]);
   return context.exec({ argv: withOomProtection(own), env, cwd: p.pgdata, timeoutMs: timeLeftMs(context) });
 }
 
 export async function stopServer(step: NamedStep<'stop server'>, context: ActionContext): Promise<StepOutcome> {
   const postmaster = findOwnPostmaster(context, readOwnPidFile(context));
   if (postmaster === undefined) return {};
-  // The immediate shutdown starts 2 s before SIGKILL. After SIGKILL, 4 s remain to see the server end.
+  // The immediate shutdown starts 2 s before SIGKILL. After SIGKILL, 4 s remain to wait for the end of the server.
   const killMs = Math.max(500, timeLeftMs(context) - 4000);
   const fastMs = Math.min(step.fastSeconds * 1000, Math.max(0, killMs - 2000));
   const ended = new Set<string>();
   const how = await shutDown(postmaster, identifyServer(context), {
     fastMs,
     killMs,
-    meanwhile: await scheduleShutdownBlockerEnds(postmaster, ended, { context, fastMs }),
+    meanwhile: await scheduleEndOfShutdownBlockers(postmaster, ended, { context, fastMs }),
   });
   if (how === 'still alive')
     return { failed: { code: 'DEADLINE', step: 'stop server, after SIGKILL', seconds: context.call.timeoutMs / 1000 } };
@@ -157,10 +160,10 @@ const receiverWaitMs = 5000;
 const archiverWaitMs = 10_000;
 
 /**
- * A fast shutdown waits until all WAL is sent and archived. Returns the times at which it ends the WAL receivers outside the cluster and
- * the archiver, and adds their names to `ended`.
+ * A fast shutdown waits until all WAL is sent and archived. Returns timed calls that end the WAL receivers outside the cluster, and the
+ * archiver. Each call adds the names of the ended processes to `ended`.
  */
-async function scheduleShutdownBlockerEnds(
+async function scheduleEndOfShutdownBlockers(
   postmaster: Process,
   ended: Set<string>,
   { context, fastMs }: { context: ActionContext; fastMs: number },
@@ -184,7 +187,7 @@ export function reloadServer(context: ActionContext): StepOutcome {
   return {};
 }
 
-/** Returns the connection of the database superuser, for statements that monitor_user may not run. */
+/** Returns the connection parameters of the database superuser, for statements that monitor_user may not run. */
 function buildSuperuserTarget(context: ActionContext): ConnectionTarget {
   const { pgdba } = context.call.parameters;
   return {
@@ -217,7 +220,7 @@ export async function resumeReplay(context: ActionContext): Promise<StepOutcome>
 
 /** The names need no quoting: rules/sync/slots.ts permits only lower-case letters, digits and underscores. */
 const slotSql = {
-  // Waits up to 2 s for the end of the session. The client of a session connects again after several seconds.
+  // Waits up to 2 s for the end of the session. The slot's client reconnects only after several seconds.
   release: (name: string) =>
     `select pg_terminate_backend(active_pid, 2000) from pg_replication_slots where slot_name = '${name}' and active`,
   drop: (name: string) =>
@@ -233,7 +236,7 @@ const slotStatements = {
 } as const;
 
 /** Creates, drops or recreates a replication slot. A failure is only a warning, and the next monitor tries again. */
-export async function changeSlot(
+export async function executeSlotStep(
   step: NamedStep<keyof typeof slotStatements>,
   context: ActionContext,
 ): Promise<StepOutcome> {

@@ -1,5 +1,6 @@
 // Creates the directory of the statistics collector, which PostgreSQL before 15 needs. The directory is often in /run, which a reboot
-// empties. The path comes from a file that the service user can write, so that user creates it. Root creates only /run/postgresql.
+// empties. The path comes from a file that the service user can write, so that user, not root, creates the directory. Root creates only
+// /run/postgresql.
 import { dirname } from 'node:path';
 import { readFirstLine } from '../../lib/host/files/bounded-read.ts';
 import { exists, makeDirectory } from '../../lib/host/files/disk.ts';
@@ -26,8 +27,8 @@ export async function makeStatsDirectory(context: ActionContext): Promise<string
     '-C',
     'stats_temp_directory',
   ] as const;
-  // The program postgres prints the value with all included files applied. If the directory cannot be created, the start of the server
-  // reports the reason.
+  // `postgres -C` prints the value of the setting, with all included files applied. If the directory cannot be created, the start of the
+  // server reports the reason.
   const directory = (await runAsServiceUser(context, query)).stdout.trim();
   if (!directory.startsWith('/') || asServiceUser(context.user, () => exists(directory))) return undefined;
   if (/^(\/var)?\/run\/postgresql\//.test(directory) && !exists(runDirectory))

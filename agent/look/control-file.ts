@@ -16,8 +16,8 @@ export function readControlData({ call, user, exec, deadline }: ServerAccess): P
 const maxControlDataMs = 5000;
 
 /**
- * Returns the time limit of pg_controldata in ms. A file on a failed disk, or a pipe in its place, may never answer. An action reads the file
- * several times, so each time may take a third of what is left.
+ * Returns the time limit of pg_controldata in ms. A read may block forever if the disk has failed, or if a pipe has replaced the file. An
+ * action reads the file several times, so each read gets at most a third of the remaining time.
  */
 export function calculateControlDataMs(access: Pick<ServerAccess, 'deadline'>): number {
   return Math.min(maxControlDataMs, timeLeftMs(access) / 3);

@@ -1,5 +1,5 @@
-// Finds out whether this node's data have diverged from the primary: compares timelines and end of WAL, from the files here and from a
-// query there.
+// Finds out whether this node's data have diverged from the primary's. The agent reads the local timelines and end of WAL from files,
+// queries those of the primary, and compares them.
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { readByteRange } from '../../lib/host/files/bounded-read.ts';
@@ -24,7 +24,7 @@ import { findNewestWalTimeline } from '../../lib/postgres/wal/wal-files.ts';
 import { readLastRecordEnd, readScanResult, printRecordsArgv, scanWalArgv } from '../../lib/postgres/wal/waldump.ts';
 import { readControlData } from './control-file.ts';
 import type { ServiceClient } from '../../lib/postgres/client/service-file.ts';
-import { withPrimaryClient, queryPrimaryHistory, type PrimaryAccess } from './primary-connection.ts';
+import { withPrimaryClient, queryPrimaryHistory, type PrimaryConnectionContext } from './primary-connection.ts';
 import {
   judgeDivergence,
   findRangeToCompare,
@@ -35,25 +35,26 @@ import {
   type WalRange,
 } from '../rules/rejoin/divergence.ts';
 
-/** WAL of the primary was not received. The primary runs, and a repetition may succeed. */
+/** WAL of the primary was not received. The primary runs, and another attempt may succeed. */
 class WalNotReceived extends OperationalError {}
 
-const calculateRemainingMs = ({ deadline }: PrimaryAccess): number => Math.max(500, deadline - monotonicMs());
+const calculateRemainingMs = ({ deadline }: PrimaryConnectionContext): number =>
+  Math.max(500, deadline - monotonicMs());
 
-/** Returns the evidence of a divergence. The verdict is `unknown` if a part is unreadable. */
-export async function gatherDivergenceEvidence(where: PrimaryAccess): Promise<DivergenceEvidence> {
+/** Returns the evidence of a divergence. The verdict is `unknown` if the local files or the primary's answers cannot be read. */
+export async function gatherDivergenceEvidence(context: PrimaryConnectionContext): Promise<DivergenceEvidence> {
   try {
-    const { lineage, written, control } = await readLocalHistory(where);
-    return await withPrimaryClient(where, async (primary) => {
-      const other = await queryPrimaryHistory(where, primary);
+    const { lineage, written, control } = await readLocalHistory(context);
+    return await withPrimaryClient(context, async (primary) => {
+      const other = await queryPrimaryHistory(context, primary);
       const sides = { local: lineage, other };
-      const stretch = findRangeToCompare(sides, { written, segmentBytes: control.segmentBytes });
-      const judgeBytes = stretch === undefined ? missingWalComparison : await compareWal(where, primary, stretch);
-      const evidence = judgeDivergence(sides, judgeBytes.bytes, where.call.parameters.restart_on_promote);
+      const range = findRangeToCompare(sides, { written, segmentBytes: control.segmentBytes });
+      const comparison = range === undefined ? comparisonWithoutWal : await compareWal(context, primary, range);
+      const evidence = judgeDivergence(sides, comparison.bytes, context.call.parameters.restart_on_promote);
       if (evidence.verdict === 'same history')
         return {
           ...evidence,
-          walGone: judgeBytes.gone ?? (await findMissingNextSegment(where, primary, { other, written, control })),
+          walGone: comparison.gone ?? (await findMissingNextSegment(context, primary, { other, written, control })),
         };
       return evidence.verdict === 'diverged'
         ? { ...evidence, rewindable: evidence.rewindable && control.rewindable, crashed: control.state !== 'shut down' }
@@ -62,15 +63,18 @@ export async function gatherDivergenceEvidence(where: PrimaryAccess): Promise<Di
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
     if (error instanceof WalNotReceived) return { verdict: 'unknown', because: error.message, passing: true };
-    return { verdict: 'unknown', because: error.message, sameSystem: await isSameSystem(where) };
+    return { verdict: 'unknown', because: error.message, sameSystem: await isSameSystem(context) };
   }
 }
 
-/** Returns true if this node and the primary have the same system identifier. No more can be compared if WAL is damaged or missing. */
-async function isSameSystem(where: PrimaryAccess): Promise<boolean> {
+/**
+ * Returns true if this node and the primary have the same system identifier. If WAL is damaged or missing, only the identifiers can be
+ * compared.
+ */
+async function isSameSystem(context: PrimaryConnectionContext): Promise<boolean> {
   try {
-    const control = await readControlData(where);
-    const other = await withPrimaryClient(where, (primary) => queryPrimaryHistory(where, primary));
+    const control = await readControlData(context);
+    const other = await withPrimaryClient(context, (primary) => queryPrimaryHistory(context, primary));
     return 'answers' in other && !other.inRecovery && other.answers.systemId === control.systemId;
   } catch (error) {
     if (error instanceof OperationalError) return false;
@@ -82,17 +86,17 @@ async function isSameSystem(where: PrimaryAccess): Promise<boolean> {
 type LocalWal = { readonly lineage: TimelineHistory; readonly written: Lsn; readonly control: ControlData };
 
 /** Returns the timeline history and the end of WAL of this node, whose server is stopped. */
-export async function readLocalHistory(where: PrimaryAccess): Promise<LocalWal> {
-  const { pgdata } = where.call.parameters;
-  const control = await readControlData(where);
-  const { timeline, ancestors } = asServiceUser(where.user, () => {
+export async function readLocalHistory(context: PrimaryConnectionContext): Promise<LocalWal> {
+  const { pgdata } = context.call.parameters;
+  const control = await readControlData(context);
+  const { timeline, ancestors } = asServiceUser(context.user, () => {
     const newest = findNewestWalTimeline(listWalNames(pgdata)) ?? control.timeline;
     const latest = Math.max(newest, control.timeline, control.minRecoveryTimeline);
     return { timeline: latest, ancestors: readAncestorTimelines(latest, pgdata) };
   });
   const branch = ancestors.at(-1)?.until ?? 0n;
   const from = timeline === control.timeline ? control.checkpoint : branch;
-  const written = await findWalEnd(where, control, { timeline, from });
+  const written = await findWalEnd(context, control, { timeline, from });
   const end = selectLaterLsn(written, control.minRecoveryEnd) ?? from;
   return { lineage: removeEmptyTimelines({ systemId: control.systemId, timeline, end, ancestors }), written, control };
 }
@@ -114,11 +118,11 @@ function readAncestorTimelines(timeline: number, data: string): readonly Earlier
 
 type WalStart = { readonly timeline: number; readonly from: Lsn };
 
-/** Returns the LSN after the last readable record, where recovery would end too. `start` must be the LSN of a valid record. */
-async function findWalEnd(where: PrimaryAccess, control: ControlData, start: WalStart): Promise<Lsn> {
-  const { pgctl, pgdata: data } = where.call.parameters;
+/** Returns the LSN after the last readable record, where recovery would end too. `start.from` must be the LSN of a valid record. */
+async function findWalEnd(context: PrimaryConnectionContext, control: ControlData, start: WalStart): Promise<Lsn> {
+  const { pgctl, pgdata: data } = context.call.parameters;
   const wal = { pgctl, data };
-  const ask = (argv: Argv) => execAs(where.user, where.exec)({ argv, timeoutMs: calculateRemainingMs(where) });
+  const ask = (argv: Argv) => execAs(context.user, context.exec)({ argv, timeoutMs: calculateRemainingMs(context) });
   const scan = readScanResult(await ask(scanWalArgv(wal, start)));
   if (scan === 'nothing') return expectEmptyTimeline(start, control);
   if (scan !== 'to the last file') {
@@ -126,7 +130,7 @@ async function findWalEnd(where: PrimaryAccess, control: ControlData, start: Wal
     return readLastRecordEnd(await ask(printRecordsArgv(wal, only)), control);
   }
   const last = findLastSegmentStart(
-    asServiceUser(where.user, () => listWalNames(data)),
+    asServiceUser(context.user, () => listWalNames(data)),
     start,
     control,
   );
@@ -137,8 +141,8 @@ async function findWalEnd(where: PrimaryAccess, control: ControlData, start: Wal
 }
 
 /**
- * A new timeline may have a segment without any record: returns its start. Throws if the record of the last checkpoint is missing, because
- * then WAL is missing.
+ * Returns the start of a new timeline that has no WAL record yet. Throws if the timeline is that of the last checkpoint, because the
+ * checkpoint's record is then missing.
  */
 function expectEmptyTimeline({ timeline, from }: WalStart, control: ControlData): Lsn {
   if (timeline !== control.timeline) return from;
@@ -162,22 +166,22 @@ function findLastSegmentStart(
 
 /** `gone`: the error message if the primary has removed the segment from which this standby would start to stream. */
 type WalComparison = { readonly bytes: ByteComparison; readonly gone?: string | undefined };
-const missingWalComparison: WalComparison = { bytes: 'not there' };
+const comparisonWithoutWal: WalComparison = { bytes: 'not there' };
 
 /** Compares one range of the primary's WAL with that of this node. An incomplete segment is not compared. */
 async function compareWal(
-  where: PrimaryAccess,
+  context: PrimaryConnectionContext,
   primary: ServiceClient,
   { file, begin, from, to }: WalRange,
 ): Promise<WalComparison> {
-  const own = join(where.call.parameters.pgdata, 'pg_wal', file);
-  const received = await receiveSegment(where, primary, { file, begin, to });
+  const own = join(context.call.parameters.pgdata, 'pg_wal', file);
+  const received = await receiveSegment(context, primary, { file, begin, to });
   const range = { from: Number(from - begin), to: Number(to - begin) };
-  const { theirs, ours, hasMore } = asServiceUser(where.user, () => ({
+  const { theirs, ours, hasMore } = asServiceUser(context.user, () => ({
     theirs:
       readByteRange(join(primary.folder, file), range) ?? readByteRange(join(primary.folder, `${file}.partial`), range),
     ours: readByteRange(own, range),
-    // If the WAL ends with a segment, streaming starts with the next one.
+    // If the WAL ends at a segment boundary, streaming starts with the next segment.
     hasMore: readByteRange(own, { from: range.to, to: range.to + 1 }) !== undefined,
   }));
   const gone = hasMore ? describeMissingSegment(received.stderr) : undefined;
@@ -186,8 +190,8 @@ async function compareWal(
 }
 
 /**
- * Compares the bytes of this node with those received from the primary. Throws `OperationalError` if they are incomplete and the primary
- * has not removed the segment.
+ * Compares the bytes of this node with those received from the primary. Throws `OperationalError` if the transfer has failed although the
+ * primary has not removed the segment.
  */
 export function compareReceivedBytes(
   ours: Buffer | undefined,
@@ -204,23 +208,23 @@ export function compareReceivedBytes(
 
 /** Receives a segment of the primary's WAL, up to an LSN that the primary has. */
 async function receiveSegment(
-  where: PrimaryAccess,
+  context: PrimaryConnectionContext,
   primary: ServiceClient,
   { file, begin, to }: Pick<WalRange, 'file' | 'begin' | 'to'>,
 ): Promise<Result> {
   const part = join(primary.folder, `${file}.partial`);
-  asServiceUser(where.user, () => replaceFile(part, '', { ...where.user, mode: 0o600 }));
-  const argv = receiveWalArgv(where.call.parameters.pgctl, 'replication', { into: primary.folder, to });
-  // Enough for 1 MB/s. A segment may have 1 GB.
+  asServiceUser(context.user, () => replaceFile(part, '', { ...context.user, mode: 0o600 }));
+  const argv = receiveWalArgv(context.call.parameters.pgctl, 'replication', { into: primary.folder, to });
+  // The limit is long enough for a transfer at 1 MB/s. A segment can be as large as 1 GB.
   const receiveMs = 10_000 + Number(to - begin) / 1000;
-  return primary.run(argv, { timeoutMs: Math.min(receiveMs, calculateRemainingMs(where) / 2) });
+  return primary.run(argv, { timeoutMs: Math.min(receiveMs, calculateRemainingMs(context) / 2) });
 }
 
 type NextSegment = { readonly other: PrimaryHistoryAnswer; readonly written: Lsn; readonly control: ControlData };
 
-/** Returns an error message if this node's WAL ends with a segment and the primary has removed the next one. */
+/** Returns an error message if this node's WAL ends at a segment boundary and the primary has removed the next segment. */
 async function findMissingNextSegment(
-  where: PrimaryAccess,
+  context: PrimaryConnectionContext,
   primary: ServiceClient,
   { other, written, control }: NextSegment,
 ): Promise<string | undefined> {
@@ -228,21 +232,21 @@ async function findMissingNextSegment(
   if (!('answers' in other) || other.answers.end <= written || written % BigInt(segmentBytes) !== 0n) return undefined;
   const timeline = findTimelineAt(other.answers, written);
   const file = buildSegmentName(timeline, written, segmentBytes);
-  const { stderr } = await receiveSegment(where, primary, { file, begin: written, to: written + 1n });
+  const { stderr } = await receiveSegment(context, primary, { file, begin: written, to: written + 1n });
   return describeMissingSegment(stderr);
 }
 
 /**
- * Returns an error message if the primary has removed the WAL at an LSN where a rewound server would continue; undefined if it has the WAL
- * or does not answer.
+ * Returns an error message if the primary has removed the WAL at an LSN where a rewound server would continue. Returns undefined if the
+ * primary has that WAL or does not answer.
  */
-export async function findMissingSegmentAt(where: PrimaryAccess, at: Lsn): Promise<string | undefined> {
-  const { segmentBytes } = await readControlData(where);
-  return withPrimaryClient(where, async (primary) => {
-    const other = await queryPrimaryHistory(where, primary);
+export async function findMissingSegmentAt(context: PrimaryConnectionContext, at: Lsn): Promise<string | undefined> {
+  const { segmentBytes } = await readControlData(context);
+  return withPrimaryClient(context, async (primary) => {
+    const other = await queryPrimaryHistory(context, primary);
     if (!('answers' in other)) return undefined;
     const file = buildSegmentName(findTimelineAt(other.answers, at + 1n), at, segmentBytes);
     const begin = at - (at % BigInt(segmentBytes));
-    return describeMissingSegment((await receiveSegment(where, primary, { file, begin, to: at + 1n })).stderr);
+    return describeMissingSegment((await receiveSegment(context, primary, { file, begin, to: at + 1n })).stderr);
   });
 }

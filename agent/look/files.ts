@@ -1,8 +1,8 @@
-// Reads the files of the server and the agent for a snapshot. These files belong to the service user, so they are read with that user's
-// rights, in one change of identity.
+// Reads the files of the server and the agent for a snapshot. These files belong to the service user, so the agent changes to that user
+// once and reads them all.
 import { dirname } from 'node:path';
 import { exists, isMissing, realPath } from '../../lib/host/files/disk.ts';
-import { readTextWithin } from '../../lib/host/files/bounded-read.ts';
+import { readTextIfSmall } from '../../lib/host/files/bounded-read.ts';
 import type { Process, ServerIdentity } from '../../lib/host/processes/processes.ts';
 import { asServiceUser, isWritableByRootOnly } from '../../lib/host/files/as-owner.ts';
 import { readPidFile, type PidFile } from '../../lib/postgres/server/pidfile.ts';
@@ -16,7 +16,7 @@ import { readPassfile } from './local-connection.ts';
 
 /** Size limits in bytes, far above the usual sizes. */
 const maxFileBytes = { pidFile: 4096, note: 4096, repMode: 64 * 1024 } as const;
-/** Limit for the files xlog_note.N, in which an election counts its rounds. There is one for each present or former node. */
+/** The largest number of files xlog_note.N that the agent reads. An election writes one file for each round. */
 const maxElectionFiles = 1000;
 
 type TmpdirFiles = Pick<Snapshot, 'lock' | 'rogueLock' | 'notes' | 'syncNames' | 'logicalWait'>;
@@ -31,12 +31,12 @@ export type ServerFiles = TmpdirFiles &
 export function readServerFiles(context: ActionContext): ServerFiles {
   const { pgdata, tmpdir } = context.call.parameters;
   // Before the first start, tmpdir may belong to root.
-  const isRoots = isWritableByRootOnly(`${tmpdir}/PGSQL.lock`);
+  const isTmpdirOwnedByRoot = isWritableByRootOnly(`${tmpdir}/PGSQL.lock`);
   const own = asServiceUser(context.user, () => ({
     pidFile: readPidFileFrom(pgdata),
     standbySignal: exists(`${pgdata}/standby.signal`),
     passfile: readPassfile(context),
-    inTmpdir: isRoots ? undefined : readTmpdirFiles(tmpdir),
+    inTmpdir: isTmpdirOwnedByRoot ? undefined : readTmpdirFiles(tmpdir),
   }));
   const { inTmpdir = readTmpdirFiles(tmpdir), ...others } = own;
   return { ...others, ...inTmpdir };
@@ -46,21 +46,21 @@ function readTmpdirFiles(tmpdir: string): TmpdirFiles {
   return {
     ...readLock(`${tmpdir}/PGSQL.lock`),
     notes: readElectionFiles(tmpdir),
-    syncNames: parseRepModeConf(readTextWithin(`${tmpdir}/rep_mode.conf`, maxFileBytes.repMode) ?? ''),
-    logicalWait: parseLogicalWaitConf(readTextWithin(`${tmpdir}/logical_wait.conf`, maxFileBytes.repMode) ?? ''),
+    syncNames: parseRepModeConf(readTextIfSmall(`${tmpdir}/rep_mode.conf`, maxFileBytes.repMode) ?? ''),
+    logicalWait: parseLogicalWaitConf(readTextIfSmall(`${tmpdir}/logical_wait.conf`, maxFileBytes.repMode) ?? ''),
   };
 }
 
-/** Returns whether PGSQL.lock exists, and whether a rogue has left it. An unreadable file counts as present. */
+/** Returns whether PGSQL.lock exists, and whether it was written for a rogue primary. An unreadable file counts as present. */
 function readLock(file: string): Pick<Snapshot, 'lock' | 'rogueLock'> {
   const lock = !isMissing(file);
-  return { lock, rogueLock: lock && readTextWithin(file, maxFileBytes.note) === rogueLockText };
+  return { lock, rogueLock: lock && readTextIfSmall(file, maxFileBytes.note) === rogueLockText };
 }
 
 function readElectionFiles(directory: string): readonly string[] {
   const notes: string[] = [];
   for (let n = 0; n < maxElectionFiles; n++) {
-    const note = readTextWithin(`${directory}/xlog_note.${n}`, maxFileBytes.note);
+    const note = readTextIfSmall(`${directory}/xlog_note.${n}`, maxFileBytes.note);
     if (note === undefined) return notes;
     notes.push(note);
   }
@@ -68,7 +68,7 @@ function readElectionFiles(directory: string): readonly string[] {
 }
 
 function readPidFileFrom(data: string): PidFile | undefined {
-  return readPidFile(readTextWithin(`${data}/postmaster.pid`, maxFileBytes.pidFile) ?? '');
+  return readPidFile(readTextIfSmall(`${data}/postmaster.pid`, maxFileBytes.pidFile) ?? '');
 }
 
 /** Returns the content of postmaster.pid; undefined if it is missing or no postmaster has written it. */
@@ -76,11 +76,11 @@ export function readOwnPidFile({ call, user }: Pick<ActionContext, 'call' | 'use
   return asServiceUser(user, () => readPidFileFrom(call.parameters.pgdata));
 }
 
-/** Returns the data directory, user and programs by which a process of this server is recognised. */
+/** Returns the data directory, user and bindir by which a process of this server is recognised. */
 export function identifyServer({ call, user }: Pick<ActionContext, 'call' | 'user'>): ServerIdentity {
   const { pgdata, pgctl } = call.parameters;
-  // If the service user is unknown, a stop ends any postmaster of this data directory. A stop that required this user would fail and the
-  // node would be fenced.
+  // If the service user is unknown, a stop ends any postmaster of this data directory. If a stop required that user, the stop would fail
+  // and the node would be fenced.
   return { data: pgdata, uid: user.uid === 0 ? undefined : user.uid, programs: dirname(realPath(pgctl)) };
 }
 

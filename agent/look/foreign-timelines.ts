@@ -6,7 +6,7 @@ import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import {
   formatTimelineHistory,
   primaryHistoryVariable,
-  findTimelineMisfit,
+  findTimelineMismatch,
 } from '../../lib/postgres/wal/timeline-fit.ts';
 import { parseHistoryFile } from '../../lib/postgres/wal/timeline-history.ts';
 import type { ControlPositions } from '../../lib/postgres/data/control-file.ts';
@@ -14,7 +14,7 @@ import { readControlData } from './control-file.ts';
 import { withPrimaryClient, queryPrimaryHistory } from './primary-connection.ts';
 import { timeLeftMs, type ActionContext } from '../context.ts';
 
-/** How long a start waits for the primary's history. The start succeeds without this proof too. */
+/** How long a start waits for the primary's history. The start also succeeds without the history. */
 const maxPrimaryWaitMs = 3000;
 
 /**
@@ -33,9 +33,9 @@ export async function buildRestoreEnvironment(context: ActionContext): Promise<R
 type JudgedHistoryFile = { readonly path: string; readonly timeline: number; readonly why: string | undefined };
 
 /**
- * Renames the timeline history files in pg_wal that this node's data cannot follow, if they are newer than all that it can follow. With
- * such a file PostgreSQL does not start, and it keeps files that restore_command has delivered. Returns the renamed files and why, as text;
- * undefined if there are none.
+ * Renames the timeline history files in pg_wal that do not fit this node's data and are newer than every file that fits. PostgreSQL does
+ * not start with such a file, and never removes one that restore_command has delivered. Returns the names of the renamed files with the
+ * reasons, as text; undefined if none was renamed.
  */
 export async function renameForeignHistoryFiles(context: ActionContext): Promise<string | undefined> {
   const folder = join(context.call.parameters.pgdata, 'pg_wal');
@@ -79,7 +79,7 @@ function judgeHistoryFile(path: string, timeline: number, positions: ControlPosi
   return {
     path,
     timeline,
-    why: findTimelineMisfit({ timeline, ancestors: parseHistoryFile(readText(path) ?? '') }, positions),
+    why: findTimelineMismatch({ timeline, ancestors: parseHistoryFile(readText(path) ?? '') }, positions),
   };
 }
 

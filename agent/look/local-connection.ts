@@ -1,6 +1,6 @@
 // Builds the connection parameters for the PostgreSQL server of this node.
 import { join } from 'node:path';
-import { readTextWithin } from '../../lib/host/files/bounded-read.ts';
+import { readTextIfSmall } from '../../lib/host/files/bounded-read.ts';
 import { isPrivateFile } from '../../lib/host/files/disk.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { findPassword } from '../../lib/postgres/client/passfile.ts';
@@ -9,7 +9,8 @@ import type { ConnectionTarget } from '../../lib/postgres/client/session.ts';
 import { timeLeftMs, type ActionContext } from '../context.ts';
 
 /**
- * Returns the parameters with which pgsql would call psql. `passfile`: the text of the password file, if the caller has read it already.
+ * Returns the parameters with which the pgsql agent would call psql. `passfile`: the text of the password file, if the caller has read it
+ * already.
  */
 export function buildServerTarget(
   context: ActionContext,
@@ -34,9 +35,9 @@ export function buildServerTarget(
 }
 
 /**
- * Avoids sessions in a template database. CREATE DATABASE locks its template, with synchronous replication until a standby has confirmed. A
- * session in the template would wait, or make CREATE DATABASE fail. So the agent uses a template only if the server refuses a session in
- * `postgres`.
+ * Selects the database to connect to, and avoids template databases. CREATE DATABASE locks its template. With synchronous replication, the
+ * lock lasts until a standby has confirmed the commit. A session in the template would wait, or make CREATE DATABASE fail. So the agent
+ * uses a template only if the server refuses a session in `postgres`.
  */
 function selectDatabases({
   pgdb,
@@ -46,7 +47,10 @@ function selectDatabases({
 
 const templateDatabases = ['template0', 'template1'];
 
-/** Returns the password that psql would find for pgdba: from the parameter passfile, or else from that user's ~/.pgpass. */
+/**
+ * Returns the password of a database user. monitor_password comes first, for monitor_user. Next comes the file in the parameter passfile
+ * or, without that parameter, the service user's ~/.pgpass.
+ */
 export function findServerPassword(user: string, context: ActionContext, passfile?: string): string | undefined {
   const p = context.call.parameters;
   if (user === p.monitor_user && p.monitor_password !== '') return p.monitor_password;
@@ -62,10 +66,10 @@ export function findServerPassword(user: string, context: ActionContext, passfil
 
 const maxPassfileBytes = 1024 * 1024;
 
-/** Returns the text of the password file, or an empty text. Like libpq, it ignores a ~/.pgpass that other users may read. */
+/** Returns the text of the password file, or an empty text. Like libpq, the function ignores a ~/.pgpass that other users may read. */
 export function readPassfile({ call: { parameters: p }, user }: Pick<ActionContext, 'call' | 'user'>): string {
   const file = p.passfile === '' ? join(user.home, '.pgpass') : p.passfile;
-  return p.passfile === '' && !isPrivateFile(file, user.uid) ? '' : (readTextWithin(file, maxPassfileBytes) ?? '');
+  return p.passfile === '' && !isPrivateFile(file, user.uid) ? '' : (readTextIfSmall(file, maxPassfileBytes) ?? '');
 }
 
 type HostParameters = Pick<ActionContext['call']['parameters'], 'pghost' | 'socketdir'>;
@@ -76,8 +80,8 @@ function selectHost({ pghost, socketdir }: HostParameters): string | undefined {
 }
 
 /**
- * Returns the host names by which libpq finds this server in a password file: localhost for the default socket, and the directory for
- * another one.
+ * Returns the host names by which libpq finds this server in a password file: localhost for the default socket, and also the directory for
+ * any other socket.
  */
 function listPassfileHosts(where: HostParameters): readonly string[] {
   const host = selectHost(where);

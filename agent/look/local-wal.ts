@@ -1,5 +1,5 @@
-// Reads pg_wal for two decisions: whether a failed promotion has changed the timeline, and whether a standby without a valid record has all
-// WAL.
+// Reads pg_wal for two decisions: whether a failed promotion has changed the timeline, and whether a standby that is recorded as out of
+// date has all WAL.
 import { join } from 'node:path';
 import { listDirectory, readText } from '../../lib/host/files/disk.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
@@ -15,7 +15,10 @@ import { needsWalTimeline } from '../rules/election/promotion-intent.ts';
 import type { ActionContext } from '../context.ts';
 import { getServerStatus, type HistoryComparison, type Snapshot } from '../snapshot.ts';
 
-/** Adds the timeline in pg_wal if a promotion may have failed, or a comparison of WAL if the records permit no promotion. */
+/**
+ * Returns the snapshot with the newest timeline in pg_wal, if a promotion may have failed. If the records permit no promotion, adds a
+ * comparison of WAL instead.
+ */
 export function addLocalWal(
   { action, call, user }: Pick<ActionContext, 'action' | 'call' | 'user'>,
   snapshot: Snapshot,

@@ -33,38 +33,38 @@ import { buildServerTarget } from './local-connection.ts';
 import type { ServerSession, Snapshot } from '../snapshot.ts';
 
 /**
- * The CIB as one action knows it. The action reads it once, applies the attributes that it writes, and reads the membership again if a
- * decision needs it.
+ * The CIB as one action knows it. The action reads the CIB once, and applies its own attribute writes to this cache. The action reads the
+ * membership again if a decision needs it.
  */
-export type LookCache = {
+export type ActionCache = {
   cluster: Cluster | undefined;
   clusterFailure: string | undefined;
   isClusterRead: boolean;
-  /** The end of the last step, in ms of the monotonic clock. At first, the start of the action. */
+  /** The time when the last step ended, in ms of the monotonic clock. Before the first step: the time when the action started. */
   lastStepMs: number;
 };
 
-export async function takeSnapshot(context: ActionContext, memory: LookCache): Promise<Snapshot> {
+export async function takeSnapshot(context: ActionContext, cache: ActionCache): Promise<Snapshot> {
   const files = readServerFiles(context);
   const { pidFile, passfile: _, ...facts } = files;
   const postmaster = findOwnPostmaster(context, pidFile);
   const shutdown = postmaster === undefined ? await readShutdownFacts(context) : undefined;
-  const session = await queryServerAndCluster(context, memory, { files, alive: postmaster !== undefined });
+  const session = await queryServerAndCluster(context, cache, { files, alive: postmaster !== undefined });
   const seen: Snapshot = {
     postmaster: postmaster && { pid: postmaster.pid, status: pidFile?.status },
     session,
     ...shutdown,
     ...facts,
     restoringMs: measureRestoreTime(context, postmaster),
-    cluster: memory.cluster,
-    clusterFailure: memory.clusterFailure,
+    cluster: cache.cluster,
+    clusterFailure: cache.clusterFailure,
     nowMs: timeOfDayMs(),
-    remainingMs: Math.max(0, calculateWaitDeadline(context, memory) - monotonicMs()),
+    remainingMs: Math.max(0, calculateWaitDeadline(context, cache) - monotonicMs()),
     ...(await readRejoinFacts(context, postmaster !== undefined)),
   };
   const snapshot: Snapshot = { ...seen, ...readWalDiskSpace(context, seen) };
   const found = await addConfiguredSettings(context, await addRequiredFacts(context, snapshot));
-  if (needsFreshMembership(context.action, { snapshot: found, call: context.call })) memory.isClusterRead = false;
+  if (needsFreshMembership(context.action, { snapshot: found, call: context.call })) cache.isClusterRead = false;
   return found;
 }
 
@@ -80,13 +80,13 @@ function measureRestoreTime({ action }: ActionContext, postmaster: Process | und
  * backup may take hours.
  */
 export function calculateWaitDeadline(
-  { deadline, patience }: ActionContext,
-  { lastStepMs }: Pick<LookCache, 'lastStepMs'>,
+  { deadline, maxWaitMs }: ActionContext,
+  { lastStepMs }: Pick<ActionCache, 'lastStepMs'>,
 ): number {
-  return patience === undefined ? deadline : lastStepMs + patience;
+  return maxWaitMs === undefined ? deadline : lastStepMs + maxWaitMs;
 }
 
-/** Adds the facts that only some decisions need. The snapshot so far shows which. */
+/** Adds the facts that only some decisions need. The facts that are already in the snapshot determine which are needed. */
 async function addRequiredFacts(context: ActionContext, first: Snapshot): Promise<Snapshot> {
   const snapshot = addLocalWal(context, first);
   if (needsPeerRecords(context.action, snapshot, context.call))
@@ -97,18 +97,19 @@ async function addRequiredFacts(context: ActionContext, first: Snapshot): Promis
 /** Queries the server and the CIB in parallel. The function parses the CIB while the server runs its query. */
 async function queryServerAndCluster(
   context: ActionContext,
-  memory: LookCache,
+  cache: ActionCache,
   server: { files: ServerFiles; alive: boolean },
 ): Promise<ServerSession | undefined> {
   const needed = selectQueries(context.action, context.call);
   let queryStarted = (): void => undefined;
-  const serverAtWork = new Promise<void>((resolve) => (queryStarted = resolve));
+  const serverQueryStarted = new Promise<void>((resolve) => (queryStarted = resolve));
   const session =
     needed.session && server.alive
       ? queryServer(context, server.files, queryStarted).finally(() => queryStarted())
       : undefined;
   if (session === undefined) queryStarted();
-  const cluster = needed.cluster && !memory.isClusterRead ? refreshCachedCib(context, memory, serverAtWork) : undefined;
+  const cluster =
+    needed.cluster && !cache.isClusterRead ? refreshCachedCib(context, cache, serverQueryStarted) : undefined;
   await Promise.allSettled([cluster, session]);
   await cluster;
   return session;
@@ -149,7 +150,8 @@ function readServerAnswer(first: QueryResult | undefined): { answer: ServerStatu
 }
 
 /**
- * Runs monitor_sql in a session of its own with the server's settings, as pgsql does with psql. Returns the error message, or undefined.
+ * Runs monitor_sql in a session of its own with the server's settings, as the pgsql agent does with psql. Returns the error message, or
+ * undefined.
  */
 async function runMonitorSql(sql: string, at: ConnectionTarget): Promise<string | undefined> {
   const [answer] = await query(at, (rows) => (rows.length === 0 ? sql : undefined));
@@ -165,8 +167,8 @@ function addNewestTimeline(answer: ServerStatus, context: ActionContext): Server
 }
 
 /**
- * Returns monitor_sql if the agent must run it: the default needs no query. Like pgsql, the agent does not run it on a standby of a
- * promotable clone.
+ * Returns monitor_sql if the agent must run it: the default needs no query. Like the pgsql agent, this agent does not run monitor_sql on a
+ * standby of a promotable clone.
  */
 function selectMonitorSql({
   action,
@@ -180,7 +182,7 @@ function selectMonitorSql({
 
 type ShutdownFacts = Pick<Snapshot, 'cleanShutdown' | 'shutdownAt'>;
 
-/** Reads from pg_control whether the server was shut down cleanly. Only a demotion that continues as a standby needs it. */
+/** Reads from pg_control whether the server was shut down cleanly. Only a demotion with demote_to=standby needs this fact. */
 async function readShutdownFacts({
   action,
   call: { parameters: p },
@@ -213,20 +215,24 @@ async function readFirstCib(context: ActionContext): Promise<Result> {
   return (await context.prefetched?.read(calculateCibTimeoutMs(context))) ?? queryCib(context);
 }
 
-async function refreshCachedCib(context: ActionContext, memory: LookCache, serverAtWork: Promise<void>): Promise<void> {
-  memory.isClusterRead = true;
-  const first = memory.cluster === undefined && memory.clusterFailure === undefined;
+async function refreshCachedCib(
+  context: ActionContext,
+  cache: ActionCache,
+  serverQueryStarted: Promise<void>,
+): Promise<void> {
+  cache.isClusterRead = true;
+  const first = cache.cluster === undefined && cache.clusterFailure === undefined;
   const result = first ? await readFirstCib(context) : await queryCib(context);
-  await serverAtWork;
+  await serverQueryStarted;
   try {
     const now = readCluster(result, context.call.resource);
-    // A probe without quorum has written no attributes, and waits for those of the other nodes. So the function takes the new CIB as a
-    // whole.
-    const known = isProbeWithoutQuorum(memory.cluster, context.call) ? undefined : memory.cluster;
-    memory.cluster = known === undefined ? now : updateMembership(known, now);
-    memory.clusterFailure = undefined;
+    // A probe without quorum has written no attributes, and waits for those of the other nodes. So the function replaces the whole cached
+    // CIB.
+    const known = isProbeWithoutQuorum(cache.cluster, context.call) ? undefined : cache.cluster;
+    cache.cluster = known === undefined ? now : updateMembership(known, now);
+    cache.clusterFailure = undefined;
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
-    memory.clusterFailure = error.message;
+    cache.clusterFailure = error.message;
   }
 }

@@ -9,7 +9,7 @@ import type { Snapshot } from '../snapshot.ts';
 /** Time limit for one member. A member that has just lost its connection does not answer, and the next monitor queries it again. */
 const memberTimeoutMs = 3000;
 
-/** Returns, for each other member, the data status of all nodes in its own copy of the CIB. */
+/** Returns, for each other member, the data status of all nodes in that member's copy of the CIB. */
 export async function queryPeerDataStatus(
   { call, exec }: { readonly call: AgentCall; readonly exec: Exec },
   snapshot: Snapshot,

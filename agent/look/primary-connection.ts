@@ -1,4 +1,5 @@
-// Connects to the primary as the standby of this node does. A service file for libpq has the parameters of recovery.conf.
+// Connects to the primary as the standby of this node does. The agent writes the connection parameters of recovery.conf to a libpq service
+// file.
 import { join } from 'node:path';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import type { Exec } from '../../lib/host/processes/exec.ts';
@@ -11,7 +12,7 @@ import { makeTmpdir } from '../records/tmpdir.ts';
 import type { AgentCall } from '../invocation.ts';
 import { buildPrimaryConnection } from '../rules/settings/primary-conninfo.ts';
 
-export type PrimaryAccess = {
+export type PrimaryConnectionContext = {
   readonly call: AgentCall;
   readonly user: User;
   readonly exec: Exec;
@@ -19,27 +20,27 @@ export type PrimaryAccess = {
 };
 
 /**
- * Calls `ask` with a client that has two services. `replication` connects as a standby does, and `database` is an ordinary connection,
- * which pg_rewind needs.
+ * Calls `ask` with a client whose libpq service file has two entries. `replication` connects as a standby does, and `database` is an
+ * ordinary connection, which pg_rewind needs.
  */
 export async function withPrimaryClient<T>(
-  where: PrimaryAccess,
+  context: PrimaryConnectionContext,
   ask: (client: ServiceClient) => Promise<T>,
 ): Promise<T> {
-  const { call, user, exec } = where;
+  const { call, user, exec } = context;
   const p = call.parameters;
-  makeTmpdir(where);
+  makeTmpdir(context);
   const replication = { ...buildPrimaryConnection(call), replication: 'true', dbname: 'replication' };
   const database = { ...buildPrimaryConnection(call), dbname: 'postgres' };
   const env = p.pglibs === '' ? {} : { LD_LIBRARY_PATH: p.pglibs };
   const services = { replication, database };
   return withServiceClient(
-    { prefix: buildServiceFilePrefix(where), user, exec, services, passwords: p.password_auth, env },
+    { prefix: buildServiceFilePrefix(context), user, exec, services, passwords: p.password_auth, env },
     ask,
   );
 }
 
-function buildServiceFilePrefix({ call }: PrimaryAccess): string {
+function buildServiceFilePrefix({ call }: PrimaryConnectionContext): string {
   return join(call.parameters.tmpdir, 'ask-');
 }
 
@@ -47,10 +48,10 @@ function buildServiceFilePrefix({ call }: PrimaryAccess): string {
  * Kills programs that an earlier, killed agent has left running, because they would still write into the data directory. Returns when they
  * have ended.
  */
-export async function killLeftoverPrograms(where: PrimaryAccess): Promise<void> {
-  const leftovers = listProcessesUnder(buildServiceFilePrefix(where), where.user.uid);
+export async function killLeftoverPrograms(context: PrimaryConnectionContext): Promise<void> {
+  const leftovers = listProcessesUnder(buildServiceFilePrefix(context), context.user.uid);
   leftovers.forEach((process) => sendSignal(process, 'SIGKILL'));
-  while (leftovers.some(isAlive) && monotonicMs() < where.deadline)
+  while (leftovers.some(isAlive) && monotonicMs() < context.deadline)
     await new Promise((resolve) => setTimeout(resolve, 20));
 }
 
@@ -63,7 +64,10 @@ const transientErrors: Readonly<Record<string, string>> = {
 };
 
 /** Returns the primary's system identifier and timeline history. Throws `OperationalError` if the primary does not answer. */
-export function queryPrimaryHistory({ call, deadline }: PrimaryAccess, primary: ServiceClient): Promise<HistoryAnswer> {
+export function queryPrimaryHistory(
+  { call, deadline }: PrimaryConnectionContext,
+  primary: ServiceClient,
+): Promise<HistoryAnswer> {
   const { host = '', hostaddr = host, port = '5432', user = '', sslmode = 'prefer' } = buildPrimaryConnection(call);
   const encrypted = ['require', 'verify-ca', 'verify-full'].includes(sslmode);
   const at = { host: hostaddr, port: Number(port), user, encrypted };

@@ -5,7 +5,7 @@ import { asPathOwner, asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { hasSystemd } from '../../lib/host/processes/systemd.ts';
 import { readSourceSize, sourceSizeArgv } from '../../lib/postgres/data/base-backup.ts';
-import { findMissingData, buildDataPaths, checkSwapSpace } from '../../lib/postgres/data/data-directory.ts';
+import { findMissingData, buildDataPaths, checkReplacementSpace } from '../../lib/postgres/data/data-directory.ts';
 import { gatherDivergenceEvidence } from './divergence.ts';
 import { readFailedBackup } from '../records/failed-base-backup.ts';
 import { readRejoinJobState } from '../records/rejoin-job.ts';
@@ -25,8 +25,8 @@ export function buildPreservedWalPath(name: string, { call }: Pick<ActionContext
 }
 
 /**
- * Returns the state of the background job, and before a start also the state of the data directory. Without a rejoin this costs one read of
- * a missing file.
+ * Returns the state of the background job, and before a start also the state of the data directory. If no rejoin runs, the state of the job
+ * costs only one check for a missing file.
  */
 export async function readRejoinFacts(context: ActionContext, alive: boolean): Promise<Partial<Snapshot>> {
   const { action, call, exec } = context;
@@ -54,7 +54,8 @@ function readDataFacts(pgdata: string, alive: boolean): Pick<Snapshot, 'copy' | 
 }
 
 /**
- * Adds the evidence of a divergence and the preserved WAL. Both are needed before a start, and if the primary does not see this standby.
+ * Adds the evidence of a divergence and the preserved WAL. The agent needs them before a start, and while the primary records this standby
+ * as disconnected.
  */
 export async function addRejoinFacts(context: ActionContext, seen: Snapshot): Promise<Snapshot> {
   return needsFollowCheck(context.action, seen, context.call)
@@ -113,7 +114,7 @@ async function queryBackupSource(context: ActionContext): Promise<BackupSource> 
     );
     return {
       ...readSourceSize(answer),
-      ...asPathOwner(`${pgdata}/PG_VERSION`, context.user, () => checkSwapSpace(pgdata)),
+      ...asPathOwner(`${pgdata}/PG_VERSION`, context.user, () => checkReplacementSpace(pgdata)),
     };
   } catch (error) {
     if (error instanceof OperationalError) return { unknown: error.message };

@@ -5,13 +5,13 @@ import type { Action } from '../decide.ts';
 export type RequiredQueries = { readonly session: boolean; readonly cluster: boolean };
 
 const serverAndClusterQueries: RequiredQueries = { session: true, cluster: true };
-const emptyQueries: RequiredQueries = { session: false, cluster: false };
+const noQueries: RequiredQueries = { session: false, cluster: false };
 
 const queriesByAction = {
   monitor: () => serverAndClusterQueries,
   start: () => serverAndClusterQueries,
   promote: () => serverAndClusterQueries,
-  // The agent stops a server without querying it, because it may not answer.
+  // The agent stops a server without querying it, because the server might not answer.
   demote: () => ({ session: false, cluster: true }),
   stop: () => ({ session: false, cluster: true }),
   notify: selectNotifyQueries,
@@ -24,10 +24,10 @@ export function selectQueries(action: Action, call: AgentCall): RequiredQueries 
     : { session: needed.session, cluster: call.parameters.check_wal_receiver && needed.cluster };
 }
 
-const selectAllIf = (isNeeded: boolean): RequiredQueries => (isNeeded ? serverAndClusterQueries : emptyQueries);
+const selectAllIf = (isNeeded: boolean): RequiredQueries => (isNeeded ? serverAndClusterQueries : noQueries);
 
 function selectNotifyQueries(call: AgentCall): RequiredQueries {
-  if (call.notification === undefined || !isReplicated(call)) return emptyQueries;
+  if (call.notification === undefined || !isReplicated(call)) return noQueries;
   const { type, operation, promoted, demoting } = call.notification;
   switch (`${type}-${operation}` as const) {
     case 'post-start':
@@ -42,6 +42,6 @@ function selectNotifyQueries(call: AgentCall): RequiredQueries {
     case 'pre-start':
     case 'pre-stop':
     case 'pre-demote':
-      return emptyQueries;
+      return noQueries;
   }
 }

@@ -34,7 +34,7 @@ export async function addConfiguredSettings(context: ActionContext, snapshot: Sn
   return { ...snapshot, configured: await readEffectiveSettings(context, snapshot.postmaster?.pid) };
 }
 
-/** Returns the configured settings. `pid`: the postmaster, if one runs; its command line is read too. */
+/** Returns the configured settings. `pid`: the pid of the postmaster, if one runs; its command line is read too. */
 export async function readEffectiveSettings(
   context: ActionContext,
   pid: number | undefined,
@@ -69,7 +69,7 @@ async function readPrimaryLimits({
 /** Reads the settings on which a decision depends. `beforeStart`: also those in files that a start is about to write. */
 function readRelevantSettings({ call }: ActionContext, beforeStart: boolean): Settings {
   const { config, pgdata, start_opt: startOptions, ctl_opt: ctlOptions } = call.parameters;
-  const read = beforeStart ? createPreparedReader(call) : readConfigFile;
+  const read = beforeStart ? createReaderWithPendingFiles(call) : readConfigFile;
   const all = {
     ...readConfigFiles(config, pgdata, { read, list: listConfigFiles }),
     ...readServerOptions(extractServerOptions(ctlOptions), 'ctl_opt'),
@@ -81,7 +81,7 @@ function readRelevantSettings({ call }: ActionContext, beforeStart: boolean): Se
   return Object.fromEntries(needed);
 }
 
-/** Returns the server options in the options of pg_ctl, which accepts several `-o` and passes all on. */
+/** Returns the server options that ctl_opt contains. pg_ctl accepts several `-o` options, and passes all of them to the server. */
 function extractServerOptions(ctlOptions: string): string {
   return [...` ${ctlOptions}`.matchAll(/\s-o\s*(\S+)/g)].map(([, option = '']) => option).join(' ');
 }
@@ -93,7 +93,7 @@ function listConfigFiles(directory: string): readonly string[] {
   return listDirectory(directory).filter((name) => !isDirectory(join(directory, name)));
 }
 
-function createPreparedReader(call: ActionContext['call']): ConfigReader['read'] {
+function createReaderWithPendingFiles(call: ActionContext['call']): ConfigReader['read'] {
   const { config, tmpdir, rep_mode: mode } = call.parameters;
   const [recovery, names] = [`${tmpdir}/recovery.conf`, `${tmpdir}/rep_mode.conf`];
   return (file) => {
@@ -106,7 +106,7 @@ function createPreparedReader(call: ActionContext['call']): ConfigReader['read']
   };
 }
 
-/** Returns true for the setting data_directory if it leads to pgdata, because it then changes nothing. */
+/** Returns true for the setting data_directory if its path resolves to pgdata, because the setting then changes nothing. */
 function isSameDataDirectory(name: string, value: string, pgdata: string): boolean {
   if (name !== 'data_directory') return false;
   try {

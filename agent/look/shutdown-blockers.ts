@@ -11,8 +11,8 @@ type ExternalReceiver = { readonly process: Process; readonly name: string };
 const listReceiversSql = `select pid, application_name as name from pg_stat_replication where state <> 'backup'`;
 
 /**
- * Returns the WAL receivers that are no standbys of this resource; none if the server does not answer. Call this function before the
- * shutdown.
+ * Returns the WAL receivers that are not standbys of this resource; returns none if the server does not answer. Call this function before
+ * the shutdown.
  */
 export async function findExternalReceivers(
   postmaster: Process,
@@ -32,8 +32,8 @@ export async function findExternalReceivers(
 }
 
 /**
- * Ends the connections of WAL receivers outside the cluster, which can get the missing WAL from the next primary. Returns their
- * descriptions.
+ * Ends the connections of WAL receivers outside the cluster, and returns a description of each receiver. These receivers can get the
+ * missing WAL from the next primary.
  */
 export function endExternalReceivers(receivers: readonly ExternalReceiver[]): readonly string[] {
   return receivers.flatMap(({ process, name }) => {

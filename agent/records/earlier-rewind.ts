@@ -1,6 +1,6 @@
-// Moves the record of a rewind from the place of an earlier version of the agent, so that an update can happen during a rewind. That place
-// is in tmpdir, which belongs to the service user. So the agent reads the earlier record once and ignores later changes there.
-import { readFirstLine, readTextWithin } from '../../lib/host/files/bounded-read.ts';
+// Moves the record of a rewind from the path where earlier versions of the agent stored it. So the agent can be updated during a rewind.
+// The old path is in tmpdir, which belongs to the service user. So the agent reads the earlier record once and ignores later changes there.
+import { readFirstLine, readTextIfSmall } from '../../lib/host/files/bounded-read.ts';
 import { exists, deleteFile } from '../../lib/host/files/disk.ts';
 import { asPathOwner } from '../../lib/host/files/as-owner.ts';
 import { isReplicated } from '../invocation.ts';
@@ -30,7 +30,7 @@ export async function adoptEarlierRewind(context: ActionContext): Promise<void> 
   if (name !== undefined) asPathOwner(file, context.user, () => deleteFile(file));
 }
 
-/** Returns true while a background job runs, which an earlier version may have started. */
+/** Returns true while a background job runs, because an earlier version of the agent may have started that job. */
 async function isRejoinRunning({ job, call, exec }: ActionContext): Promise<boolean> {
   return job !== true && (await readRejoinJobState(call.resource, exec))?.state === 'runs';
 }
@@ -43,14 +43,14 @@ function copyEarlierRecord(name: string, context: ActionContext): void {
 }
 
 function readEarlierRecord(folder: string): PreservedWalRecord | undefined {
-  const text = readTextWithin(`${folder}/record.json`, maxRecordBytes) ?? '';
+  const text = readTextIfSmall(`${folder}/record.json`, maxRecordBytes) ?? '';
   const [, systemId] = /"systemId": "(\d{1,20})"/.exec(text) ?? [];
   const [, end] = /"end": "([0-9A-F]{1,8}\/[0-9A-F]{1,8})"/.exec(text) ?? [];
-  return systemId === undefined || end === undefined ? undefined : { systemId, end, ...readMarkFiles(folder) };
+  return systemId === undefined || end === undefined ? undefined : { systemId, end, ...readRewindResultFiles(folder) };
 }
 
-function readMarkFiles(folder: string): Pick<PreservedWalRecord, 'rewound' | 'noRewind'> {
-  const noRewind = readTextWithin(`${folder}/no-rewind`, 4096)?.trim();
+function readRewindResultFiles(folder: string): Pick<PreservedWalRecord, 'rewound' | 'noRewind'> {
+  const noRewind = readTextIfSmall(`${folder}/no-rewind`, 4096)?.trim();
   return {
     ...(exists(`${folder}/rewound`) ? { rewound: true } : {}),
     ...(noRewind === undefined ? {} : { noRewind }),

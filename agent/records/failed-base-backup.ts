@@ -1,5 +1,5 @@
-// Counts how often a base backup has failed with the same error. The record belongs to root, is beside that of the background job, and does
-// not survive a reboot.
+// Counts how often a base backup has failed with the same error. The record belongs to root, is in /run/cfpgsql like the record of the
+// background job, and does not survive a reboot.
 import { makeDirectory, readText, deleteFile, replaceFile } from '../../lib/host/files/disk.ts';
 import { parseJson } from '../../lib/json.ts';
 import { jobRecordFolder } from './rejoin-job.ts';
@@ -24,7 +24,7 @@ export function recordFailedBackup(resource: string, failed: Omit<FailedBackup, 
   writeFailedBackup(resource, { ...failed, count: again ? before.count + 1 : 1 });
 }
 
-/** Records that the administrator's consent to a base backup has been used. The next failure then needs a new consent. */
+/** Records that the administrator's consent to a base backup has been used. Another base backup then needs a new consent. */
 export function markConsentUsed(resource: string): void {
   const failed = readFailedBackup(resource);
   if (failed !== undefined) writeFailedBackup(resource, { ...failed, byConsent: false });

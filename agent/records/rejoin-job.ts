@@ -1,5 +1,5 @@
 // Records the background job, which rejoins this node: a start without Pacemaker's timeout, in a systemd unit. docs/decisions/0010. Only
-// root can read the record, because it has the parameters. Like the unit, the record does not survive a reboot.
+// root can read the record, because it contains the resource's parameters. Like the unit, the record does not survive a reboot.
 import { statSync } from 'node:fs';
 import { exists, makeDirectory, readText, deleteFile, replaceFile } from '../../lib/host/files/disk.ts';
 import type { Exec } from '../../lib/host/processes/exec.ts';
@@ -44,10 +44,14 @@ export async function readRejoinJobState(resource: string, exec: Exec): Promise<
   // A job that has succeeded has removed its record.
   const record = readRejoinJob(resource);
   if (record === undefined) return undefined;
-  const silent: Reason = {
+  const killedReason: Reason = {
     code: 'REJOIN_FAILED',
     step: 'the background job',
     message: `another process ended the job (journalctl -u ${buildRejoinUnitName(resource)})`,
   };
-  return { state: 'failed', because: record.failed ?? silent, atMs: statSync(buildJobRecordPath(resource)).mtimeMs };
+  return {
+    state: 'failed',
+    because: record.failed ?? killedReason,
+    atMs: statSync(buildJobRecordPath(resource)).mtimeMs,
+  };
 }

@@ -1,13 +1,13 @@
-// Records that a rewind has started, and which WAL was preserved for it. By these records root decides whether to start the server, rewind
-// it or replace its data. So these records are in root's directory, and survive a reboot. The preserved WAL itself is in tmpdir and belongs
-// to the service user.
+// Records that a rewind has started, and which WAL was preserved for it. By these records the agent, as root, decides whether to start the
+// server, rewind it or replace its data. So these records are in root's directory, and survive a reboot. The preserved WAL itself is in
+// tmpdir and belongs to the service user.
 import { join } from 'node:path';
 import { readBoundedText } from '../../lib/host/files/bounded-read.ts';
 import { exists, makeDirectory, deleteFile, replaceFile } from '../../lib/host/files/disk.ts';
 import { parseJson } from '../../lib/json.ts';
 import type { AgentCall } from '../invocation.ts';
 
-type ResourceRecords = Pick<AgentCall, 'resource' | 'stateFolder'>;
+type RecordLocation = Pick<AgentCall, 'resource' | 'stateFolder'>;
 
 /** The record of preserved WAL and its rewind. LSNs have the form that PostgreSQL prints. */
 export type PreservedWalRecord = {
@@ -16,7 +16,7 @@ export type PreservedWalRecord = {
   readonly end: string;
   /** True after a complete rewind. */
   readonly rewound?: true;
-  /** The error of pg_rewind, if a repetition would fail too. */
+  /** The error of pg_rewind, if another attempt would fail too. */
   readonly noRewind?: string;
 };
 
@@ -28,13 +28,13 @@ export function isPreservedWalName(text: string): boolean {
   return /^\d{1,10}-[0-9A-F]{1,8}_[0-9A-F]{1,8}$/.test(text);
 }
 
-function buildRecordFolder({ resource, stateFolder }: ResourceRecords): string {
+function buildRecordFolder({ resource, stateFolder }: RecordLocation): string {
   return join(stateFolder, 'rejoin', encodeURIComponent(resource));
 }
 
-const buildStartedRewindPath = (where: ResourceRecords): string => join(buildRecordFolder(where), 'rejoin');
-const buildPreservedWalRecordPath = (where: ResourceRecords, name: string): string =>
-  join(buildRecordFolder(where), `${name}.json`);
+const buildStartedRewindPath = (location: RecordLocation): string => join(buildRecordFolder(location), 'rejoin');
+const buildPreservedWalRecordPath = (location: RecordLocation, name: string): string =>
+  join(buildRecordFolder(location), `${name}.json`);
 
 /** Returns the text of a record; undefined if it is missing. Throws if the record is unreadable, because a decision depends on it. */
 function readRecordFile(file: string): string | undefined {
@@ -43,54 +43,54 @@ function readRecordFile(file: string): string | undefined {
   return 'text' in found ? found.text : undefined;
 }
 
-function writeRecordFile(where: ResourceRecords, file: string, text: string): void {
-  makeRecordFolder(where);
+function writeRecordFile(location: RecordLocation, file: string, text: string): void {
+  makeRecordFolder(location);
   replaceFile(file, text, { ...rootOwner, mode: 0o600 });
 }
 
 /** Returns the name of the preserved WAL if a rewind has started and not finished; undefined otherwise. */
-export function readStartedRewind(where: ResourceRecords): string | undefined {
-  const name = readRecordFile(buildStartedRewindPath(where))?.trim();
+export function readStartedRewind(location: RecordLocation): string | undefined {
+  const name = readRecordFile(buildStartedRewindPath(location))?.trim();
   if (name === undefined || isPreservedWalName(name)) return name;
-  throw new Error(`${buildStartedRewindPath(where)} has no name of preserved WAL`);
+  throw new Error(`${buildStartedRewindPath(location)} has no name of preserved WAL`);
 }
 
-export function writeStartedRewind(where: ResourceRecords, name: string): void {
-  writeRecordFile(where, buildStartedRewindPath(where), `${name}\n`);
+export function writeStartedRewind(location: RecordLocation, name: string): void {
+  writeRecordFile(location, buildStartedRewindPath(location), `${name}\n`);
 }
 
-export function removeStartedRewind(where: ResourceRecords): void {
-  deleteFile(buildStartedRewindPath(where));
+export function removeStartedRewind(location: RecordLocation): void {
+  deleteFile(buildStartedRewindPath(location));
 }
 
 /** Returns the record of preserved WAL; undefined if it is missing or incomplete. */
-export function readPreservedWalRecord(where: ResourceRecords, name: string): PreservedWalRecord | undefined {
-  const found = parseJson(readRecordFile(buildPreservedWalRecordPath(where, name)) ?? '{}') as
+export function readPreservedWalRecord(location: RecordLocation, name: string): PreservedWalRecord | undefined {
+  const found = parseJson(readRecordFile(buildPreservedWalRecordPath(location, name)) ?? '{}') as
     Partial<PreservedWalRecord> | undefined;
   const { systemId, end } = found ?? {};
   return systemId === undefined || end === undefined ? undefined : { ...found, systemId, end };
 }
 
-export function writePreservedWalRecord(where: ResourceRecords, name: string, record: PreservedWalRecord): void {
-  writeRecordFile(where, buildPreservedWalRecordPath(where, name), `${JSON.stringify(record)}\n`);
+export function writePreservedWalRecord(location: RecordLocation, name: string, record: PreservedWalRecord): void {
+  writeRecordFile(location, buildPreservedWalRecordPath(location, name), `${JSON.stringify(record)}\n`);
 }
 
-export function removePreservedWalRecord(where: ResourceRecords, name: string): void {
-  deleteFile(buildPreservedWalRecordPath(where, name));
+export function removePreservedWalRecord(location: RecordLocation, name: string): void {
+  deleteFile(buildPreservedWalRecordPath(location, name));
 }
 
-const buildAdoptedMarkPath = (where: ResourceRecords): string => join(buildRecordFolder(where), 'adopted');
+const buildAdoptedMarkPath = (location: RecordLocation): string => join(buildRecordFolder(location), 'adopted');
 
-/** Returns true if the agent has moved the record of an earlier version here. The agent then ignores the old place. */
-export function isEarlierRewindAdopted(where: ResourceRecords): boolean {
-  return exists(buildAdoptedMarkPath(where));
+/** Returns true if the agent has moved the record of an earlier version here. The agent then ignores the old path. */
+export function isEarlierRewindAdopted(location: RecordLocation): boolean {
+  return exists(buildAdoptedMarkPath(location));
 }
 
-export function markEarlierRewindAdopted(where: ResourceRecords): void {
-  writeRecordFile(where, buildAdoptedMarkPath(where), '');
+export function markEarlierRewindAdopted(location: RecordLocation): void {
+  writeRecordFile(location, buildAdoptedMarkPath(location), '');
 }
 
-function makeRecordFolder(where: ResourceRecords): void {
-  for (const folder of [where.stateFolder, buildRecordFolder(where)])
+function makeRecordFolder(location: RecordLocation): void {
+  for (const folder of [location.stateFolder, buildRecordFolder(location)])
     makeDirectory(folder, { ...rootOwner, mode: 0o700 });
 }

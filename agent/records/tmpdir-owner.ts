@@ -1,5 +1,5 @@
 // Records which resource uses a tmpdir, because two resources in one directory would overwrite each other's locks, settings and rewinds.
-// The record is in root's directory. A record that an earlier version wrote to tmpdir is valid until there is a new one.
+// The record is in root's directory. A record that an earlier version wrote to tmpdir is valid until root's directory has a record.
 import { join, resolve } from 'node:path';
 import { readFirstLine } from '../../lib/host/files/bounded-read.ts';
 import { createFile, makeDirectory, realPath, deleteFile } from '../../lib/host/files/disk.ts';
@@ -7,49 +7,49 @@ import type { User } from '../../lib/host/identity.ts';
 import { asPathOwner } from '../../lib/host/files/as-owner.ts';
 import type { AgentCall } from '../invocation.ts';
 
-type TmpdirUser = { readonly call: AgentCall; readonly user: User };
+type TmpdirContext = { readonly call: AgentCall; readonly user: User };
 
 /** The name of the resource that uses a tmpdir, and the path of the record. */
 export type TmpdirOwner = { readonly owner: string; readonly file: string };
 
 const maxOwnerBytes = 256;
 
-function resolveTmpdir({ call, user }: TmpdirUser): string {
+function resolveTmpdir({ call, user }: TmpdirContext): string {
   const { tmpdir } = call.parameters;
   return asPathOwner(tmpdir, user, () => realPath(resolve(tmpdir)));
 }
 
-const buildTmpdirRecordPath = (where: TmpdirUser): string =>
-  join(where.call.stateFolder, 'tmpdir', encodeURIComponent(resolveTmpdir(where)));
+const buildTmpdirRecordPath = (context: TmpdirContext): string =>
+  join(context.call.stateFolder, 'tmpdir', encodeURIComponent(resolveTmpdir(context)));
 
-function readEarlierOwner({ call, user }: TmpdirUser): TmpdirOwner | undefined {
+function readEarlierOwner({ call, user }: TmpdirContext): TmpdirOwner | undefined {
   const file = `${call.parameters.tmpdir}/cfpgsql.resource`;
   const owner = asPathOwner(file, user, () => readFirstLine(file, maxOwnerBytes));
   return owner === undefined || owner === '' ? undefined : { owner, file };
 }
 
-function readRecordedOwner(where: TmpdirUser): TmpdirOwner | undefined {
-  const file = buildTmpdirRecordPath(where);
+function readRecordedOwner(context: TmpdirContext): TmpdirOwner | undefined {
+  const file = buildTmpdirRecordPath(context);
   const owner = readFirstLine(file, maxOwnerBytes);
-  return owner === undefined || owner === '' ? readEarlierOwner(where) : { owner, file };
+  return owner === undefined || owner === '' ? readEarlierOwner(context) : { owner, file };
 }
 
 /** Returns the record if another resource uses this tmpdir; undefined if none does, or if rep_mode needs no tmpdir. */
-export function findOtherTmpdirOwner(where: TmpdirUser): TmpdirOwner | undefined {
-  const found = where.call.parameters.rep_mode === 'none' ? undefined : readRecordedOwner(where);
-  return found === undefined || found.owner === where.call.resource
+export function findOtherTmpdirOwner(context: TmpdirContext): TmpdirOwner | undefined {
+  const found = context.call.parameters.rep_mode === 'none' ? undefined : readRecordedOwner(context);
+  return found === undefined || found.owner === context.call.resource
     ? undefined
     : { ...found, owner: found.owner.replace(/[^\w.:-]/g, '?') };
 }
 
 /** Records that this resource uses its tmpdir. Throws if another resource has been recorded meanwhile. */
-export function recordTmpdirOwner(where: TmpdirUser): void {
-  const { resource, stateFolder, parameters } = where.call;
+export function recordTmpdirOwner(context: TmpdirContext): void {
+  const { resource, stateFolder, parameters } = context.call;
   const root = { uid: 0, gid: 0 };
   for (const folder of [stateFolder, join(stateFolder, 'tmpdir')]) makeDirectory(folder, { ...root, mode: 0o700 });
-  const isMade = createFile(buildTmpdirRecordPath(where), `${resource}\n`, { ...root, mode: 0o600 });
-  const other = findOtherTmpdirOwner(where);
+  const isMade = createFile(buildTmpdirRecordPath(context), `${resource}\n`, { ...root, mode: 0o600 });
+  const other = findOtherTmpdirOwner(context);
   if (other !== undefined) throw new Error(`${parameters.tmpdir} is in use by resource ${other.owner}`);
   const earlier = `${parameters.tmpdir}/cfpgsql.resource`;
-  if (isMade) asPathOwner(earlier, where.user, () => deleteFile(earlier));
+  if (isMade) asPathOwner(earlier, context.user, () => deleteFile(earlier));
 }

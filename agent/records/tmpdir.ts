@@ -1,21 +1,21 @@
-// Creates tmpdir, the directory for the state files of the agent and of pgsql. The directory belongs to the service user.
+// Creates tmpdir, the directory for the state files of this agent and of the pgsql agent. The directory belongs to the service user.
 import { makeDirectory } from '../../lib/host/files/disk.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { asTargetOwner } from '../../lib/host/files/as-owner.ts';
 import type { ActionContext } from '../context.ts';
 
 /**
- * Creates tmpdir. If only root can change its path, the service user becomes its owner; the group remains, as with pgsql. Throws
- * `OperationalError` if it belongs to another user and a user other than root could have created it.
+ * Creates tmpdir. If only root can change the path, the service user becomes the owner of the directory. The group stays unchanged, as with
+ * the pgsql agent. Throws `OperationalError` if the directory belongs to another user and a user other than root could have created it.
  */
 export function makeTmpdir({ call, user }: Pick<ActionContext, 'call' | 'user'>): void {
   const { tmpdir } = call.parameters;
   asTargetOwner(tmpdir, user, () => {
-    createOwnDirectory(tmpdir, user);
+    createServiceUserDirectory(tmpdir, user);
   });
 }
 
-function createOwnDirectory(path: string, user: ActionContext['user']): void {
+function createServiceUserDirectory(path: string, user: ActionContext['user']): void {
   try {
     makeDirectory(path, { uid: user.uid, gid: -1, mode: 0o700 });
   } catch (error) {

@@ -38,7 +38,10 @@ type AttributeChange = {
   readonly must?: true;
 };
 
-/** Returns the step that writes a node attribute; none if it has that value. If the CIB could not be read, the step is always returned. */
+/**
+ * Returns the step that writes a node attribute; none if the attribute already has that value. If the CIB could not be read, the step is
+ * always returned.
+ */
 export function setAttribute(snapshot: Snapshot, call: AgentCall, wanted: AttributeChange): readonly Step[] {
   const known = snapshot.cluster !== undefined;
   return known && readAttribute(snapshot, call, wanted) === wanted.value ? [] : [{ do: 'set attribute', ...wanted }];

@@ -34,7 +34,7 @@ import {
   findPromotedPeer,
   findRogueReason,
 } from './election/rogue-primary.ts';
-import { deleteSlotRecords, dropLeftoverSlots, recordLogicalSlots, repairSlots } from './sync/slots.ts';
+import { deleteOfflineLogicalSlotRecords, dropLeftoverSlots, recordLogicalSlots, repairSlots } from './sync/slots.ts';
 import { hasUnreadableStandbys, recordStandbys, awaitStandbys, type StandbyRecording } from './sync/standbys.ts';
 import { hasUnloadedSyncNames, formatRepModeConf } from './sync/sync-names.ts';
 
@@ -71,16 +71,16 @@ export function monitorPrimary(snapshot: Snapshot, call: AgentCall): Decision {
 }
 
 /**
- * Checks that this server is the region's primary and is recorded as such. Returns the decision for a server that is not; undefined for the
- * region's primary.
+ * Checks that this server is the region's primary and is recorded as such. Returns undefined if both are true; otherwise the decision that
+ * rejects the server or writes the missing records.
  */
 function checkPrimary(answer: ServerStatus, context: RuleArguments): Decision | undefined {
-  const blind = findMissingQuorum(context);
-  if (blind !== undefined) return waitOrFail(() => blind)(context.snapshot, context.call);
+  const noQuorum = findMissingQuorum(context);
+  if (noQuorum !== undefined) return waitOrFail(() => noQuorum)(context.snapshot, context.call);
   const rogue = findRogueReason(answer, context);
   if (rogue !== undefined) return exitAfter('generic', banRoguePrimary(context), rogue);
-  const taking = recordRunningPrimary(context);
-  if (taking !== undefined) return taking;
+  const adoption = adoptRunningPrimary(context);
+  if (adoption !== undefined) return adoption;
   // The primary's timeline must be recorded before a standby is recorded as current. Without that record, the standby's data would belong
   // to no known promotion.
   const timeline = setOwnAttribute(context.snapshot, context.call, {
@@ -105,7 +105,7 @@ function monitorRecordedPrimary(answer: ServerStatus, { snapshot, call }: RuleAr
     ...recordPrimaryPosition(answer, snapshot, call),
     ...repairSlots(answer, snapshot, call),
     ...recordLogicalSlots(answer, { snapshot, call }),
-    ...deleteSlotRecords({ snapshot, call }),
+    ...deleteOfflineLogicalSlotRecords({ snapshot, call }),
     ...recordRestartEnd({ snapshot, call }),
   ];
   return lookAgainOrFinish({ ...recorded, steps }, answer, { snapshot, call });
@@ -117,14 +117,16 @@ function banRoguePrimary({ snapshot, call }: RuleArguments): readonly Step[] {
 }
 
 /**
- * Adopts a running primary that a probe has found. Where no commit may be lost, it is recorded like a promotion: the other nodes count as
- * out of date until they stream. An older copy of the CIB then has fewer changes, so Pacemaker does not prefer it when partitions merge.
+ * Adopts a running primary that a probe has found. In synchronous mode with go_alone=proven, the adoption is recorded like a promotion: the
+ * other nodes count as out of date until they stream. An older copy of the CIB then has fewer changes, so Pacemaker does not prefer it when
+ * partitions merge.
  */
-function recordRunningPrimary({ snapshot, call }: RuleArguments): Decision | undefined {
-  const isTaken = isElected({ snapshot, call });
-  if (!call.probe || isTaken || !needsRecordProof(call) || !isDefaultMonitorSql(call)) return undefined;
+function adoptRunningPrimary({ snapshot, call }: RuleArguments): Decision | undefined {
+  const isAdopted = isElected({ snapshot, call });
+  if (!call.probe || isAdopted || !needsRecordProof(call) || !isDefaultMonitorSql(call)) return undefined;
   const steps = [
-    // Between the following records, an election could have too few voters. Other nodes wait for a node with this attribute.
+    // While the following records are written, an election could have too few voters. The attribute `promoting` makes such an election wait
+    // for this node.
     ...setOwnAttribute(snapshot, call, { key: 'promoting', value: 'yes', must: true }),
     ...disqualifyPeers({ snapshot, call }),
     ...electThisNode({ snapshot, call }),
@@ -137,7 +139,7 @@ function isDefaultMonitorSql(call: AgentCall): boolean {
 }
 
 /** Adds the include line for rep_mode.conf, which the action `start` writes. A standby that was started in another way may lack it. */
-const includeRepModeConf: Step = { do: 'include in configuration', file: 'rep_mode.conf' };
+const includeRepModeConfStep: Step = { do: 'include in configuration', file: 'rep_mode.conf' };
 
 /** Looks again if the standby names in rep_mode.conf have changed, or if the server has not loaded them. */
 function lookAgainOrFinish(
@@ -150,7 +152,7 @@ function lookAgainOrFinish(
   );
   if (switched) return lookAgainAfterReload(steps, { snapshot, call });
   if (again !== 'at once' && hasUnloadedSyncNames(answer, snapshot, call))
-    return lookAgainAfterReload([...steps, includeRepModeConf, { do: 'reload server' }], { snapshot, call });
+    return lookAgainAfterReload([...steps, includeRepModeConfStep, { do: 'reload server' }], { snapshot, call });
   return again === undefined
     ? exitAfter('promoted', steps, because ?? warnAboutUnreadableStandbys(answer, call))
     : awaitStandbys('promoted', { steps, again }, { snapshot, call });
@@ -188,7 +190,7 @@ export function monitorStandby(snapshot: Snapshot, call: AgentCall): Decision {
   const decision = holdElection(answer, seen, call);
   const steps = [
     ...first,
-    ...recordMissingPrimary(snapshot, call),
+    ...recordStandbyAlone(snapshot, call),
     ...recordMissingPromotion(answer, { snapshot, call }),
     ...decision.steps,
   ];
@@ -198,13 +200,13 @@ export function monitorStandby(snapshot: Snapshot, call: AgentCall): Decision {
 function monitorStandbyWithPrimary(answer: ServerStatus, before: readonly Step[], context: RuleArguments): Decision {
   const { snapshot, call } = context;
   if (snapshot.rogueLock === true) return exitAfter('generic', before, { code: 'COMPARE_FIRST' });
-  const ahead = findFollowFailure(snapshot, call);
+  const followFailure = findFollowFailure(snapshot, call);
   const first = [...before, ...recordPrimaryTimeline(answer, findPromotedPeer(context), context)];
-  if (ahead?.restart === true) return exitAfter('generic', first, ahead.because);
+  if (followFailure?.restart === true) return exitAfter('generic', first, followFailure.because);
   return (
     restartToRemoveObstacle(first, context) ??
     restartOnRequest(context, 'standby') ??
-    finishStandbyMonitor(answer, { first, because: ahead?.because }, context)
+    finishStandbyMonitor(answer, { first, because: followFailure?.because }, context)
   );
 }
 
@@ -217,14 +219,14 @@ function finishStandbyMonitor(
   context: RuleArguments,
 ): Decision {
   const { snapshot, call } = context;
-  const cutOff = readAttribute(snapshot, call, { node: call.node, key: 'dataStatus' }) === 'DISCONNECT';
+  const isDisconnected = readAttribute(snapshot, call, { node: call.node, key: 'dataStatus' }) === 'DISCONNECT';
   const dropping = dropLeftoverSlots(answer, context);
   return exitAfter(
     'success',
     [
       ...first,
       ...deletePublishedPosition(snapshot, call),
-      ...(cutOff ? recordMissingPrimary(snapshot, call) : []),
+      ...(isDisconnected ? recordStandbyAlone(snapshot, call) : []),
       ...dropping.steps,
       ...recordLogicalSlots(answer, context),
       ...(answer.walReceiver ? recordRestartEnd(context) : []),
@@ -233,7 +235,7 @@ function finishStandbyMonitor(
   );
 }
 
-function recordMissingPrimary(snapshot: Snapshot, call: AgentCall): readonly Step[] {
+function recordStandbyAlone(snapshot: Snapshot, call: AgentCall): readonly Step[] {
   return setOwnAttribute(snapshot, call, { key: 'status', value: 'HS:alone' });
 }
 
@@ -257,7 +259,7 @@ export function monitorStoppedServer(snapshot: Snapshot, call: AgentCall): Decis
   return exitAfter('notRunning', recordReceiverStatus('ERROR', snapshot, call));
 }
 
-/** The rule for a monitor of a server whose connections are all in use. A healthy primary is never demoted for that. */
+/** The rule for a monitor of a server whose connections are all in use. A healthy primary is never demoted for lack of connections. */
 export function monitorFullServer(snapshot: Snapshot, call: AgentCall): Decision {
   const primary = isReplicated(call) && !snapshot.standbySignal;
   const rogue = primary ? findRogueReasonByRecord({ snapshot, call }) : undefined;

@@ -40,8 +40,8 @@ export function promoteStandby(snapshot: Snapshot, call: AgentCall): Decision {
 }
 
 /**
- * Restarts the standby if it could not be promoted quickly as it is. With lower limits than the primary's, such as max_connections, it
- * would end at the promotion. A WAL archive that does not answer would delay it.
+ * Restarts the standby if it could not be promoted quickly as it is. A standby with lower limits than the primary's, such as
+ * max_connections, would exit at the promotion. A WAL archive that does not answer would delay the promotion.
  */
 function restartBeforePromotion(snapshot: Snapshot, call: AgentCall): Decision | undefined {
   if (call.parameters.restart_on_promote) return undefined;
@@ -51,17 +51,17 @@ function restartBeforePromotion(snapshot: Snapshot, call: AgentCall): Decision |
     : restartWithoutArchive('promote', snapshot, call);
 }
 
-/** Resumes a paused replay first, because the promotion would wait for it. */
+/** Returns the steps that promote the server. A paused replay is resumed first, because the promotion would wait for the replay. */
 function buildPromotionSteps({ pausedWith }: ServerStatus): readonly Step[] {
   return [...(pausedWith === undefined ? [] : [{ do: 'resume replay' } as const]), { do: 'promote server' }];
 }
 
-/** Returns the decision to refuse or delay the promotion; undefined if it may start. */
+/** Returns the decision to refuse or delay the promotion; undefined if the promotion may start. */
 function refuseOrDelayPromotion(answer: ServerStatus, snapshot: Snapshot, call: AgentCall): Decision | undefined {
   const incomplete = awaitHandover(answer, snapshot, call);
   if (incomplete !== undefined) return incomplete;
-  const against = findPromotionRefusal(answer, { snapshot, call });
-  return against === undefined ? undefined : exitAfter('generic', banThisNode({ snapshot, call }), against);
+  const refusal = findPromotionRefusal(answer, { snapshot, call });
+  return refusal === undefined ? undefined : exitAfter('generic', banThisNode({ snapshot, call }), refusal);
 }
 
 type PromotionCandidate = { readonly answer: ServerStatus; readonly position: string };
@@ -73,8 +73,10 @@ function promoteCandidate({ answer, position }: PromotionCandidate, snapshot: Sn
     ...recordPromotionIntent(answer, { snapshot, call }),
     ...disqualifyPeers({ snapshot, call }),
   ];
-  const unsure = needsPromotionProof({ snapshot, call }) ? awaitPromotionProof(first, { snapshot, call }) : undefined;
-  if (unsure !== undefined) return unsure;
+  const proofDecision = needsPromotionProof({ snapshot, call })
+    ? awaitPromotionProof(first, { snapshot, call })
+    : undefined;
+  if (proofDecision !== undefined) return proofDecision;
   const restart: readonly Step[] = [
     ...deleteReceiverStatus(snapshot, call),
     { do: 'stop server', fastSeconds: Math.min(call.parameters.stop_escalate_in_slave, call.timeoutMs / 2000) },
@@ -84,7 +86,7 @@ function promoteCandidate({ answer, position }: PromotionCandidate, snapshot: Sn
   const because: Reason = { code: 'PROMOTING', position, loss: describePossibleLoss(answer, snapshot, call) };
   const steps = lookAgainAfter(
     ...first,
-    ...deleteLaterRecordsByConsent({ answer, position }, { snapshot, call }),
+    ...deleteLaterPromotionsByConsent({ answer, position }, { snapshot, call }),
     { do: 'write file', file: 'PGSQL.lock', content: '' },
     ...setOwnAttribute(snapshot, call, { key: 'baseline', value: position }),
     ...(call.parameters.restart_on_promote ? restart : buildPromotionSteps(answer)),
@@ -110,15 +112,15 @@ function correctOutdatedRecords({ answer }: PromotionCandidate, context: RuleArg
 
 /**
  * Returns the steps that delete records of later promotions with the administrator's consent. The consent covers only this promotion, so
- * this comes after every other check.
+ * these steps come after every other check.
  */
-function deleteLaterRecordsByConsent({ answer }: PromotionCandidate, context: RuleArguments): readonly Step[] {
+function deleteLaterPromotionsByConsent({ answer }: PromotionCandidate, context: RuleArguments): readonly Step[] {
   return readAcceptedLoss(context.snapshot, context.call) === Infinity ? deleteLaterPromotions(answer, context) : [];
 }
 
 /**
- * Waits for the proof that no other node is being promoted. Without the proof, this primary would acknowledge commits that the other one
- * lacks.
+ * Waits for the proof that no other node is being promoted. Without the proof, this primary would acknowledge commits that the other
+ * primary lacks.
  */
 function awaitPromotionProof(first: readonly Step[], { snapshot, call }: RuleArguments): Decision | undefined {
   if (first.length > 0) return lookAgainAfter(...first);
@@ -128,16 +130,17 @@ function awaitPromotionProof(first: readonly Step[], { snapshot, call }: RuleArg
       code: 'UNPROVEN',
       ...other,
     });
-  const [doubted] = listPeers(call).flatMap((peer) => {
+  const [unproven] = listPeers(call).flatMap((peer) => {
     const why = findPromotionObstacle(peer, { snapshot, call });
     return why === undefined ? [] : [{ code: 'UNPROVEN', peer, why } as const];
   });
-  return doubted === undefined ? undefined : waitOrFail(() => doubted)(snapshot, call);
+  return unproven === undefined ? undefined : waitOrFail(() => unproven)(snapshot, call);
 }
 
 /**
- * The rule for a promotion while the server is stopped. The agent resumes only a promotion by restart that was killed: no other case leaves
- * both PGSQL.lock and the attribute `baseline`, which every demote, stop and start deletes.
+ * The rule for a promotion while the server is stopped. The agent resumes only a promotion with restart_on_promote during which the agent
+ * was killed. No other case leaves both PGSQL.lock and the attribute `baseline`, because every demote, stop and start deletes that
+ * attribute.
  */
 export function resumePromotion(snapshot: Snapshot, call: AgentCall): Decision {
   const isStarted = snapshot.lock && readAttribute(snapshot, call, { node: call.node, key: 'baseline' }) !== undefined;
@@ -149,7 +152,7 @@ export function resumePromotion(snapshot: Snapshot, call: AgentCall): Decision {
     : exit('generic', { code: 'NOT_RUNNING', action: 'promote' });
 }
 
-/** The rule for a promotion of a server that runs as a primary: it has just been promoted, or was a primary before. */
+/** The rule for a promotion of a server that runs as a primary: the server has just been promoted, or was a primary before. */
 export function finishPromotion(snapshot: Snapshot, call: AgentCall): Decision {
   if (findMonitorSqlFailure(snapshot) !== undefined) return awaitMonitorSql(snapshot, call);
   const answer = getServerStatus(snapshot);
@@ -171,7 +174,7 @@ export function finishPromotion(snapshot: Snapshot, call: AgentCall): Decision {
     ...setOwnAttribute(snapshot, call, { key: 'lineage', value: undefined }),
     // The attribute `handover` is the end of WAL at this node's last demotion. New WAL makes the published end obsolete.
     ...setOwnAttribute(snapshot, call, { key: 'handover', value: undefined }),
-    ...slots.steps, // they depend on the consent
+    ...slots.steps, // these steps depend on the consent, which the next step deletes
     ...setOwnAttribute(snapshot, call, { key: 'acceptLoss', value: undefined }),
     ...deleteStandbyObstacle(snapshot, call),
     ...electThisNode({ snapshot, call }),

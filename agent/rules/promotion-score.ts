@@ -1,4 +1,4 @@
-// The promotion score of each node. No other file decides or writes it: eslint.config.js refuses that.
+// The promotion score of each node. No other file decides or writes a score: a rule in eslint.config.js enforces that.
 //   -INFINITY  banned     Pacemaker never promotes this node.
 //   100        candidate  A standby that its primary has recorded as current: Pacemaker may promote it without an election.
 //   1000       elected    The primary, or the standby that has won the election. Above every candidate, so that the primary stays.
@@ -70,8 +70,8 @@ export function calculateStandbyScore({ dataStatus, voters }: StandbyRecord, cal
     case 'STREAMING|SYNC':
       return candidateScore;
     case 'STREAMING|QUORUM':
-      // Like SYNC if every synchronous standby confirms each commit. If fewer standbys confirm, only an election finds the one that has all
-      // commits. (pgsql bans such a standby: deviation D10.)
+      // The score is that of SYNC if every synchronous standby confirms each commit. If fewer standbys confirm, only an election finds the
+      // standby that has all commits. (The pgsql agent bans such a standby: deviation D10.)
       return countNeededConfirmations(voters, call) >= voters ? candidateScore : bannedScore;
     case 'STREAMING|ASYNC':
       return call.parameters.rep_mode === 'async' && call.members.length <= 2 ? candidateScore : bannedScore;
@@ -81,7 +81,8 @@ export function calculateStandbyScore({ dataStatus, voters }: StandbyRecord, cal
 }
 
 /**
- * Returns the step that sets the score of another node. A node without a score gets none, because its agent has not started the instance.
+ * Returns the step that sets the score of another node. A node that has no score yet gets none, because its agent has not started the
+ * instance.
  */
 function setPeerScore(peer: string, score: PromotionScore, { snapshot, call }: RuleArguments): readonly Step[] {
   const known = readAttribute(snapshot, call, { node: peer, key: 'score' });

@@ -1,15 +1,15 @@
 // Restarts the server in place on request (cfha restart). The monitor restarts the server, so Pacemaker sees no change: a primary stays the
-// primary. The attribute `restart` has the number of the request, then also the process that is to end, and at last `done`. So an agent
-// that was killed after any step neither forgets the request nor restarts the server twice.
+// primary. The attribute `restart` has three values in turn: `ID`, `ID from PID` and `ID done`. ID is the number of the request, and PID is
+// the postmaster to stop. So an agent that was killed after any step neither forgets the request nor restarts the server twice.
 import { lookAgainAfter, type RuleArguments, type Decision } from '../decision.ts';
 import type { Step } from '../steps.ts';
 import { setOwnAttribute, readAttribute } from './attributes.ts';
 import { buildRestartSteps } from './settings/standby-obstacle.ts';
 
-/** `from`: the pid of the postmaster that is to end; undefined: not recorded yet. */
+/** `from`: the pid of the postmaster to stop; undefined if the pid is not recorded yet. */
 type RestartRequest = { readonly id: string; readonly from: string | undefined };
 
-/** Returns the unfinished request; undefined: none. */
+/** Returns the unfinished restart request; undefined if there is none. */
 function readRestartRequest({ snapshot, call }: RuleArguments): RestartRequest | undefined {
   const value = readAttribute(snapshot, call, { node: call.node, key: 'restart' });
   const [, id, from] = /^(\d{1,15})(?: from (\d{1,10}))?$/.exec(value ?? '') ?? [];
@@ -20,17 +20,17 @@ function hasServerRestarted({ from }: RestartRequest, { snapshot }: RuleArgument
   return from !== undefined && from !== `${snapshot.postmaster?.pid ?? stoppedServerPid}`;
 }
 
-/** With less time left the next monitor restarts the server. */
+/** The time that a restart needs. If less time remains, the agent leaves the restart to the next monitor. */
 const minRestartMs = 20_000;
 
-/** Returns the decision that restarts the server; undefined: there is no request, or it is done. */
+/** Returns the decision that restarts the server; undefined if no request is pending, or if this monitor cannot restart the server. */
 export function restartOnRequest(context: RuleArguments, role: 'primary' | 'standby'): Decision | undefined {
   const { snapshot, call } = context;
   const request = readRestartRequest(context);
   if (request === undefined || hasServerRestarted(request, context)) return undefined;
   if (call.probe || snapshot.remainingMs < minRestartMs) return undefined;
   if (request.from === undefined) return lookAgainAfter(...recordServerPid(request, context, snapshot.postmaster?.pid));
-  // The last record excludes a second restart, should the new process have the same pid.
+  // The last step records the pid 0. That prevents a second restart if the new postmaster gets the same pid as the old one.
   const steps = role === 'primary' ? buildPrimaryRestartSteps(context) : buildRestartSteps(context);
   return lookAgainAfter(...steps, ...recordServerPid(request, context));
 }
@@ -45,7 +45,10 @@ function recordServerPid(
 
 const stoppedServerPid = 0;
 
-/** Without the primary's limits, which a standby takes from it: the configuration decides, so lower limits take effect. */
+/**
+ * Returns the steps that restart a primary. Unlike a standby, the primary gets no limits such as max_connections on its command line. So
+ * lower limits in the configuration take effect.
+ */
 function buildPrimaryRestartSteps({ call }: RuleArguments): readonly Step[] {
   return [
     { do: 'checkpoint' },
@@ -54,7 +57,10 @@ function buildPrimaryRestartSteps({ call }: RuleArguments): readonly Step[] {
   ];
 }
 
-/** Returns the step that records the end of a restart. cfha waits for it, so it follows the records of the standbys. */
+/**
+ * Returns the step that records the end of a restart. `cfha restart` waits for this record, so the step comes after the steps that record
+ * the standbys.
+ */
 export function recordRestartEnd(context: RuleArguments): readonly Step[] {
   const request = readRestartRequest(context);
   if (request === undefined || !hasServerRestarted(request, context)) return [];

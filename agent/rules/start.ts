@@ -19,7 +19,7 @@ import { prepareLogicalWait } from './sync/logical-wait.ts';
 import { dropLeftoverSlots } from './sync/slots.ts';
 import { formatRepModeConf } from './sync/sync-names.ts';
 
-/** Returns the steps that write the files of a standby, so that the next start is one. `isolated`: it follows no primary. */
+/** Returns the steps that write the files with which the server starts as a standby. `isolated`: the standby follows no primary. */
 function buildStandbyFileSteps(call: AgentCall, isolated = false): readonly Step[] {
   return [
     { do: 'write file', file: 'recovery.conf', content: formatRecoveryConf(call, { isolated }) },
@@ -29,8 +29,8 @@ function buildStandbyFileSteps(call: AgentCall, isolated = false): readonly Step
 }
 
 /**
- * Returns true if the data are rogue and not compared with the primary's. A unit that starts PostgreSQL at boot could make them follow a primary
- * whose timeline has the same number.
+ * Returns true if the data are a rogue primary's, and no comparison has shown that they are part of the primary's. A unit that starts
+ * PostgreSQL at boot could make the server follow a primary whose different timeline has the same number.
  */
 function isRogueDataUncompared(snapshot: Snapshot, call: AgentCall): boolean {
   return hasRogueData({ snapshot, call }) && snapshot.evidence?.verdict !== 'same history';
@@ -49,7 +49,7 @@ function buildRepModeSteps(call: AgentCall): readonly Step[] {
   ];
 }
 
-/** Returns the names in node_list that are no nodes of the cluster. A misspelt node would never be promoted. */
+/** Returns the names in node_list that are not nodes of the cluster. A misspelt node would never be promoted. */
 function findUnknownNodes(snapshot: Snapshot, call: AgentCall): readonly string[] {
   const known = snapshot.cluster?.nodes;
   return known === undefined ? [] : call.members.filter((name) => known[name] === undefined);
@@ -85,12 +85,12 @@ function selectAttributeSteps(steps: readonly Step[]): readonly Step[] {
 }
 
 /**
- * Returns the step that starts the server. If restore_command is `cfha wal restore`, it gets the primary's timeline history, and restores
- * no other timeline.
+ * Returns the step that starts the server. If restore_command is `cfha wal restore`, that command gets the primary's timeline history, and
+ * restores no timeline outside that history.
  */
 function buildStartStep(snapshot: Snapshot, call: AgentCall): Step {
-  const isOurs = /\bcfha wal restore\b/.test(call.parameters.restore_command);
-  const asking = isOurs && hasPromotedNode(snapshot) ? ({ askingPrimary: true } as const) : {};
+  const usesCfhaRestore = /\bcfha wal restore\b/.test(call.parameters.restore_command);
+  const asking = usesCfhaRestore && hasPromotedNode(snapshot) ? ({ askingPrimary: true } as const) : {};
   return { do: 'start server', ...asking, ...buildSettingOverrides({ snapshot, call }) };
 }
 
@@ -101,7 +101,7 @@ function warnAboutMissingWal({ evidence }: Snapshot): Pick<Decision, 'because'> 
     : {};
 }
 
-/** Returns the steps before every start as a standby, in the order of pgsql. */
+/** Returns the steps before every start as a standby, in the same order as the pgsql agent. */
 export function prepareStandbyStart(snapshot: Snapshot, call: AgentCall): readonly Step[] {
   return [
     { do: 'make directories' },
@@ -119,7 +119,7 @@ export function prepareStandbyStart(snapshot: Snapshot, call: AgentCall): readon
   ];
 }
 
-/** The rule for a start while a standby runs, in replication modes: it has just started, or ran before. */
+/** The rule for a start while a standby runs, in replication modes: the standby has just started, or was running already. */
 export function finishStandbyStart(snapshot: Snapshot, call: AgentCall): Decision {
   const answer = getServerStatus(snapshot);
   const names = answer?.synchronousStandbyNames ?? '';
@@ -149,8 +149,8 @@ function hasReplacedData({ copy, background }: Snapshot): boolean {
 }
 
 /**
- * Returns true while the start must wait until the new data stream. Only then are the old data removed. Shortly before the deadline it
- * returns false.
+ * Returns true while the start must wait for the cloned standby to stream. The old data are removed only after that. Returns false shortly
+ * before the deadline.
  */
 function isWaitingForStream(snapshot: Snapshot): boolean {
   return hasReplacedData(snapshot) && getServerStatus(snapshot)?.walReceiver !== true && snapshot.remainingMs > 1000;
@@ -169,12 +169,12 @@ export function startSingleServer(snapshot: Snapshot, call: AgentCall): Decision
   );
 }
 
-/** The rule for a start while the server runs, in the modes none and slave: it succeeds when monitor_sql does. */
+/** The rule for a start while the server runs, in the modes none and slave: the start succeeds as soon as monitor_sql succeeds. */
 export function finishSingleStart(snapshot: Snapshot, call: AgentCall): Decision {
   return findMonitorSqlFailure(snapshot) === undefined ? exit('success') : awaitMonitorSql(snapshot, call);
 }
 
-/** Returns the time limit of a fast shutdown in seconds, which ends before Pacemaker's time-out. 0 means an immediate shutdown. */
+/** Returns the time limit of a fast shutdown in seconds. The limit ends before Pacemaker's time-out. 0 means an immediate shutdown. */
 export function calculateFastShutdownSeconds(call: AgentCall, action: 'stop' | 'demote'): number {
   const p = call.parameters;
   const wanted = action === 'stop' && isReplicated(call) ? p.stop_escalate_in_slave : p.stop_escalate;

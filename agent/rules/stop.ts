@@ -1,5 +1,5 @@
-// Decides how the server stops and is demoted. As with pgsql, a demotion leaves it stopped; with `demote_to=standby` it then starts as a
-// standby.
+// Decides how the server stops and is demoted. As with the pgsql agent, a demotion leaves the server stopped. With `demote_to=standby` the
+// server then starts as a standby.
 import { isReplicated, type AgentCall } from '../invocation.ts';
 import { exitAfter, lookAgainAfter, type Decision } from '../decision.ts';
 import type { Snapshot } from '../snapshot.ts';
@@ -31,7 +31,7 @@ export function demoteServer(snapshot: Snapshot, call: AgentCall): Decision {
   // ended.
   const isRogue = hasRogueData({ snapshot, call });
   const unlock: readonly Step[] = call.alone && !isRogue ? [{ do: 'remove file', file: 'PGSQL.lock' }] : [];
-  // A checkpoint while clients still work makes the shutdown shorter, for which they wait.
+  // Clients wait during the shutdown. A checkpoint beforehand, while clients can still work, shortens that wait.
   const before: readonly Step[] = isDemotedToStandby(call) ? [{ do: 'checkpoint' }] : [];
   return lookAgainAfter(
     ...before,
@@ -46,14 +46,14 @@ export function demoteServer(snapshot: Snapshot, call: AgentCall): Decision {
 }
 
 /**
- * Returns true if the demoted server starts again as a standby. Not with restart_on_promote: it keeps the timeline, so a common history
- * could not be proven.
+ * Returns true if the demoted server starts again as a standby. Returns false with restart_on_promote: such a promotion keeps the timeline,
+ * so a common history could not be proven.
  */
 function isDemotedToStandby(call: AgentCall): boolean {
   return call.parameters.demote_to === 'standby' && !call.parameters.restart_on_promote;
 }
 
-/** Returns true if a promotion of this node has started. The files of the stopped server show whether the demotion failed. */
+/** Returns true if a promotion of this node has started. The files of the stopped server show whether that promotion has failed. */
 function hasStartedPromotion(snapshot: Snapshot, call: AgentCall): boolean {
   return readAttribute(snapshot, call, { node: call.node, key: 'promoting' }) !== undefined;
 }
@@ -72,21 +72,21 @@ export function finishDemotion(snapshot: Snapshot, call: AgentCall): Decision {
   // The server starts as a standby only after a clean shutdown. After a crash Pacemaker recovers the server, and the lock remains. If the
   // settings forbid a start, the next start reports why.
   const isRogue = hasRogueData({ snapshot, call });
-  const goesOn =
+  const startsAsStandby =
     isDemotedToStandby(call) &&
     !isRogue &&
     !hasStartedPromotion(snapshot, call) &&
     findStartRefusal({ snapshot, call }) === undefined;
-  if (goesOn && snapshot.cleanShutdown === true) {
-    // The lock would only prevent an unnoticed start of a former primary. If this server has WAL that the new primary lacks, it cannot
-    // stream. The new primary records that, so this node cannot be promoted.
+  if (startsAsStandby && snapshot.cleanShutdown === true) {
+    // The lock can be removed: its only purpose is to prevent an unnoticed start of a former primary. If this server has WAL that the new
+    // primary lacks, it cannot stream. The new primary then records this node as disconnected, so this node cannot be promoted.
     const unlock: Step = { do: 'remove file', file: 'PGSQL.lock' };
     // The status is written only once, because clients wait and each write starts a process.
     const alone = setOwnAttribute(snapshot, call, { key: 'status', value: 'HS:alone' });
     const prepared = prepareStandbyStart(snapshot, call).filter(
       (step) => step.do !== 'set attribute' || step.key !== 'status',
     );
-    // For the same reason the agent does not wait until the server is ready. The first monitor waits.
+    // Because clients wait, the agent does not wait until the server is ready. The first monitor waits instead.
     const start: Step = { do: 'start server', unattended: true, ...buildSettingOverrides({ snapshot, call }) };
     return exitAfter('success', [...publishHandover(snapshot, call), ...alone, ...prepared, unlock, start]);
   }

@@ -1,5 +1,6 @@
-// Checks the parameters and this node before an action. Order and exit codes are those of the current pgsql. A check changes nothing. pgsql
-// creates tmpdir and edits the configuration file in its checks; here, start does both.
+// Checks the parameters and this node before an action. The order of the checks and their exit codes are those of the current pgsql agent.
+// A check changes nothing. The pgsql agent creates tmpdir and edits the configuration file during its checks; this agent does both in the
+// action `start`.
 import type { ExitName } from '../../meta/exit-codes.ts';
 import type { User } from '../../lib/host/identity.ts';
 import { isReplicated, type AgentCall } from '../invocation.ts';
@@ -15,7 +16,7 @@ export type NodeFacts = {
   /** The text of the configuration file; undefined if it is missing. */
   readonly configText: string | undefined;
   readonly dataWritable: boolean;
-  /** Returns true if missing data are no error, because this node is being rejoined or may have to be. */
+  /** Returns true if missing data are no error, because this node is being rejoined or may need a rejoin. */
   readonly mayLackData: () => boolean;
   /** Returns true if the file belongs to pgdba and no other user may read it. */
   readonly isPrivate: (file: string) => boolean;
@@ -26,11 +27,11 @@ export type NodeFacts = {
 };
 
 export type ValidationFailure = { readonly exit: ExitName; readonly reason: Reason };
-type NodeCheck = (call: AgentCall, machine: NodeFacts) => ValidationFailure | undefined;
+type NodeCheck = (call: AgentCall, facts: NodeFacts) => ValidationFailure | undefined;
 
 const buildFailure = (exit: ExitName, reason: Reason): ValidationFailure => ({ exit, reason });
 
-/** The checks before every action, which validate-all makes at any level. */
+/** The checks that run before every action, and in validate-all at any OCF_CHECK_LEVEL. */
 const basicChecks: readonly NodeCheck[] = [
   (call, { user }) =>
     user === undefined ? buildFailure('installed', { code: 'NO_SUCH_USER', user: call.parameters.pgdba }) : undefined,
@@ -47,8 +48,8 @@ const checkProgram =
       ? undefined
       : buildFailure('installed', { code: 'PROGRAM_MISSING', parameter, file: parameters[parameter] });
 
-const checkConfigFile: NodeCheck = ({ parameters, probe }, { configText, mayLackData: rejoins }) =>
-  configText === undefined && !probe && !(parameters.config.startsWith(`${parameters.pgdata}/`) && rejoins())
+const checkConfigFile: NodeCheck = ({ parameters, probe }, { configText, mayLackData }) =>
+  configText === undefined && !probe && !(parameters.config.startsWith(`${parameters.pgdata}/`) && mayLackData())
     ? buildFailure('installed', { code: 'CONFIG_MISSING', file: parameters.config })
     : undefined;
 
@@ -57,8 +58,8 @@ const checkSocketdir: NodeCheck = ({ parameters }, { configText }) =>
     ? buildFailure('configured', { code: 'SOCKETDIR_REQUIRED', file: parameters.config })
     : undefined;
 
-const checkDataWritable: NodeCheck = ({ parameters, probe }, machine) =>
-  probe || machine.dataWritable || machine.mayLackData()
+const checkDataWritable: NodeCheck = ({ parameters, probe }, facts) =>
+  probe || facts.dataWritable || facts.mayLackData()
     ? undefined
     : buildFailure('permission', { code: 'DATA_NOT_WRITABLE', directory: parameters.pgdata, user: parameters.pgdba });
 
@@ -93,8 +94,8 @@ const checkRepMode: NodeCheck = (call) => {
 const checkExternalStandbys: NodeCheck = ({ parameters: p }) => {
   if (p.external_standby_node_list.trim() === '') return undefined;
   if (p.rep_mode !== 'sync') return buildFailure('configured', { code: 'EXTERNAL_NEEDS_SYNC' });
-  // With a quorum, an external standby could be the only one to confirm a commit. But such a standby is never promoted, and no election
-  // waits for it.
+  // With synchronous_standbys (quorum commit), an external standby could be the only one to confirm a commit. But such a standby is never
+  // promoted, and no election waits for it.
   return p.synchronous_standbys > 0 ? buildFailure('configured', { code: 'EXTERNAL_NO_QUORUM' }) : undefined;
 };
 
@@ -127,7 +128,7 @@ const checkSlotNames: NodeCheck = (call) => {
   return objection && buildFailure('configured', { code: 'SLOT_NAMES_WRONG', name, ...objection });
 };
 
-/** Fails if another resource uses tmpdir. Only a start needs this check, so that a running server continues. */
+/** Fails if another resource uses tmpdir. Only a start needs this check, so that the check never stops a running server. */
 const checkTmpdirOwner = (call: AgentCall, { tmpdirOwner }: NodeFacts): ValidationFailure | undefined => {
   const { tmpdir } = call.parameters;
   const taken = tmpdirOwner();
@@ -135,13 +136,13 @@ const checkTmpdirOwner = (call: AgentCall, { tmpdirOwner }: NodeFacts): Validati
 };
 
 /** The first version of PostgreSQL that synchronises logical slots, and that can make subscribers wait for standbys. */
-const oldestSlotVersion = 17;
+const oldestSlotSyncVersion = 17;
 
 const checkLogicalSlots: NodeCheck = (call, { dataVersion }) => {
   if (!isReplicated(call) || !synchronisesSlots(call)) return undefined;
   const needs =
-    dataVersion !== undefined && !(Number.parseInt(dataVersion, 10) >= oldestSlotVersion)
-      ? `PostgreSQL ${oldestSlotVersion} or later, not ${dataVersion.trim()}`
+    dataVersion !== undefined && !(Number.parseInt(dataVersion, 10) >= oldestSlotSyncVersion)
+      ? `PostgreSQL ${oldestSlotSyncVersion} or later, not ${dataVersion.trim()}`
       : 'replication_slot_name';
   return needs === 'replication_slot_name' && call.parameters.replication_slot_name !== ''
     ? undefined
@@ -172,26 +173,26 @@ const checkCaller: NodeCheck = (call, { user, callerUid }) =>
     : buildFailure('generic', { code: 'NOT_ALLOWED', user: call.parameters.pgdba });
 
 /** Returns the failure of the first check that fails; undefined if all succeed. */
-export function validateAction(action: string, call: AgentCall, machine: NodeFacts): ValidationFailure | undefined {
-  const first = findFirstFailure(basicChecks, call, machine);
-  // As with pgsql, a monitor whose service user does not exist reports "not running".
+export function validateAction(action: string, call: AgentCall, facts: NodeFacts): ValidationFailure | undefined {
+  const first = findFirstFailure(basicChecks, call, facts);
+  // As with the pgsql agent, a monitor whose service user does not exist reports "not running".
   if (first !== undefined) return action === 'monitor' ? { ...first, exit: 'notRunning' } : first;
   if (action === 'validate-all')
-    return call.thorough ? findFirstFailure([...thoroughChecks, checkTmpdirOwner], call, machine) : undefined;
+    return call.thorough ? findFirstFailure([...thoroughChecks, checkTmpdirOwner], call, facts) : undefined;
   return findFirstFailure(
     [...thoroughChecks, ...(action === 'start' ? [checkTmpdirOwner] : []), checkCaller],
     call,
-    machine,
+    facts,
   );
 }
 
 function findFirstFailure(
   checks: readonly NodeCheck[],
   call: AgentCall,
-  machine: NodeFacts,
+  facts: NodeFacts,
 ): ValidationFailure | undefined {
   for (const check of checks) {
-    const verdict = check(call, machine);
+    const verdict = check(call, facts);
     if (verdict !== undefined) return verdict;
   }
   return undefined;

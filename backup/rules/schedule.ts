@@ -1,4 +1,4 @@
-// What the hourly timer does on a node. Every node has the timer, so the work follows the roles after a failover.
+// Decides what the hourly timer does on a node. Every node has the timer, so after a failover each node does the work of its new role.
 import type { BackupSettings } from '../../lib/jobs/settings.ts';
 import type { JobResult } from '../../meta/job-results.ts';
 import { dayMs } from './retention.ts';
@@ -8,7 +8,7 @@ export type ScheduleFacts = {
   readonly primary: string | undefined;
   /** The standbys that stream, in the same order on all nodes. */
   readonly standbys: readonly string[];
-  /** The newest results on any node. */
+  /** The newest result of the backup and of the restore proof, among all nodes. */
   readonly backup: JobResult | undefined;
   readonly proof: JobResult | undefined;
   readonly nowMs: number;
@@ -22,7 +22,7 @@ export function findDueWork(
 ): DueWork {
   const source = from === 'standby' ? (standby ?? primary) : primary;
   return {
-    backup: node === source && isBackupDue(backup, findLastHour(hour, nowMs)),
+    backup: node === source && isBackupDue(backup, findLastStartOfHour(hour, nowMs)),
     marker: node === primary,
     proof: node === standby && isProofDue(proof, nowMs),
   };
@@ -32,13 +32,13 @@ function isBackupDue(last: JobResult | undefined, dueMs: number): boolean {
   return last === undefined || last.problem !== undefined || last.succeededAt * 1000 < dueMs;
 }
 
-/** A proof is repeated after a week, and a failed one after a day. */
+/** A successful restore proof is repeated after a week, and a failed proof after a day. */
 function isProofDue(last: JobResult | undefined, nowMs: number): boolean {
   return last === undefined || nowMs - last.endedAt * 1000 >= (last.problem === undefined ? 7 : 1) * dayMs;
 }
 
-/** Returns when this hour of the day last began, in the time zone of this host. */
-function findLastHour(hour: number, nowMs: number): number {
+/** Returns the last time at which the clock showed `hour`:00 in the time zone of this host, in ms since 1970. */
+function findLastStartOfHour(hour: number, nowMs: number): number {
   const time = new Date(nowMs);
   return time.setHours(hour, 0, 0, 0) <= nowMs ? time.getTime() : time.setDate(time.getDate() - 1);
 }

@@ -1,4 +1,4 @@
-// The point to which a restore leads, and the backup from which it starts.
+// Parses the recovery target of a restore, and selects the backup from which the restore starts.
 import { formatLsn, parseLsn, type Lsn } from '../../lib/postgres/wal/lsn.ts';
 import type { TimelineHistory } from '../../lib/postgres/wal/timeline-history.ts';
 import type { Backup } from '../../wal/archive-contents/backups.ts';
@@ -7,10 +7,10 @@ export type RestoreTarget =
   | { readonly kind: 'latest' }
   | { readonly kind: 'time'; readonly atMs: number }
   | { readonly kind: 'lsn'; readonly at: Lsn }
-  /** A name of pg_create_restore_point(). */
+  /** A restore point that pg_create_restore_point() has created. */
   | { readonly kind: 'name'; readonly name: string };
 
-/** A timeline, and the earlier ones from which it comes. */
+/** A timeline and its ancestor timelines. */
 export type Lineage = Pick<TimelineHistory, 'timeline' | 'ancestors'>;
 
 export const targetForms =
@@ -18,7 +18,7 @@ export const targetForms =
 
 const timePattern = /^(\d{4}-\d\d-\d\d)[ T](\d\d:\d\d(?::\d\d(?:\.\d{1,6})?)?) ?(Z|UTC|[+-]\d\d(?::\d\d)?)?$/;
 
-/** Returns undefined for a text that has none of the `targetForms`. A time without a zone is in that of this host. */
+/** Returns undefined for a text that has none of the `targetForms`. A time without a time zone is read in the time zone of this host. */
 export function parseTarget(text: string): RestoreTarget | undefined {
   const at = parseLsn(text);
   if (at !== undefined) return { kind: 'lsn', at };
@@ -55,19 +55,25 @@ export function buildTargetSetting(target: RestoreTarget): Readonly<Record<strin
   }
 }
 
-/** Returns the text of a target, which has the same meaning in every time zone. */
+/** Returns a target as text. A time is written in UTC, so that the text has the same meaning on every host. */
 export const formatTarget = (target: RestoreTarget): string => Object.values(buildTargetSetting(target))[0] ?? 'latest';
 
-/** Returns false for a backup with WAL that a failover or a restore has abandoned. No recovery leads from there to this timeline. */
-export function isOnLineage(backup: Backup, { timeline, ancestors }: Lineage): boolean {
+/**
+ * Returns true if a recovery can lead from the backup to this timeline. Returns false if the backup contains WAL that a failover or a
+ * restore has abandoned.
+ */
+export function isInTimelineHistory(backup: Backup, { timeline, ancestors }: Lineage): boolean {
   return (
     backup.timeline === timeline || ancestors.some((one) => one.timeline === backup.timeline && backup.end <= one.until)
   );
 }
 
-/** Returns the newest backup before the target. For a name the oldest one is returned, because only the WAL has the position of a name. */
+/**
+ * Returns the newest backup before the target. For a named restore point, returns the oldest backup, because only the WAL shows where that
+ * point is.
+ */
 export function selectBackup(backups: readonly Backup[], lineage: Lineage, target: RestoreTarget): Backup | undefined {
-  const usable = backups.filter((backup) => isOnLineage(backup, lineage));
+  const usable = backups.filter((backup) => isInTimelineHistory(backup, lineage));
   switch (target.kind) {
     case 'latest':
       return usable.at(-1);

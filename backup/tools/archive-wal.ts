@@ -1,13 +1,13 @@
-// Tests the archived WAL. A recovery takes a missing or damaged segment for the end of the WAL, and reports no error.
+// Checks the archived WAL. A recovery treats a missing or damaged segment as the end of the WAL, and reports no error.
 import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { readByteRange } from '../../lib/host/files/bounded-read.ts';
 import type { Job } from '../../lib/jobs/job.ts';
-import { locateProgram, readLastLines, runProgram, tryProgram } from '../../lib/jobs/programs.ts';
+import { locateProgram, formatLastOutputLines, runProgram, tryProgram } from '../../lib/jobs/programs.ts';
 import {
   findFailedSegment,
   listSegmentRuns,
-  readRunArgv,
+  verifySegmentRunArgv,
   type SegmentRun,
 } from '../../lib/postgres/wal/segment-runs.ts';
 import { readWalHeader, walHeaderBytes } from '../../lib/postgres/wal/wal-header.ts';
@@ -33,7 +33,8 @@ export async function checkArchivedWal(
     return [{ code: 'BACKUP_DAMAGED', says: `${last} in ${directory} is no WAL segment` }];
   const archive = { directory, segmentBytes, present: new Set(names) };
   const damage: Damage[] = [];
-  for (const run of listNeededRuns(names, range, segmentBytes)) damage.push(...(await checkRun(job, run, archive)));
+  for (const run of listNeededRuns(names, range, segmentBytes))
+    damage.push(...(await checkSegmentRun(job, run, archive)));
   return damage;
 }
 
@@ -41,16 +42,19 @@ export async function checkArchivedWal(
 const readSegmentBytes = (path: string): number | undefined =>
   readWalHeader(readByteRange(path, { from: 0, to: walHeaderBytes }) ?? Buffer.alloc(0))?.segmentBytes;
 
-/** A tool that archives in parallel closes a gap at its end within this time. */
-const settleMs = 5000;
+/** How long to wait before a gap is reported. A tool that archives in parallel can store a later segment shortly before an earlier one. */
+const gapRecheckDelayMs = 5000;
 
 /** `listFiles` returns the paths of the tool's WAL files. */
 type ToolArchive = Pick<BackupTool, 'fetchWalArgv'> & { readonly listFiles: () => Promise<readonly string[]> };
 
-/** pgBackRest appends a checksum to the name of a segment, and both tools the suffix of their compression. */
+/** pgBackRest appends a checksum to the name of a segment. Both pgBackRest and Barman append the suffix of the compression format. */
 const toolSuffix = /(-[\da-f]{40})?(\.(gz|bz2|lz4|zst|xz))?$/;
 
-/** Finds missing segments in the archive of another tool. The function needs no server, because a restore may have none. */
+/**
+ * Finds missing segments in the archive of pgBackRest or Barman. The function queries no PostgreSQL server, because none may be running
+ * during a restore.
+ */
 export async function findMissingSegments(
   job: Job,
   range: WalRange,
@@ -71,14 +75,14 @@ export async function findMissingSegments(
   if (segmentBytes === undefined) return [{ code: 'BACKUP_DAMAGED', says: `${last} in the archive is no WAL segment` }];
   const needed = listNeededRuns(names, range, segmentBytes).flatMap((run) => run.names);
   if (findGap(needed, new Set(names), 'the archive').length === 0) return [];
-  await sleep(settleMs);
+  await sleep(gapRecheckDelayMs);
   return findGap(needed, new Set(await listNames()), 'the archive');
 }
 
 const findLastSegment = (names: readonly string[], { timeline }: Lineage): string | undefined =>
   names.findLast((name) => parseWalName(name)?.timeline === timeline);
 
-/** Returns the WAL from the end of a backup to the last of these sorted segments on the timeline. */
+/** Returns the segments from the end of a backup to the last archived segment of the timeline. `names` must be sorted. */
 function listNeededRuns(
   names: readonly string[],
   { backup, lineage }: WalRange,
@@ -102,19 +106,19 @@ type ArchivedSegments = {
   readonly present: ReadonlySet<string>;
 };
 
-async function checkRun(
+async function checkSegmentRun(
   job: Job,
   run: SegmentRun,
   { directory, segmentBytes, present }: ArchivedSegments,
 ): Promise<readonly Damage[]> {
   const gap = findGap(run.names, present, directory);
   if (gap.length > 0) return gap;
-  const result = await tryProgram(job, readRunArgv(locateProgram(job, 'pg_waldump'), directory, run));
+  const result = await tryProgram(job, verifySegmentRunArgv(locateProgram(job, 'pg_waldump'), directory, run));
   if (result.code === 0) return [];
   return [
     {
       code: 'BACKUP_DAMAGED',
-      says: `${findFailedSegment(result.stderr, run, segmentBytes)} in ${directory} is damaged: ${readLastLines(result)}`,
+      says: `${findFailedSegment(result.stderr, run, segmentBytes)} in ${directory} is damaged: ${formatLastOutputLines(result)}`,
     },
   ];
 }

@@ -1,9 +1,10 @@
-// Backups by Barman on the nodes, whose own configuration has the directory and the retention. https://docs.pgbarman.org/
+// Takes and restores backups with Barman, which runs on the nodes. Barman's own configuration sets the directory and the retention.
+// https://docs.pgbarman.org/
 import { readdir } from 'node:fs/promises';
 import * as z from 'zod';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Job } from '../../lib/jobs/job.ts';
-import { readLastLines, runProgram, tryProgram } from '../../lib/jobs/programs.ts';
+import { formatLastOutputLines, runProgram, tryProgram } from '../../lib/jobs/programs.ts';
 import { parseJson } from '../../lib/json.ts';
 import { lsnSchema, type Backup } from '../../wal/archive-contents/backups.ts';
 import { findMissingSegments } from './archive-wal.ts';
@@ -49,7 +50,7 @@ export function openBarman(job: Job, server: string): BackupTool {
   ];
   return {
     list: async () => {
-      // Barman hands out WAL only after it has moved the file from its directory `incoming`.
+      // `barman get-wal` finds a WAL file only after `barman archive-wal` has moved the file out of the directory `incoming`.
       await run('archive-wal', server);
       const backups: Backup[] = [];
       for (const id of await listIds()) {
@@ -70,7 +71,10 @@ export function openBarman(job: Job, server: string): BackupTool {
       for (const id of await listIds()) {
         const result = await tryProgram(job, ['barman', 'verify-backup', server, id]);
         if (result.code !== 0)
-          damage.push({ code: 'BACKUP_DAMAGED', says: `the backup ${id} is damaged: ${readLastLines(result)}` });
+          damage.push({
+            code: 'BACKUP_DAMAGED',
+            says: `the backup ${id} is damaged: ${formatLastOutputLines(result)}`,
+          });
       }
       return damage;
     },

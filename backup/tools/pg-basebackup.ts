@@ -1,4 +1,5 @@
-// Stores backups of pg_basebackup in the archive of `cfha wal`. A backup gets its name when it is complete, verified and on disk.
+// Stores backups of pg_basebackup in the archive of `cfha wal`. A backup is renamed to its ID only when it is complete, verified and on
+// disk.
 import { statSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { basename, join } from 'node:path';
@@ -9,7 +10,13 @@ import { listDirectory, renameFile, syncDirectory } from '../../lib/host/files/d
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { getInvokedPath } from '../../lib/host/processes/own-executable.ts';
 import { describeError, type Job } from '../../lib/jobs/job.ts';
-import { locateProgram, maxProgramHours, readLastLines, runProgram, tryProgram } from '../../lib/jobs/programs.ts';
+import {
+  locateProgram,
+  maxProgramHours,
+  formatLastOutputLines,
+  runProgram,
+  tryProgram,
+} from '../../lib/jobs/programs.ts';
 import { listConnectionOptions, queryServer } from '../../lib/jobs/server.ts';
 import type { JobSettings } from '../../lib/jobs/settings.ts';
 import { parseJson } from '../../lib/json.ts';
@@ -18,7 +25,7 @@ import { verifyBackupArgv } from '../../lib/postgres/data/base-backup.ts';
 import { expectSameSystem } from '../../wal/archive-changes.ts';
 import {
   formatBackupDescription,
-  locateBackups,
+  buildBackupsPath,
   lsnSchema,
   readBackupCatalog,
   type Backup,
@@ -26,7 +33,7 @@ import {
 import { readArchiveMark } from '../../wal/archive-contents/mark.ts';
 import { nodeFileSystem } from '../../wal/disk.ts';
 import { dayMs, planExpiry } from '../rules/retention.ts';
-import { expectRoom, withWorkDirectory, writePrivateFile } from '../work-directory.ts';
+import { expectFreeSpace, withWorkDirectory, writePrivateFile } from '../work-directory.ts';
 import { checkArchivedWal } from './archive-wal.ts';
 import type { BackupTool, Damage } from './tool.ts';
 import type { Lineage } from '../rules/target.ts';
@@ -36,15 +43,15 @@ export function openPgBasebackup(job: Job, { directory, keepDays }: NonNullable<
   return {
     list: () => Promise.resolve(readBackupCatalog(directory).backups),
     take: async (parent, lineage) => {
-      // Expired backups go first: a full archive could otherwise never recover.
-      for (const name of listAbandonedCopies(directory)) await removeBackup(job, directory, name);
+      // Expired backups are removed before the new backup is taken. Otherwise a full archive would never get free space again.
+      for (const name of listAbandonedBackups(directory)) await removeBackup(job, directory, name);
       await removeExpired(job, { directory, keepDays }, lineage);
       await takeBackup(job, directory, parent);
     },
     checkBackups: () => checkBackups(job, directory),
     checkWal: (backup, lineage) => checkArchivedWal(job, { directory, backup, lineage }),
     fetch: async ({ id, parent }, into) => {
-      const chain = [...(parent === undefined ? [] : [parent]), id].map((one) => locateData(directory, one));
+      const chain = [...(parent === undefined ? [] : [parent]), id].map((one) => buildBackupDataPath(directory, one));
       for (const data of chain) await runProgram(job, verifyArgv(job, data));
       await runProgram(
         job,
@@ -57,9 +64,9 @@ export function openPgBasebackup(job: Job, { directory, keepDays }: NonNullable<
   };
 }
 
-const locateData = (archive: string, id: string): string => join(locateBackups(archive), id, 'data');
-/** Each node has a name of its own, and removes what its last run has left. */
-const locateUnfinished = (archive: string): string => join(locateBackups(archive), `unfinished-${hostname()}`);
+const buildBackupDataPath = (archive: string, id: string): string => join(buildBackupsPath(archive), id, 'data');
+/** Returns the work directory of this node. Each node has its own work directory, and removes what its last run has left there. */
+const buildUnfinishedPath = (archive: string): string => join(buildBackupsPath(archive), `unfinished-${hostname()}`);
 const verifyArgv = (job: Job, data: string) => verifyBackupArgv(locateProgram(job, 'pg_ctl'), data, true);
 
 const sourceSql = `select (select sum(pg_database_size(oid)) from pg_database)::float8 as bytes,
@@ -76,7 +83,7 @@ async function takeBackup(job: Job, archive: string, full: Backup | undefined): 
   const bytes = readCount(source, 'bytes');
   if (full !== undefined && readBoolean(source, 'summarizes'))
     try {
-      await runProgram(job, verifyArgv(job, locateData(archive, full.id)));
+      await runProgram(job, verifyArgv(job, buildBackupDataPath(archive, full.id)));
       return await copyData(job, archive, { parent: full.id, bytes });
     } catch (error) {
       // After a failover or a clone, the server may lack the WAL summaries since the full backup.
@@ -88,26 +95,29 @@ async function takeBackup(job: Job, archive: string, full: Backup | undefined): 
 
 function copyData(job: Job, archive: string, { parent, bytes }: Pick<Backup, 'parent' | 'bytes'>): Promise<void> {
   const id = new Date(timeOfDayMs()).toISOString().replaceAll(/[-:]|\.\d+/g, '');
-  return withWorkDirectory(locateUnfinished(archive), async (work) => {
+  return withWorkDirectory(buildUnfinishedPath(archive), async (work) => {
     const data = join(work, 'data');
-    expectRoom(archive, bytes); // after a rewrite of its tables, an incremental backup is as large
+    expectFreeSpace(archive, bytes); // if all tables were rewritten, an incremental backup is as large as a full one
     await runProgram(job, [
       locateProgram(job, 'pg_basebackup'),
       ...listConnectionOptions(job.settings.data),
       ...[`--pgdata=${data}`, `--label=cfha ${id}`, '--wal-method=stream', '--checkpoint=fast', '--progress'],
-      ...(parent === undefined ? [] : [`--incremental=${locateData(archive, parent)}/backup_manifest`]),
+      ...(parent === undefined ? [] : [`--incremental=${buildBackupDataPath(archive, parent)}/backup_manifest`]),
     ]);
     const backup = { id, parent, bytes, endedMs: timeOfDayMs(), ...readBackupEnd(data) };
     await runProgram(job, verifyArgv(job, data));
     writePrivateFile(join(work, 'backup.json'), formatBackupDescription(backup));
-    renameFile(work, join(locateBackups(archive), id));
-    syncDirectory(locateBackups(archive));
+    renameFile(work, join(buildBackupsPath(archive), id));
+    syncDirectory(buildBackupsPath(archive));
   });
 }
 
 const walRangesSchema = z.array(z.object({ Timeline: z.number(), 'End-LSN': lsnSchema }));
 
-/** The ranges are at the end of the manifest, which has a line for each file. https://www.postgresql.org/docs/current/backup-manifest-wal-ranges.html */
+/**
+ * Returns the timeline and the LSN at which a backup ends. Only the end of backup_manifest is read: the WAL ranges are there, after one
+ * line for each file. https://www.postgresql.org/docs/current/backup-manifest-wal-ranges.html
+ */
 function readBackupEnd(data: string): Pick<Backup, 'timeline' | 'end'> {
   const [, text] = /"WAL-Ranges": (\[[^\]]*\])/.exec(readTail(join(data, 'backup_manifest'), 65_536) ?? '') ?? [];
   const last = walRangesSchema
@@ -126,35 +136,41 @@ async function removeExpired(
   const { backups, unreadable } = readBackupCatalog(directory);
   const catalog = { backups, unreadable: unreadable.map((folder) => basename(folder)) };
   const { expired, mustBeIntact } = planExpiry(catalog, lineage, timeOfDayMs() - keepDays * dayMs);
-  if (expired.length > 0 && (await areIntact(job, directory, mustBeIntact)))
+  if (expired.length > 0 && (await areBackupsIntact(job, directory, mustBeIntact)))
     for (const id of expired) await removeBackup(job, directory, id);
 }
 
-/** Returns the names of the unfinished backups that other nodes have started before the time limit of a backup. Such a node was lost. */
-function listAbandonedCopies(archive: string): readonly string[] {
+/**
+ * Returns the names of other nodes' work directories that are older than the time limit of a backup. Such a node has failed during its
+ * backup.
+ */
+function listAbandonedBackups(archive: string): readonly string[] {
   const sinceMs = timeOfDayMs() - maxProgramHours * 3_600_000;
-  return listDirectory(locateBackups(archive)).filter((name) => {
-    const path = join(locateBackups(archive), name);
-    const isOthers = name.startsWith('unfinished-') && path !== locateUnfinished(archive);
+  return listDirectory(buildBackupsPath(archive)).filter((name) => {
+    const path = join(buildBackupsPath(archive), name);
+    const isOthers = name.startsWith('unfinished-') && path !== buildUnfinishedPath(archive);
     return isOthers && (statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? Infinity) < sinceMs;
   });
 }
 
-/** Backups expire only while the first and the last that stay are intact. An expired one may be the only way to the first promised times. */
-async function areIntact(job: Job, archive: string, backups: readonly Backup[]): Promise<boolean> {
+/**
+ * Returns true if these backups and their parents pass pg_verifybackup. Backups expire only if the oldest and the newest remaining backup
+ * are intact. Otherwise an expired backup may be the only way to restore the start of the retention period.
+ */
+async function areBackupsIntact(job: Job, archive: string, backups: readonly Backup[]): Promise<boolean> {
   for (const id of new Set(backups.flatMap(({ id, parent }) => [parent ?? id, id])))
-    if ((await tryProgram(job, verifyArgv(job, locateData(archive, id)))).code !== 0) {
+    if ((await tryProgram(job, verifyArgv(job, buildBackupDataPath(archive, id)))).code !== 0) {
       job.progress(`no backup expires, because ${id} is damaged`);
       return false;
     }
   return true;
 }
 
-/** The backup loses its name first, so an interrupted removal leaves no half backup in the catalog. */
+/** Moves the backup out of the catalog before deleting it, so that an interrupted removal leaves no partial backup in the catalog. */
 function removeBackup(job: Job, archive: string, id: string): Promise<void> {
   job.progress(`removing the expired backup ${id}`);
-  return withWorkDirectory(locateUnfinished(archive), (work) =>
-    Promise.resolve(renameFile(join(locateBackups(archive), id), join(work, id))),
+  return withWorkDirectory(buildUnfinishedPath(archive), (work) =>
+    Promise.resolve(renameFile(join(buildBackupsPath(archive), id), join(work, id))),
   );
 }
 
@@ -162,8 +178,9 @@ async function checkBackups(job: Job, archive: string): Promise<readonly Damage[
   const { backups, unreadable } = readBackupCatalog(archive);
   const problems = unreadable.map((folder) => `${folder}/backup.json is unreadable`);
   for (const { id, parent } of backups) {
-    const result = await tryProgram(job, verifyArgv(job, locateData(archive, id)));
-    if (result.code !== 0) problems.push(`${locateBackups(archive)}/${id} is damaged: ${readLastLines(result)}`);
+    const result = await tryProgram(job, verifyArgv(job, buildBackupDataPath(archive, id)));
+    if (result.code !== 0)
+      problems.push(`${buildBackupsPath(archive)}/${id} is damaged: ${formatLastOutputLines(result)}`);
     if (parent !== undefined && !backups.some((one) => one.id === parent))
       problems.push(`the backup ${id} builds on ${parent}, which is missing`);
   }

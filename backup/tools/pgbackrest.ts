@@ -1,4 +1,5 @@
-// Backups by pgBackRest, whose own configuration has the repository and the retention. https://pgbackrest.org/command.html
+// Takes and restores backups with pgBackRest. pgBackRest's own configuration sets the repository and the retention.
+// https://pgbackrest.org/command.html
 import * as z from 'zod';
 import { OperationalError, type Argv } from '../../lib/host/processes/exec.ts';
 import type { Job } from '../../lib/jobs/job.ts';
@@ -36,11 +37,11 @@ export function openPgbackrest(job: Job, stanza: string): BackupTool {
   const fetchWalArgv: BackupTool['fetchWalArgv'] = (name, path, directory) =>
     argv('archive-get', '--no-archive-async', `--pg1-path=${directory}`, name, path);
   return {
-    list: async () => readInfo(await runProgram(job, argv('info', '--output=json')), stanza),
+    list: async () => parseBackupList(await runProgram(job, argv('info', '--output=json')), stanza),
     take: (parent) =>
       runProgram(job, argv('backup', '--start-fast', `--type=${parent === undefined ? 'full' : 'diff'}`)),
     checkBackups: async () => {
-      // The command ends with 0 also if it has found damage.
+      // `pgbackrest verify` exits with 0 even if it has found damage.
       const { code, stdout, stderr } = await tryProgram(
         job,
         argv('verify', '--output=text', '--log-level-console=warn'),
@@ -48,9 +49,9 @@ export function openPgbackrest(job: Job, stanza: string): BackupTool {
       const says = `pgbackrest verify: ${`${stdout} ${stderr}`.replaceAll(/\s+/g, ' ').trim()}`;
       return code === 0 && !stdout.includes('status: error') ? [] : [{ code: 'BACKUP_DAMAGED', says }];
     },
-    // verify accepts a gap in the WAL.
+    // `pgbackrest verify` does not report a gap in the WAL.
     checkWal: (backup, lineage) => findMissingSegments(job, { backup, lineage }, { listFiles, fetchWalArgv }),
-    // Neither command may use the spool of the running server: a restore empties it.
+    // `restore` and `archive-get` must not use the spool directory of the running server, because a restore empties that directory.
     fetch: ({ id }, into) =>
       runProgram(
         job,
@@ -77,7 +78,7 @@ function parseInfo(json: string, stanza: string): z.infer<typeof infoSchema>[0] 
   return info;
 }
 
-function readInfo(json: string, stanza: string): readonly Backup[] {
+function parseBackupList(json: string, stanza: string): readonly Backup[] {
   const info = parseInfo(json, stanza);
   return info.backup
     .filter(({ database }) => database.id === info.db.at(-1)?.id)

@@ -1,4 +1,5 @@
-// What `cfha backup` needs of a program that stores backups. Schedule, recovery and proof are the same for all of them.
+// Defines the interface between `cfha backup` and a tool that stores backups. Schedule, recovery and restore proof are the same for all
+// tools.
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import type { Backup } from '../../wal/archive-contents/backups.ts';
 import type { Lineage } from '../rules/target.ts';
@@ -17,6 +18,9 @@ export type BackupTool = {
   readonly checkWal: (backup: Backup, lineage: Lineage) => Promise<readonly Damage[]>;
   /** Creates a data directory from a backup. */
   readonly fetch: (backup: Backup, directory: string) => Promise<unknown>;
-  /** Returns the command that copies a file from the archive. Exit code 1: the archive lacks the file. `directory`: of the restored data. */
+  /**
+   * Returns the command that copies a file from the archive. Exit code 1: the archive lacks the file. `directory`: the data directory that
+   * is being restored.
+   */
   readonly fetchWalArgv: (name: string, path: string, directory: string) => Argv;
 };

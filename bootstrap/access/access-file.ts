@@ -19,12 +19,12 @@ export type AccessRecord = {
   readonly text: string;
   /** `unreadable`: an include directive or an invalid line. Undefined for a comment or an empty line. */
   readonly rule: AccessRule | 'unreadable' | undefined;
-  /** Whether the line ends with "# cfha": bootstrap has written it. */
+  /** Whether the line ends with "# cfha", the mark of the lines that bootstrap writes. */
   readonly marked: boolean;
 };
 
 /** The comment at the end of each pg_hba.conf line that bootstrap writes. */
-export const regionLineMark = ' # cfha';
+export const regionLineMarker = ' # cfha';
 
 export function readAccessFile(text: string): AccessRecord[] {
   const records: AccessRecord[] = [];
@@ -44,7 +44,7 @@ function readAccessRecord(lines: readonly string[], line: number): AccessRecord 
     line,
     text,
     rule: readAccessRule(lines.join('\n').replaceAll('\\\n', '')),
-    marked: text.endsWith(regionLineMark),
+    marked: text.endsWith(regionLineMarker),
   };
 }
 
@@ -73,7 +73,7 @@ export function readAccessRule(line: string): AccessRecord['rule'] {
 
 const splitList = (list: string): string[] => list.match(new RegExp(itemPattern, 'g')) ?? [];
 
-/** Reads the address of a rule. A netmask in the next field is added after a slash. */
+/** Reads the address of a rule. If the next field is a netmask, the result is ADDRESS/NETMASK. */
 function readAddress([address = '', ...rest]: readonly string[]): { address: string; after: readonly string[] } {
   const [mask = '', ...after] = rest;
   return /^[0-9.]+$/.test(mask) || mask.includes(':')

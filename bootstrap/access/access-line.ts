@@ -1,6 +1,6 @@
 // Formats an access rule of the region file as a line of pg_hba.conf.
 import type { AccessKeys } from '../region-file/schema/access.ts';
-import { enclosingNetwork } from '../../lib/host/network/address.ts';
+import { findEnclosingNetwork } from '../../lib/host/network/address.ts';
 
 /** Returns the first field of the pg_hba.conf line. In a region with TLS, a rule without `type` admits only encrypted connections. */
 export function selectAccessType({ type, method }: AccessKeys, isEncrypted: boolean): NonNullable<AccessKeys['type']> {
@@ -15,7 +15,7 @@ export function formatAccessLine(rule: AccessKeys, isEncrypted: boolean): string
     type,
     database.join(','),
     role.join(','),
-    ...(address === undefined ? [] : [enclosingNetwork(address)]),
+    ...(address === undefined ? [] : [findEnclosingNetwork(address)]),
     method ?? (type === 'local' ? 'peer' : 'scram-sha-256'),
     ...Object.entries(options).map(([name, value]) =>
       /^[\w.,:=/@*-]+$/.test(value) ? `${name}=${value}` : `${name}="${value}"`,

@@ -1,6 +1,6 @@
 // Merges the region file's access rules into a node's pg_hba.conf. An administrator's lines keep their places and their order.
 import { findConflict, type RegionRule } from './conflicts.ts';
-import { regionLineMark, readAccessFile, type AccessRecord } from './access-file.ts';
+import { regionLineMarker, readAccessFile, type AccessRecord } from './access-file.ts';
 
 export type InvalidLine = { readonly line: number; readonly error: string };
 
@@ -9,7 +9,7 @@ export type AccessMerge = {
   readonly text: string;
   /** Lines that the region file requires and the present pg_hba.conf lacks. */
   readonly missing: readonly string[];
-  /** Lines that an earlier bootstrap has written and the region file no longer has. */
+  /** Lines that an earlier run of bootstrap wrote for rules that are no longer in the region file. */
   readonly former: readonly AccessRecord[];
   /** An administrator's lines that stay in pg_hba.conf. */
   readonly foreign: readonly AccessRecord[];
@@ -40,7 +40,7 @@ export function mergeAccess(present: string, options: AccessMergeOptions): Acces
         : undefined,
   }));
   const texts = judged.flatMap(({ record, entry, because }) =>
-    entry !== undefined ? [entry.text + regionLineMark] : because === undefined ? [record?.text ?? ''] : [],
+    entry !== undefined ? [entry.text + regionLineMarker] : because === undefined ? [record?.text ?? ''] : [],
   );
   const foreign = judged.flatMap(({ record, entry, because }) =>
     record?.rule !== undefined && entry === undefined && because === undefined ? [record] : [],
@@ -59,9 +59,12 @@ const isHeadLine = (text: string, head: readonly string[]): boolean =>
   head.includes(text) || /^# (cfha region |Written by cfha bootstrap)/.test(text);
 
 const hasRuleText = ({ text }: AccessRecord, line: string): boolean =>
-  (text.endsWith(regionLineMark) ? text.slice(0, -regionLineMark.length) : text).trim() === line;
+  (text.endsWith(regionLineMarker) ? text.slice(0, -regionLineMarker.length) : text).trim() === line;
 
-/** Puts the region's rules among the present lines. A missing rule comes before the region's next rule, or after its last one. */
+/**
+ * Returns the present lines with the region's rules inserted. A missing rule is inserted before the next region rule that is present, or
+ * else after the last region rule.
+ */
 function arrangeLines(records: readonly AccessRecord[], rules: readonly RegionRule[]): MergedLine[] {
   const places: MergedLine[] = [];
   let next = 0;

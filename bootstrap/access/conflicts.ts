@@ -1,7 +1,7 @@
-// Finds pg_hba.conf lines of an administrator that contradict the access rules of the region file.
+// Finds the lines that an administrator has added to pg_hba.conf and that contradict the access rules of the region file.
 import type { AccessRecord, AccessRule } from './access-file.ts';
 import { formatRule } from './access-file.ts';
-import { addressOverlap, listOverlap, compareRules, typeOverlap } from './rule-overlap.ts';
+import { findAddressOverlap, findNameListOverlap, findRuleOverlap, findTypeOverlap } from './rule-overlap.ts';
 import { isLoopback } from '../../lib/host/network/address.ts';
 
 /** An access rule that the region file requires, as a line of pg_hba.conf. */
@@ -12,7 +12,9 @@ export type RegionRule = {
   readonly vital: boolean;
 };
 
-/** Returns why an administrator's line contradicts the region file; undefined if it does not. `after`: the region's rules below this line. */
+/**
+ * Returns why an administrator's line contradicts the region file; undefined if it does not. `after`: the region's rules below this line.
+ */
 export function findConflict(
   { rule }: AccessRecord,
   { all, after }: { readonly all: readonly RegionRule[]; readonly after: readonly RegionRule[] },
@@ -25,13 +27,16 @@ export function findConflict(
   return findShadowedRule(rule, after) ?? findUnwantedAccess(rule, all);
 }
 
-/** Returns a conflict if the line takes connections from a region's rule below it. PostgreSQL uses the first line that matches. */
+/**
+ * Returns a conflict if the line matches connections that a region rule below it must handle with another method. PostgreSQL uses the first
+ * line that matches.
+ */
 function findShadowedRule(rule: AccessRule, after: readonly RegionRule[]): string | undefined {
-  // The region works without its own `reject`, only slower.
+  // The region's own `reject` rule is ignored here: without that rule the region still works, and only a switchover takes longer.
   const shadowed = after
     .filter((one) => !one.vital || one.rule.method !== 'reject')
     .find((one) => {
-      const overlap = compareRules(rule, one.rule);
+      const overlap = findRuleOverlap(rule, one.rule);
       return !hasSameMethod(rule, one.rule) && (overlap === 'all' || (overlap === 'some' && one.vital));
     });
   return shadowed === undefined
@@ -39,7 +44,9 @@ function findShadowedRule(rule: AccessRule, after: readonly RegionRule[]): strin
     : `this line comes before "${formatRule(shadowed)}" and decides its connections`;
 }
 
-/** Returns method and options as text. The method md5 counts as SCRAM, which PostgreSQL uses for it if the role has a SCRAM verifier. */
+/**
+ * Returns method and options as text. The method md5 counts as SCRAM, because PostgreSQL then uses SCRAM for a role with a SCRAM verifier.
+ */
 const normalizeMethod = ({ method, options }: AccessRule): string =>
   [method === 'md5' ? 'scram-sha-256' : method, ...options.toSorted()].join(' ');
 const hasSameMethod = (a: AccessRule, b: AccessRule): boolean => normalizeMethod(a) === normalizeMethod(b);
@@ -48,7 +55,7 @@ function findUnwantedAccess(rule: AccessRule, all: readonly RegionRule[]): strin
   if (rule.type === 'local' || rule.method === 'reject') return undefined;
   const roles = [...new Set(all.flatMap((one) => one.rule.roles))].filter((role) => role !== 'all');
   const weak = weakMethods[rule.method];
-  const opened = roles.filter((role) => listOverlap(rule.roles, [role]) !== 'none');
+  const opened = roles.filter((role) => findNameListOverlap(rule.roles, [role]) !== 'none');
   if (weak !== undefined && opened[0] !== undefined) return `this line admits ${opened.join(', ')} ${weak}`;
   const named = roles.filter((role) => rule.roles.includes(role));
   const outside = named.find((role) => !isAdmittedByRegion(rule, role, all));
@@ -58,14 +65,15 @@ function findUnwantedAccess(rule: AccessRule, all: readonly RegionRule[]): strin
   return clear === undefined ? undefined : `this line admits ${clear} without TLS, and the region file does not`;
 }
 
-/** Returns the roles that need TLS by the region file, and that a line for `all` roles admits from other hosts without it. */
+/** Returns the roles for which the region file requires TLS, but which this line for `all` roles admits from other hosts without TLS. */
 export function listRolesInClearText({ rule }: AccessRecord, all: readonly RegionRule[]): readonly string[] {
   if (typeof rule !== 'object' || rule.type === 'local' || rule.method === 'reject') return [];
   if (!rule.roles.includes('all') || isForLoopback(rule)) return [];
   return all
     .filter(
       (one) =>
-        one.rule.type === 'hostssl' && listOverlap(rule.databases, one.rule.databases, ['replication']) !== 'none',
+        one.rule.type === 'hostssl' &&
+        findNameListOverlap(rule.databases, one.rule.databases, ['replication']) !== 'none',
     )
     .flatMap((one) => one.rule.roles)
     .filter((role) => !isTypeAdmittedByRegion(rule, role, all));
@@ -74,8 +82,8 @@ export function listRolesInClearText({ rule }: AccessRecord, all: readonly Regio
 const isForLoopback = ({ address = '' }: AccessRule): boolean => isLoopback(address.replace(/\/.*/, ''));
 
 /**
- * Returns an administrator's lines that demand more of a client than a region's rule, which will come before them. `present`: a pg_hba.conf
- * without lines of the region.
+ * Returns an administrator's lines that are stricter than a region rule that bootstrap will insert above them. `present`: the entries of a
+ * pg_hba.conf that has no region rules yet.
  */
 export function findWeakenedLines(
   present: readonly AccessRecord[],
@@ -84,20 +92,24 @@ export function findWeakenedLines(
   const lines = present.flatMap((record) => (typeof record.rule === 'object' ? [{ record, rule: record.rule }] : []));
   const isInRegionFile = (rule: AccessRule) =>
     all.some(
-      (one) => hasSameMethod(one.rule, rule) && one.rule.type === rule.type && compareRules(one.rule, rule) === 'all',
+      (one) =>
+        hasSameMethod(one.rule, rule) && one.rule.type === rule.type && findRuleOverlap(one.rule, rule) === 'all',
     );
   return lines.flatMap(({ record, rule }, index) => {
     const reachesLine = (wanted: AccessRule) =>
-      !lines.slice(0, index).some((above) => compareRules(above.rule, wanted) === 'all');
+      !lines.slice(0, index).some((above) => findRuleOverlap(above.rule, wanted) === 'all');
     const weaker = all.find(
-      (one) => compareRules(rule, one.rule) !== 'none' && isStricter(rule, one.rule) && reachesLine(one.rule),
+      (one) => findRuleOverlap(rule, one.rule) !== 'none' && isStricter(rule, one.rule) && reachesLine(one.rule),
     );
     if (weaker === undefined || (isInRegionFile(rule) && !weaker.vital)) return [];
     return [{ record, because: `"${formatRule(weaker)}" will come before this line, and demands less` }];
   });
 }
 
-/** Whether a line demands something over the network that the other one does not: TLS, a certificate, another method, or no access at all. */
+/**
+ * Whether `rule` is stricter than `other` for network connections: `rule` requires TLS, a certificate or another method, or rejects the
+ * client.
+ */
 function isStricter(rule: AccessRule, other: AccessRule): boolean {
   if (other.type === 'local' || other.method === 'reject') return false;
   if (rule.type === 'hostssl' && other.type !== 'hostssl') return true;
@@ -109,14 +121,14 @@ const weakMethods: Readonly<Record<string, string | undefined>> = {
   password: 'with a password in clear text',
 };
 
-/** Whether the region file admits the role from this address. Roles that the region itself needs are admitted from anywhere. */
+/** Whether the region file admits the role from this address. For a role that the region itself needs, every address counts as admitted. */
 function isAdmittedByRegion({ address }: AccessRule, role: string, all: readonly RegionRule[]): boolean {
   const own = all.filter((one) => one.rule.roles.includes(role) && one.rule.method !== 'reject');
-  return own.some((one) => one.vital || addressOverlap(one.rule.address, address) === 'all');
+  return own.some((one) => one.vital || findAddressOverlap(one.rule.address, address) === 'all');
 }
 
 /** Whether the region file also admits the role by connections of this type: `hostssl` does not include `host`. */
 function isTypeAdmittedByRegion({ type }: AccessRule, role: string, all: readonly RegionRule[]): boolean {
   const own = all.filter((one) => one.rule.roles.includes(role) && one.rule.method !== 'reject');
-  return own.some((one) => typeOverlap(one.rule.type, type) === 'all');
+  return own.some((one) => findTypeOverlap(one.rule.type, type) === 'all');
 }

@@ -1,5 +1,5 @@
 // The access rules that follow from the region file, as lines of pg_hba.conf.
-import { enclosingNetwork, readFamily } from '../../lib/host/network/address.ts';
+import { findEnclosingNetwork, findAddressFamily } from '../../lib/host/network/address.ts';
 import { findReplicationAddress, listNodeSources } from '../inventory/virtual-ips.ts';
 import { healthHbaLine } from '../../lib/postgres/server/health-role.ts';
 import { usesTls, type RegionSpec } from '../region-file/schema.ts';
@@ -14,17 +14,20 @@ function buildRegionRule(text: string, vital: boolean): RegionRule {
   return { text, rule, vital };
 }
 
-/** Returns the access rules of a region in the order of pg_hba.conf: those that the region itself needs, then those for clients. */
+/**
+ * Returns the access rules of a region in the order of pg_hba.conf. The rules that the region itself needs come before the rules for
+ * clients.
+ */
 export function listRegionRules(spec: RegionSpec): RegionRule[] {
   const { replication, database, clients, access } = spec.postgres;
   const isEncrypted = usesTls(spec);
   const host = isEncrypted ? 'hostssl' : 'host';
-  const peers = listNodeSources(spec).map(enclosingNetwork);
+  const peers = listNodeSources(spec).map(findEnclosingNetwork);
   const vital = [
     'local all postgres peer',
     'local replication postgres peer',
     healthHbaLine,
-    ...refuseOwnReceiver(spec),
+    ...listSelfReplicationRejects(spec),
     ...peers.map((peer) => `${host} replication,postgres ${replication.user} ${peer} scram-sha-256`),
   ];
   const others = [
@@ -38,13 +41,14 @@ export function listRegionRules(spec: RegionSpec): RegionRule[] {
 }
 
 /**
- * In a switchover the former primary starts as a standby while it still has the virtual IP, and would stream from itself. With IPv6 that
- * connection comes from the virtual IP, so no host resets it when the address moves. The standby would wait for wal_receiver_timeout.
+ * Returns the rule that rejects replication connections from an IPv6 virtual IP. In a switchover the former primary starts as a standby
+ * while it still has the virtual IP, and would stream from itself. With IPv6 that connection comes from the virtual IP, so no host resets
+ * it when the address moves. Without this rule the standby would wait for wal_receiver_timeout.
  */
-function refuseOwnReceiver(spec: RegionSpec): string[] {
+function listSelfReplicationRejects(spec: RegionSpec): string[] {
   const address = findReplicationAddress(spec);
-  return readFamily(address) === 'ipv6'
-    ? [`host replication ${spec.postgres.replication.user} ${enclosingNetwork(address)} reject`]
+  return findAddressFamily(address) === 'ipv6'
+    ? [`host replication ${spec.postgres.replication.user} ${findEnclosingNetwork(address)} reject`]
     : [];
 }
 

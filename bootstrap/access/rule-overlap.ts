@@ -1,23 +1,23 @@
 // Compares two pg_hba.conf rules: does the first match all, some or none of the connections that the second matches?
-import { readRange, type AddressRange } from '../../lib/host/network/address.ts';
+import { parseAddressRange, type AddressRange } from '../../lib/host/network/address.ts';
 import type { AccessRule } from './access-file.ts';
 
 /** How many of the second rule's connections the first rule matches. */
 export type Overlap = 'all' | 'some' | 'none';
 
 /** Returns how many of the second rule's connections the first rule matches. A group or a regular expression counts as `some`. */
-export function compareRules(first: AccessRule, second: AccessRule): Overlap {
+export function findRuleOverlap(first: AccessRule, second: AccessRule): Overlap {
   const parts = [
-    typeOverlap(first.type, second.type),
-    listOverlap(first.databases, second.databases, ['replication']),
-    listOverlap(first.roles, second.roles),
-    addressOverlap(first.address, second.address),
+    findTypeOverlap(first.type, second.type),
+    findNameListOverlap(first.databases, second.databases, ['replication']),
+    findNameListOverlap(first.roles, second.roles),
+    findAddressOverlap(first.address, second.address),
   ];
   if (parts.includes('none')) return 'none';
   return parts.every((part) => part === 'all') ? 'all' : 'some';
 }
 
-export function typeOverlap(first: string, second: string): Overlap {
+export function findTypeOverlap(first: string, second: string): Overlap {
   if (first === second) return 'all';
   if (first === 'local' || second === 'local') return 'none';
   if (first === 'host') return 'all';
@@ -25,11 +25,11 @@ export function typeOverlap(first: string, second: string): Overlap {
 }
 
 const removeQuotes = (item: string): string => item.replaceAll('"', '');
-/** Whether an item is a keyword, group, file or regular expression. Only the server knows which names it matches. */
+/** Whether an item is a keyword, group, file or regular expression. Only PostgreSQL can resolve such an item to names. */
 const isKeywordOrPattern = (item: string): boolean => /^(all|sameuser|samerole|samegroup|[+@/].*)$/.test(item);
 
 /** Compares two lists of databases or roles. The keyword `all` matches no name in `except`, such as `replication`. */
-export function listOverlap(
+export function findNameListOverlap(
   first: readonly string[],
   second: readonly string[],
   except: readonly string[] = [],
@@ -46,18 +46,18 @@ export function listOverlap(
   return matches.every((one) => one === 'none') ? 'none' : 'some';
 }
 
-/** Whether an address field has addresses of both families, or those that only the server knows. */
-const isOpenAddress = (address = ''): boolean => ['all', 'samenet', 'samehost'].includes(address);
+/** Whether an address field is a keyword (`all`, `samenet`, `samehost`), which cannot be converted to one range of addresses. */
+const isAddressKeyword = (address = ''): boolean => ['all', 'samenet', 'samehost'].includes(address);
 
 /** Compares two address fields. A host name matches only itself; `samenet` and `samehost` count as `some`. */
-export function addressOverlap(first: string | undefined, second: string | undefined): Overlap {
+export function findAddressOverlap(first: string | undefined, second: string | undefined): Overlap {
   if (first === second || first === 'all') return 'all';
-  if (isOpenAddress(first) || isOpenAddress(second)) return 'some';
-  const [a, b] = [first, second].map((address = '') => readRange(address));
-  return a === undefined || b === undefined ? 'none' : rangeOverlap(a, b);
+  if (isAddressKeyword(first) || isAddressKeyword(second)) return 'some';
+  const [a, b] = [first, second].map((address = '') => parseAddressRange(address));
+  return a === undefined || b === undefined ? 'none' : findRangeOverlap(a, b);
 }
 
-function rangeOverlap(a: AddressRange, b: AddressRange): Overlap {
+function findRangeOverlap(a: AddressRange, b: AddressRange): Overlap {
   if (a.family !== b.family || a.last < b.first || b.last < a.first) return 'none';
   return a.first <= b.first && b.last <= a.last ? 'all' : 'some';
 }

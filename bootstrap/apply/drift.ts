@@ -13,19 +13,19 @@ import type { Passwords } from '../region-file/passwords.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
 import { createSideEffects } from './side-effects.ts';
 
-type DriftRequest = {
+type DriftCheckInput = {
   readonly spec: RegionSpec;
   readonly passwords: Passwords;
   readonly certificates: Certificates;
   readonly hosts: Hosts;
-  /** The expected cfha executable; undefined if the nodes' executable is not compared. */
+  /** The expected cfha executable; undefined if the executable on the nodes is not to be checked. */
   readonly executable: CfhaExecutable | undefined;
 };
 
 const silentPrinter = createPrinter({ out: () => undefined, err: () => undefined, json: false });
 
 /** Returns one line "GOAL: PROBLEM" for each difference; undefined if a node did not answer. */
-export async function findDrift({ hosts, ...given }: DriftRequest): Promise<readonly string[] | undefined> {
+export async function findDrift({ hosts, ...given }: DriftCheckInput): Promise<readonly string[] | undefined> {
   const usable = selectUsableHosts(await surveyNodes(given.spec, hosts));
   const context = buildContextFromSurveys(given, usable);
   if ('code' in context || usable.length < given.spec.nodes.length) return undefined;

@@ -1,4 +1,5 @@
-// Reaches the goals one after the other: runs the commands of a goal that does not hold, then looks whether it holds.
+// Reaches the goals one after the other. For each goal that does not hold, the loop runs the goal's commands and then checks the goal
+// again.
 import type { Facts } from '../look/facts.ts';
 import type { Command, Goal } from '../plan/goal.ts';
 import type { Message } from '../messages/messages.ts';
@@ -7,7 +8,7 @@ export type GoalProgress = {
   readonly goal: Pick<Goal, 'id' | 'title'>;
   readonly n: number;
   readonly of: number;
-  /** What clients will notice of the goal's commands. */
+  /** The effects of the goal's commands on database clients, such as a disconnection. */
   readonly effects?: readonly string[] | undefined;
 };
 
@@ -24,7 +25,7 @@ export const printedStateNames = {
 /** The facts of all nodes, or a message if a node does not answer. */
 type LookResult<F> = { readonly facts: F } | { readonly lost: Message };
 
-/** Everything that the goal loop does outside the program. Tests replace these effects by simulated hosts. */
+/** All input and output of the goal loop. Tests replace these effects by simulated hosts. */
 export interface SideEffects<F = Facts> {
   /** Collects the facts of all nodes at the same time. */
   look(): Promise<LookResult<F>>;
@@ -85,30 +86,38 @@ async function reachGoal<F>(goal: Goal<F>, facts: F, world: SideEffects<F>): Pro
   for (const command of commands) {
     if (world.shouldStop()) return { ended: 'interrupted', before: `${command.on}: ${command.summary}` };
     const result = await world.act(command);
-    if (result !== undefined) return commandFailedOutcome(goal, command, result.failed);
+    if (result !== undefined) return buildCommandFailedOutcome(goal, command, result.failed);
   }
-  const seen = await lookUntilReached(goal, world);
+  const seen = await pollUntilReached(goal, world);
   return 'ended' in seen ? seen : { facts: seen.facts, executed: commands.length };
 }
 
-/** Looks at the nodes until the goal holds or its time is over. A node may be silent meanwhile, because it may be restarting. */
-async function lookUntilReached<F>(goal: Goal<F>, world: SideEffects<F>): Promise<{ facts: F } | UnfinishedOutcome> {
+/**
+ * Polls the nodes until the goal holds or `withinSeconds` have passed. A node that does not answer is polled again, because it may be
+ * restarting.
+ */
+async function pollUntilReached<F>(goal: Goal<F>, world: SideEffects<F>): Promise<{ facts: F } | UnfinishedOutcome> {
   const deadline = world.seconds() + (goal.withinSeconds ?? 0);
   for (;;) {
     if (world.shouldStop()) return { ended: 'interrupted', before: `"${goal.title}"` };
     const seen = await world.look();
     if ('facts' in seen && goal.lacks(seen.facts).length === 0) return seen;
-    if (world.seconds() >= deadline) return { ended: 'failed', report: await notReachedMessage(goal, seen, world) };
+    if (world.seconds() >= deadline)
+      return { ended: 'failed', report: await buildNotReachedMessage(goal, seen, world) };
     await world.wait(2);
   }
 }
 
-function commandFailedOutcome({ id }: { readonly id: string }, command: Command, because: string): UnfinishedOutcome {
+function buildCommandFailedOutcome(
+  { id }: { readonly id: string },
+  command: Command,
+  because: string,
+): UnfinishedOutcome {
   const report = { code: 'COMMAND_FAILED', host: command.on, goal: id, command: command.summary, because } as const;
   return { ended: 'failed', report };
 }
 
-async function notReachedMessage<F>(goal: Goal<F>, seen: LookResult<F>, world: SideEffects<F>): Promise<Message> {
+async function buildNotReachedMessage<F>(goal: Goal<F>, seen: LookResult<F>, world: SideEffects<F>): Promise<Message> {
   if ('lost' in seen) return seen.lost;
   const evidence = goal.withinSeconds === undefined ? '' : await world.clusterStatus();
   return { code: 'NOT_REACHED', goal: goal.id, lacks: goal.lacks(seen.facts).join('; '), evidence };

@@ -1,11 +1,11 @@
-// Surveys the nodes and installs missing packages before the preflight, which needs their programs.
+// Surveys the nodes and installs missing packages before the preflight starts. The preflight needs programs from these packages.
 import { selectUsableHosts } from '../preflight/usable-hosts.ts';
 import { surveyNodes } from '../look/preflight-scripts.ts';
 import type { BootstrapRequest } from '../request.ts';
 import { findOpenGoals, reportUnfinished, type ExitCode } from './run-result.ts';
-import { nodeDifferenceFindings } from '../preflight/findings/node-differences.ts';
-import { hostFindings, type SurveyResult } from '../preflight/findings/hosts.ts';
-import { packagesInstalled, type SurveysByHost } from '../plan/goals/packages.ts';
+import { listNodeDifferenceFindings } from '../preflight/findings/node-differences.ts';
+import { listHostFindings, type SurveyResult } from '../preflight/findings/hosts.ts';
+import { buildPackagesInstalledGoals, type SurveysByHost } from '../plan/goals/packages.ts';
 import type { Hosts } from '../hosts/connections.ts';
 import { lockNodes } from '../hosts/nodes-lock.ts';
 import { reachGoals, type SideEffects } from './goal-loop.ts';
@@ -15,7 +15,7 @@ import type { RegionSpec } from '../region-file/schema.ts';
 import { createActions } from './side-effects.ts';
 import { openLogFile, discardingLog } from '../../lib/host/log.ts';
 
-export type SurveyRequest = {
+export type PackageInstallationInput = {
   readonly request: BootstrapRequest;
   readonly spec: RegionSpec;
   readonly passwords: Passwords;
@@ -30,14 +30,14 @@ const codesFixedByPackages: readonly Message['code'][] = ['HOST_PROGRAM_MISSING'
 
 /** Surveys the nodes. Installs missing packages if the region file has `packages: install` and no other finding blocks the run. */
 export async function surveyAndInstall(
-  given: SurveyRequest,
+  given: PackageInstallationInput,
   forbids: (findings: readonly Message[]) => boolean,
 ): Promise<SurveyOutcome> {
   const { request, spec, hosts } = given;
   const surveys = await surveyNodes(spec, hosts);
   const first = selectUsableSurveys(surveys);
-  const open = findOpenGoals(packagesInstalled(spec), first);
-  if (open.length === 0 || request.mode === 'check' || forbids(findingsBesidePackages(given, surveys)))
+  const open = findOpenGoals(buildPackagesInstalledGoals(spec), first);
+  if (open.length === 0 || request.mode === 'check' || forbids(listNonPackageFindings(given, surveys)))
     return { surveys };
   if (request.mode === 'plan') {
     request.printer.plan(
@@ -51,13 +51,13 @@ export async function surveyAndInstall(
   return installPackages(given, first);
 }
 
-function findingsBesidePackages(
-  { request: { arch }, spec }: SurveyRequest,
+function listNonPackageFindings(
+  { request: { arch }, spec }: PackageInstallationInput,
   surveys: Readonly<Record<string, SurveyResult>>,
 ): Message[] {
   const all = [
-    ...Object.entries(surveys).flatMap(([host, one]) => hostFindings(host, one, { spec, arch })),
-    ...nodeDifferenceFindings(spec, selectUsableHosts(surveys), undefined),
+    ...Object.entries(surveys).flatMap(([host, one]) => listHostFindings(host, one, { spec, arch })),
+    ...listNodeDifferenceFindings(spec, selectUsableHosts(surveys), undefined),
   ];
   return all.filter(({ code }) => !codesFixedByPackages.includes(code));
 }
@@ -65,7 +65,7 @@ function findingsBesidePackages(
 const selectUsableSurveys = (surveys: Readonly<Record<string, SurveyResult>>): SurveysByHost =>
   Object.fromEntries(selectUsableHosts(surveys).map((one) => [one.host, one]));
 
-async function installPackages(given: SurveyRequest, first: SurveysByHost): Promise<SurveyOutcome> {
+async function installPackages(given: PackageInstallationInput, first: SurveysByHost): Promise<SurveyOutcome> {
   const { request, spec, hosts } = given;
   const names = spec.nodes.map(({ name }) => name);
   const lock = await lockNodes(hosts, request.administrator, names);
@@ -94,7 +94,7 @@ async function installPackages(given: SurveyRequest, first: SurveysByHost): Prom
       },
       clusterStatus: () => Promise.resolve(''),
     };
-    const outcome = await reachGoals(packagesInstalled(spec), first, world);
+    const outcome = await reachGoals(buildPackagesInstalledGoals(spec), first, world);
     return outcome.ended === 'done' ? { surveys: seen } : { ended: reportUnfinished(request, spec.region, outcome) };
   } finally {
     await log.close();

@@ -1,4 +1,5 @@
-// Prints the output of cfha bootstrap: progress and findings on standard error, the result on standard output. With --json: JSON lines.
+// Prints the output of cfha bootstrap: progress and findings on standard error, the result on standard output. With --json all output is
+// JSON lines on standard output.
 import { formatCommandLine } from '../../lib/host/processes/shell.ts';
 import type { Command, Goal } from '../plan/goal.ts';
 import { printedStateNames, type GoalState, type GoalProgress } from './goal-loop.ts';
@@ -34,10 +35,10 @@ export type PlannedGoal = {
 };
 
 export function createPrinter(output: PrinterOutput): Printer {
-  return output.json ? jsonPrinter(output) : textPrinter(output);
+  return output.json ? createJsonPrinter(output) : createTextPrinter(output);
 }
 
-function textPrinter({ out, err }: PrinterOutput): Printer {
+function createTextPrinter({ out, err }: PrinterOutput): Printer {
   const line = (text: string) => err(`${text}\n`);
   return {
     goal: ({ goal, n, of, effects = [] }, state, lacks) => {
@@ -65,7 +66,7 @@ function textPrinter({ out, err }: PrinterOutput): Printer {
       for (const message of notes)
         line(`note: ${message.code}: ${formatMessage(message).says}. ${formatMessage(message).todo}`);
     },
-    plan: (goals, difference) => out(planText(goals, difference)),
+    plan: (goals, difference) => out(formatPlan(goals, difference)),
     drift: (goals) => {
       for (const { goal, lacks } of goals)
         out([`${goal.id}: ${goal.title}`, ...lacks.map((what) => `  lacks: ${what}`), ''].join('\n'));
@@ -81,7 +82,7 @@ const goalStateText: Readonly<Record<GoalState, string>> = {
   waits: ': needs --restart',
 };
 
-function planText(goals: readonly PlannedGoal[], difference: string | undefined): string {
+function formatPlan(goals: readonly PlannedGoal[], difference: string | undefined): string {
   const lines = goals.flatMap(({ goal, lacks, restarts, effects = [], commands }) => [
     `${goal.id}: ${goal.title}`,
     ...lacks.map((what) => `  lacks: ${what}`),
@@ -97,19 +98,19 @@ function planText(goals: readonly PlannedGoal[], difference: string | undefined)
   );
 }
 
-/** Returns the command line with … in place of long arguments, which are cfha's own scripts. */
+/** Returns the command line for display. Long arguments (cfha's own scripts) are replaced by "…". */
 function shortenCommand(run: Command['run']): string {
   return formatCommandLine(run.map((word) => (word.includes('\n') || word.length > 160 ? '…' : word)));
 }
 
-const jsonMessage = (message: Message) => ({
+const toJsonMessage = (message: Message) => ({
   ...message,
   ...formatMessage(message),
   acceptable: isAcceptable(message.code),
 });
 
 /** Prints one JSON object for each event. Programs read these events, so the field names must not change. */
-function jsonPrinter({ out }: PrinterOutput): Printer {
+function createJsonPrinter({ out }: PrinterOutput): Printer {
   const line = (event: string, rest: object) => out(`${JSON.stringify({ event, ...rest })}\n`);
   return {
     goal: ({ goal, n, of, effects }, state, lacks) =>
@@ -119,11 +120,11 @@ function jsonPrinter({ out }: PrinterOutput): Printer {
       for (const problem of problems) line('problem', { file, ...problem });
     },
     messages: (_, messages) => {
-      for (const message of messages) line('report', jsonMessage(message));
+      for (const message of messages) line('report', toJsonMessage(message));
     },
     notes: ({ accepted, notes }) => {
-      for (const message of accepted) line('accepted', jsonMessage(message));
-      for (const message of notes) line('note', jsonMessage(message));
+      for (const message of accepted) line('accepted', toJsonMessage(message));
+      for (const message of notes) line('note', toJsonMessage(message));
     },
     plan: (goals, difference) => {
       for (const { goal, lacks, restarts, effects, commands } of goals) {

@@ -1,8 +1,8 @@
 // Prints the result of cfha bootstrap: the plan, the drift, or how the run ended. Returns the exit code.
-import { urlHost } from '../../lib/host/network/address.ts';
+import { formatUrlHost } from '../../lib/host/network/address.ts';
 import type { RegionContext } from '../context.ts';
 import { findClusterFacts, type Facts } from '../look/facts.ts';
-import { showDifferenceCommands } from '../plan/goals/configuration.ts';
+import { listShowDifferenceCommands } from '../plan/goals/configuration.ts';
 import { findPrimary } from '../plan/goals/region.ts';
 import type { Goal } from '../plan/goal.ts';
 import type { Hosts } from '../hosts/connections.ts';
@@ -20,7 +20,7 @@ type OpenGoal<F = Facts> = {
   readonly restarts: readonly string[];
 };
 
-/** Returns the goals that do not hold, each with what is missing and what it restarts. */
+/** Returns the goals that do not hold, each with what is missing and with the services that its commands restart. */
 export function findOpenGoals<F>(goals: readonly Goal<F>[], facts: F): OpenGoal<F>[] {
   return goals
     .map((goal) => ({ goal, lacks: goal.lacks(facts), restarts: goal.restarts?.(facts) ?? [] }))
@@ -31,7 +31,7 @@ export function findOpenGoals<F>(goals: readonly Goal<F>[], facts: F): OpenGoal<
 export async function printPlan({ request, context, hosts }: BootstrapRunContext, facts: Facts): Promise<ExitCode> {
   const goals = listGoals(context);
   const open = findOpenGoals(goals, facts);
-  // pcs cannot show the parameters of an agent that is not installed yet: `cfha adopt` lists them with its goal.
+  // pcs cannot show the parameters of an agent that is not installed yet: `cfha adopt` lists these parameters under the goal `adopt/agent`.
   const isComparable = findClusterFacts(facts) !== undefined && context.adoption === undefined;
   const pending = isComparable && open.some(({ goal }) => isPacemakerGoal(goal));
   request.printer.plan(
@@ -72,7 +72,7 @@ export function printDrift(
 
 async function readCibDifference(context: RegionContext, hosts: Hosts, facts: Facts): Promise<string> {
   let shown = '';
-  for (const command of showDifferenceCommands(context, facts))
+  for (const command of listShowDifferenceCommands(context, facts))
     shown = (await hosts.run(command.on, { argv: command.run })).stdout;
   return shown;
 }
@@ -109,7 +109,7 @@ function reportSuccess(
   const primary = findPrimary(context, outcome.facts) ?? '';
   const standbys = spec.nodes.map(({ name }) => name).filter((name) => name !== primary);
   const follow = `${standbys.join(', ')} ${standbys.length === 1 ? 'streams' : 'stream'} from it`;
-  const where = `${spec.postgres.database.name} is at ${urlHost(spec.vip.address)}:${String(spec.postgres.port)}`;
+  const where = `${spec.postgres.database.name} is at ${formatUrlHost(spec.vip.address)}:${String(spec.postgres.port)}`;
   const did = outcome.executed === 0 ? 'all goals were reached already; nothing was executed' : 'healthy';
   const waiting = outcome.waiting.map(({ id }) => id);
   const waits = waiting.length === 0 ? '' : ` These goals need --restart: ${waiting.join(', ')}.`;

@@ -1,4 +1,4 @@
-// The goal loop's access to the real nodes: it collects facts, runs commands, and writes the log and the progress.
+// Connects the goal loop to the real nodes: collects facts, runs commands, writes the log and prints the progress.
 import type { Result } from '../../lib/host/processes/exec.ts';
 import type { Log } from '../../lib/host/log.ts';
 import { maskSecrets } from '../../lib/host/log.ts';
@@ -112,7 +112,7 @@ async function runCommand(hosts: Hosts, { on, run: argv, input, inputFile, input
   return source.code === 0 ? hosts.run(on, { argv, input: source.stdout }) : { ...source, stdout: '' };
 }
 
-/** Returns the last six lines of a program's error output. Fewer would lack the cause: pcs prints advice after it. */
+/** Returns the last six lines of a program's error output. Fewer lines could miss the cause, because pcs prints advice after the cause. */
 function summarizeError(result: Result): string {
   const words = (result.stderr.trim() || result.stdout.trim()).split('\n').slice(-6).join('\n');
   return words === '' ? (result.failure ?? `exit code ${String(result.code)}`) : words;

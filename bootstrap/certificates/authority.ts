@@ -1,5 +1,6 @@
-// The region's own CA, with `tls: { issue: internal }`. The CA is a folder beside the region file, on the administrator's host:
-// ca.crt (for clients), ca.key, and NODE.pem with the certificate and the private key of each node.
+// The region's own certificate authority (CA), for `tls: { issue: internal }`. The CA is a folder next to the region file, on the
+// administrator's host. The folder contains ca.crt (for clients), ca.key, and NODE.pem with the certificate and the private key of each
+// node.
 import { join } from 'node:path';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { readSmallFile } from '../../lib/host/files/transfer.ts';
@@ -11,7 +12,10 @@ import { listCertificateNames, findCertificateProblems, type Certificates } from
 
 export const authorityFolderPath = (spec: RegionSpec, folder: string): string => join(folder, `${spec.region}-tls`);
 
-/** Returns the certificates in the CA's folder: none without a CA, and an empty text for one that is not issued yet. */
+/**
+ * Returns the nodes' certificates from the CA's folder; none if there is no CA. `pem` is empty for a node whose certificate is not issued
+ * yet.
+ */
 export function readIssuedCertificates(spec: RegionSpec, folder: string): Certificates {
   const text = (name: string): string | undefined => {
     const read = readSmallFile(join(authorityFolderPath(spec, folder), name));
@@ -23,13 +27,16 @@ export function readIssuedCertificates(spec: RegionSpec, folder: string): Certif
 }
 
 const dayMs = 86_400_000;
-/** A certificate is issued again in the last days of its life, by any run of cfha bootstrap. */
+/** Any run of cfha bootstrap renews a certificate that expires within this number of days. */
 const renewalDays = 30;
-/** With the day before, 825: some clients refuse a certificate that is valid for longer. https://support.apple.com/en-us/103769 */
+/**
+ * Certificates are backdated by one day, so they are valid for 825 days in total. Some clients refuse a longer validity:
+ * https://support.apple.com/en-us/103769
+ */
 const validDays = 824;
-const authorityDays = 20 * 365;
+const authorityValidDays = 20 * 365;
 
-/** Returns the nodes that need a new certificate: it is missing, expires soon, or lacks a name or an address. */
+/** Returns the nodes whose certificate is missing, expires soon, or lacks a name or an address. */
 export function findNodesToIssue(spec: RegionSpec, issued: Certificates): string[] {
   const at = new Date(timeOfDayMs() + renewalDays * dayMs);
   return spec.nodes.flatMap((node) => {
@@ -39,7 +46,8 @@ export function findNodesToIssue(spec: RegionSpec, issued: Certificates): string
   });
 }
 
-// OpenSSL 1.1.1 has everything here. `openssl ca`, unlike `openssl x509`, can date a certificate back: the clock of a node may be behind.
+// The script works with OpenSSL 1.1.1 and later. Certificates are backdated, because the clock of a node may be behind. `openssl ca` can
+// backdate a certificate, and `openssl x509` cannot.
 const issueScript = `umask 077
 folder=$1 region=$2 from=$3 until=$4 until_ca=$5; shift 5
 mkdir -p -- "$folder"
@@ -66,10 +74,10 @@ for node; do
   mv -f -- "$work/pem" "$node.pem"
 done`;
 
-/** Programs that run in a shell of the administrator's host. */
+/** Shell programs that run on the administrator's host. */
 export const authorityPrograms = { issuing: issueScript } as const;
 
-/** An address is also a DNS name: libpq 14 and earlier compare it only with those. */
+/** Lists an IP address also as a DNS name, because libpq 14 and earlier compare an address only with the DNS names of a certificate. */
 const formatAlternativeNames = (name: string): string => (isAddress(name) ? `IP:${name}, DNS:${name}` : `DNS:${name}`);
 
 function formatOpensslConfig(spec: RegionSpec): string {
@@ -101,18 +109,18 @@ subjectKeyIdentifier = hash
 ${nodes.join('')}`;
 }
 
-/** Returns a time as `openssl ca` reads it: YYYYMMDDHHMMSSZ. */
+/** Returns the time `days` from now in the format of `openssl ca`: YYYYMMDDHHMMSSZ. */
 const formatOpensslTime = (days: number): string =>
   new Date(timeOfDayMs() + days * dayMs).toISOString().replaceAll(/[-:T]|\.\d+/g, '');
 
 export type IssueResult = { readonly certificates: Certificates } | { readonly failed: string };
 
-/** Issues the certificates that nodes need; with `renew` those of all nodes. Creates the CA if there is none. */
+/** Issues a certificate for each node that needs one, or for all nodes if `renew` is true. Creates the CA if there is none. */
 export async function issueCertificates(spec: RegionSpec, folder: string, renew = false): Promise<IssueResult> {
   const issued = readIssuedCertificates(spec, folder);
   const nodes = renew ? spec.nodes.map(({ name }) => name) : findNodesToIssue(spec, issued);
   if (nodes.length === 0) return { certificates: issued };
-  const times = [-1, validDays, authorityDays].map(formatOpensslTime);
+  const times = [-1, validDays, authorityValidDays].map(formatOpensslTime);
   const argv: Argv = [
     'sh',
     '-euc',

@@ -5,8 +5,8 @@ import { findNodesToIssue, readIssuedCertificates } from './authority.ts';
 import type { Certificates } from './certificate.ts';
 
 /**
- * Returns the certificates of all nodes. The text of one that cfha will issue again is empty. Relative paths start at `folder`, that of the
- * region file. region-file/passwords.ts reports a file that cannot be read.
+ * Returns the certificates of all nodes. `pem` is empty for a certificate that cfha will renew. Relative paths start at `folder`, the
+ * directory of the region file. region-file/passwords.ts reports a file that cannot be read.
  */
 export function readCertificates(spec: RegionSpec, folder: string): Certificates {
   if (spec.tls !== undefined) {
@@ -27,7 +27,7 @@ export function readCertificates(spec: RegionSpec, folder: string): Certificates
   );
 }
 
-/** Each file may also have the content of the other one, or a description of it. */
+/** Returns the certificates from `cert`, followed by the first private key from `key`. All other content of the two files is dropped. */
 function joinPem(cert: string, key: string): string {
   const blocks = (text: string, type: string) =>
     text.match(new RegExp(`-----BEGIN ${type}-----[^]*?-----END ${type}-----`, 'g')) ?? [];

@@ -1,4 +1,4 @@
-// Judges a server's certificate as libpq does with sslmode=verify-full.
+// Checks a server's certificate as libpq does with sslmode=verify-full.
 // https://www.postgresql.org/docs/current/libpq-ssl.html#LIBQ-SSL-CERTIFICATES
 import { createPrivateKey, X509Certificate, type KeyObject } from 'node:crypto';
 import { listVirtualIps } from '../inventory/virtual-ips.ts';
@@ -8,14 +8,20 @@ import type { Node, RegionSpec } from '../region-file/schema.ts';
 /** The TLS files of a node, as text in PEM form. */
 export type NodeCertificate = {
   readonly ca: string;
-  /** Certificate, intermediate CAs and private key: one file, so that a server never finds a key without its certificate. */
+  /**
+   * The certificate, the intermediate CAs and the private key. All are in one file, so PostgreSQL never reads a key without the matching
+   * certificate.
+   */
   readonly pem: string;
 };
 
 /** The TLS files by the name of the node. A node without a certificate has no entry. */
 export type Certificates = Readonly<Record<string, NodeCertificate | undefined>>;
 
-/** Returns the names and addresses at which clients and standbys reach the node. Any node may have the virtual IPs. */
+/**
+ * Returns the names and addresses at which clients and standbys reach the node. The virtual IPs are included, because they can move to any
+ * node.
+ */
 export function listCertificateNames(spec: RegionSpec, { name, address, second_address: second }: Node): string[] {
   const own = second === undefined ? [name, address] : [name, address, second];
   return [...own, ...listVirtualIps(spec).map((one) => one.address)];
@@ -23,10 +29,10 @@ export function listCertificateNames(spec: RegionSpec, { name, address, second_a
 
 type CertificateRequirements = {
   readonly names: readonly string[];
-  /** The CAs of all nodes: each node verifies the others. */
+  /** The CA files of all nodes. The certificate must be valid under each CA file, because every node verifies the other nodes. */
   readonly authorities: readonly string[];
   readonly at: Date;
-  /** libpq 14 and earlier compare an address only with DNS names. */
+  /** Whether IP addresses must also be listed as DNS names. libpq 14 and earlier compare an address only with DNS names. */
   readonly comparesNamesOnly?: boolean;
 };
 

@@ -61,7 +61,7 @@ function printRefusal({ err }: Output, why: string): 2 {
   return 2;
 }
 
-/** Returns the expiry date of each node's certificate, one line a node. */
+/** Returns the expiry date of each node's certificate, one line per node. */
 function formatExpiryDates({ nodes }: RegionSpec, certificates: Certificates): string {
   const lines = nodes.map(({ name }) => {
     const found = certificates[name];

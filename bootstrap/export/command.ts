@@ -18,7 +18,7 @@ export async function exportCommand({ file }: { readonly file: string }, output:
   const { spec } = read;
   const hosts = connectHosts(spec, dirname(resolve(file)), 'impatient');
   const surveys = await surveyNodes(spec, hosts).finally(hosts.close);
-  const lost = Object.entries(surveys).flatMap(([host, survey]) => connectionFindings(host, survey));
+  const lost = Object.entries(surveys).flatMap(([host, survey]) => listConnectionFindings(host, survey));
   const installed = findInstalledSoftware(spec, selectUsableHosts(surveys));
   const problems = [...lost, ...(lost.length === 0 && 'code' in installed ? [installed] : [])];
   if (problems.length > 0 || 'code' in installed) {
@@ -29,8 +29,10 @@ export async function exportCommand({ file }: { readonly file: string }, output:
   return 0;
 }
 
-/** Returns the finding that a node could not be surveyed. Other findings about the host do not change the variables. */
-function connectionFindings(host: string, survey: SurveyResult): Message[] {
+/**
+ * Returns a finding if the node could not be surveyed as root. The export ignores other findings, because they do not affect the variables.
+ */
+function listConnectionFindings(host: string, survey: SurveyResult): Message[] {
   if ('unreachable' in survey) return [{ code: 'UNREACHABLE', host, because: survey.unreachable }];
   if ('notRoot' in survey) return [{ code: 'NOT_ROOT', host, because: survey.notRoot }];
   return survey.root ? [] : [{ code: 'NOT_ROOT', host, because: 'id -u is not 0' }];

@@ -6,10 +6,10 @@ import type { ResourceOperation } from '../../lib/pacemaker/pcs.ts';
 import { listCorosyncTimeouts } from '../inventory/corosync-timeouts.ts';
 import { isSecretName } from '../../lib/host/log.ts';
 import type { NodeLayout } from '../inventory/node-layout.ts';
-import { desiredConfiguration, type DesiredResource } from '../plan/cib/desired-configuration.ts';
+import { buildDesiredConfiguration, type DesiredResource } from '../plan/cib/desired-configuration.ts';
 import type { Node, RegionSpec } from '../region-file/schema.ts';
 
-/** A reference to a variable with a secret, which an administrator defines in an encrypted file. */
+/** A reference to a variable with a secret. An administrator defines the variable in an encrypted file. */
 export type VaultReference = { readonly vault: string; readonly means: string };
 
 export type VariableValue =
@@ -21,7 +21,7 @@ type RegionDescription = { readonly spec: RegionSpec; readonly layout: NodeLayou
 
 /** Returns the variables of the role. A list that is empty is left out, because an empty list is the role's default. */
 export function listHaClusterVariables({ spec, layout, dialect }: RegionDescription): Variables {
-  const { properties, defaults, resources, clone, constraints, levels } = desiredConfiguration(spec, layout);
+  const { properties, defaults, resources, clone, constraints, levels } = buildDesiredConfiguration(spec, layout);
   const renamed = Object.fromEntries(
     Object.entries(properties).map(([name, value]) => [dialect.property(name), value]),
   );
@@ -84,7 +84,9 @@ function describeResource({ id, agent, attributes, operations, meta }: DesiredRe
   };
 }
 
-/** The role passes an operation to pcs as it is, so a promoted role needs the name that the installed pcs knows. */
+/**
+ * Describes one operation. The Ansible role passes operations to pcs unchanged, so `role` gets the spelling that the installed pcs expects.
+ */
 function describeOperation({ name, ...options }: ResourceOperation, dialect: Dialect): Variables {
   const pairs = Object.entries(options).map(([key, value]) => [key, key === 'role' ? dialect.role(value) : value]);
   return { action: name, attrs: listPairs(Object.fromEntries(pairs) as Values) };

@@ -1,4 +1,4 @@
-// Formats variables as a YAML file for Ansible, which reads YAML 1.1 and evaluates templates in its text.
+// Formats variables as a YAML file for Ansible. Ansible reads YAML 1.1 and evaluates templates in strings.
 import { Document, Scalar, visit } from 'yaml';
 import type { VariableValue, Variables, VaultReference } from './ha-cluster-variables.ts';
 
@@ -28,7 +28,9 @@ function listReferences(value: VariableValue): VaultReference[] {
   return Object.values(value).flatMap(listReferences);
 }
 
-/** Marks texts that Ansible would evaluate as a template, such as `{{`, as `!unsafe`. */
+/**
+ * Converts a value for the YAML file. A string that Ansible would evaluate as a template, such as one with `{{`, gets the tag `!unsafe`.
+ */
 function toYamlValue(value: VariableValue): unknown {
   if (typeof value === 'string') return /\{[{%#]/.test(value) ? markUnsafe(value) : value;
   if (typeof value !== 'object') return value;

@@ -6,8 +6,8 @@ import { ownerScriptArgv, rootScriptArgv } from '../../lib/host/files/owner-scri
 /** The user of the operating system that owns the data directory and runs PostgreSQL. */
 export const serviceUser = 'postgres';
 
-// An interrupted run may have left a running server in the unfinished directory. The service user removes the files in it. The directory
-// itself may be in a volume where only root can write.
+// An interrupted run may have left a running server in the unfinished directory. The service user removes the files in that directory. Root
+// may have to remove the directory itself, if only root can write to the parent directory.
 const prepareDirectoryProgram = `building=$1 pg_ctl=$2 user=$3
 if [ -d "$building" ] && [ ! -L "$building" ]; then
   as_user "$user" sh -uc '
@@ -26,13 +26,14 @@ export function prepareDirectoryArgv(building: string, bindir: string, user = se
   return rootScriptArgv(prepareDirectoryProgram, ['prepare', building, `${bindir}/pg_ctl`, user]);
 }
 
-/** Returns the command that renames the complete new directory to the data directory's final name, and syncs it to the disk. */
+/** Returns the command that renames the complete new directory to the data directory's final name, and syncs the data to the disk. */
 export function renameCompleteDirectoryArgv(building: string, data: string, user = serviceUser): Argv {
   const program = 'cd /; sync -f "$1"; mv -T -- "$1" "$2"; sync -f "$2"';
   return ownerScriptArgv({ path: data, user }, program, ['name', building, data]);
 }
 
-// Removes recovery files of the server from which the data come, and keeps its settings. Debian has the settings in /etc/postgresql.
+// Removes the recovery files that the source server has left, and keeps that server's settings. On Debian the settings are copied from
+// /etc/postgresql.
 const removeRecoveryFilesProgram = `umask 077
 cd "$1" || exit 1
 rm -f -- postmaster.pid standby.signal recovery.signal recovery.conf
@@ -66,7 +67,8 @@ export function includeSettingsArgv(data: string, user = serviceUser): Argv {
   return runInDirectoryArgv({ data, user }, includeSettingsProgram, ['include', data]);
 }
 
-// An empty hash means that the look could not read the file: it is a broken link, a pipe, or not readable by the service user.
+// An empty hash means that the look script could not read the file. The file is then missing, a broken link, a pipe, or unreadable for the
+// service user.
 const checkUnchangedProgram = `if [ -z "$2" ]; then
   [ ! -e "$1" ] && [ ! -L "$1" ] || mv -T --backup=numbered -- "$1" "$1.before-cfha"
   exit
@@ -78,8 +80,8 @@ fi
 [ "$3" = no ] || cp -p --backup=numbered -- "$1" "$1.before-cfha"`;
 
 /**
- * Returns the command that runs before a file in the data directory is replaced. The command fails if the file has changed since the last
- * look (`known`: its SHA-256). With `copies` the command saves the file as FILE.before-cfha.
+ * Returns the command that runs before a file in the data directory is replaced. The command fails if the file has changed since bootstrap
+ * last read it. `known`: the file's SHA-256 at that time. With `copies` the command saves the file as FILE.before-cfha.
  */
 export function checkUnchangedArgv(
   path: string,
@@ -90,7 +92,7 @@ export function checkUnchangedArgv(
   return runInDirectoryArgv({ data, user }, checkUnchangedProgram, ['keep', path, known, copies ? 'yes' : 'no']);
 }
 
-// The words after the file are LINE:NAME. A line that has another setting by now stays.
+// Arguments: the file, then LINE:NAME for each setting. A line that no longer sets NAME stays unchanged.
 const disableSettingsProgram = `file=$1; shift
 [ -f "$file" ] && [ "$(stat -Lc %s -- "$file")" -le 16777216 ] || { echo "$file is not a regular file of at most 16 MB" >&2; exit 1; }
 cp -p --backup=numbered -- "$file" "$file.before-cfha"
@@ -112,7 +114,10 @@ export function disableSettingsArgv(
 
 type OwnedDirectory = { readonly data: string; readonly user: string };
 
-/** Returns a command that runs as the service user in the data directory, for at most 60 s: the user could replace a file by a pipe that blocks. */
+/**
+ * Returns a command that runs as the service user in the data directory, for at most 60 s. The time limit is needed because that user could
+ * replace a file by a pipe that blocks.
+ */
 function runInDirectoryArgv(
   { data, user }: OwnedDirectory,
   program: string,

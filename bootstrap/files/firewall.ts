@@ -1,6 +1,6 @@
-// Creates the firewall script of a node. The script opens the ports of the cluster and of PostgreSQL for the region's addresses, and
-// closes them for all others. Rules for other ports stay.
-import { allAddresses, isInNetwork, readRange, type Family } from '../../lib/host/network/address.ts';
+// Creates the firewall script of a node. The script opens the ports of the cluster and of PostgreSQL for the region's addresses, and closes
+// them for all others. The script does not change rules for other ports.
+import { allAddresses, isInNetwork, parseAddressRange, type Family } from '../../lib/host/network/address.ts';
 import { listNodeSources, listSecondRing } from '../inventory/virtual-ips.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
 
@@ -42,7 +42,7 @@ function listClientAddresses({ postgres }: RegionSpec): string[] {
 const families = ['ipv4', 'ipv6'] as const satisfies readonly Family[];
 
 const selectSources = ({ from }: PortOpening, family: Family): readonly string[] =>
-  from.filter((source) => readRange(source)?.family === family);
+  from.filter((source) => parseAddressRange(source)?.family === family);
 
 type FirewallProgram = NonNullable<RegionSpec['firewall']>['program'];
 
@@ -55,7 +55,7 @@ export const firewallPrograms: Readonly<Record<FirewallProgram, { readonly progr
   };
 
 /** Returns the content of /etc/cfha/firewall. The script's actions: start, stop, and check, which exits with 0 if the rules are active. */
-export function firewallScript(spec: RegionSpec, program: FirewallProgram): string {
+export function formatFirewallScript(spec: RegionSpec, program: FirewallProgram): string {
   return `#!/bin/sh
 # Written by cfha bootstrap: change the region file, not this one.
 set -eu
@@ -70,20 +70,20 @@ esac
 }
 
 const scriptFunctions: Readonly<Record<FirewallProgram, (all: readonly PortOpening[]) => string>> = {
-  nftables: nftablesFunctions,
-  iptables: iptablesFunctions,
-  firewalld: firewalldFunctions,
+  nftables: formatNftablesFunctions,
+  iptables: formatIptablesFunctions,
+  firewalld: formatFirewalldFunctions,
 };
 
-/** How nftables names the family in a rule and in a table, and the comment by which our rules are found again. */
+/** For each IP family: the nftables keyword for rules and tables, and the comment that identifies cfha's rules. */
 const nftablesNamesByFamily = {
   ipv4: { table: 'ip', comment: 'cfha' },
   ipv6: { table: 'ip6', comment: 'cfha-ip6' },
 } as const;
 
-// A packet passes only if all tables accept it. So the other chains of the input hook get accept rules, and the drop rules are in a table
-// of their own.
-function nftablesFunctions(all: readonly PortOpening[]): string {
+// A packet passes only if all tables accept it. So the script inserts accept rules into the existing input chains, and puts the drop rules
+// into a separate table.
+function formatNftablesFunctions(all: readonly PortOpening[]): string {
   const drops = families.flatMap((family) => all.map((opening) => formatDropRule(opening, family)));
   const accepts = families.flatMap((family) => {
     const { table, comment } = nftablesNamesByFamily[family];
@@ -140,7 +140,7 @@ function formatDropRule(opening: PortOpening, family: Family): string {
 
 const iptablesPrograms = { ipv4: 'iptables', ipv6: 'ip6tables' } as const;
 
-function iptablesFunctions(all: readonly PortOpening[]): string {
+function formatIptablesFunctions(all: readonly PortOpening[]): string {
   const range = (ports: string) => ports.replace('-', ':');
   const rulesIn = (family: Family) => [
     ...all.flatMap((opening) =>
@@ -181,7 +181,7 @@ ${check('ipv6')}
 }
 
 // firewalld stores permanent rules itself, and rejects everything that a zone does not allow.
-function firewalldFunctions(all: readonly PortOpening[]): string {
+function formatFirewalldFunctions(all: readonly PortOpening[]): string {
   const rules = families.flatMap((family) =>
     all.flatMap((opening) =>
       selectSources(opening, family).map(
@@ -206,7 +206,7 @@ ${each('query').join(' &&\n')}
 }
 
 /** Returns the systemd unit that runs /etc/cfha/firewall at boot, and after a restart of the firewall's own unit. */
-export function firewallUnitText(program: FirewallProgram): string {
+export function formatFirewallUnit(program: FirewallProgram): string {
   const { unit } = firewallPrograms[program];
   return `# Written by cfha bootstrap.
 [Unit]

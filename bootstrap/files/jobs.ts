@@ -1,5 +1,5 @@
-// The settings and systemd units of the keys `backup`, `maintenance`, `scan`, `poolers` and `cluster.watcher`. Every node gets them; each
-// job finds its role.
+// The settings and systemd units of the keys `backup`, `maintenance`, `scan`, `poolers` and `cluster.watcher`. Every node gets these files.
+// Each job checks at run time whether its node is the primary or a standby.
 import { buildJobSandbox } from '../../lib/host/unit-sandbox.ts';
 import { jobSettingsFile, type JobSettings } from '../../lib/jobs/settings.ts';
 import { poolersFile, type Poolers } from '../../lib/postgres/client/pooler.ts';
@@ -11,7 +11,7 @@ import type { RegionSpec } from '../region-file/schema.ts';
 import { findWalArchive } from './wal-archive.ts';
 import { formatWatcherService } from './watcher.ts';
 
-/** By the key of the region file: the unit that is enabled, and the node attributes that end with the key. */
+/** For each job: its key in the region file, the unit to enable, and the node attributes to delete when the key is removed. */
 export const jobs = [
   {
     key: 'backup',
@@ -29,14 +29,14 @@ export function isJobWanted(spec: RegionSpec, { key }: (typeof jobs)[number]): b
 
 export const locateUnit = (name: string): string => `/etc/systemd/system/${name}`;
 
-/** Bootstrap removes those of these files that the region file does not need. */
+/** The paths of all files that jobs can have. Bootstrap removes such a file if the region file does not need it. */
 export const jobFilePaths = [
   ...new Set(jobs.flatMap(({ key, unit }) => [unit, `cfha-${key}.service`].map(locateUnit))),
   poolersFile,
   jobSettingsFile,
 ];
 
-// KillMode=mixed: only cfha gets SIGTERM, and stops its programs in order.
+// KillMode=mixed: systemd sends SIGTERM only to cfha, so that cfha can stop its child processes cleanly.
 const formatService = (command: string, directives: string): string => `[Unit]
 Description=cfha ${command}
 After=pacemaker.service remote-fs.target
@@ -59,7 +59,10 @@ export const jobServices = {
 const formatTimer = (job: string, calendar: string): string =>
   `[Unit]\nDescription=cfha ${job}, on the node whose role it is\n\n[Timer]\nOnCalendar=${calendar}\n\n[Install]\nWantedBy=timers.target\n`;
 
-/** The appliance rebuilt the indexes of the first three each hour. The others lose many rows to its purges. */
+/**
+ * ManageIQ's tables that need maintenance. The ManageIQ appliance reindexed the first three every hour. ManageIQ's purge jobs delete many
+ * rows from the other tables.
+ */
 const manageiqTables = [
   'miq_queue',
   'miq_workers',
@@ -91,7 +94,10 @@ const describeFile = (path: string, content: string, description: string) => ({
   owner: 'root',
 });
 
-/** The settings also have the hash of cfha, so that a new executable restarts the service of maintenance. */
+/**
+ * Returns the units and the settings file of the jobs. The settings contain the hash of cfha, so that a new executable restarts the
+ * maintenance service.
+ */
 export function listJobFiles(spec: RegionSpec, layout: NodeLayout, executableHash: string) {
   const calendars = { backup: 'hourly', scan: `${spec.scan?.hour ?? 0}:00` };
   const units = jobs

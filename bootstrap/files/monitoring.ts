@@ -1,4 +1,4 @@
-// The command that installs the endpoint, and the file from which the recorder reads the receiver of events.
+// The command that installs the endpoint, and the file that tells the recorder where to send events.
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import { monitoringFile } from '../../lib/pacemaker/status-record.ts';
 import { executablePath } from '../inventory/paths.ts';
@@ -23,7 +23,10 @@ export function installEndpointArgv(spec: RegionSpec): Argv {
   return [executablePath, 'serve', '--install', ...words];
 }
 
-/** Returns no file without `monitoring`. The file also has the options and the hash of cfha, so that a change of either restarts the units. */
+/**
+ * Returns the settings file of monitoring; none without the key `monitoring`. The file also contains the endpoint's options and the hash of
+ * cfha, so that a change of either restarts the units.
+ */
 export function listMonitoringFiles(spec: RegionSpec, executableHash: string) {
   if (spec.monitoring === undefined) return [];
   const content = `${JSON.stringify({ events: spec.monitoring.events, installed: [executableHash, ...installEndpointArgv(spec)] })}\n`;

@@ -1,6 +1,6 @@
 // The roles and databases of the region file, and the SQL that creates or changes them.
 import { healthRoleSql } from '../../lib/postgres/server/health-role.ts';
-import { withoutRecordsSql } from '../../lib/postgres/sql/secret-statements.ts';
+import { disableStatementLoggingSql } from '../../lib/postgres/sql/secret-statements.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
 import type { Passwords } from '../region-file/passwords.ts';
 
@@ -50,7 +50,7 @@ export function findRoleDifferences(role: WantedRole, found: readonly string[]):
   ];
 }
 
-function roleSql(role: WantedRole, verifier: string | undefined): string {
+function formatRoleSql(role: WantedRole, verifier: string | undefined): string {
   const rights = rolePrivileges.flatMap((power) =>
     role[power] === undefined ? [] : [`${role[power] ? '' : 'NO'}${power.toUpperCase()}`],
   );
@@ -67,7 +67,10 @@ END $do$;
 ALTER ROLE "${role.name}" ${words.join(' ')};`;
 }
 
-/** SQL functions that pg_rewind calls on the primary, and that the replication role may therefore execute. https://www.postgresql.org/docs/current/app-pgrewind.html#id-1.9.5.9.7 */
+/**
+ * SQL functions that pg_rewind calls on the primary. Bootstrap allows the replication role to execute them.
+ * https://www.postgresql.org/docs/current/app-pgrewind.html#id-1.9.5.9.7
+ */
 const rewindFunctions = [
   'pg_ls_dir(text, boolean, boolean)',
   'pg_stat_file(text, boolean)',
@@ -75,7 +78,7 @@ const rewindFunctions = [
   'pg_read_binary_file(text, bigint, bigint, boolean)',
 ].map((name) => `pg_catalog.${name}`);
 
-function databaseSql({ name, owner, encoding = 'UTF8', locale }: WantedDatabase): string {
+function formatDatabaseSql({ name, owner, encoding = 'UTF8', locale }: WantedDatabase): string {
   const sorts = locale === undefined ? '' : ` LOCALE ''${locale}''`;
   return `SELECT 'CREATE DATABASE "${name}" OWNER "${owner}" ENCODING ''${encoding}''${sorts} TEMPLATE template0'
 WHERE NOT EXISTS (SELECT FROM pg_database WHERE datname = '${name}') \\gexec
@@ -83,8 +86,8 @@ ALTER DATABASE "${name}" OWNER TO "${owner}";
 `;
 }
 
-/** Returns the SQL that creates the extensions of a database, in the schema `public` unless an extension determines its own. */
-function extensionsSql({ name, extensions }: WantedDatabase): string {
+/** Returns the SQL that creates the extensions of a database, in the schema `public` unless an extension requires another schema. */
+function formatExtensionsSql({ name, extensions }: WantedDatabase): string {
   if (extensions.length === 0) return '';
   return `\\connect "${name}"
 SET search_path = public;
@@ -94,16 +97,16 @@ ${extensions.map((extension) => `CREATE EXTENSION IF NOT EXISTS "${extension}";\
 /**
  * Returns the SQL that creates or changes all roles and databases of the region file. The SQL contains password verifiers: never log it.
  */
-export function rolesSql(spec: RegionSpec, verifiers: Readonly<Record<string, string | undefined>>): string {
+export function formatRolesSql(spec: RegionSpec, verifiers: Readonly<Record<string, string | undefined>>): string {
   const { user } = spec.postgres.replication;
   const roles = listRoles(spec);
   const databases = listDatabases(spec);
   const grants = roles.flatMap(({ name, member_of }) => member_of.map((group) => `GRANT "${group}" TO "${name}";\n`));
-  return `${withoutRecordsSql};
-BEGIN;${roles.map((role) => roleSql(role, verifiers[role.name])).join('')}
+  return `${disableStatementLoggingSql};
+BEGIN;${roles.map((role) => formatRoleSql(role, verifiers[role.name])).join('')}
 ${grants.join('')}${rewindFunctions.map((name) => `GRANT EXECUTE ON FUNCTION ${name} TO "${user}";\n`).join('')}DO $do$ BEGIN -- a rewind starts with a checkpoint of the primary; the role exists since version 15
   IF EXISTS (SELECT FROM pg_roles WHERE rolname = 'pg_checkpoint') THEN GRANT pg_checkpoint TO "${user}"; END IF;
 END $do$;
 ${healthRoleSql}COMMIT;
-${databases.map(databaseSql).join('')}${databases.map(extensionsSql).join('')}`;
+${databases.map(formatDatabaseSql).join('')}${databases.map(formatExtensionsSql).join('')}`;
 }

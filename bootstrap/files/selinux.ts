@@ -1,4 +1,4 @@
-// SELinux labels. PostgreSQL can use a directory outside those of its package only if the directory has the type postgresql_db_t.
+// SELinux labels. PostgreSQL can use a directory outside its standard paths only if the directory has the type postgresql_db_t.
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import { rootScriptArgv } from '../../lib/host/files/owner-script.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
@@ -22,7 +22,7 @@ export function listLabelledFolders(spec: RegionSpec, layout: NodeLayout, node: 
 }
 
 /** Returns the part of the look script that prints the SELinux type of each directory, in the policy and on the disk. */
-export function readLabelsScript(folders: readonly string[]): string {
+export function formatLabelsScript(folders: readonly string[]): string {
   return `if [ "$(getenforce 2>/dev/null)" = Enforcing ]; then
   for folder in ${folders.map(quoted).join(' ')}; do
     echo "label $folder $(matchpathcon -n "$folder" | cut -d : -f 3) $(stat -c %C "$folder" 2>/dev/null | cut -d : -f 3)"
@@ -31,12 +31,12 @@ fi
 `;
 }
 
-/** Returns the SELinux path pattern for a data directory, its content, and the copies that bootstrap and the agent make beside it. */
-export function labelPattern(folder: string): string {
+/** Returns the SELinux path pattern for a data directory, its content, and the copies that bootstrap and the agent create next to it. */
+export function formatLabelPattern(folder: string): string {
   return `${folder.replaceAll('.', '\\.')}(\\.cfha-new|\\.cfpgsql-[a-z]+)?(/.*)?`;
 }
 
-// restorecon runs as the directory's owner. As root the program could label the target of a link that the owner has put there meanwhile.
+// restorecon runs as the directory's owner. As root, restorecon could label any file, if the owner planted a symbolic link during the run.
 const labelProgram = `command -v semanage >/dev/null || { echo 'semanage is missing: install policycoreutils-python-utils' >&2; exit 1; }
 semanage fcontext -a -t "$1" "$2" 2>/dev/null || semanage fcontext -m -t "$1" "$2"
 as_owner "$3" "$4" restorecon "$3"
@@ -44,5 +44,5 @@ as_owner "$3/." "$4" restorecon -R -e "$3/lost+found" "$3"`;
 
 /** Returns the command that adds a directory to the SELinux policy and labels its existing files. */
 export function labelDirectoryArgv(folder: string, user = serviceUser): Argv {
-  return rootScriptArgv(labelProgram, ['label', postgresLabelType, labelPattern(folder), folder, user]);
+  return rootScriptArgv(labelProgram, ['label', postgresLabelType, formatLabelPattern(folder), folder, user]);
 }

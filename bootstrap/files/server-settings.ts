@@ -1,4 +1,4 @@
-// Creates cfha.conf, which has PostgreSQL's settings for a region, and the logrotate configuration.
+// Creates the content of cfha.conf (PostgreSQL's settings for a region) and of the logrotate configuration.
 import { formatArchiveSettings } from './wal-archive.ts';
 import { quoteConfigValue } from '../../lib/postgres/settings/config-text.ts';
 import type { NodeLayout } from '../inventory/node-layout.ts';
@@ -6,8 +6,8 @@ import { logrotatePath } from '../inventory/paths.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
 import { formatTlsSettings } from './tls.ts';
 
-/** Returns the first line of cfha.conf. Bootstrap recognises the data directory of a region by it. */
-export const regionMark = (spec: RegionSpec): string => `# cfha region ${spec.region}`;
+/** Returns the first line of cfha.conf. Bootstrap recognises the data directory of a region by this line. */
+export const formatRegionMark = (spec: RegionSpec): string => `# cfha region ${spec.region}`;
 
 /** Returns cfha.conf, which postgresql.conf includes. A setting in `postgres.settings` replaces cfha's own value. */
 export function formatServerSettings(spec: RegionSpec, layout: Pick<NodeLayout, 'home'>): string {
@@ -22,7 +22,7 @@ export function formatServerSettings(spec: RegionSpec, layout: Pick<NodeLayout, 
 }
 
 function formatCfhaSettings(spec: RegionSpec, layout: Pick<NodeLayout, 'home'>): string {
-  return `${regionMark(spec)}
+  return `${formatRegionMark(spec)}
 # Written by cfha bootstrap: change postgres.settings of the region file, not this file.
 listen_addresses = '*'
 port = ${String(spec.postgres.port)}

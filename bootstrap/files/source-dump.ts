@@ -1,16 +1,17 @@
 // Copies roles and databases into the new instance with pg_dump: from a running server (`postgres.source.dump`), or from a file
-// (`postgres.source.dump_file`). The server may have an earlier major version.
+// (`postgres.source.dump_file`). The source server can have an earlier major version.
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import { rootScriptArgv } from '../../lib/host/files/owner-script.ts';
-import { withoutRecordsSql } from '../../lib/postgres/sql/secret-statements.ts';
+import { disableStatementLoggingSql } from '../../lib/postgres/sql/secret-statements.ts';
 import { serviceUser } from './data-directory.ts';
 import { tarFunctions, tarVariables } from './source-tar.ts';
 
-/** The new instance while it is built: it listens at a private socket in its own data directory. */
+/** The new instance during its creation. The instance listens only on a private socket in its own data directory. */
 export type PrivateServer = { readonly bindir: string; readonly data: string; readonly port: number };
 
-// `there` runs a program with the source as its server, `here` with the new one. A database name may look like a connection string, so both
-// get it as PGDATABASE. The password comes on standard input. An old server does not know all of our session settings.
+// The shell function `there` runs a client program against the source server, and `here` against the new instance. Both functions pass the
+// database name in PGDATABASE, because a name can look like a connection string. The password comes on standard input. Only two session
+// settings are passed, because an old server lacks some of cfha's usual settings.
 const serverFunctions = `umask 077
 IFS= read -r password
 bindir=$1 data=$2 port=$3 source=$4
@@ -27,16 +28,17 @@ here() (
 )
 `;
 
-// One JSON object a line: a role, a membership, or a setting of a role. Version 9.2 and later have these functions. A membership has the
-// options inherit_option and set_option since version 16.
+// Prints one JSON object per line: a role, a membership, or a setting of a role. The query works with PostgreSQL 9.2 and later. A
+// membership has the options inherit_option and set_option since version 16.
 const readRolesSql = `COPY (
 SELECT row_to_json(a) FROM pg_authid a WHERE rolname !~ '^pg_'
 UNION ALL SELECT row_to_json(m) FROM (SELECT pg_get_userbyid(roleid) AS granted, pg_get_userbyid(member) AS member, row_to_json(g) AS options FROM pg_auth_members g) m
 UNION ALL SELECT row_to_json(s) FROM (SELECT pg_get_userbyid(setrole) AS owner, unnest(setconfig) AS setting FROM pg_db_role_setting WHERE setdatabase = 0 AND setrole <> 0) s
 ) TO STDOUT`;
 
-// The rows are data: neither psql nor the server reads them as commands. The superuser of the new instance stays as it is. Since version 16,
-// several roles may have granted the same membership: its options add up. set_config('role', …) would change the user of the next statement.
+// The rows from the source are loaded as data, so neither psql nor the server can execute them as commands. The superuser of the new
+// instance stays as it is. Since version 16, several roles may have granted the same membership; the options of these grants are combined
+// with OR. The settings `role` and `session_authorization` bypass set_config(), which would change the user of the next statement.
 const createRolesSql = `DO $do$
 DECLARE one jsonb; name text; value text;
 BEGIN
@@ -69,16 +71,17 @@ BEGIN
   END LOOP;
 END $do$`;
 
-// An error would quote a statement with a password verifier, in the server's log and in psql's message. The CSV and JSON logs quote it with
-// any verbosity.
+// Error logging is off and psql is terse, because an error would quote a statement with a password verifier. The CSV and JSON logs quote
+// the statement at any verbosity.
 const copyRolesProgram = `${serverFunctions}
 rm -rf -- "$work"; mkdir -- "$work"
 there postgres psql -XAtq -v ON_ERROR_STOP=1 -c "$5" >"$work/roles"
-here postgres psql -XAtq -v ON_ERROR_STOP=1 -v VERBOSITY=terse -c '${withoutRecordsSql}' \\
+here postgres psql -XAtq -v ON_ERROR_STOP=1 -v VERBOSITY=terse -c '${disableStatementLoggingSql}' \\
   -c 'CREATE TEMPORARY TABLE source (entry jsonb)' -c 'COPY pg_temp.source FROM STDIN' -c "$6" <"$work/roles"
 rm -- "$work/roles"`;
 
-// The database postgres exists already, and comes last. A directory permits several processes, for the dump and for its restoration.
+// The database postgres exists already in the new instance, and is copied last. The directory format allows parallel jobs in pg_dump and
+// pg_restore.
 const copyDatabasesProgram = `${serverFunctions}
 jobs=$(nproc); [ "$jobs" -le 8 ] || jobs=8
 there postgres psql -XAtq -v ON_ERROR_STOP=1 -c "SELECT datname FROM pg_database WHERE datallowconn AND NOT datistemplate ORDER BY datname = 'postgres', datname" >"$work/databases"
@@ -117,7 +120,7 @@ function listArguments({ server, source }: DumpSource): readonly string[] {
 
 /**
  * Returns the shell programs that copy a running server into the new instance, with their arguments. The programs run as the service user,
- * in this order, and get the password for the source on standard input. `source`: connection string.
+ * in this order, and get the password for the source on standard input. `source`: the connection string of the source server.
  */
 export function listDumpPrograms(from: DumpSource): readonly { readonly summary: string; readonly argv: Argv }[] {
   const argv = (name: string, program: string, ...sql: readonly string[]): Argv => [
@@ -138,7 +141,7 @@ export function listDumpPrograms(from: DumpSource): readonly { readonly summary:
   ];
 }
 
-// The owner is a superuser meanwhile, because a dump may contain extensions that no other role may create or comment on.
+// The owner is a superuser during the restore, because a dump may contain extensions that no other role may create or comment on.
 const restoreFileProgram = `${tarFunctions}opener=$1; file=$2; user=$3; bindir=$4; data=$5; port=$6; database=$7; owner=$8
 role() { as_user "$user" env PGOPTIONS='-c search_path=pg_catalog' "$bindir/psql" -XAtqw -v ON_ERROR_STOP=1 -h "$data" -p "$port" -d postgres -c "ALTER ROLE \\"$owner\\" $1"; }
 role SUPERUSER
@@ -147,14 +150,14 @@ role NOSUPERUSER`;
 
 type RestoredDatabase = { readonly file: string; readonly database: string; readonly owner: string };
 
-/** Returns the command that restores a file of pg_dump into a database of the new instance. All its objects belong to the owner. */
+/** Returns the command that restores a file of pg_dump into a database of the new instance. All restored objects belong to `owner`. */
 export function restoreFileArgv({ bindir, data, port }: PrivateServer, restored: RestoredDatabase): Argv {
   const { file, database, owner } = restored;
   const words = [tarVariables.opener, file, serviceUser, bindir, data, String(port), database, owner] as const;
   return rootScriptArgv(restoreFileProgram, ['restore', ...words]);
 }
 
-/** Returns the command that collects the planner's statistics of all databases, which neither a dump nor pg_upgrade has brought along. */
+/** Returns the command that collects the planner's statistics of all databases. Neither a dump nor pg_upgrade transfers the statistics. */
 export function analyzeArgv({ bindir, data, port }: PrivateServer): Argv {
   return [`${bindir}/vacuumdb`, '-w', '-q', '--all', '--analyze-only', '-h', data, '-p', String(port)];
 }

@@ -4,8 +4,8 @@ import type { Argv } from '../../lib/host/processes/exec.ts';
 import { rootScriptArgv } from '../../lib/host/files/owner-script.ts';
 import { serviceUser } from './data-directory.ts';
 
-// Opens the tar file, tests that it is a regular file of root or the service user, and starts tar with it as standard input. tar gets the
-// compression as an option, because it cannot detect it there.
+// Opens the tar file, tests that it is a regular file of root or the service user, and starts tar with it as standard input. The program
+// passes the compression type as an option, because tar cannot detect the type on standard input.
 const openTarProgram = `import os, pwd, stat, sys
 path, user, *argv = sys.argv[1:]
 try:
@@ -28,7 +28,7 @@ os.execvp(argv[0], [kind if word == "COMPRESSION" else word for word in argv])
 
 /**
  * Shell functions. `open_tar TAR USER PROGRAM …` starts a program as the user, with the tar file as standard input. The function replaces
- * an argument COMPRESSION by tar's option. These functions need the functions of owner-script.ts.
+ * an argument COMPRESSION by tar's option for the detected compression. These functions need the functions of owner-script.ts.
  */
 export const tarFunctions = `python() { command -v python3 || echo /usr/libexec/platform-python; }
 open_tar() {

@@ -5,7 +5,7 @@ import type { Argv } from '../../lib/host/processes/exec.ts';
 
 export type UpgradeSource = {
   readonly data: string;
-  /** Directory of the old version's programs; undefined: that of the packages. */
+  /** Directory of the old version's programs; undefined if the programs are in a standard directory of the packages. */
   readonly programs?: string | undefined;
 };
 
@@ -15,7 +15,8 @@ const versionedPrograms = listPackagings('$version').flatMap(({ programs }) =>
   programs.includes('$') ? `"${programs}"` : [],
 );
 
-// Finds the old version and its programs. A server that an interrupted run has left on the old data has its socket in the new directory.
+// Finds the old version and its programs. An interrupted run may have left a server running on the old data. `is_left_over` recognises that
+// server by its socket in the new directory.
 const findOldVersion = `old=$1 programs=$2 bindir=$3 new=$4
 fail() { echo "$*" >&2; exit 1; }
 [ -f "$old/PG_VERSION" ] || fail "$old is not a data directory that $(id -un) can read"
@@ -43,8 +44,9 @@ state=$(control 'Database cluster state')
 [ -z "$(ls -A "$old/pg_tblspc")" ] || fail 'it has tablespaces. Use postgres.source.dump'
 `;
 
-// Version 16 and later take over the locale of the old instance, earlier ones require the same. pg_upgrade starts both servers, with a
-// private socket. pg_upgrade removes nothing: delete_old_cluster.sh, which it writes, would.
+// pg_upgrade 16 and later copy the locale of the old instance. Earlier versions require that both instances have the same locale.
+// pg_upgrade starts both servers with a private socket. The old data stay, because this program does not run pg_upgrade's
+// delete_old_cluster.sh.
 const upgradeProgram = `${findOldVersion}
 umask 077
 cd "$new" || exit 1

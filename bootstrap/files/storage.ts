@@ -14,7 +14,7 @@ export type NodeStorage = {
   readonly filesystem: 'ext4' | 'xfs';
   readonly group: string;
   readonly volume: string;
-  /** Tag of the volume group. With the UUID of the file system it shows that cfha created this storage for this node. */
+  /** Tag of the volume group. The tag and the UUID of the file system show that cfha created this storage for this node. */
   readonly tag: string;
   readonly uuid: string;
   readonly mount: Mount;
@@ -63,7 +63,7 @@ made() { [ "$(blkid -p -o value -s UUID "$1" 2>/dev/null)" = "$uuid" ]; }
  * Returns the script that creates the logical volume and the file system if they are missing. The script refuses a device that is not
  * blank.
  */
-export function createStorageScript({ device, filesystem, group, volume, tag, uuid }: NodeStorage): string {
+export function formatStorageScript({ device, filesystem, group, volume, tag, uuid }: NodeStorage): string {
   const mkfs = filesystem === 'ext4' ? 'mkfs.ext4 -q -U "$uuid"' : 'mkfs.xfs -q -m uuid="$uuid"';
   return `set -eu
 ${formatAssignments({ device, group, volume, tag, uuid })}${storageTests}
@@ -80,7 +80,8 @@ ${mkfs} "$target"
 `;
 }
 
-// Only root may write to the directories above the mount point. Another user could make root mount the file system elsewhere at each boot.
+// The mount is refused if a user other than root can write to a directory above the mount point. That user could make root mount the file
+// system elsewhere at each boot.
 const mountProgram = `roots_alone "$1" || {
   echo "$1 is in a directory that other users than root can write to: choose a mount point that only root can change" >&2
   exit 1
@@ -103,7 +104,10 @@ const changeOwnerProgram = `roots_alone "$1" || { echo "$1 is in a directory tha
 }
 as_user "$3" chmod -- "$2" "$1"`;
 
-/** Returns the command that gives a mount point to the service user. If that user has it already, root changes nothing. */
+/**
+ * Returns the command that makes the service user the owner of a mount point, and sets the mode. If the owner is correct already, root
+ * changes nothing.
+ */
 export function changeOwnerArgv(at: string, mode: string, user = serviceUser): Argv {
   return rootScriptArgv(changeOwnerProgram, ['own', at, mode, user]);
 }
@@ -120,12 +124,12 @@ place() {
 }
 `;
 
-const undefinedStorage = { device: '', group: '', volume: '', tag: '', uuid: '' } as const;
+const noStorage = { device: '', group: '', volume: '', tag: '', uuid: '' } as const;
 
 /** Returns the part of the look script that prints the node's mounts, the state of its storage device, and its static routes. */
-export function readProvisionsScript(spec: RegionSpec, layout: NodeLayout, node: string): string {
+export function formatStorageAndRoutesScript(spec: RegionSpec, layout: NodeLayout, node: string): string {
   const mounts = listMounts(spec, layout, node);
-  const { device, group, volume, tag, uuid } = describeStorage(spec, layout, node) ?? undefinedStorage;
+  const { device, group, volume, tag, uuid } = describeStorage(spec, layout, node) ?? noStorage;
   return `${formatAssignments({ first: mounts[0]?.at ?? '', device, group, volume, tag, uuid })}${storageTests}${printMountFunction}
 ${mounts.map(({ at, from }) => `place ${quoted(at)} ${quoted(from)}\n`).join('')}
 if [ -n "$device" ]; then
@@ -149,7 +153,7 @@ export function listMounts(spec: RegionSpec, layout: NodeLayout, node: string): 
   return [...(storage === undefined ? [] : [storage.mount]), ...(archive === undefined ? [] : [archive])];
 }
 
-/** Returns the script and the systemd unit that add a node's static routes at each boot. The routes work with every distribution. */
+/** Returns the script and the systemd unit that add a node's static routes at each boot. This method works with every distribution. */
 export function listRouteFiles({ name, routes }: Node) {
   if (routes.length === 0) return [];
   const all = routes.map(

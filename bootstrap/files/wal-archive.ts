@@ -47,7 +47,7 @@ restore_command = ${quoteConfigValue(commands.restore)}
 `;
 }
 
-/** Returns the programs that `archive_command` and `restore_command` of the region file call. PostgreSQL's user must be able to run them. */
+/** Returns the programs that `archive_command` and `restore_command` of the region file call. The service user must be able to run them. */
 export function listArchivePrograms(spec: RegionSpec): readonly string[] {
   const archive = findWalArchive(spec);
   if (archive?.by !== 'own') return [];

@@ -4,10 +4,10 @@ import { watcherName } from '../../meta/watcher.ts';
 import { executablePath } from '../inventory/paths.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
 
-type WatcherValues = Pick<RegionSpec['cluster'], 'failover'> & { readonly resource: string };
+type WatcherSettings = Pick<RegionSpec['cluster'], 'failover'> & { readonly resource: string };
 
 /** The unit also has the hash of cfha, so that a new executable restarts the service. */
-export function formatWatcherService({ failover, resource }: WatcherValues, executableHash: string): string {
+export function formatWatcherService({ failover, resource }: WatcherSettings, executableHash: string): string {
   return `# cfha ${executableHash}
 [Unit]
 Description=cfha watcher, which starts a failover without waiting for a monitor

@@ -1,6 +1,6 @@
-// Runs commands on the nodes of a region, over ssh or, if cfha runs on that node, locally.
+// Runs commands on the nodes of a region over ssh. Commands for the host that runs cfha run locally.
 import type { Argv, Result } from '../../lib/host/processes/exec.ts';
-import { startLongRunning, type LongRunningStart } from '../../lib/host/processes/long-running.ts';
+import { startLongRunning, type LongRunningStartResult } from '../../lib/host/processes/long-running.ts';
 import { resolveConfiguredPath } from '../../lib/host/files/transfer.ts';
 import { isOwnAddress } from '../../lib/host/network/own-addresses.ts';
 import { localExec, type CommandWithInputFile, type ExecWithInputFile } from '../../lib/host/processes/local.ts';
@@ -11,20 +11,24 @@ export type Hosts = {
   /** Runs a command on a node of the region. */
   readonly run: (name: string, command: CommandWithInputFile) => Promise<Result>;
   /** Starts a command that keeps running on a node, such as one that holds a lock, until `release` is called. */
-  readonly hold: (name: string, argv: Argv) => Promise<LongRunningStart>;
+  readonly hold: (name: string, argv: Argv) => Promise<LongRunningStartResult>;
   readonly close: () => Promise<void>;
 };
 
-// Runs a command under a lock. If cfha was killed, its last command may still run on the node: the next run waits until it has ended.
-// --close: a server that the command starts must not inherit the lock. Only root can open the lock file, so no other user can hold the lock.
+// Runs a command under a lock. If cfha was killed, its last command may still run on the node: the next run waits until that command has
+// ended. --close: a server that the command starts must not inherit the lock. Only root can open the lock file, so no other user can hold
+// the lock.
 export const runLockedScript = `(umask 077; : >>/run/cfha.lock; chmod 0600 /run/cfha.lock)
 exec flock --close --wait 600 /run/cfha.lock "$@"`;
 const runLockedArgv = ['sh', '-euc', runLockedScript, 'locked'] as const;
 
-/** `impatient` is for drills, which break nodes: no wait for the commands of another run, and a short time limit for a silent node. */
-export type ConnectionPatience = 'patient' | 'impatient';
+/**
+ * `impatient` is for drills, which break nodes on purpose. In that mode commands do not wait for the lock of another run, and ssh
+ * disconnects early from a node that does not answer.
+ */
+export type ConnectionMode = 'patient' | 'impatient';
 
-export function connectHosts(spec: RegionSpec, folder: string, manner: ConnectionPatience = 'patient'): Hosts {
+export function connectHosts(spec: RegionSpec, folder: string, manner: ConnectionMode = 'patient'): Hosts {
   const ssh = openSshConnections(manner === 'patient' ? {} : { aliveSeconds: 2, aliveCount: 2 });
   const path = (file: string | undefined) => (file === undefined ? undefined : resolveConfiguredPath(folder, file));
   const keys = { ...spec.ssh, identity: path(spec.ssh.identity), known_hosts: path(spec.ssh.known_hosts) };

@@ -3,8 +3,8 @@
 import type { Hosts } from './connections.ts';
 import type { Message } from '../messages/messages.ts';
 
-// Takes the lock and writes who holds it. `cat` waits until cfha closes the connection. Mode 0600: a user who can open the file could
-// take the lock. chmod corrects the mode of a file that an earlier version created.
+// Takes the lock and records the holder in a file. `cat` waits until cfha closes the connection. The lock file has mode 0600, because any
+// user who can open the file could take the lock. chmod corrects the mode of a file that an earlier version of cfha created.
 export const holdLockScript = `umask 077
 exec 9>>/run/cfha-region.lock
 chmod 0600 /run/cfha-region.lock

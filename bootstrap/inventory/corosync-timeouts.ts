@@ -1,7 +1,7 @@
-// How long Corosync waits for a silent node before Pacemaker fences it.
+// Corosync's timeouts determine how long a node can fail to answer before Pacemaker fences it.
 import type { RegionSpec } from '../region-file/schema.ts';
 
-/** Corosync's timeouts in milliseconds. `consensus` is undefined where Corosync derives it: 1.2 times the token timeout. */
+/** Corosync's timeouts in milliseconds. `consensus` is undefined if Corosync's default applies: 1.2 times the token timeout. */
 export type CorosyncTimeouts = { readonly token: number; readonly consensus?: number };
 
 type TimeoutKeys = {
@@ -9,7 +9,7 @@ type TimeoutKeys = {
   readonly cluster: Pick<RegionSpec['cluster'], 'failover' | 'token'>;
 };
 
-/** Corosync's own token timeout, in milliseconds. */
+/** Corosync's default token timeout, in milliseconds. */
 export const defaultTokenMs = 3000;
 
 const tokenMs: Readonly<Record<RegionSpec['cluster']['failover'], number>> = {
@@ -18,21 +18,21 @@ const tokenMs: Readonly<Record<RegionSpec['cluster']['failover'], number>> = {
   fast: 1000,
 };
 
-/** With two nodes, the consensus timeout as a part of the token timeout. */
-const consensusPart = 0.2;
+/** With two nodes, the consensus timeout as a fraction of the token timeout. */
+const consensusFraction = 0.2;
 
 /**
- * Returns the timeouts of a region. After the token is lost, Corosync waits for the consensus timeout until it forms a cluster without the
- * silent node. corosync.conf(5): "For two node clusters, a consensus larger than the join timeout but less than token is safe." More nodes
+ * Returns the timeouts of a region. After the token is lost, Corosync waits for the consensus timeout before it forms a cluster without the
+ * lost node. corosync.conf(5): "For two node clusters, a consensus larger than the join timeout but less than token is safe." More nodes
  * need a consensus timeout above the token timeout.
  */
 export function listCorosyncTimeouts({ nodes, cluster }: TimeoutKeys): CorosyncTimeouts {
   const token = cluster.token ?? tokenMs[cluster.failover];
   if (nodes.length > 2 || cluster.failover === 'safe') return { token };
-  return { token, consensus: Math.round(token * consensusPart) };
+  return { token, consensus: Math.round(token * consensusFraction) };
 }
 
-/** Returns the keys `cluster.failover` and `cluster.token` that give the timeouts of a corosync.conf with two nodes. */
+/** Returns the values of `cluster.failover` and `cluster.token` that correspond to the timeouts in the corosync.conf of two nodes. */
 export function describeCorosyncTimeouts({ token, consensus }: Partial<CorosyncTimeouts>): {
   readonly failover: RegionSpec['cluster']['failover'];
   readonly token?: number;

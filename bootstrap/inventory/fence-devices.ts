@@ -1,5 +1,5 @@
 // The fence devices of a region. The region file has either one device or a list of devices; both are returned as a list.
-import { urlHost } from '../../lib/host/network/address.ts';
+import { formatUrlHost } from '../../lib/host/network/address.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
 
@@ -17,7 +17,7 @@ export type FenceDevice = {
   readonly nodes: readonly string[];
 };
 
-/** The name of the fence device if the region file has only one, without a name. */
+/** The name of the fence device if the region file describes a single device without `fencing.devices`. */
 export const singleDeviceName = 'fencing';
 
 /** Returns all fence devices, in the order of the region file. */
@@ -32,7 +32,7 @@ export function listFenceDevices({ fencing, nodes }: RegionSpec): readonly Fence
       name: one.name,
       level: one.level,
       agent: one.agent,
-      options: urlAgents.test(one.agent) ? withUrlHost(one.options) : one.options,
+      options: urlAgents.test(one.agent) ? bracketIpv6Host(one.options) : one.options,
       hasPassword: one.password !== undefined,
       machines,
       nodes: machines === undefined ? (one.nodes ?? []).map(spelled) : Object.keys(machines),
@@ -40,13 +40,13 @@ export function listFenceDevices({ fencing, nodes }: RegionSpec): readonly Fence
   });
 }
 
-/** The agents that put their option `ip` before a port into a URL, where an IPv6 address needs brackets. */
+/** The fence agents that build a URL from their option `ip` and a port. In a URL an IPv6 address needs brackets. */
 const urlAgents = /^fence_(cisco_ucs|docker|pve|redfish|rhevm|vmware_rest|vmware_soap|vmware_vcloud)$/;
 
-function withUrlHost(options: FenceDevice['options']): FenceDevice['options'] {
+function bracketIpv6Host(options: FenceDevice['options']): FenceDevice['options'] {
   const isHost = (name: string) => name === 'ip' || name === 'ipaddr';
   return Object.fromEntries(
-    Object.entries(options).map(([name, value]) => [name, isHost(name) ? urlHost(value) : value]),
+    Object.entries(options).map(([name, value]) => [name, isHost(name) ? formatUrlHost(value) : value]),
   );
 }
 

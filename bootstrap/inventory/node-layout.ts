@@ -1,5 +1,5 @@
-// Finds PostgreSQL's directories and unit on the nodes, and what their agent for virtual IPs can do. These depend on the region file, the
-// distribution and PostgreSQL's version.
+// Finds PostgreSQL's directories and systemd unit on the nodes, and whether IPaddr2 can skip duplicate address detection. The result
+// depends on the region file, the distribution and PostgreSQL's version.
 import { findPackaging, supportedVersions } from '../../lib/postgres/packagings.ts';
 import type { Node, RegionSpec } from '../region-file/schema.ts';
 import type { Survey } from './survey.ts';
@@ -25,8 +25,8 @@ export type NodeLayout = {
 };
 
 /**
- * Returns the major version of PostgreSQL for the region: `postgres.version`, or the newest on all nodes. Undefined if a node lacks
- * PostgreSQL.
+ * Returns the major version of PostgreSQL for the region: `postgres.version`, or else the newest version that every node has. Returns
+ * undefined if no such version is installed on every node.
  */
 export function selectServerVersion(spec: RegionSpec, surveys: readonly Survey[]): number | undefined {
   const everywhere = Object.keys(surveys[0]?.servers ?? {})

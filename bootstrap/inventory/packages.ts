@@ -31,7 +31,10 @@ const packagesByProgram: Readonly<Record<string, Readonly<Record<DistributionFam
   chpasswd: { debian: 'passwd', redhat: 'shadow-utils' },
 };
 
-/** Returns the package that contains a program. For a fence agent on Red Hat it returns the path: dnf finds the package by it. */
+/**
+ * Returns the package that contains a program. For a fence agent on Red Hat the result is the agent's path, because dnf can install a
+ * package by path.
+ */
 function findPackage(program: string, family: Survey['family']): string {
   if (family === 'other') return program;
   if (program.startsWith('fence_')) return family === 'debian' ? 'fence-agents' : `/usr/sbin/${program}`;
@@ -44,7 +47,7 @@ export type MissingSoftware =
       readonly what: string;
       /** The package that contains the program. */ readonly from: string;
     }
-  /** PostgreSQL itself. The installation script finds its package. */
+  /** PostgreSQL itself. The installation script determines the package name. */
   | { readonly kind: 'server'; readonly what: string };
 
 export const isMissingProgram = (lack: MissingSoftware): lack is Extract<MissingSoftware, { kind: 'program' }> =>
@@ -80,8 +83,8 @@ export function listMissingPackages(lacks: readonly MissingSoftware[]): string[]
 }
 
 // Debian's packages start their services and create a PostgreSQL instance. A temporary policy-rc.d prevents the start. If this shell is
-// killed, the file removes itself at its next call. A server that has just booted often runs its daily updates: the script waits up to
-// ten minutes for their locks.
+// killed, policy-rc.d removes itself the next time it runs. A host that has just booted often runs its daily updates, so the script waits
+// up to ten minutes for the locks of apt and dpkg.
 const aptScript = `export DEBIAN_FRONTEND=noninteractive
 version=$1; shift
 config=/etc/postgresql-common/createcluster.conf
@@ -110,7 +113,8 @@ run_unlocked dpkg --configure -a
 run_unlocked apt-get -q update
 apt-get -q -y --no-install-recommends -o DPkg::Lock::Timeout=600 -o Dpkg::Options::=--force-confold install "$@"`;
 
-// Red Hat's packages start no services. The PostgreSQL project has the version in the package name, Red Hat has it in a dnf module.
+// Red Hat's packages start no services. The PostgreSQL project's packages have the version in their name. Red Hat selects the version by a
+// dnf module.
 const dnfScript = `version=$1; shift
 if [ -n "$version" ]; then
   if dnf -q list --available "postgresql$version-server" >/dev/null 2>&1; then

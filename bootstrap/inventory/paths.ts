@@ -1,5 +1,5 @@
 // Paths of the files that cfha bootstrap writes on the nodes.
-import { listCibPair } from '../../lib/pacemaker/cib/migration.ts';
+import { buildCibPairPaths } from '../../lib/pacemaker/cib/migration.ts';
 import { listFenceDevices, fencePasswordPath, fencePasswordScriptPath } from './fence-devices.ts';
 import type { NodeLayout } from './node-layout.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
@@ -23,15 +23,15 @@ export const logrotatePath = '/etc/logrotate.d/cfha-postgresql';
  * passwords.
  */
 export const adoptionFolder = '/etc/cfha/adoption';
-export const adoptionFiles = listCibPair(adoptionFolder);
+export const adoptionFiles = buildCibPairPaths(adoptionFolder);
 export const accessFilePath = (layout: NodeLayout): string => `${layout.data}/pg_hba.conf`;
 export const settingsFilePath = (layout: NodeLayout): string => `${layout.data}/cfha.conf`;
-/** The certificate of the CA, with TLS. */
+/** Returns the path of the CA's certificate on a node. The file exists only in a region with TLS. */
 export const authorityFilePath = ({ home }: Pick<NodeLayout, 'home'>): string => `${home}/.cfha/ca.pem`;
-/** The certificate of the node and its private key, with TLS. */
+/** Returns the path of the file with the node's certificate and private key. The file exists only in a region with TLS. */
 export const certificateFilePath = ({ home }: Pick<NodeLayout, 'home'>): string => `${home}/.cfha/server.pem`;
 
-/** Returns the files on a node whose content bootstrap compares with the expected one. */
+/** Returns the files on a node whose content bootstrap compares with the expected content. */
 export function listComparedFiles(spec: RegionSpec, layout: NodeLayout): string[] {
   const secret = listFenceDevices(spec).filter(({ hasPassword }) => hasPassword);
   return [

@@ -17,7 +17,7 @@ export type Survey = {
   readonly family: 'debian' | 'redhat' | 'other';
   /** Distribution and version from /etc/os-release, such as `debian 12`. */
   readonly system: string;
-  /** The programs and systemd units of the region that this host has. */
+  /** The required programs and systemd units that are installed on this host. */
   readonly programs: readonly string[];
   /** The program directory of each installed PostgreSQL, by major version. */
   readonly servers: Readonly<Record<number, string>>;
@@ -29,7 +29,7 @@ export type Survey = {
   readonly versions: Readonly<Record<string, string>>;
   /** Version of glibc, on which the sort order of text depends; undefined if unknown. */
   readonly glibc: string | undefined;
-  /** The content of /etc/machine-id. Two nodes have the same one if they are copies of one virtual machine. */
+  /** The content of /etc/machine-id. Two nodes have the same id if they are copies of one virtual machine. */
   readonly machineId: string;
   /** Whether the clock is synchronised; undefined if timedatectl does not answer. */
   readonly clockSynchronised: boolean | undefined;
@@ -38,7 +38,7 @@ export type Survey = {
   /** AppArmor profiles that confine PostgreSQL on this host. */
   readonly apparmor: readonly string[];
   readonly watchdog: boolean;
-  /** IPaddr2 can add an IPv6 address without duplicate address detection: it has the parameter nodad, as of resource-agents 4.11. */
+  /** Whether IPaddr2 can add an IPv6 address without duplicate address detection (parameter nodad, resource-agents 4.11 and later). */
   readonly vipSkipsDetection: boolean;
   /** User id and group id of the user postgres, such as `101:104`; undefined if the user does not exist. */
   readonly postgresIds: string | undefined;
@@ -72,11 +72,11 @@ export function listRequiredPrograms(spec: RegionSpec): string[] {
   const { firewall, quorum } = spec;
   const device = quorum === undefined ? [] : ['corosync-qdevice.service'];
   const more = firewall === undefined ? [] : [firewallPrograms[firewall.program].program];
-  return [...alwaysRequiredPrograms, ...listFenceAgents(spec), ...more, ...device, ...listProvisionPrograms(spec)];
+  return [...alwaysRequiredPrograms, ...listFenceAgents(spec), ...more, ...device, ...listStorageAndLogPrograms(spec)];
 }
 
 /** Returns the programs that the region file's keys for storage, NFS and log rotation require. */
-function listProvisionPrograms(spec: RegionSpec): string[] {
+function listStorageAndLogPrograms(spec: RegionSpec): string[] {
   const { storage, postgres } = spec;
   return [
     ...(storage === undefined ? [] : [`mkfs.${storage.filesystem}`]),
@@ -89,7 +89,7 @@ function listProvisionPrograms(spec: RegionSpec): string[] {
 const postgresPatterns = listPackagings('*').map(({ programs }) => `${programs}/postgres`);
 
 /** Returns the shell script that surveys a host. The script changes nothing. */
-export function surveyScript(programs: readonly string[], agents: readonly string[] = []): string {
+export function formatSurveyScript(programs: readonly string[], agents: readonly string[] = []): string {
   return `${ownerShellFunctions}
 echo "name $(uname -n)"
 echo "uid $(id -u)"

@@ -1,5 +1,5 @@
 // The virtual IPs of a region. All virtual IPs are always on the node of the primary.
-import { enclosingNetwork, isInNetwork, readFamily } from '../../lib/host/network/address.ts';
+import { findEnclosingNetwork, isInNetwork, findAddressFamily } from '../../lib/host/network/address.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
 
 export type VirtualIp = { readonly id: string; readonly address: string; readonly prefix: number };
@@ -20,14 +20,14 @@ export function findReplicationAddress({ vip, postgres }: RegionSpec): string {
 
 /**
  * Returns the addresses and networks from which nodes connect to each other. The primary may connect to itself through a virtual IP: its
- * source address is then the virtual IP. A host may have more IPv6 addresses in a network, which it has made itself, and connect from any
- * of them (RFC 6724). So the network of a virtual IP stands for all IPv6 addresses in it.
+ * source address is then the virtual IP. A host can have further, autoconfigured IPv6 addresses in a network, and connect from any of them
+ * (RFC 6724). So for IPv6 the result contains the whole network of each virtual IP.
  */
 export function listNodeSources(spec: RegionSpec): readonly string[] {
   const virtuals = listVirtualIps(spec);
   const networks = virtuals
-    .filter(({ address }) => readFamily(address) === 'ipv6')
-    .map(({ address, prefix }) => enclosingNetwork(`${address}/${prefix}`));
+    .filter(({ address }) => findAddressFamily(address) === 'ipv6')
+    .map(({ address, prefix }) => findEnclosingNetwork(`${address}/${prefix}`));
   const all = [
     ...spec.nodes.flatMap(({ address, second_address: second }) =>
       second === undefined ? [address] : [address, second],

@@ -2,7 +2,10 @@
 import type { ScriptOutput } from '../inventory/script-output.ts';
 
 export type AutomaticUpdates = {
-  /** The units of the cluster that needrestart would restart, and its mode (a, i, l); undefined: it is not installed. */
+  /**
+   * The units of the cluster that needrestart would restart, and its mode (a: automatic, i: interactive, l: list only); undefined without
+   * needrestart.
+   */
   readonly needrestart?: { readonly mode: string; readonly units: readonly string[] } | undefined;
   /** The program of automatic updates, and the packages that it excludes; undefined: there are no automatic updates. */
   readonly upgrades?: { readonly by: string; readonly except: readonly string[] } | undefined;
@@ -31,13 +34,16 @@ export function readAutomaticUpdates(answer: ScriptOutput): AutomaticUpdates {
   };
 }
 
-/** Returns a sentence if needrestart restarts units of the cluster. In mode `l` it only lists them. */
+/** Returns a sentence if needrestart restarts units of the cluster. In mode `l` needrestart only lists the units. */
 export function listAutomaticRestarts({ needrestart }: AutomaticUpdates): string[] {
   if (needrestart === undefined || needrestart.mode === 'l' || needrestart.units.length === 0) return [];
   return [`needrestart restarts ${needrestart.units.join(', ')} (mode ${needrestart.mode})`];
 }
 
-/** Returns a sentence if automatic updates include packages that restart the cluster or the server. `major`: the version of PostgreSQL. */
+/**
+ * Returns a sentence if automatic updates include packages that restart the cluster or PostgreSQL. `major`: the major version of
+ * PostgreSQL.
+ */
 export function listAutomaticInstallations({ upgrades }: AutomaticUpdates, major: string | undefined): string[] {
   if (upgrades === undefined) return [];
   const packages = ['corosync', 'pacemaker', ...(major === undefined ? [] : [`postgresql-${major}`])];
@@ -46,7 +52,10 @@ export function listAutomaticInstallations({ upgrades }: AutomaticUpdates, major
   return included.length === 0 ? [] : [`${program} installs updates of ${included.join(', ')}`];
 }
 
-/** True if automatic updates exclude the package. apt's exceptions are regular expressions for the start of a name; dnf's have `*`. */
+/**
+ * True if automatic updates exclude the package. apt's exclusions are regular expressions for the start of a name; dnf's are patterns with
+ * `*`.
+ */
 function isExcludedFromUpdates(name: string, by: string, except: readonly string[]): boolean {
   return except.some((one) => {
     try {

@@ -8,7 +8,7 @@ export function calculateClockOffset(remote: number, before: number, after: numb
   return { from: remote - after, to: remote - before };
 }
 
-/** Returns by how many seconds two clocks differ at least. */
+/** Returns a lower bound of the difference between two clocks, in seconds. */
 export function calculateMinimumDifference(a: ClockOffset, b: ClockOffset): number {
   return Math.max(0, a.from - b.to, b.from - a.to);
 }

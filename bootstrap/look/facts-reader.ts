@@ -1,5 +1,5 @@
 // Reads the output of the look script, and returns the facts of one host.
-import { enclosingNetwork } from '../../lib/host/network/address.ts';
+import { findEnclosingNetwork } from '../../lib/host/network/address.ts';
 import { OperationalError, type Result } from '../../lib/host/processes/exec.ts';
 import { readCluster } from '../../lib/pacemaker/cib/state.ts';
 import { children } from '../../lib/pacemaker/cib/element.ts';
@@ -20,7 +20,10 @@ import type {
   UnitFacts,
 } from './facts.ts';
 
-/** Returns the host's facts, and the executable's hash (`known`) for the next look. Throws `OperationalError` if the output is truncated. */
+/**
+ * Returns the host's facts, and the executable's hash (`known`) for the next run of the look script. Throws `OperationalError` if the
+ * output is truncated.
+ */
 export function readFacts(result: Result, resource: string): { host: HostFacts; known: string } {
   const answer = readScriptOutput(result);
   const corosync = decodeBase64(answer.one('corosync'));
@@ -49,7 +52,7 @@ export function readFacts(result: Result, resource: string): { host: HostFacts; 
     missingExtensions: answer.all('no-extension'),
     ...readSettingsState(answer),
     firewall: answer.one('firewall') === 'yes',
-    ...readProvisionFacts(answer),
+    ...readStorageAndRouteFacts(answer),
     ...readLabelFacts(answer),
     vipAnswers: answer.one('vip') === 'answers',
     archive: readArchiveMark(decodeBase64(answer.one('archive'))),
@@ -60,11 +63,11 @@ export function readFacts(result: Result, resource: string): { host: HostFacts; 
 }
 
 /** Reads mounts, the state of the storage device, and static routes. */
-function readProvisionFacts(answer: ScriptOutput): Pick<HostFacts, 'folders' | 'storage' | 'routes'> {
+function readStorageAndRouteFacts(answer: ScriptOutput): Pick<HostFacts, 'folders' | 'storage' | 'routes'> {
   const of = (key: string) => answer.all(key).map(splitWords);
   const [state, ...is] = splitWords(answer.one('storage') ?? '');
   // ip prints a route to a single address without its prefix.
-  const routes = of('route').map(([to = '', via = '']) => ({ to: enclosingNetwork(to), via }));
+  const routes = of('route').map(([to = '', via = '']) => ({ to: findEnclosingNetwork(to), via }));
   const value = (key: string, at: string) => of(key).find(([place]) => place === at)?.[1];
   const folders = of('folder').map(([at = '', owner = '', mode = '']): [string, FolderFacts] => {
     const [from, fstab] = [value('mount', at), value('fstab', at)];

@@ -10,7 +10,7 @@ export type FileFacts = { readonly sha256: string; readonly mode: string; readon
 
 export type UnitFacts = { readonly active: boolean; readonly enabled: boolean };
 
-/** The state of the data directory. `mount`: it is a mount point. `ours`: cfha created it for a region. */
+/** The state of the data directory. `mount`: the directory is a mount point. `ours`: cfha created the directory for a region. */
 export type DataFacts =
   | { readonly state: 'absent' | 'empty' | 'mount' }
   /** The directory contains files that cfha did not create. */
@@ -22,14 +22,14 @@ export type DataFacts =
     }
   | { readonly state: 'ours'; readonly region: string; readonly version: number; readonly systemId: string };
 
-/** The state of PostgreSQL on a node. `unanswering`: it runs, but does not answer a query. */
+/** The state of PostgreSQL on a node. `unanswering`: the server runs, but does not answer a query. */
 export type ServerFacts =
   | { readonly state: 'stopped' | 'unanswering' | 'standby' }
   | {
       readonly state: 'primary';
-      /** Password verifiers of the region file's roles that exist, by the name of the role. */
+      /** Password verifiers of the roles that the region file names and that exist on the server, by the name of the role. */
       readonly roles: Readonly<Record<string, string>>;
-      /** Attributes of these roles, such as `login`, `connections 10` and `member of pg_monitor`. */
+      /** Attributes of the same roles as in `roles`, such as `login`, `connections 10` and `member of pg_monitor`. */
       readonly attributes: Readonly<Record<string, readonly string[]>>;
       /** The owner of each database, by the name of the database. */
       readonly databases: Readonly<Record<string, string>>;
@@ -37,17 +37,17 @@ export type ServerFacts =
       readonly locales: Readonly<Record<string, { readonly encoding: string; readonly locale: string }>>;
     };
 
-/** A setting whose value in force is not that of the files: the value now, and the one that the files have for the next start. */
+/** A setting that waits for a restart. `now` is the value in effect, and `next` is the value in the configuration files. */
 export type PendingSetting = { readonly name: string; readonly now: string; readonly next: string };
 
 export type ReplicationSlot = {
   readonly name: string;
   readonly logical: boolean;
-  /** A receiver is connected, or the slot is a standby's copy of a slot of the primary. */
+  /** Whether a receiver is connected to the slot, or the slot is a standby's copy of a slot of the primary. */
   readonly inUse: boolean;
 };
 
-/** What a running server needs its replication limits for. */
+/** The slots, receivers and origins of a running server. Limits such as max_replication_slots must be high enough for them. */
 export type ReplicationUse = {
   readonly slots: readonly ReplicationSlot[];
   /** The application names of connected standbys and subscribers; base backups are left out. */
@@ -63,9 +63,9 @@ export type SettingLine = {
   /** Name of the setting in lower case; empty if PostgreSQL cannot read the line. */
   readonly name: string;
   readonly value: string;
-  /** Why PostgreSQL refuses the line; empty if it accepts it. */
+  /** Why PostgreSQL refuses the line; empty if the line is valid. */
   readonly error: string;
-  /** Whether PostgreSQL reads the line after cfha.conf, so that it overrides cfha.conf. */
+  /** Whether PostgreSQL reads the line after cfha.conf, so that the line overrides cfha.conf. */
   readonly last: boolean;
 };
 
@@ -78,14 +78,18 @@ export type FolderFacts = {
   readonly mode: string;
 };
 
-/** The device for the data. `made`: cfha has created its file system. `foreign`: it has other content, which `is` names. */
+/**
+ * The state of the storage device. `made`: cfha has created the file system. `foreign`: the device has other content, described in `is`.
+ */
 export type StorageFacts = {
   readonly state: 'absent' | 'blank' | 'made' | 'foreign';
   readonly mounted?: boolean;
   readonly is?: string;
 };
 
-/** SELinux types of a directory: `wanted` is that of the policy, `is` that on the disk (undefined: no such directory). */
+/**
+ * SELinux types of a directory. `wanted` is the type in the policy. `is` is the type on the disk, or undefined if the directory is missing.
+ */
 export type LabelFacts = { readonly wanted: string; readonly is?: string };
 
 export type HostFacts = {
@@ -99,7 +103,7 @@ export type HostFacts = {
   readonly authenticated: readonly string[];
   readonly data: DataFacts;
   readonly server: ServerFacts;
-  /** The content of pg_hba.conf; undefined if it is missing, not readable or no regular file. */
+  /** The content of pg_hba.conf; undefined if it is missing, not readable or not a regular file. */
   readonly access?: string | undefined;
   /** Lines of pg_hba.conf that PostgreSQL cannot read. */
   readonly invalidAccess?: readonly InvalidLine[];
@@ -107,7 +111,7 @@ export type HostFacts = {
   readonly extensions?: Readonly<Record<string, readonly string[]>>;
   /** Extensions in the region file whose packages are missing on this host. */
   readonly missingExtensions?: readonly string[];
-  /** Settings whose value in force is not that of the files: a reload does not change them. */
+  /** Settings that wait for a restart: the configuration files have a new value that a reload cannot apply. */
   readonly pendingRestart: readonly PendingSetting[];
   /** Configuration lines that cfha has not written, in the order in which PostgreSQL reads them; undefined if PostgreSQL does not run. */
   readonly settingLines?: readonly SettingLine[];
@@ -153,7 +157,10 @@ export function isDefaultCluster(found: CorosyncFacts | undefined): boolean {
   return found?.name === 'debian' && found.nodes.every(({ address }) => isLoopback(address));
 }
 
-/** Returns state and configuration of the cluster, from the first node whose Pacemaker answers; undefined if none does. A default cluster does not count. */
+/**
+ * Returns the state and configuration of the cluster from the first node whose Pacemaker answers; undefined if none answers. Debian's
+ * default cluster is ignored.
+ */
 export function findClusterFacts(facts: Facts): HostFacts['cluster'] {
   return Object.values(facts.hosts).find((host) => host.cluster !== undefined && !isDefaultCluster(host.corosync))
     ?.cluster;

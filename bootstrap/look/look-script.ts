@@ -1,15 +1,15 @@
-// Creates the look script, which prints everything about a host that goals compare. The script changes nothing, and runs again after each
-// goal.
+// Creates the look script. The script prints all facts about a host that the goals check. The script changes nothing, and runs again after
+// each goal.
 import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
 import { formatAssignments } from '../../lib/host/processes/shell.ts';
 import { findWalArchive, listArchiveFiles, listArchivePrograms, pruneTimer } from '../files/wal-archive.ts';
 import { serviceUser } from '../files/data-directory.ts';
-import { listLabelledFolders, readLabelsScript } from '../files/selinux.ts';
+import { listLabelledFolders, formatLabelsScript } from '../files/selinux.ts';
 import { listDatabases, listRoles } from '../files/roles.ts';
 import type { NodeLayout } from '../inventory/node-layout.ts';
 import { dataScript, filesScript, ownerPrograms } from './owner-files-script.ts';
 import { certificateFilePath, executablePath, listComparedFiles } from '../inventory/paths.ts';
-import { readProvisionsScript } from '../files/storage.ts';
+import { formatStorageAndRoutesScript } from '../files/storage.ts';
 import {
   listAgentParameters,
   listClientNames,
@@ -24,7 +24,8 @@ import { buildPgOptions } from '../../lib/postgres/client/session-settings.ts';
 import { monitoringUnits } from '../files/monitoring.ts';
 import { jobFilePaths, jobs } from '../files/jobs.ts';
 
-// `known` has size, time and hash of the executable from the last look, so that its 117 MB are hashed again only after a change.
+// `known` has the size, modification time, inode and hash of the executable from the previous run of the script. With `known` the script
+// hashes the 117 MB again only after a change.
 const lookProgram = `
 ${filesScript}if [ -f "$executable" ]; then
   stat=$(stat -c '%s:%Y:%i' "$executable")
@@ -57,12 +58,12 @@ systemctl -q is-active pacemaker && echo "cib $(timeout 20 cibadmin --query 2>/d
 
 /**
  * Returns the query for a running server: standby or primary, pending settings, files that were changed after the last reload, roles and
- * databases. The agent itself loads the files that it writes.
+ * databases. The query ignores recovery.conf and rep_mode.conf, because the resource agent writes and reloads these files itself.
  *
- * PostgreSQL has one error for a wrong value and for a change that needs a restart. Only the second sets `pending_restart`, which a session
- * knows after it has read pg_file_settings. The agent gives a standby the limits of its primary on the command line, where they stay in force
- * after a promotion. Other options of the command line are the same after a restart.
- * A line of pg_hba.conf with an error and a type is valid, such as `hostssl` without `ssl = on`.
+ * PostgreSQL reports the same error for a wrong value and for a change that needs a restart. Only a change that needs a restart sets
+ * `pending_restart`, and a session sees that flag only after it has read pg_file_settings. The agent starts a standby with the primary's
+ * limits (such as max_connections) on the command line. These values stay in effect after a promotion. Other options of the command line
+ * are the same after a restart. A line of pg_hba.conf with an error and a type is valid, such as `hostssl` without `ssl = on`.
  */
 export function formatServerFactsSql(spec: RegionSpec): string {
   const roles = [...listRoles(spec).map(({ name }) => name), healthRole].map((name) => `'${name}'`).join(', ');
@@ -104,13 +105,13 @@ SELECT json_build_object(
 `;
 }
 
-function archiveVariables(spec: RegionSpec) {
+function listArchiveVariables(spec: RegionSpec) {
   const archive = findWalArchive(spec);
   const [directory, timer] = archive?.by === 'cfha' ? [archive.directory, pruneTimer] : ['', ''];
   return { archive: directory, timer, programs: listArchivePrograms(spec).join(' ') };
 }
 
-function extensionVariables(spec: RegionSpec, { version }: NodeLayout) {
+function listExtensionVariables(spec: RegionSpec, { version }: NodeLayout) {
   const all = listDatabases(spec).filter(({ extensions }) => extensions.length > 0);
   return {
     extended: all.map(({ name }) => name).join(' '),
@@ -119,7 +120,7 @@ function extensionVariables(spec: RegionSpec, { version }: NodeLayout) {
   };
 }
 
-/** Returns the look script for one host. `known`: the executable's hash, which the previous look of this host printed. */
+/** Returns the look script for one host. `known`: the executable's hash, as the previous run of the script printed it on this host. */
 export function formatLookScript(
   spec: RegionSpec,
   layout: NodeLayout,
@@ -129,8 +130,8 @@ export function formatLookScript(
   const archiveFiles = listArchiveFiles(spec, layout).map(({ path }) => path);
   const variables = {
     files: [...listComparedFiles(spec, layout), ...archiveFiles, ...jobFilePaths].join(' '),
-    ...archiveVariables(spec),
-    ...extensionVariables(spec, layout),
+    ...listArchiveVariables(spec),
+    ...listExtensionVariables(spec, layout),
     executable: executablePath,
     known,
     names: [...new Set([...listNamedHosts(spec).map(({ name }) => name), ...listClientNames(spec)])].join(' '),
@@ -146,5 +147,5 @@ export function formatLookScript(
     options: buildPgOptions(),
     question: formatServerFactsSql(spec),
   };
-  return `${formatAssignments(variables)}${ownerShellFunctions}${lookProgram}${readProvisionsScript(spec, layout, name)}${readLabelsScript(listLabelledFolders(spec, layout, name))}echo end\n`;
+  return `${formatAssignments(variables)}${ownerShellFunctions}${lookProgram}${formatStorageAndRoutesScript(spec, layout, name)}${formatLabelsScript(listLabelledFolders(spec, layout, name))}echo end\n`;
 }

@@ -1,11 +1,11 @@
 // The part of the look script that reads files of the service user and queries PostgreSQL. This part runs as the service user, and root
 // filters its output, because the service user could forge lines about other files.
 
-/** The most bytes that are read of a file or of PostgreSQL's answer. Files of cfha have a few kilobytes. */
+/** The maximum number of bytes that the script reads from a file or from PostgreSQL's answer. Files of cfha have a few kilobytes. */
 const maxFileBytes = 1_048_576;
-/** The most bytes that are read of pg_hba.conf: some thousand lines. */
+/** The maximum number of bytes that the script reads from pg_hba.conf: enough for a few thousand lines. */
 const maxAccessFileBytes = 262_144;
-const ownerProgramSeconds = 20;
+const ownerProgramTimeoutSeconds = 20;
 
 const hashFilesProgram = `for path; do
   [ -f "$path" ] || continue
@@ -22,11 +22,12 @@ done
 # shellcheck disable=SC2086
 sh -c "$hashing" hashing $ours
 # shellcheck disable=SC2086
-[ -z "$theirs" ] || as_user "$user" timeout ${ownerProgramSeconds} sh -c "$hashing" hashing $theirs 2>/dev/null |
+[ -z "$theirs" ] || as_user "$user" timeout ${ownerProgramTimeoutSeconds} sh -c "$hashing" hashing $theirs 2>/dev/null |
   awk -v theirs="$theirs " '/^file [0-9a-f]+ 0[0-7]+ [^ ]+ [^ ]+$/ && index(theirs, " " $5 " ")'
 `;
 
-// Prints the state of the data directory. The function runs as the service user and reads only regular files: a pipe would block it.
+// Prints the state of the data directory. The program runs as the service user. The program reads only regular files, because a read from a
+// pipe would block.
 const readDataProgram = `first() { [ -f "$1/$2" ] && head -c 4096 <"$1/$2" | head -n 1; }
 control() { LC_ALL=C "$2/pg_controldata" -D "$1" 2>/dev/null | sed -n "s/^Database $3: *//p" | head -n 1; }
 version=$(first "$1" PG_VERSION)
@@ -45,13 +46,13 @@ echo "pid $(first "$1" postmaster.pid)"
 /** Shell programs that the look script runs as the service user, by their variable in the script. */
 export const ownerPrograms = { hashing: hashFilesProgram, indata: readDataProgram } as const;
 
-/** Prints the state of the data directory, PostgreSQL's answer to the look's query, and whether the virtual IP answers. */
+/** Prints the state of the data directory, PostgreSQL's answer to the query of the look script, and whether the virtual IP answers. */
 export const dataScript = `
 pid=
 if mountpoint -q "$data"; then echo 'data mount'
 elif [ ! -e "$data" ]; then echo 'data absent'
 else
-  answer=$(as_user "$user" timeout ${ownerProgramSeconds} sh -c "$indata" data "$data" "$bindir" 2>/dev/null | head -c ${2 * maxAccessFileBytes})
+  answer=$(as_user "$user" timeout ${ownerProgramTimeoutSeconds} sh -c "$indata" data "$data" "$bindir" 2>/dev/null | head -c ${2 * maxAccessFileBytes})
   printf '%s\\n' "$answer" | grep -E '^data (ours|foreign|empty)' | head -n 1 | grep . || echo 'data foreign'
   printf '%s\\n' "$answer" | grep -E '^access [A-Za-z0-9+/=]*$' | head -n 1
   pid=$(printf '%s\\n' "$answer" | sed -n 's/^pid \\([1-9][0-9]*\\)$/\\1/p' | head -n 1)
@@ -59,10 +60,10 @@ fi
 
 if [ -n "$pid" ] && [ "$(readlink "/proc/$pid/exe")" = "$(readlink -f "$bindir/postgres")" ]; then
   echo "server $(printf '%s' "$question" |
-    feed_user "$user" timeout ${ownerProgramSeconds} env "$options" "$bindir/psql" -XAtq -v ON_ERROR_STOP=1 \${socket:+-h "$socket"} -p "$port" -d postgres -f - 2>/dev/null |
+    feed_user "$user" timeout ${ownerProgramTimeoutSeconds} env "$options" "$bindir/psql" -XAtq -v ON_ERROR_STOP=1 \${socket:+-h "$socket"} -p "$port" -d postgres -f - 2>/dev/null |
     head -c ${maxFileBytes} | base64 -w0)"
   for database in $extended; do
-    echo "extensions $database $(as_user "$user" timeout ${ownerProgramSeconds} env "$options" "$bindir/psql" -XAtq \${socket:+-h "$socket"} -p "$port" -d "$database" -c 'SELECT extname FROM pg_extension' 2>/dev/null |
+    echo "extensions $database $(as_user "$user" timeout ${ownerProgramTimeoutSeconds} env "$options" "$bindir/psql" -XAtq \${socket:+-h "$socket"} -p "$port" -d "$database" -c 'SELECT extname FROM pg_extension' 2>/dev/null |
       head -c 65536 | tr '\\n' ' ')"
   done
 fi

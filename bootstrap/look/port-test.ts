@@ -6,7 +6,7 @@ import type { RegionSpec } from '../region-file/schema.ts';
 
 export type TestedPort = { readonly kind: 'tcp' | 'udp'; readonly port: number; readonly of: string };
 
-/** Whether a node reaches one port of another node. `taken`: another program uses the UDP port, so it was not tested. */
+/** Whether a node reaches one port of another node. `taken`: another program uses the UDP port, so the port was not tested. */
 export type PortResult = {
   readonly to: string;
   readonly port: TestedPort;
@@ -36,7 +36,7 @@ export function describeFirstRing({
   };
 }
 
-/** Returns the port test for Corosync's second ring. The test uses port 5407, two higher than the first ring. */
+/** Returns the port test for Corosync's second ring. The test uses port 5407, two higher than the port of the first ring. */
 export function describeSecondRing(nodes: PortTestNetwork['nodes']): PortTestNetwork {
   return { nodes, ports: [{ kind: 'udp', port: 5407, of: 'Corosync’s second ring' }] };
 }
@@ -48,8 +48,8 @@ export const runPythonArgv = [
   'exec "$(command -v python3 || echo /usr/libexec/platform-python)" -',
 ] as const;
 
-// Listens on all ports and connects to those of the other nodes, again and again, until all connections have worked or `seconds` are over.
-// UDP messages carry a token, so that no other program's answer counts. A UDP port that is in use is not tested.
+// Listens on all ports and connects to those of the other nodes, again and again, until all connections have worked or `seconds` have
+// passed. UDP messages carry a token, so that no other program's answer counts. A UDP port that is in use is not tested.
 const portTestProgram = `
 import os, select, socket, sys, time
 deadline = time.monotonic() + seconds

@@ -6,11 +6,11 @@ export type PostgresStarter = {
   /** Name of the unit, or path of the file. */
   readonly what: string;
   readonly command: string;
-  /** The data directory that it starts; undefined if it names none. */
+  /** The data directory of the server that is started; undefined if the command names no directory. */
   readonly data: string | undefined;
 };
 
-// Lists the PostgreSQL clusters of Debian's packages, with start mode and data directory. The function runs as the service user, who owns
+// Lists the PostgreSQL clusters of Debian's packages, with start mode and data directory. The program runs as the service user, who owns
 // their files.
 const listClustersProgram = `for conf in /etc/postgresql/*/*/start.conf; do
   [ -f "$conf" ] || continue
@@ -38,7 +38,7 @@ grep -HsE -D skip '^[^#]*(pg_ctl|postgres|postmaster)' /etc/rc.local /etc/rc.d/r
 
 const starterProgramPattern = /^(postgres|postmaster|pg_ctl|pg_ctlcluster|patroni|repmgrd)$/;
 
-/** `postgres` is also the name of a user and of a database. */
+/** Matches options such as `-U postgres`, in which `postgres` is the name of a user or of a database, not of the program. */
 const nameOptionPattern = /\s(?:--(?:user|username|database|dbname)|-[uUd])\s+postgres(?=\s|$)/g;
 
 /** Reads what `starterScript` has printed. */
@@ -89,7 +89,10 @@ function findDataOption(command: string): string | undefined {
 
 const removeTrailingSlash = (path: string): string => path.replace(/\/+$/, '');
 
-/** Returns what starts PostgreSQL on this data directory. Units and lines that name no data directory count, because they may use it. */
+/**
+ * Returns the starters that use this data directory. A starter that names no data directory is included, because it might use this
+ * directory.
+ */
 export function selectStartersForData(starters: readonly PostgresStarter[], data: string): readonly PostgresStarter[] {
   return starters.filter(
     (one) => one.data === undefined || removeTrailingSlash(one.data) === removeTrailingSlash(data),

@@ -22,7 +22,7 @@ import type { SettingChecksByHost } from '../preflight/findings/settings/setting
 import { readSchedulingDelay, schedulingDelayProgram } from './scheduling-delay.ts';
 import { readSettingCheck, formatSettingTest } from './setting-test.ts';
 import type { Node, RegionSpec } from '../region-file/schema.ts';
-import { listRequiredPrograms, readSurvey, surveyScript } from '../inventory/survey.ts';
+import { listRequiredPrograms, readSurvey, formatSurveyScript } from '../inventory/survey.ts';
 
 type HostNames = readonly string[];
 const listNames = (nodes: readonly Node[]): HostNames => nodes.map(({ name }) => name);
@@ -37,7 +37,7 @@ async function onEachNode<T>(names: HostNames, question: (name: string) => Promi
 }
 
 export async function surveyNodes(spec: RegionSpec, hosts: Hosts): Promise<Record<string, SurveyResult>> {
-  const script = surveyScript(listRequiredPrograms(spec), listFenceAgents(spec));
+  const script = formatSurveyScript(listRequiredPrograms(spec), listFenceAgents(spec));
   return onEachNode(listNames(spec.nodes), async (name) => {
     const result = await runScript(hosts, name, script);
     try {
@@ -77,14 +77,14 @@ export function readClocks(hosts: Hosts, names: HostNames): Promise<Record<strin
   });
 }
 
-/** Returns for each node how long a process waited for a processor at most, in milliseconds. */
+/** Returns for each node the longest time that a test process waited for a CPU, in milliseconds. */
 export function measureSchedulingDelays(hosts: Hosts, names: HostNames): Promise<Record<string, number>> {
   return onEachNode(names, async (name) =>
     readSchedulingDelay(await hosts.run(name, { argv: runPythonArgv, input: schedulingDelayProgram })),
   );
 }
 
-/** Time limit of the port test, in seconds. The nodes must start their parts of the test within it. */
+/** Time limit of the port test, in seconds. The nodes must start their parts of the test within this time. */
 const portTestSeconds = 8;
 
 export function testPorts(

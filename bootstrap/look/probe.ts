@@ -1,4 +1,5 @@
-// The probe of a host tests, before bootstrap changes anything: virtual IPs, PostgreSQL's port, disk space, fence devices, `postgres.source`.
+// The probe script tests a host before bootstrap changes anything. The tests cover virtual IPs, PostgreSQL's port, disk space, fence
+// devices, `postgres.source`.
 import type { Result } from '../../lib/host/processes/exec.ts';
 import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
 import { formatAssignments, quoted } from '../../lib/host/processes/shell.ts';
@@ -20,9 +21,9 @@ export type HostProbe = AutomaticUpdates & {
   readonly portUsed: boolean;
   /** The file system that will contain the data directory. */
   readonly space: DiskSpace;
-  /** Why `postgres.source` cannot be used; undefined if it can, or if there is none. */
+  /** Why `postgres.source` cannot be used; undefined if the source is usable or the key is not set. */
   readonly source: string | undefined;
-  /** What each fence device answered to this host: its machines, or an error. */
+  /** What each fence device answered to this host: the names of the machines that the device controls, or an error. */
   readonly fencing: Readonly<Record<string, DeviceAnswer | undefined>>;
   /** Ports of the quorum device's host that this host does not reach. */
   readonly quorumClosed: readonly string[];
@@ -131,7 +132,7 @@ export function formatProbeScript({ spec, layout, passwords }: RegionContext): s
     user: serviceUser,
     ...tarVariables,
     ...starterVariables,
-    ...sourceVariables(spec, passwords),
+    ...listSourceVariables(spec, passwords),
   };
   return (
     formatAssignments(variables) +
@@ -152,7 +153,10 @@ function formatFenceCall({ name, agent, options, machines }: FenceDevice, passwo
   return `fence ${[name, agent, lines.join(''), Object.values(machines ?? {}).join(' ')].map(quoted).join(' ')}\n`;
 }
 
-function sourceVariables({ postgres: { source = {} } }: RegionContext['spec'], passwords: RegionContext['passwords']) {
+function listSourceVariables(
+  { postgres: { source = {} } }: RegionContext['spec'],
+  passwords: RegionContext['passwords'],
+) {
   const { tar, clone, dump, dump_file: file, upgrade } = source;
   return {
     tar: tar ?? '',
@@ -160,11 +164,11 @@ function sourceVariables({ postgres: { source = {} } }: RegionContext['spec'], p
     dump: dump === undefined ? '' : formatConnectionString(dump),
     dumpfile: file ?? '',
     clonepass: passwords.source,
-    ...upgradeVariables(upgrade),
+    ...listUpgradeVariables(upgrade),
   };
 }
 
-function upgradeVariables({ data = '', programs = '' }: Partial<UpgradeSource> = {}) {
+function listUpgradeVariables({ data = '', programs = '' }: Partial<UpgradeSource> = {}) {
   return { upgradable: upgradableProgram, olddata: data, oldprograms: programs };
 }
 

@@ -1,10 +1,10 @@
-// Measures how long a process on a node waits for a processor: Corosync must run in time to keep its token.
+// Measures how long a process on a node waits for a CPU. If Corosync waits too long, the token times out.
 import { readScriptOutput } from '../inventory/script-output.ts';
 import type { Result } from '../../lib/host/processes/exec.ts';
 
 const measuredSeconds = 5;
 
-/** Sleeps 10 ms at a time with the priority of Corosync, and prints by how much the longest sleep was too long. */
+/** Sleeps 10 ms at a time with the priority of Corosync, and prints the largest time by which a sleep exceeded 10 ms. */
 export const schedulingDelayProgram = `
 import os, time
 try:
@@ -20,7 +20,7 @@ print('delay %d' % (longest * 1000))
 print('end')
 `;
 
-/** Returns the longest delay in milliseconds. Throws OperationalError if the program has not ended. */
+/** Returns the longest delay in milliseconds. Throws OperationalError if the program failed or its output is incomplete. */
 export function readSchedulingDelay(result: Result): number {
   return Number(readScriptOutput(result).one('delay'));
 }

@@ -1,4 +1,4 @@
-// Tests whether the installed PostgreSQL accepts `postgres.settings`, with `postgres -C`, which needs no data directory.
+// Tests whether the installed PostgreSQL accepts `postgres.settings`, by running `postgres -C`. That command needs no data directory.
 // https://www.postgresql.org/docs/current/app-postgres.html
 import type { Result } from '../../lib/host/processes/exec.ts';
 import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
@@ -10,7 +10,7 @@ import { decodeBase64, readScriptOutput } from '../inventory/script-output.ts';
 export type SettingCheck = {
   /** The settings that PostgreSQL refuses, each with its error message. */
   readonly refused: readonly { readonly name: string; readonly error: string }[];
-  /** Names of all settings that PostgreSQL has, for suggestions; empty if it refuses none. */
+  /** Names of all settings that PostgreSQL has, to suggest a correction of a misspelled name; empty if no setting is refused. */
   readonly known: readonly string[];
   /** Libraries in `postgres.settings` that this host does not have. */
   readonly missingLibraries: readonly string[];
@@ -33,7 +33,7 @@ while [ $# -gt 1 ]; do
 done
 echo "known $("$postgres" --describe-config | cut -f 1 | tr '\\n' ' ' | head -c 65536)"`;
 
-// Prints missing libraries. Every PostgreSQL has plpgsql.so, so the directory that contains it is the right one.
+// Prints missing libraries. Every PostgreSQL has plpgsql.so, so the directory that contains plpgsql.so is the library directory.
 const findLibrariesProgram = `
 libraries_in=$("$bindir/pg_config" --pkglibdir 2>/dev/null)
 [ -e "$libraries_in/plpgsql.so" ] || libraries_in=\${bindir%/bin}/lib
@@ -43,7 +43,8 @@ for library in $libraries; do
 done
 `;
 
-// A reload accepts a directory that does not exist, and the next start fails. The server itself creates the last part of the path.
+// Tests log_directory. A reload accepts a directory that does not exist, but the next start fails. PostgreSQL itself creates the last
+// component of the path.
 const tryLogDirectoryProgram = `
 case $log_directory in /*)
   folder=$log_directory
@@ -53,7 +54,7 @@ case $log_directory in /*)
 esac
 `;
 
-// A reload also accepts a TLS file that is missing. A relative path starts at the data directory, which may not exist yet.
+// Tests the TLS files, because a reload accepts a missing file. A relative path starts at the data directory, which may not exist yet.
 const tryTlsFilesProgram = `
 printf '%s\\n' "$tls_files" | while read -r name file; do
   case $file in '') continue ;; /*) ;; *) [ -d "$data" ] || continue; file=$data/$file ;; esac

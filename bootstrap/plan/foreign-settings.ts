@@ -31,7 +31,7 @@ type ForeignSettings = {
   readonly refused: readonly SettingLine[];
   /** Lines in effect that contradict the region file, each with the region's value. */
   readonly conflicts: readonly (SettingLine & { readonly wanted: string })[];
-  /** Lines in effect whose setting the region file leaves open. */
+  /** Lines in effect for settings that the region file does not determine. */
   readonly others: readonly SettingLine[];
 };
 
@@ -42,17 +42,17 @@ const listForeignLines = ({ settingLines = [] }: HostFacts) =>
 export function classifyForeignSettings({ spec, layout }: RegionContext, host: HostFacts): ForeignSettings {
   const lines = listForeignLines(host);
   const written = new Map(readConfigText(formatServerSettings(spec, layout)).map(({ name, value }) => [name, value]));
-  // Before an adoption there is no cfha.conf. The file will come after all others, except postgresql.auto.conf.
-  const followsOwnFile = ({ file, last }: SettingLine) =>
+  // Before an adoption there is no cfha.conf. PostgreSQL will read cfha.conf after all other files, except postgresql.auto.conf.
+  const overridesCfhaConf = ({ file, last }: SettingLine) =>
     host.data.state === 'ours' ? last : file.endsWith('.auto.conf');
   const effective = lines.filter(
     (one) =>
       one.error === '' &&
       one === lines.findLast(({ name }) => name === one.name) &&
-      (followsOwnFile(one) || !written.has(one.name)),
+      (overridesCfhaConf(one) || !written.has(one.name)),
   );
   const findWanted = (name: string) =>
-    name in spec.postgres.settings || isBinding(name) ? written.get(name) : undefined;
+    name in spec.postgres.settings || isDeterminedByRegionFile(name) ? written.get(name) : undefined;
   return {
     refused: lines.filter(({ error }) => error !== ''),
     conflicts: effective.flatMap((one) => {
@@ -63,8 +63,12 @@ export function classifyForeignSettings({ spec, layout }: RegionContext, host: H
   };
 }
 
-/** Whether cfha's value of a setting follows from a key of the region file, such as `tls`. All other values are defaults. */
-const isBinding = (name: string): boolean => name in determinedSettings || /^ssl(_cert_file|_key_file)?$/.test(name);
+/**
+ * Whether cfha's value of a setting follows from a key of the region file, such as `tls`. cfha's other values are only defaults that an
+ * administrator can override.
+ */
+const isDeterminedByRegionFile = (name: string): boolean =>
+  name in determinedSettings || /^ssl(_cert_file|_key_file)?$/.test(name);
 
 /**
  * Returns the lines that --remove-foreign removes; none without that option. A setting that `postgres.settings` cannot replace stays, such

@@ -29,8 +29,8 @@ export type Goal<F = Facts> = {
    * Returns the services that the commands restart. If there are any, the commands run only with --restart.
    */
   readonly restarts?: (facts: F) => readonly string[];
-  /** Returns what clients will notice of the commands. Bootstrap prints it before the first one. */
+  /** Returns the effects of the commands on database clients. Bootstrap prints the effects before the first command runs. */
   readonly effects?: (facts: F) => readonly string[];
-  /** How long the goal may take to hold after its commands have ended, in seconds; default 0. */
+  /** How many seconds bootstrap waits for the goal to hold after the commands have ended; default 0. */
   readonly withinSeconds?: number;
 };

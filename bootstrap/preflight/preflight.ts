@@ -1,20 +1,20 @@
 // The preflight compares the facts of all nodes with the region file, and returns all findings before bootstrap changes anything.
 import type { RegionContext } from '../context.ts';
 import type { Facts, HostFacts } from '../look/facts.ts';
-import { timeoutFindings } from './findings/agent.ts';
-import { accessFindings } from './findings/access.ts';
-import { adoptionFindings } from './findings/adoption.ts';
-import { provisionFindings } from './findings/provision.ts';
+import { listTimeoutFindings } from './findings/agent.ts';
+import { listAccessFindings } from './findings/access.ts';
+import { listAdoptionFindings } from './findings/adoption.ts';
+import { listStorageAndMountFindings } from './findings/provision.ts';
 import {
-  manualClusterFindings,
-  resourceIdFindings,
-  clusterFindings,
-  configurationFindings,
+  listManualClusterFindings,
+  listResourceIdFindings,
+  listClusterFindings,
+  listConfigurationFindings,
 } from './findings/cluster.ts';
-import { replacementFindings } from './findings/replacement.ts';
-import { databaseFindings } from './findings/databases.ts';
-import { dataFindings, spaceFindings } from './findings/data.ts';
-import { nameFindings, portFindings, probeFindings } from './findings/network.ts';
+import { listReplacementFindings } from './findings/replacement.ts';
+import { listDatabaseFindings } from './findings/databases.ts';
+import { listDataFindings, listSpaceFindings } from './findings/data.ts';
+import { listNameFindings, listPortFindings, listProbeFindings } from './findings/network.ts';
 import { isRegionCluster } from '../plan/goals/cluster.ts';
 import { hasPostgresResource } from '../plan/cib/desired-configuration.ts';
 import type { PortResult } from '../look/port-test.ts';
@@ -32,68 +32,75 @@ export type PreflightInput = {
 };
 
 /** Returns the findings about the nodes, their data, the cluster and the network. */
-export function regionFindings(context: RegionContext, { facts, probes, ports }: PreflightInput): Message[] {
+export function listRegionFindings(context: RegionContext, { facts, probes, ports }: PreflightInput): Message[] {
   const inUse = isRegionBuilt(context, facts);
   const isInUse = (host: string): boolean => inUse && host !== context.replaced;
   const isEmptyReplacement = (host: string, { data }: HostFacts): boolean => !isInUse(host) && data.state !== 'ours';
   const hosts = Object.entries(facts.hosts);
-  const manual = context.adoption === undefined ? manualClusterFindings(context, facts) : [];
-  const foreign = manual.length > 0 ? manual : resourceIdFindings(context, facts);
+  const manual = context.adoption === undefined ? listManualClusterFindings(context, facts) : [];
+  const foreign = manual.length > 0 ? manual : listResourceIdFindings(context, facts);
   if (foreign.length > 0) return foreign;
   return [
     ...hosts.flatMap(([host, found]) => [
-      ...nameFindings(context.spec, host, found),
-      ...clusterFindings(context, host, { found, inUse: isInUse(host) }),
-      ...dataFindings(context, host, { found, inUse: isInUse(host), facts }),
-      ...provisionFindings(context, host, found),
-      ...databaseFindings(context, host, found),
+      ...listNameFindings(context.spec, host, found),
+      ...listClusterFindings(context, host, { found, inUse: isInUse(host) }),
+      ...listDataFindings(context, host, { found, inUse: isInUse(host), facts }),
+      ...listStorageAndMountFindings(context, host, found),
+      ...listDatabaseFindings(context, host, found),
     ]),
     ...hosts.flatMap(([host, found]) => {
       const probe = probes[host];
       return [
-        ...probeFindings(context.spec, host, { found, inUse, probe }),
-        ...starterFindings(context, host, probe),
-        ...updateFindings(context, host, probe),
-        ...(found.data.state === 'ours' ? [] : sourceFindings(context, host, probe?.source)),
+        ...listProbeFindings(context.spec, host, { found, inUse, probe }),
+        ...listStarterFindings(context, host, probe),
+        ...listAutomaticUpdateFindings(context, host, probe),
+        ...(found.data.state === 'ours' ? [] : listSourceFindings(context, host, probe?.source)),
         // The free space is not checked before bootstrap has created and mounted the storage.
         ...(probe === undefined || isStorageUnmounted(found) || (inUse && !isEmptyReplacement(host, found))
           ? []
-          : spaceFindings(context.spec, host, probe.space)),
+          : listSpaceFindings(context.spec, host, probe.space)),
         // With `firewall` in the region file, bootstrap opens the ports after the preflight.
-        ...(context.spec.firewall === undefined ? portCheckFindings(host, ports[host]) : []),
+        ...(context.spec.firewall === undefined ? listPortCheckFindings(host, ports[host]) : []),
       ];
     }),
-    ...replacementFindings(context, facts),
-    ...adoptionFindings(context, facts, inUse),
-    ...accessFindings(context, facts),
-    ...(inUse ? [...configurationFindings(context, facts), ...timeoutFindings(context, facts)] : []),
+    ...listReplacementFindings(context, facts),
+    ...listAdoptionFindings(context, facts, inUse),
+    ...listAccessFindings(context, facts),
+    ...(inUse ? [...listConfigurationFindings(context, facts), ...listTimeoutFindings(context, facts)] : []),
   ];
 }
 
 const isStorageUnmounted = ({ storage }: HostFacts): boolean => storage !== undefined && storage.mounted !== true;
 
-/** Returns units and cron lines that start PostgreSQL outside the cluster, except those of the distribution: bootstrap disables them. */
-function starterFindings({ layout }: RegionContext, host: string, probe: HostProbe | undefined): Message[] {
+/**
+ * Returns a warning for each unit or cron line that starts PostgreSQL outside the cluster. The distribution's own unit and start.conf are
+ * left out, because bootstrap disables that unit.
+ */
+function listStarterFindings({ layout }: RegionContext, host: string, probe: HostProbe | undefined): Message[] {
   return selectStartersForData(probe?.starters ?? [], layout.data)
     .filter(({ what }) => what !== layout.unit && !what.startsWith('/etc/postgresql/'))
     .map(({ what, command }) => ({ code: 'STARTED_ELSEWHERE', host, what, command }));
 }
 
-function updateFindings({ layout }: RegionContext, host: string, updates: AutomaticUpdates = {}): Message[] {
+function listAutomaticUpdateFindings(
+  { layout }: RegionContext,
+  host: string,
+  updates: AutomaticUpdates = {},
+): Message[] {
   const found = [...listAutomaticRestarts(updates), ...listAutomaticInstallations(updates, String(layout.version))];
   return found.map((what) => ({ code: 'AUTOMATIC_UPDATES', host, what }));
 }
 
 /** Returns SOURCE_UNUSABLE if the first node cannot use `postgres.source`. */
-function sourceFindings({ spec, layout }: RegionContext, host: string, because: string | undefined): Message[] {
+function listSourceFindings({ spec, layout }: RegionContext, host: string, because: string | undefined): Message[] {
   const what = findSourcePlace(spec.postgres.source ?? {});
   if (because === undefined || what === undefined || host !== layout.first.name) return [];
   return [{ code: 'SOURCE_UNUSABLE', host, what, because }];
 }
 
-function portCheckFindings(host: string, tried: PreflightInput['ports'][string]): Message[] {
+function listPortCheckFindings(host: string, tried: PreflightInput['ports'][string]): Message[] {
   if (tried === undefined) return [];
-  return 'untried' in tried ? [{ code: 'PORTS_UNTRIED', host, because: tried.untried }] : portFindings(host, tried);
+  return 'untried' in tried ? [{ code: 'PORTS_UNTRIED', host, because: tried.untried }] : listPortFindings(host, tried);
 }
 
 /** Whether the region has been built: its cluster exists and has the PostgreSQL resource. */

@@ -1,7 +1,7 @@
 // Selects the hosts on which commands run as root, and derives paths and versions from their surveys.
 import { selectDialect } from '../../lib/pacemaker/dialect.ts';
 import { buildRegionContext, type Adoption, type RegionContext, type CfhaExecutable } from '../context.ts';
-import { versionFinding } from './findings/node-differences.ts';
+import { buildNoServerFinding } from './findings/node-differences.ts';
 import type { SurveyResult } from './findings/hosts.ts';
 import { findNodeLayout, selectServerVersion } from '../inventory/node-layout.ts';
 import type { Certificates } from '../certificates/certificate.ts';
@@ -19,11 +19,11 @@ export function selectUsableHosts(surveys: Readonly<Record<string, SurveyResult>
   );
 }
 
-type ContextRequest = {
+type SurveyedRegionInput = {
   readonly spec: RegionSpec;
   readonly passwords: Passwords;
   readonly certificates: Certificates;
-  /** The cfha executable for the nodes; undefined if the nodes' executable is not compared with it. */
+  /** The cfha executable for the nodes; undefined if the executable on the nodes is not to be checked. */
   readonly executable: CfhaExecutable | undefined;
   readonly switchover?: boolean;
   readonly removeForeign?: boolean;
@@ -33,7 +33,7 @@ type ContextRequest = {
 
 /** Returns the region's context, or the message NO_SERVER if the hosts have no common version of PostgreSQL. */
 export function buildContextFromSurveys(
-  { executable, ...given }: ContextRequest,
+  { executable, ...given }: SurveyedRegionInput,
   usable: UsableHosts,
 ): RegionContext | Message {
   const installed = findInstalledSoftware({ ...given.spec, nodes: listSurvivorsFirst(given) }, usable);
@@ -41,7 +41,10 @@ export function buildContextFromSurveys(
   return buildRegionContext({ ...given, ...installed, executable: executable ?? { path: '', bytes: 0, sha256: '' } });
 }
 
-/** Returns the nodes with the replaced one last. The first node answers and acts for the whole cluster, which a new machine cannot. */
+/**
+ * Returns the nodes with the replaced node last. Bootstrap runs cluster-wide commands on the first node, and a new machine is not yet a
+ * cluster member.
+ */
 export function listSurvivorsFirst({ spec, replaced }: Pick<RegionContext, 'spec' | 'replaced'>): RegionSpec['nodes'] {
   return spec.nodes.toSorted((a, b) => Number(a.name === replaced) - Number(b.name === replaced));
 }
@@ -53,6 +56,6 @@ export function findInstalledSoftware(
 ): Pick<RegionContext, 'layout' | 'dialect'> | Message {
   const version = usable.length === 0 ? undefined : selectServerVersion(spec, usable);
   const [first] = usable;
-  if (first === undefined || version === undefined) return versionFinding(spec, usable);
+  if (first === undefined || version === undefined) return buildNoServerFinding(spec, usable);
   return { layout: findNodeLayout(spec, first, version), dialect: selectDialect(first.versions) };
 }

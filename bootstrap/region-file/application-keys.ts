@@ -10,8 +10,8 @@ export function addApplicationKeys(file: unknown): unknown {
 }
 
 /**
- * Values of the appliance's 01_miq_overrides.conf (https://github.com/ManageIQ/manageiq-appliance). docs/bootstrap.md names those that a
- * region leaves out.
+ * Settings from the ManageIQ appliance's 01_miq_overrides.conf (https://github.com/ManageIQ/manageiq-appliance). docs/bootstrap.md lists
+ * the settings that a region leaves out.
  */
 const manageiqSettings = {
   // Each worker process of each appliance has its own sessions.
@@ -43,8 +43,8 @@ export function addManageiqKeys(postgres: UntypedMapping): UntypedMapping {
   return {
     ...postgres,
     settings: addDefaults(postgres['settings'], manageiqSettings),
-    roles: changeList(postgres['roles'], (roles) => allowCreatedb(roles, owner)),
-    access: changeList(postgres['access'], (rules) => [
+    roles: mapOptionalList(postgres['roles'], (roles) => allowCreatedb(roles, owner)),
+    access: mapOptionalList(postgres['access'], (rules) => [
       ...rules,
       ...networks.map((address) => ({ database: 'postgres', role: owner, address })),
     ]),
@@ -56,8 +56,8 @@ function addDefaults(mapping: unknown, defaults: UntypedMapping): unknown {
   return mapping === undefined || toMapping(mapping) === mapping ? { ...defaults, ...toMapping(mapping) } : mapping;
 }
 
-/** Changes a list of the region file. A value of another type stays, so that the schema reports it. */
-function changeList(list: unknown, change: (list: readonly unknown[]) => unknown): unknown {
+/** Returns a list of the region file after `change` is applied. A value of another type stays, so that the schema reports it. */
+function mapOptionalList(list: unknown, change: (list: readonly unknown[]) => unknown): unknown {
   return list === undefined || Array.isArray(list) ? change(toList(list)) : list;
 }
 

@@ -1,61 +1,65 @@
-// Checks that the keys of a region file fit together. The checks run even if some keys are invalid, so that all problems are reported at once.
+// Checks that the keys of a region file are consistent. The checks run even if some keys are invalid, so that all problems are reported at
+// once.
 import type { Problem } from '../../lib/config-file/yaml-file.ts';
 import { isSameAddress } from '../../lib/host/network/address.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
-import { agentProblems } from './consistency/agent.ts';
-import { accessProblems } from './consistency/access.ts';
-import { addressProblems } from './consistency/addresses.ts';
-import { fencingProblems } from './consistency/fencing.ts';
+import { findAgentProblems } from './consistency/agent.ts';
+import { findAccessProblems } from './consistency/access.ts';
+import { findAddressProblems } from './consistency/addresses.ts';
+import { findFencingProblems } from './consistency/fencing.ts';
 import {
   toList,
   toMapping,
   toText,
-  validAddress,
+  toValidAddress,
   type UntypedMapping,
   type NamedNode,
 } from './consistency/untyped-values.ts';
-import { resourceIdProblems } from './consistency/resource-ids.ts';
-import { roleProblems } from './consistency/roles.ts';
-import { secretProblems } from './consistency/secrets.ts';
-import { settingProblems } from './consistency/settings.ts';
-import { hasTls, tlsProblems } from './consistency/tls.ts';
+import { findResourceIdProblems } from './consistency/resource-ids.ts';
+import { findRoleProblems } from './consistency/roles.ts';
+import { findSecretProblems } from './consistency/secrets.ts';
+import { findSettingProblems } from './consistency/settings.ts';
+import { hasTls, findTlsProblems } from './consistency/tls.ts';
 
 /** Returns all contradictions between keys of a region file. `file`: the parsed YAML, whose types are not checked yet. */
-export function consistencyProblems(file: unknown): Problem[] {
+export function findConsistencyProblems(file: unknown): Problem[] {
   const top = toMapping(file);
   const nodes: NamedNode[] = toList(top['nodes']).map((node, index) => ({
     index,
     name: toText(toMapping(node)['name']),
-    address: validAddress(toMapping(node)['address']),
-    second: validAddress(toMapping(node)['second_address']),
+    address: toValidAddress(toMapping(node)['address']),
+    second: toValidAddress(toMapping(node)['second_address']),
   }));
   return [
-    ...repeatedNodeProblems(nodes, 'name'),
-    ...repeatedNodeProblems(nodes, 'address'),
-    ...addressProblems(top, nodes),
-    ...fencingProblems(toMapping(top['fencing']), nodes),
-    ...resourceIdProblems(top),
-    ...secretProblems(top),
-    ...sourceProblems(toMapping(top['postgres'])['source']),
-    ...roleProblems(toMapping(top['postgres'])),
-    ...accessProblems(toMapping(top['postgres']), {
+    ...findRepeatedNodeProblems(nodes, 'name'),
+    ...findRepeatedNodeProblems(nodes, 'address'),
+    ...findAddressProblems(top, nodes),
+    ...findFencingProblems(toMapping(top['fencing']), nodes),
+    ...findResourceIdProblems(top),
+    ...findSecretProblems(top),
+    ...findSourceProblems(toMapping(top['postgres'])['source']),
+    ...findRoleProblems(toMapping(top['postgres'])),
+    ...findAccessProblems(toMapping(top['postgres']), {
       hasFirewall: top['firewall'] !== undefined,
       isEncrypted: hasTls(top),
     }),
-    ...tlsProblems(top),
-    ...packageProblems(top),
-    ...archiveProblems(toMapping(top['postgres'])),
-    ...backupProblems(top),
-    ...agentProblems(top),
-    ...slotProblems(toMapping(top['postgres'])),
-    ...slotNameProblems(top, nodes),
-    ...settingProblems(toMapping(top['postgres']), hasTls(top)),
-    ...standbyProblems(toMapping(toMapping(top['postgres'])['replication']), nodes.length),
+    ...findTlsProblems(top),
+    ...findPackageProblems(top),
+    ...findArchiveProblems(toMapping(top['postgres'])),
+    ...findBackupProblems(top),
+    ...findAgentProblems(top),
+    ...findSlotProblems(toMapping(top['postgres'])),
+    ...findSlotNameProblems(top, nodes),
+    ...findSettingProblems(toMapping(top['postgres']), hasTls(top)),
+    ...findStandbyProblems(toMapping(toMapping(top['postgres'])['replication']), nodes.length),
   ];
 }
 
-/** Pacemaker ignores the case of node names, and an IPv6 address has several spellings. */
-function repeatedNodeProblems(nodes: readonly NamedNode[], key: 'name' | 'address'): Problem[] {
+/**
+ * Returns a problem for each repeated name or address. Names are compared without case, as in Pacemaker. Different spellings of an IPv6
+ * address are equal.
+ */
+function findRepeatedNodeProblems(nodes: readonly NamedNode[], key: 'name' | 'address'): Problem[] {
   const isSame = { name: isSameNode, address: isSameAddress }[key];
   return nodes.flatMap((node) => {
     const before = nodes.find((other) => other.index < node.index && isSame(other[key] ?? '', node[key] ?? ''));
@@ -70,8 +74,8 @@ function repeatedNodeProblems(nodes: readonly NamedNode[], key: 'name' | 'addres
   });
 }
 
-/** Checks that `packages: install` has `postgres.version`: without it, each run could install another version. */
-function packageProblems(top: UntypedMapping): Problem[] {
+/** Checks that `postgres.version` is set if the file has `packages: install`. Without a version, each run could install another version. */
+function findPackageProblems(top: UntypedMapping): Problem[] {
   if (top['packages'] !== 'install' || toMapping(top['postgres'])['version'] !== undefined) return [];
   return [
     { path: 'postgres.version', given: 'nothing', expected: 'a major version, which packages: install requires' },
@@ -79,7 +83,7 @@ function packageProblems(top: UntypedMapping): Problem[] {
 }
 
 /** Checks that `postgres.archive` has either a directory, or archive_command and restore_command. */
-function archiveProblems(postgres: UntypedMapping): Problem[] {
+function findArchiveProblems(postgres: UntypedMapping): Problem[] {
   if (postgres['archive'] === undefined) return [];
   const archive = toMapping(postgres['archive']);
   const given = ['directory', 'mount', 'keep_days', 'keepDays', 'archive_command', 'restore_command'].filter(
@@ -100,8 +104,8 @@ function archiveProblems(postgres: UntypedMapping): Problem[] {
   ];
 }
 
-/** Checks that the tool which takes the backups also has the WAL. */
-function backupProblems(top: UntypedMapping): Problem[] {
+/** Checks that `postgres.archive` fits the backup tool: cfha needs `directory`, and pgBackRest and Barman need `archive_command`. */
+function findBackupProblems(top: UntypedMapping): Problem[] {
   if (top['backup'] === undefined) return [];
   const backup = toMapping(top['backup']);
   const tools = ['pgbackrest', 'barman'].filter((name) => backup[name] !== undefined);
@@ -124,8 +128,8 @@ function backupProblems(top: UntypedMapping): Problem[] {
   return checks.flatMap(([holds, problem]) => (holds ? problem : []));
 }
 
-/** Checks the names of the replication slots that the agent makes of the names of the nodes. PostgreSQL permits 63 characters. */
-function slotNameProblems(top: UntypedMapping, nodes: readonly NamedNode[]): Problem[] {
+/** Checks the names of the replication slots that the agent derives from the node names. PostgreSQL permits 63 characters. */
+function findSlotNameProblems(top: UntypedMapping, nodes: readonly NamedNode[]): Problem[] {
   const postgres = toMapping(top['postgres']);
   const isSynchronised = toMapping(postgres['replication'])['logical_slots'] === 'synchronised';
   const parameters = { ...toMapping(postgres['parameters']), ...toMapping(toMapping(top['agent'])['parameters']) };
@@ -148,8 +152,11 @@ function slotNameProblems(top: UntypedMapping, nodes: readonly NamedNode[]): Pro
   });
 }
 
-/** Checks that `logical_slots: synchronised` has PostgreSQL 17 or later. Earlier versions would not start with its settings. */
-function slotProblems(postgres: UntypedMapping): Problem[] {
+/**
+ * Checks that `logical_slots: synchronised` is used only with PostgreSQL 17 or later. Earlier versions would not start with the settings
+ * for slot synchronisation.
+ */
+function findSlotProblems(postgres: UntypedMapping): Problem[] {
   const wanted = toMapping(postgres['replication'])['logical_slots'] === 'synchronised';
   const { version } = postgres;
   if (!wanted || (typeof version === 'number' && version >= 17)) return [];
@@ -157,8 +164,8 @@ function slotProblems(postgres: UntypedMapping): Problem[] {
   return [{ path: 'postgres.replication.logical_slots', given: 'synchronised', expected }];
 }
 
-/** Checks that `synchronous_standbys` has `mode: sync`, and is not more than the number of standbys. */
-function standbyProblems(replication: UntypedMapping, nodes: number): Problem[] {
+/** Checks that `synchronous_standbys` is used only with `mode: sync`, and is not more than the number of standbys. */
+function findStandbyProblems(replication: UntypedMapping, nodes: number): Problem[] {
   const given = replication['synchronous_standbys'];
   if (typeof given !== 'number') return [];
   const path = 'postgres.replication.synchronous_standbys';
@@ -167,10 +174,10 @@ function standbyProblems(replication: UntypedMapping, nodes: number): Problem[] 
   return nodes > 0 && given >= nodes ? problem(`at most the number of standbys, ${String(nodes - 1)}`) : [];
 }
 
-const sourceWays = ['in_place', 'tar', 'clone', 'dump', 'dump_file', 'upgrade'];
+const sourceKeys = ['in_place', 'tar', 'clone', 'dump', 'dump_file', 'upgrade'];
 
-function sourceProblems(source: unknown): Problem[] {
-  const ways = Object.keys(toMapping(source)).filter((way) => sourceWays.includes(way));
+function findSourceProblems(source: unknown): Problem[] {
+  const ways = Object.keys(toMapping(source)).filter((way) => sourceKeys.includes(way));
   if (source === undefined || ways.length === 1) return [];
   const given = ways.length === 0 ? 'none of them' : ways.join(' and ');
   return [{ path: 'postgres.source', given, expected: 'one of in_place, tar, clone, dump, dump_file and upgrade' }];

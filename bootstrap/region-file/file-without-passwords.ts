@@ -1,4 +1,4 @@
-// Reads a region file for a command that needs no password: it reads no environment variable and asks no question.
+// Reads a region file for a command that needs no password. No environment variable is read, and no password prompt appears.
 import { dirname, resolve } from 'node:path';
 import { readSmallFile } from '../../lib/host/files/transfer.ts';
 import type { Output } from '../../lib/host/terminal.ts';

@@ -37,7 +37,7 @@ const sshFileKeys = [
   ['ssh', 'known_hosts'],
 ] as const;
 
-/** Returns the paths of `nodes[].tls`. */
+/** Returns the key paths of `ca`, `cert` and `key` in each `nodes[].tls`. */
 function listCertificatePaths(file: unknown): readonly KeyPath[] {
   const nodes = findValueAt(file, ['nodes']);
   return (Array.isArray(nodes) ? nodes : []).flatMap((_, i) =>
@@ -63,7 +63,7 @@ function listRolePasswordKeys(file: unknown): readonly (readonly [name: string, 
 
 export type SecretsResult = {
   readonly problems: readonly Problem[];
-  /** Asks for the passwords that are to be typed, and returns all passwords. Call `read` only if `problems` is empty. */
+  /** Asks for the passwords that are to be typed, and returns all passwords. Call `passwords` only if `problems` is empty. */
   readonly passwords: () => Passwords | { readonly problem: Problem };
 };
 
@@ -85,7 +85,9 @@ export function readSecrets(file: unknown, folder: string, here: SecretInput): S
   const roles = listRolePasswordKeys(file);
   for (const path of [...[...devices, ...roles].map(([, where]) => where), ...Object.values(secretPaths)]) secret(path);
   problems.push(
-    ...[...sshFileKeys, ...listCertificatePaths(file)].flatMap((path) => unreadableFileProblem(file, path, folder)),
+    ...[...sshFileKeys, ...listCertificatePaths(file)].flatMap((path) =>
+      findUnreadableFileProblems(file, path, folder),
+    ),
   );
   const taken = (path: KeyPath): string => found.get(formatKeyPath(path)) ?? '';
   const named = (all: typeof devices) =>
@@ -144,7 +146,7 @@ function readSecretVariable(env: string, here: SecretInput): SingleSecretResult 
   return { problem: { path: 'env', given: `${env}, which ${text.problem}`, expected } };
 }
 
-function unreadableFileProblem(file: unknown, path: KeyPath, folder: string): Problem[] {
+function findUnreadableFileProblems(file: unknown, path: KeyPath, folder: string): Problem[] {
   const named = findValueAt(file, path);
   if (typeof named !== 'string' || named === '') return [];
   const read: UnusableSecret | { text: string } =

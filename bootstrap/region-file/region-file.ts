@@ -1,7 +1,7 @@
 // Parses and checks a region file. Returns either its content with the passwords, or all its problems.
-import { parseYaml, convertIssue, type Problem } from '../../lib/config-file/yaml-file.ts';
+import { parseYaml, convertIssueToProblems, type Problem } from '../../lib/config-file/yaml-file.ts';
 import { addApplicationKeys } from './application-keys.ts';
-import { consistencyProblems } from './consistency.ts';
+import { findConsistencyProblems } from './consistency.ts';
 import { secretInput, type SecretInput } from '../../lib/host/secret-input.ts';
 import { readSecrets, type Passwords } from './passwords.ts';
 import { regionFileSchema, type RegionSpec } from './schema.ts';
@@ -26,10 +26,10 @@ export function parseRegionFile(
   if ('problems' in parsed) return parsed;
   const result = regionFileSchema.safeParse(addApplicationKeys(parsed.value));
   const named = readSecrets(parsed.value, folder, here);
-  // `consistencyProblems` runs even if a key is invalid, so that all problems are reported at once.
+  // `findConsistencyProblems` runs even if a key is invalid, so that all problems are reported at once.
   const problems = [
-    ...(result.success ? [] : result.error.issues.flatMap((issue) => convertIssue(issue, parsed.value))),
-    ...consistencyProblems(parsed.value),
+    ...(result.success ? [] : result.error.issues.flatMap((issue) => convertIssueToProblems(issue, parsed.value))),
+    ...findConsistencyProblems(parsed.value),
     ...named.problems,
   ];
   if (!result.success || problems.length > 0) return { problems: parsed.placed(problems) };

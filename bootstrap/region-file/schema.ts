@@ -1,4 +1,5 @@
-// Declares the keys of the region file: description, type and default. docs/region-file.md and the JSON Schema are generated from it.
+// Declares the keys of the region file: description, type and default. docs/region-file.md and the JSON Schema are generated from these
+// declarations.
 import type * as z from 'zod';
 import { preflightWarnings } from '../messages/messages.ts';
 import { isNamedAddress } from './schema/access.ts';

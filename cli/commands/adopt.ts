@@ -3,7 +3,7 @@ import type { Argv } from 'yargs';
 import type { CommandContext } from '../context.ts';
 import { formatExitCodes, planOptions } from '../help.ts';
 
-export function addAdopt(program: Argv, { terminal, exitWith }: CommandContext): Argv {
+export function addAdoptCommand(program: Argv, { terminal, exitWith }: CommandContext): Argv {
   return program.command(
     'adopt <file>',
     'Make a region of a running cluster that was built by hand, while its clients write',

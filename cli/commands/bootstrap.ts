@@ -3,7 +3,7 @@ import type { Argv } from 'yargs';
 import type { CommandContext } from '../context.ts';
 import { formatExitCodes, planOptions } from '../help.ts';
 
-export function addBootstrap(program: Argv, { terminal, exitWith }: CommandContext): Argv {
+export function addBootstrapCommand(program: Argv, { terminal, exitWith }: CommandContext): Argv {
   return program.command(
     'bootstrap <file>',
     'Build a region from a region file, or resume an interrupted run',

@@ -3,7 +3,7 @@ import type { Argv } from 'yargs';
 import type { CommandContext } from '../context.ts';
 import { formatExitCodes } from '../help.ts';
 
-export function addCertificates(program: Argv, { output, exitWith }: CommandContext): Argv {
+export function addCertificatesCommand(program: Argv, { output, exitWith }: CommandContext): Argv {
   return program.command(
     'certificates <file>',
     'Print when the certificates of a region expire, or issue new ones',

@@ -3,7 +3,7 @@ import type { Argv } from 'yargs';
 import type { CommandContext } from '../context.ts';
 import { formatExitCodes, resourceOption } from '../help.ts';
 
-export function addCheck(program: Argv, { output, exitWith }: CommandContext): Argv {
+export function addCheckCommand(program: Argv, { output, exitWith }: CommandContext): Argv {
   return program.command(
     'check [name]',
     'Check one service of the region, or all, as a plugin of Nagios or Icinga',

@@ -3,7 +3,7 @@ import type { Argv } from 'yargs';
 import type { CommandContext } from '../context.ts';
 import { addRegionCommandOptions } from '../help.ts';
 
-export function addCleanup(program: Argv, { terminal, exitWith }: CommandContext): Argv {
+export function addCleanupCommand(program: Argv, { terminal, exitWith }: CommandContext): Argv {
   return program.command(
     'cleanup [node]',
     'Clear recorded failures, so that Pacemaker starts PostgreSQL again',

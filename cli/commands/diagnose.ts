@@ -6,7 +6,7 @@ import { formatExitCodes, resourceOption } from '../help.ts';
 import { openRegionNodes } from '../region-nodes.ts';
 import { answerFromReport } from '../report-file.ts';
 
-export function addDiagnose(program: Argv, { output, exitWith }: CommandContext): Argv {
+export function addDiagnoseCommand(program: Argv, { output, exitWith }: CommandContext): Argv {
   return program.command(
     'diagnose [file]',
     'Find what is wrong with a region, step by step, each with its evidence and one command',

@@ -4,7 +4,7 @@ import type { Output } from '../../lib/host/terminal.ts';
 import type { CommandContext } from '../context.ts';
 import { formatExitCodes, resourceOption } from '../help.ts';
 
-export function addExplain(program: Argv, { terminal, environment, exitWith }: CommandContext): Argv {
+export function addExplainCommand(program: Argv, { terminal, environment, exitWith }: CommandContext): Argv {
   return program.command(
     'explain [word]',
     'Explain a message by its code, or the state of this node and what the agent would do next',

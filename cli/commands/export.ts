@@ -3,7 +3,7 @@ import type { Argv } from 'yargs';
 import type { CommandContext } from '../context.ts';
 import { formatExitCodes } from '../help.ts';
 
-export function addExport(program: Argv, { output, exitWith }: CommandContext): Argv {
+export function addExportCommand(program: Argv, { output, exitWith }: CommandContext): Argv {
   return program.command(
     'export <file>',
     'Print the cluster of a region as variables of the Ansible role ha_cluster',

@@ -3,7 +3,7 @@ import type { Argv } from 'yargs';
 import type { CommandContext } from '../context.ts';
 import { addRegionCommandOptions } from '../help.ts';
 
-export function addFailover(program: Argv, { terminal, exitWith }: CommandContext): Argv {
+export function addFailoverCommand(program: Argv, { terminal, exitWith }: CommandContext): Argv {
   return program.command(
     'failover',
     'Promote a node while the region has no primary',

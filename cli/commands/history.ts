@@ -6,7 +6,7 @@ import { formatExitCodes, resourceOption } from '../help.ts';
 import { openRegionNodes } from '../region-nodes.ts';
 import { answerFromReport } from '../report-file.ts';
 
-export function addHistory(program: Argv, { output, exitWith }: CommandContext): Argv {
+export function addHistoryCommand(program: Argv, { output, exitWith }: CommandContext): Argv {
   return program.command(
     'history [file]',
     'Show each failover, switchover, fencing, rejoin and refusal: its cause, its phases and what was lost',

@@ -4,7 +4,7 @@ import { questions, type Answers } from '../../bootstrap/region-file/init/questi
 import type { CommandContext } from '../context.ts';
 import { formatExitCodes } from '../help.ts';
 
-export function addInit(program: Argv, { terminal, exitWith }: CommandContext): Argv {
+export function addInitCommand(program: Argv, { terminal, exitWith }: CommandContext): Argv {
   return program.command(
     'init',
     'Write a commented region file from flags, from questions, or from a running cluster',

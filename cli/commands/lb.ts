@@ -1,7 +1,7 @@
 // cfha lb
 import type { Argv } from 'yargs';
 import type { RegionSpec } from '../../bootstrap/region-file/schema.ts';
-import type { BalancedRegion } from '../../health/balancers/region.ts';
+import type { LoadBalancerRegion } from '../../health/balancers/region.ts';
 import { isAddress } from '../../lib/host/network/address.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import type { CommandContext } from '../context.ts';
@@ -9,7 +9,7 @@ import { formatExitCodes } from '../help.ts';
 
 const programs = ['haproxy', 'keepalived', 'pgbouncer'] as const;
 
-export function addLb(program: Argv, { output, exitWith }: CommandContext): Argv {
+export function addLbCommand(program: Argv, { output, exitWith }: CommandContext): Argv {
   return program.command(
     'lb <program> <file>',
     'Print the configuration of HAProxy, keepalived or PgBouncer for the clients of a region',
@@ -70,8 +70,8 @@ async function printConfiguration(options: BalancerArguments, output: Output): P
   const read = readFileWithoutPasswords(options.file, output);
   if (read === undefined) return 2;
   const { region: name, nodes, vip, postgres } = read.spec;
-  const region: BalancedRegion = {
-    ...{ name, nodes, vip: vip.address, port: postgres.port, ...describeEndpoint(read.spec, options.healthPort) },
+  const region: LoadBalancerRegion = {
+    ...{ name, nodes, vip: vip.address, port: postgres.port, ...readEndpointSettings(read.spec, options.healthPort) },
     databases: [postgres.database.name, ...postgres.databases.map((database) => database.name)],
     appliances: options.appliance,
   };
@@ -79,10 +79,10 @@ async function printConfiguration(options: BalancerArguments, output: Output): P
   return 0;
 }
 
-function describeEndpoint(
+function readEndpointSettings(
   { monitoring }: RegionSpec,
   port: number | undefined,
-): Pick<BalancedRegion, 'healthPort' | 'healthTls'> {
+): Pick<LoadBalancerRegion, 'healthPort' | 'healthTls'> {
   const tls = monitoring?.tls;
   return {
     healthPort: port ?? monitoring?.port ?? 8008,
@@ -92,7 +92,7 @@ function describeEndpoint(
 
 async function formatConfiguration(
   { program, address = '', device }: BalancerArguments,
-  region: BalancedRegion,
+  region: LoadBalancerRegion,
 ): Promise<string> {
   switch (program) {
     case 'haproxy':

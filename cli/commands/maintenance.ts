@@ -4,7 +4,7 @@ import type { CommandContext } from '../context.ts';
 import { formatExitCodes } from '../help.ts';
 import { jobExitCodes, jobOptions, runJobCommand } from '../job-options.ts';
 
-export function addMaintenance(program: Argv, context: CommandContext): Argv {
+export function addMaintenanceCommand(program: Argv, context: CommandContext): Argv {
   return program.command(
     'maintenance',
     'Rebuild bloated indexes and vacuum tables while clients continue. For Pacemaker’s maintenance mode, see cfha pause',

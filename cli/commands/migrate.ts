@@ -3,7 +3,7 @@ import type { Argv } from 'yargs';
 import type { CommandContext } from '../context.ts';
 import { formatExitCodes } from '../help.ts';
 
-export function addMigrate(program: Argv, { terminal, exitWith }: CommandContext): Argv {
+export function addMigrateCommand(program: Argv, { terminal, exitWith }: CommandContext): Argv {
   return program.command(
     'migrate <resource>',
     'Replace the resource agent ocf:heartbeat:pgsql by ocf:custom:cfpgsql, or back, while PostgreSQL runs',

@@ -4,7 +4,7 @@ import type { Argv } from 'yargs';
 import type { CommandContext } from '../context.ts';
 import { addRegionCommandOptions } from '../help.ts';
 
-export function addPause(program: Argv, { terminal, environment, exitWith }: CommandContext): Argv {
+export function addPauseCommand(program: Argv, { terminal, environment, exitWith }: CommandContext): Argv {
   return program.command(
     'pause',
     'Stop monitoring and failover for a limited time, while PostgreSQL keeps running',

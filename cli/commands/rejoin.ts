@@ -3,7 +3,7 @@ import type { Argv } from 'yargs';
 import type { CommandContext } from '../context.ts';
 import { addRegionCommandOptions } from '../help.ts';
 
-export function addRejoin(program: Argv, { terminal, exitWith }: CommandContext): Argv {
+export function addRejoinCommand(program: Argv, { terminal, exitWith }: CommandContext): Argv {
   return program.command(
     'rejoin <node>',
     'Make a node a standby again: by rewind if possible, otherwise by a new base backup',
@@ -22,11 +22,11 @@ export function addRejoin(program: Argv, { terminal, exitWith }: CommandContext)
         return exitWith(2);
       }
       const way = rewind ? 'rewind' : clone ? 'clone' : undefined;
-      const { calculateConstraintEnd, performRegionCommand } = await import('../../operate/command-run.ts');
+      const { calculateConstraintExpiry, performRegionCommand } = await import('../../operate/command-run.ts');
       const { rejoinNode } = await import('../../operate/rejoin.ts');
       exitWith(
         await performRegionCommand(
-          rejoinNode({ name: node, way, until: calculateConstraintEnd() }),
+          rejoinNode({ name: node, way, until: calculateConstraintExpiry() }),
           options,
           terminal(),
         ),

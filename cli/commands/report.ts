@@ -5,7 +5,7 @@ import type { CommandContext } from '../context.ts';
 import { formatExitCodes, resourceOption } from '../help.ts';
 import { openRegionNodes } from '../region-nodes.ts';
 
-export function addReport(program: Argv, { output, exitWith }: CommandContext): Argv {
+export function addReportCommand(program: Argv, { output, exitWith }: CommandContext): Argv {
   return program.command(
     'report [file]',
     'Write one archive for a colleague: verdict, diagnosis, history, logs and configuration, without secrets',

@@ -3,7 +3,7 @@ import type { Argv } from 'yargs';
 import type { CommandContext } from '../context.ts';
 import { addRegionCommandOptions } from '../help.ts';
 
-export function addRestart(program: Argv, { terminal, exitWith }: CommandContext): Argv {
+export function addRestartCommand(program: Argv, { terminal, exitWith }: CommandContext): Argv {
   return program.command(
     'restart <node>',
     'Restart PostgreSQL in place, for settings that need it; a primary stays the primary',

@@ -3,7 +3,7 @@ import type { Argv } from 'yargs';
 import type { CommandContext } from '../context.ts';
 import { addRegionCommandOptions } from '../help.ts';
 
-export function addResume(program: Argv, { terminal, exitWith }: CommandContext): Argv {
+export function addResumeCommand(program: Argv, { terminal, exitWith }: CommandContext): Argv {
   return program.command(
     'resume',
     'End a pause before the scheduled time; shows first what Pacemaker will find and do',

@@ -4,7 +4,7 @@ import type { CommandContext } from '../context.ts';
 import { formatExitCodes } from '../help.ts';
 import { jobExitCodes, jobOptions, runJobCommand } from '../job-options.ts';
 
-export function addScan(program: Argv, context: CommandContext): Argv {
+export function addScanCommand(program: Argv, context: CommandContext): Argv {
   return program.command(
     'scan',
     'Search the pages, indexes and WAL of this node for corruption; cfha status reports the result',

@@ -2,7 +2,7 @@
 import type { Argv } from 'yargs';
 import type { CommandContext } from '../context.ts';
 
-export function addSchema(program: Argv, { terminal, exitWith }: CommandContext): Argv {
+export function addSchemaCommand(program: Argv, { terminal, exitWith }: CommandContext): Argv {
   return program.command(
     'schema',
     'Print the JSON Schema of region files',

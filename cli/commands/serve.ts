@@ -4,7 +4,7 @@ import type { CommandContext } from '../context.ts';
 import { formatExitCodes } from '../help.ts';
 
 /** Adds `cfha serve`. The command does not call `terminal()`, so that Ctrl-C ends the process at once. */
-export function addServe(program: Argv, { output, exitWith }: CommandContext): Argv {
+export function addServeCommand(program: Argv, { output, exitWith }: CommandContext): Argv {
   return program.command(
     'serve',
     'Serve the health endpoint: HTTP answers for load balancers and monitoring',

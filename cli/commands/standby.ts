@@ -3,7 +3,7 @@ import type { Argv } from 'yargs';
 import type { CommandContext } from '../context.ts';
 import { addRegionCommandOptions } from '../help.ts';
 
-export function addStandby(program: Argv, { terminal, exitWith }: CommandContext): Argv {
+export function addStandbyCommand(program: Argv, { terminal, exitWith }: CommandContext): Argv {
   return program.command(
     'standby <node>',
     'Stop PostgreSQL on a node for maintenance; if it is the primary, the standby is promoted',

@@ -8,7 +8,7 @@ import { openRegionNodes, type RegionNodes } from '../region-nodes.ts';
 import { answerFromReport } from '../report-file.ts';
 import type { RemoteRegion } from '../../operate/observation/remote-status.ts';
 
-export function addStatus(program: Argv, { terminal, output, exitWith }: CommandContext): Argv {
+export function addStatusCommand(program: Argv, { terminal, output, exitWith }: CommandContext): Argv {
   return program.command(
     'status [name..]',
     'Show whether clients can write, whether a failover would succeed, and what to repair',

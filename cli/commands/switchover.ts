@@ -3,7 +3,7 @@ import type { Argv } from 'yargs';
 import type { CommandContext } from '../context.ts';
 import { addRegionCommandOptions } from '../help.ts';
 
-export function addSwitchover(program: Argv, { terminal, environment, exitWith }: CommandContext): Argv {
+export function addSwitchoverCommand(program: Argv, { terminal, environment, exitWith }: CommandContext): Argv {
   return program.command(
     'switchover',
     'Promote the standby without data loss, and make the primary its standby',
@@ -55,10 +55,12 @@ export function addSwitchover(program: Argv, { terminal, environment, exitWith }
         return exitWith(await scheduleSwitchoverCommand({ ...options, at, to, sudoUser }, terminal()));
       }
       const { findShutdownBlockers } = await import('../../operate/switchover/blocker-query.ts');
-      const { calculateConstraintEnd, performRegionCommand } = await import('../../operate/command-run.ts');
+      const { calculateConstraintExpiry, performRegionCommand } = await import('../../operate/command-run.ts');
       const { exchangeRoles } = await import('../../operate/switchover/switchover.ts');
       const blockers = force === true ? undefined : await findShutdownBlockers(options.resource);
-      exitWith(await performRegionCommand(exchangeRoles(to, calculateConstraintEnd(), blockers), options, terminal()));
+      exitWith(
+        await performRegionCommand(exchangeRoles(to, calculateConstraintExpiry(), blockers), options, terminal()),
+      );
     },
   );
 }

@@ -3,7 +3,7 @@ import type { Argv } from 'yargs';
 import type { CommandContext } from '../context.ts';
 import { addRegionCommandOptions } from '../help.ts';
 
-export function addUnlock(program: Argv, { terminal, exitWith }: CommandContext): Argv {
+export function addUnlockCommand(program: Argv, { terminal, exitWith }: CommandContext): Argv {
   return program.command(
     'unlock <node>',
     'Start a former primary that PGSQL.lock keeps stopped; show the WAL that this node would lose',

@@ -3,7 +3,7 @@ import type { Argv } from 'yargs';
 import type { CommandContext } from '../context.ts';
 import { addRegionCommandOptions } from '../help.ts';
 
-export function addUnstandby(program: Argv, { terminal, exitWith }: CommandContext): Argv {
+export function addUnstandbyCommand(program: Argv, { terminal, exitWith }: CommandContext): Argv {
   return program.command(
     'unstandby <node>',
     'Start PostgreSQL on a node again after maintenance',

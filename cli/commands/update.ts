@@ -3,7 +3,7 @@ import type { Argv } from 'yargs';
 import type { CommandContext } from '../context.ts';
 import { addProcedureOptions } from '../help.ts';
 
-export function addUpdate(program: Argv, { terminal, exitWith }: CommandContext): Argv {
+export function addUpdateCommand(program: Argv, { terminal, exitWith }: CommandContext): Argv {
   return program.command(
     'update <file>',
     'Update the nodes one after the other; with a higher postgres.version, upgrade to that major version',

@@ -6,7 +6,7 @@ import { formatExitCodes, resourceOption } from '../help.ts';
 import { addDrillOptions, parseSeconds, addReportOptions } from '../verify-options.ts';
 import { answerFromReport } from '../report-file.ts';
 
-export function addVerify(program: Argv, { terminal, output, exitWith }: CommandContext): Argv {
+export function addVerifyCommand(program: Argv, { terminal, output, exitWith }: CommandContext): Argv {
   return program.command(
     'verify [file]',
     'Test the failover of a region: by static checks, and by drills that cause failures and undo them',
@@ -68,7 +68,7 @@ async function runDrills({ maxGap, file, ...options }: VerifyOptions, terminal: 
     terminal.err(`cfha: --max-gap ${maxGap ?? ''} is not a time, such as 30s or 2min\n`);
     return 2;
   }
-  const { playDrillsCommand } = await import('../../verify/region/command.ts');
+  const { runDrillsCommand } = await import('../../verify/region/command.ts');
   const only = options.only.split(',').filter((name) => name !== '');
-  return playDrillsCommand({ ...options, file, only, maxGapSeconds, noLoss: !options.loss }, terminal);
+  return runDrillsCommand({ ...options, file, only, maxGapSeconds, noLoss: !options.loss }, terminal);
 }

@@ -3,7 +3,7 @@ import type { Argv } from 'yargs';
 import type { CommandContext } from '../context.ts';
 import { formatExitCodes } from '../help.ts';
 
-export function addWatcher(program: Argv, { output, exitWith }: CommandContext): Argv {
+export function addWatcherCommand(program: Argv, { output, exitWith }: CommandContext): Argv {
   return program.command(
     'watcher',
     'Start a failover at once if the primary dies or freezes, or its machine is off: the unit cfha-watcher.service',

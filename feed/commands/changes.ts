@@ -1,10 +1,10 @@
-// cfha feed pause, resume and remove: they print their steps, ask, and perform them.
+// // cfha feed pause, resume and remove. Each command prints its steps, asks for confirmation, and performs the steps.
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { askToContinue, runReportingErrors, type Terminal } from '../../lib/host/terminal.ts';
 import { getSubscriptionName, type FeedFile } from '../file/feed-file.ts';
 import { readFeedFacts, type FeedFacts } from '../look/feed-facts.ts';
 import { readStreams } from '../look/stream-facts.ts';
-import { planAbandonment, planRemoval, planSwitch } from '../rules/steps/change-steps.ts';
+import { planDropWithoutSlot, planRemoval, planEnabledState } from '../rules/steps/change-steps.ts';
 import { findSubscription } from '../rules/facts.ts';
 import type { Step } from '../rules/steps/init-steps.ts';
 import { findSchemaDifferences } from '../rules/schema-differences.ts';
@@ -21,16 +21,16 @@ import {
 
 export type ChangeOptions = FeedOptions & { readonly yes: boolean };
 
-/** Disables the subscriptions, and shows how long the regions can retain their WAL. Returns the exit code of `performPlan`. */
+/** Disables the subscriptions, and shows how long the regions can retain their WAL. Returns the exit code of `runChange`. */
 export function feedPauseCommand(options: ChangeOptions, terminal: Terminal): Promise<number> {
   return runChange(options, terminal, async (file) => {
     const streams = await readStreams(file);
     for (const feed of streams.map(judgeStream)) terminal.err(`region ${feed.region}: ${formatRetention(feed)}\n`);
-    return planSwitches(file, await readFeedFacts(file, []), false);
+    return planEnabledStates(file, await readFeedFacts(file, []), false);
   });
 }
 
-/** Enables the subscriptions unless a difference between the tables would stop them. */
+/** Enables the subscriptions, unless a schema difference between a region and the global database would stop a feed. */
 export function feedResumeCommand(options: ChangeOptions, terminal: Terminal): Promise<number> {
   return runChange(options, terminal, async (file) => {
     const facts = await readFeedFacts(file, []);
@@ -41,12 +41,12 @@ export function feedResumeCommand(options: ChangeOptions, terminal: Terminal): P
     );
     if (fatal.length > 0)
       return { refused: `${fatal.join('\n')}\nBring both databases to the same version of the application first` };
-    return planSwitches(file, facts, true);
+    return planEnabledStates(file, facts, true);
   });
 }
 
 export type RemoveOptions = ChangeOptions & {
-  /** True if subscriptions of regions that do not answer are dropped without their slots. */
+  /** True if the subscription of an unreachable region is dropped although its slot stays in that region. */
   readonly abandonSlots: boolean;
 };
 
@@ -62,22 +62,22 @@ export function feedRemoveCommand(options: RemoveOptions, terminal: Terminal): P
       const candidate = facts.candidates.find(({ number }) => number === region.number);
       if (candidate !== undefined) return planRemoval(candidate, facts.global);
       const subscription = findSubscription(facts.global, getSubscriptionName(region));
-      return subscription === undefined ? [] : planAbandonment(region.number, subscription);
+      return subscription === undefined ? [] : planDropWithoutSlot(region.number, subscription);
     });
   });
 }
 
-function planSwitches(file: FeedFile, { global }: FeedFacts, enabled: boolean): readonly Step[] {
+function planEnabledStates(file: FeedFile, { global }: FeedFacts, enabled: boolean): readonly Step[] {
   return file.spec.regions.flatMap((region) => {
     const name = getSubscriptionName(region);
     const subscription = findSubscription(global, name);
     if (subscription === undefined)
       throw new OperationalError(`the global database has no subscription ${name}: run cfha feed init`);
-    return planSwitch(region.number, subscription, enabled);
+    return planEnabledState(region.number, subscription, enabled);
   });
 }
 
-/** Steps, or why there are none and nothing may change. */
+/** The steps of a command, or the reason why the command refuses to change anything. */
 export type Plan = readonly Step[] | { readonly refused: string };
 
 /** Returns the exit code. 0: done, or nothing to do; 1: failed; 2: refused, nothing was changed; 130: interrupted. */

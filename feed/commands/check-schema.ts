@@ -2,16 +2,19 @@
 import { runReportingErrors, type Output } from '../../lib/host/terminal.ts';
 import { readFeedFacts } from '../look/feed-facts.ts';
 import { findSchemaDifferences } from '../rules/schema-differences.ts';
-import { createReporter, openFeedFile, printSilentRegions, type FeedOptions } from './feed-command.ts';
+import { createReporter, openFeedFile, printUnreadableRegions, type FeedOptions } from './feed-command.ts';
 
-/** Returns the exit code. 0: no difference stops a feed; 1: a server cannot be read; 2: the file is invalid; 3: a difference stops a feed. */
+/**
+ * Returns the exit code. 0: no difference stops a feed; 1: a server cannot be read; 2: the feed file is invalid; 3: a difference stops a
+ * feed.
+ */
 export async function feedCheckSchemaCommand(options: FeedOptions, terminal: Output): Promise<number> {
   const file = openFeedFile(options, terminal);
   if (file === undefined) return 2;
   const report = createReporter(options.json, terminal);
   return runReportingErrors(terminal, async () => {
     const { global, candidates, silent } = await readFeedFacts(file, []);
-    if (printSilentRegions(silent, terminal)) return 1;
+    if (printUnreadableRegions(silent, terminal)) return 1;
     const all = candidates.flatMap(({ number, tables }) =>
       findSchemaDifferences(tables, global.tables).map((difference) => ({ region: number, ...difference })),
     );

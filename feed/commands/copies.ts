@@ -1,4 +1,4 @@
-// Follows the initial copies of all regions until every table streams.
+// // Reports the progress of the initial copies of all regions until every table streams.
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { formatSize } from '../../lib/host/size-text.ts';
 import type { Session } from '../../lib/postgres/client/session.ts';
@@ -17,17 +17,24 @@ import type { Surroundings } from './feed-command.ts';
 const pollIntervalMs = 1000;
 const reportIntervalMs = 10_000;
 /** The command ends with an error if nothing is copied for this time. */
-const maxSilenceMs = 600_000;
+const maxStallMs = 600_000;
 
-/** Returns 0 when every table streams, 1 if the copies hang, 130 after a request to stop. PostgreSQL continues the copies without cfha. */
-export async function followCopies(file: FeedFile, facts: FeedFacts, surroundings: Surroundings): Promise<0 | 1 | 130> {
+/**
+ * Waits for the initial copies. Returns 0 when every table streams, 1 if the copies make no progress, 130 after an interruption. PostgreSQL
+ * continues the copies after cfha exits.
+ */
+export async function waitForInitialCopies(
+  file: FeedFile,
+  facts: FeedFacts,
+  surroundings: Surroundings,
+): Promise<0 | 1 | 130> {
   return withSession(buildGlobalLogin(file), async (session) => {
     const start = { progress: await readProgress(session, facts), at: monotonicMs() };
     let [changed, reported] = [start, start];
     for (;;) {
       const now = { progress: await readProgress(session, facts), at: monotonicMs() };
-      if (describeState(now.progress) !== describeState(changed.progress)) changed = now;
-      const end = findEnd(now.progress, now.at - changed.at, surroundings);
+      if (formatProgressKey(now.progress) !== formatProgressKey(changed.progress)) changed = now;
+      const end = findExitCode(now.progress, now.at - changed.at, surroundings);
       if (end !== undefined || now.at - reported.at >= reportIntervalMs) {
         reportProgress(
           now.progress,
@@ -49,17 +56,17 @@ async function readProgress(session: Session, { global, candidates }: FeedFacts)
   return sumCopyProgress(all);
 }
 
-const describeState = ({ copiedBytes, copiedTables, streamingTables }: CopyProgress): string =>
+const formatProgressKey = ({ copiedBytes, copiedTables, streamingTables }: CopyProgress): string =>
   [copiedBytes, copiedTables, streamingTables].join();
 
-/** Returns the exit code if the wait is over, and explains it. */
-function findEnd(
+/** Returns the exit code if the wait is over; otherwise undefined. Prints the reason for an exit code other than 0. */
+function findExitCode(
   { tables, streamingTables }: CopyProgress,
-  silentMs: number,
+  stalledMs: number,
   { err, stopping }: Surroundings,
 ): 0 | 1 | 130 | undefined {
   if (streamingTables === tables) return 0;
-  if (silentMs > maxSilenceMs) {
+  if (stalledMs > maxStallMs) {
     err(
       'cfha: nothing was copied for 10 minutes. The log of the global server has the reason; cfha feed status shows the tables\n',
     );

@@ -1,5 +1,6 @@
-// cfha feed apply-ddl: changes tables in each region, then in the global database. A region commits only when the global database has all its
-// rows of the former shape, because they would not fit afterwards. Rows of the new shape wait in the region's WAL.
+// // cfha feed apply-ddl: runs DDL in each region, then in the global database. A region commits the DDL only after the global database has
+// received all rows with the old table definition. Such rows could not be applied afterwards. Rows with the new definition wait in the
+// region's WAL.
 import { readSmallFile } from '../../lib/host/files/transfer.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { askToContinue, runReportingErrors, type Terminal } from '../../lib/host/terminal.ts';
@@ -20,7 +21,7 @@ import { formatRecordSql } from '../rules/continuity.ts';
 type DdlOptions = Omit<ChangeOptions, 'regions'> & {
   /** The path of the file with the statements. */
   readonly sql: string;
-  /** The regions that an earlier call has changed. */
+  /** The regions in which an earlier run has already executed the statements. */
   readonly done: readonly number[];
 };
 
@@ -46,15 +47,15 @@ export async function feedApplyDdlCommand(options: DdlOptions, terminal: Termina
       return refuse(`the feed of region ${halted.region} is in the state ${halted.state}: see cfha feed status`);
     const order = [...streams.map(({ region }) => `region ${region}`), 'the global database'].join(', then in ');
     if (!(await askToContinue(options.yes, terminal, `${options.sql} is executed in ${order}.`))) return 2;
-    const rejection = await tryInGlobal(file, read.text);
+    const rejection = await tryInGlobalDatabase(file, read.text);
     if (rejection !== undefined) return refuse(`${options.sql}: ${rejection}`);
-    return changeDatabases({ file, sql: read.text, streams }, [...options.done], surroundings);
+    return applyDdlToAllDatabases({ file, sql: read.text, streams }, [...options.done], surroundings);
   });
 }
 
 type Change = { readonly file: FeedFile; readonly sql: string; readonly streams: readonly StreamFacts[] };
 
-async function changeDatabases(
+async function applyDdlToAllDatabases(
   change: Change,
   done: number[],
   { report, err, stopping }: Surroundings,
@@ -64,12 +65,12 @@ async function changeDatabases(
   try {
     for (const region of file.spec.regions.filter(({ number }) => !done.includes(number))) {
       if (stopping()) return 130;
-      await changeRegion(change, region);
+      await applyDdlToRegion(change, region);
       done.push(region.number);
       report('changed', { on: 'region', region: region.number }, `region ${region.number} is changed`);
     }
     await executeStatements(buildGlobalLogin(file), sql, async (session) => {
-      if (computesValues(sql)) await recordComparisonDue(session, file);
+      if (computesValues(sql)) await markFeedsIncomplete(session, file);
       await session.query('commit');
     });
     if (computesValues(sql))
@@ -83,34 +84,37 @@ async function changeDatabases(
   }
 }
 
-/** Each database computes such values itself, and the global one also for rows that a region has converted already. */
+/**
+ * Whether the DDL may compute column values (USING, DEFAULT). Each database computes such values itself. The global database also does so
+ * for rows that a region has already converted.
+ */
 const computesValues = (sql: string): boolean => /\b(using|default)\b/i.test(sql);
 
-async function recordComparisonDue(global: Session, { spec }: FeedFile): Promise<void> {
+async function markFeedsIncomplete(global: Session, { spec }: FeedFile): Promise<void> {
   const cause = `apply-ddl at ${new Date(timeOfDayMs()).toISOString()}`;
   for (const { name, record } of (await readGlobalFacts(global)).subscriptions)
     if (record !== undefined && spec.regions.map(getSubscriptionName).includes(name))
       await global.query(formatRecordSql(name, { ...record, isCompared: false, cause }));
 }
 
-/** How long a region holds the locks of its changed tables for the global database. */
-const lockedWaitMs = 15_000;
+/** How long a region waits for the global database to catch up, in ms, while holding the locks on the altered tables. */
+const maxWaitWithLocksMs = 15_000;
 
-async function changeRegion({ file, sql, streams }: Change, region: RegionSpec): Promise<void> {
+async function applyDdlToRegion({ file, sql, streams }: Change, region: RegionSpec): Promise<void> {
   const login = buildRegionLogin(file, region);
   const slot = streams.find((one) => one.region === region.number)?.subscriber?.slot ?? '';
   await withSession(login, async (observer) => {
     const feed = { region: observer, slot, number: region.number };
     await waitForConfirmation(feed);
     await executeStatements(login, sql, async (session) => {
-      await waitForConfirmation(feed, lockedWaitMs);
+      await waitForConfirmation(feed, maxWaitWithLocksMs);
       await session.query('commit');
     });
   });
 }
 
-/** Returns the error of the statements in a transaction that is rolled back; undefined if the global database accepts them. */
-async function tryInGlobal(file: FeedFile, sql: string): Promise<string | undefined> {
+/** Tries the statements in the global database, and rolls them back. Returns the error; undefined if the statements succeed. */
+async function tryInGlobalDatabase(file: FeedFile, sql: string): Promise<string | undefined> {
   try {
     await executeStatements(buildGlobalLogin(file), sql, async (session) => {
       const [row] = await session.query(changedRowsSql);
@@ -127,11 +131,12 @@ async function tryInGlobal(file: FeedFile, sql: string): Promise<string | undefi
   }
 }
 
-// A rewrite of a table counts its rows for a temporary table, which has another OID.
+// // A table rewrite does not count as a change of rows: PostgreSQL counts those rows for a temporary table with another OID.
 const changedRowsSql = `select exists (select from pg_stat_xact_user_tables
  where n_tup_ins + n_tup_upd + n_tup_del > 0 and relid in (select srrelid from pg_subscription_rel)) as changed`;
 
-// A superuser acts as the owner of the database, so that new tables belong to the application. EXECUTE refuses COMMIT among the statements.
+// // A superuser switches to the role that owns the database, so that new tables belong to the application.
+// EXECUTE raises an error if the statements contain COMMIT.
 const executionSql = `do $do$ declare statements text := current_setting('cfha.ddl'); begin
  perform set_config('role', pg_get_userbyid(datdba), true) from pg_database where datname = current_database() and current_setting('is_superuser') = 'on';
  set local lock_timeout = '10s';
@@ -141,7 +146,7 @@ const executionSql = `do $do$ declare statements text := current_setting('cfha.d
  reset role;
 end $do$`;
 
-/** Executes the statements in one transaction, which `end` commits or rolls back. */
+/** Executes the statements in one transaction. The callback `end` must commit or roll back. */
 function executeStatements(login: Login, sql: string, end: (session: Session) => Promise<unknown>): Promise<unknown> {
   return withSession({ ...login, timeoutMs: 3_600_000 }, async (session) => {
     await session.query('begin');

@@ -1,4 +1,4 @@
-// What all `cfha feed` commands share: they read the feed file, choose regions, and run the steps of a plan.
+// // Helpers for all `cfha feed` commands: read the feed file, select regions, and run the steps of a plan.
 import type { Output, Terminal } from '../../lib/host/terminal.ts';
 import { formatProblem } from '../../lib/config-file/yaml-file.ts';
 import { buildGlobalLogin, buildRegionLogin, type FeedFacts } from '../look/feed-facts.ts';
@@ -8,7 +8,7 @@ import type { Step } from '../rules/steps/init-steps.ts';
 
 export type FeedOptions = {
   readonly file: string;
-  /** The numbers of the regions to act on; none: all regions of the file. */
+  /** The numbers of the regions to act on. An empty list selects all regions of the file. */
   readonly regions: readonly number[];
   readonly json: boolean;
 };
@@ -33,18 +33,21 @@ export function openFeedFile(
   return { ...read, spec: { ...read.spec, regions: chosen } };
 }
 
-/** The time limit of a statement that changes something. A slot waits for the region’s running transactions, and a deletion may be long. */
+/** The time limit of a step's statement, in ms. Creating a slot waits for the region’s running transactions, and a DELETE may take long. */
 const stepTimeoutMs = 3_600_000;
 
 export type Surroundings = Pick<Terminal, 'err' | 'stopping'> & { readonly report: ReturnType<typeof createReporter> };
 
-/** Prints the steps before they are performed; `nothing` if there are none. */
+/** Prints the steps before they are performed. Prints the text `nothing` if there are no steps. */
 export function printPlan(steps: readonly Step[], nothing: string, { report }: Surroundings): void {
   steps.forEach(({ on, region, summary }, n) => report('plan', { on, region, summary }, `${n + 1}. ${summary}`));
   if (steps.length === 0) report('plan', { steps: 0 }, nothing);
 }
 
-/** Performs all steps and returns 0; 130 if an administrator stops the command between two steps. Throws `OperationalError` with a server’s error. */
+/**
+ * Performs all steps and returns 0, or 130 if an administrator stops the command between two steps. Throws `OperationalError` if a
+ * statement fails.
+ */
 export async function performSteps(
   file: FeedFile,
   steps: readonly Step[],
@@ -70,7 +73,7 @@ async function performStep(file: FeedFile, step: Step): Promise<void> {
   try {
     await send(step.statements);
   } finally {
-    // An error may have ended the first session.
+    // // These statements use a new session, because an error may have closed the session of `step.statements`.
     if (step.lastly !== undefined) await send(step.lastly);
   }
 }
@@ -80,14 +83,14 @@ function findLogin(file: FeedFile, { on, region }: Step): Login {
   return on === 'global' || spec === undefined ? buildGlobalLogin(file) : buildRegionLogin(file, spec);
 }
 
-/** Returns a function that prints one JSON object per event, or a text. */
+/** Returns a function that prints an event: as one line of JSON if `json` is true, otherwise as text. */
 export function createReporter(json: boolean, { out }: Output) {
   return (event: string, content: object, text: string): void =>
     out(json ? `${JSON.stringify({ event, ...content })}\n` : `${text}\n`);
 }
 
-/** Prints why regions could not be read. Returns true if there are any. */
-export function printSilentRegions(silent: FeedFacts['silent'], { err }: Output): boolean {
+/** Prints why each unreadable region could not be read. Returns true if there is such a region. */
+export function printUnreadableRegions(silent: FeedFacts['silent'], { err }: Output): boolean {
   const problems = Object.values(silent);
   for (const problem of problems) err(`cfha: ${problem}\n`);
   return problems.length > 0;

@@ -1,7 +1,7 @@
-// cfha feed init: checks everything, prints the plan, creates what is missing, and follows the initial copy.
+// // cfha feed init: checks all databases, prints the plan, creates what is missing, and waits for the initial copy.
 import { askToContinue, runReportingErrors, type Terminal } from '../../lib/host/terminal.ts';
 import type { FeedFile } from '../file/feed-file.ts';
-import { buildSecrets, describeAddition, readFeedFacts, type FeedFacts } from '../look/feed-facts.ts';
+import { buildSecrets, readAdditionCandidate, readFeedFacts, type FeedFacts } from '../look/feed-facts.ts';
 import { findSubscription } from '../rules/facts.ts';
 import {
   findAdditionProblems,
@@ -13,15 +13,15 @@ import {
 } from '../rules/findings.ts';
 import { planFeed, planFirstRecord, type Step } from '../rules/steps/init-steps.ts';
 import { planTableChanges } from '../rules/steps/table-changes.ts';
-import { followCopies } from './copies.ts';
+import { waitForInitialCopies } from './copies.ts';
 import { createReporter, openFeedFile, performSteps, printPlan, type FeedOptions } from './feed-command.ts';
 
 export type InitOptions = FeedOptions & {
   readonly plan: boolean;
   readonly yes: boolean;
-  /** The regions whose rows in the global database may be deleted. */
+  /** The regions whose rows cfha is allowed to delete in the global database. */
   readonly replaceRegions: readonly number[];
-  /** True if existing publications get the tables of the feed file. */
+  /** True if existing publications are changed to contain the tables that the feed file selects. */
   readonly updateTables: boolean;
 };
 
@@ -33,7 +33,7 @@ export async function feedInitCommand(options: InitOptions, terminal: Terminal):
   return runReportingErrors(terminal, async () => {
     const facts = await readFeedFacts(file, options.replaceRegions);
     const additions = options.updateTables ? await readAdditions(file, facts) : [];
-    const findings = judgeFeed(facts, additions);
+    const findings = listFindings(facts, additions);
     for (const finding of findings) surroundings.report('finding', finding, formatFinding(finding));
     if (findings.some(({ level }) => level === 'error')) {
       terminal.err('cfha: the feed cannot be created; nothing was changed\n');
@@ -45,17 +45,17 @@ export async function feedInitCommand(options: InitOptions, terminal: Terminal):
     if (steps.length > 0 && !(await askToContinue(options.yes, terminal, 'These steps change the databases.')))
       return 2;
     const code = await performSteps(file, steps, surroundings);
-    return code === 0 ? followCopies(file, addTables(facts, additions), surroundings) : code;
+    return code === 0 ? waitForInitialCopies(file, includeAddedTables(facts, additions), surroundings) : code;
   });
 }
 
 /** Returns the regions of existing feeds, each with the tables that its publication lacks. */
 async function readAdditions(file: FeedFile, facts: FeedFacts): Promise<readonly Candidate[]> {
   const existing = facts.candidates.filter((one) => findSubscription(facts.global, one.name)?.isEnabled === true);
-  return Promise.all(existing.map((one) => describeAddition(file, facts, one)));
+  return Promise.all(existing.map((one) => readAdditionCandidate(file, facts, one)));
 }
 
-function judgeFeed({ global, candidates, silent }: FeedFacts, additions: readonly Candidate[]): readonly Finding[] {
+function listFindings({ global, candidates, silent }: FeedFacts, additions: readonly Candidate[]): readonly Finding[] {
   const unread = Object.entries(silent).map(([region, problem]): Finding => ({
     level: 'error',
     code: 'SILENT',
@@ -67,7 +67,7 @@ function judgeFeed({ global, candidates, silent }: FeedFacts, additions: readonl
     ...findGlobalProblems(global, candidates.length),
     ...unread,
     ...candidates.flatMap((one) => {
-      // A difference that this run removes is no finding.
+      // // With --update-tables this run corrects the publication, so a difference from the feed file is not reported.
       const isUpdated = additions.some(({ number }) => number === one.number);
       return findRegionProblems(isUpdated ? { ...one, changes: { added: [], removed: [] } } : one, global);
     }),
@@ -91,8 +91,8 @@ function planAdditions(facts: FeedFacts, additions: readonly Candidate[]): reado
   });
 }
 
-/** Adds the new tables to those whose copy is followed. */
-function addTables(facts: FeedFacts, additions: readonly Candidate[]): FeedFacts {
+/** Returns the facts with the added tables included, so that the command also waits for the copies of those tables. */
+function includeAddedTables(facts: FeedFacts, additions: readonly Candidate[]): FeedFacts {
   const added = (number: number) => additions.find((one) => one.number === number)?.tables ?? [];
   const candidates = facts.candidates.map((one) => ({ ...one, tables: [...one.tables, ...added(one.number)] }));
   return { ...facts, candidates };

@@ -1,10 +1,11 @@
-// The record of a feed during a repair. A repair reads the primary of the region, whose standbys may lack the copied rows. So the feed
-// is incomplete until the slot has confirmed a later marker, which waits for those standbys.
+// // Updates the `FeedRecord` before and after a repair. A repair copies rows from the region's primary, and the region's standbys may
+// still lack those rows. So the feed counts as incomplete until the slot has confirmed a later WAL message. The commit of that message
+// waits for the standbys.
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { waitForConfirmation, type ComparedFeed } from '../look/comparison.ts';
 import { readGlobalFacts } from '../look/global-facts.ts';
 import { createFeedRecord, formatRecordSql, type FeedRecord } from '../rules/continuity.ts';
-import { confirmsEarly, findSubscription, type GlobalFacts } from '../rules/facts.ts';
+import { confirmsBeforeStandbys, findSubscription, type GlobalFacts } from '../rules/facts.ts';
 import type { Candidate } from '../rules/findings.ts';
 
 /** Records that the feed is incomplete. Returns the former record; undefined if the subscription has none. */
@@ -17,7 +18,10 @@ export async function beginRepair({ global }: ComparedFeed, { name }: Candidate)
 /** `record`: the result of `beginRepair`. `isWhole`: all tables were compared. */
 type Repair = { readonly record: FeedRecord | undefined; readonly isWhole: boolean };
 
-/** Records that the feed is complete, or restores the record after a repair of some tables. Throws `OperationalError` if a new gap was recorded. */
+/**
+ * Records that the feed is complete. After a repair of only some tables, restores the former record instead. Throws `OperationalError` if
+ * `skip` or `apply-ddl` has changed the record during the repair.
+ */
 export async function endRepair(feed: ComparedFeed, region: Candidate, before: Repair): Promise<void> {
   const { name } = region;
   await waitForConfirmation(feed);
@@ -32,6 +36,6 @@ export async function endRepair(feed: ComparedFeed, region: Candidate, before: R
 }
 
 function createCompleteRecord({ name, facts }: Candidate, global: GlobalFacts): FeedRecord {
-  const isEarly = confirmsEarly(findSubscription(global, name)?.synchronousCommit ?? 'off');
+  const isEarly = confirmsBeforeStandbys(findSubscription(global, name)?.synchronousCommit ?? 'off');
   return createFeedRecord(facts, isEarly ? { ...global, standbys: 'asynchronous' } : global);
 }

@@ -4,24 +4,24 @@ import { askToContinue, type Terminal } from '../../lib/host/terminal.ts';
 import type { FeedFile } from '../file/feed-file.ts';
 import { readStreams } from '../look/stream-facts.ts';
 import { findRepairObstacle } from '../rules/continuity.ts';
-import { judgeStream, listContinuityFacts } from '../rules/stream.ts';
+import { judgeStream, buildContinuityFacts } from '../rules/stream.ts';
 import { createReporter, openFeedFile, type Surroundings } from './feed-command.ts';
-import { compareFeeds, ExcessiveDeletion, repairConsequences, type VerifyOptions } from './verify.ts';
+import { compareFeeds, DeletionLimitError, repairConsequences, type VerifyOptions } from './verify.ts';
 import { repeatWork } from './watch.ts';
 
-/** Runs until a signal ends the process; the next call continues an interrupted repair. Returns 2 if the call is refused. */
+/** Runs until a signal ends the process. The next run continues an interrupted repair. Returns 2 if the command is refused. */
 export async function feedRepairWatchCommand(options: VerifyOptions, seconds: number, terminal: Terminal): Promise<2> {
   const file = openFeedFile(options, terminal);
   if (file === undefined || !(await askToContinue(options.yes, terminal, repairConsequences))) return 2;
   const surroundings = { err: terminal.err, stopping: () => false, report: createReporter(options.json, terminal) };
   const regions = file.spec.regions.map(({ number }) => number);
   surroundings.report('watch', { regions }, `checking the feeds of regions ${regions.join(', ')} every ${seconds} s`);
-  // A long repair of one region does not delay that of another.
+  // // Each region has its own loop, so that a long repair of one region does not delay the other regions.
   const files = file.spec.regions.map((region) => ({ ...file, spec: { ...file.spec, regions: [region] } }));
   return Promise.race(files.map((one) => repeatWork(createRepair(one, options, surroundings), seconds, terminal)));
 }
 
-/** Returns the function that repairs a feed if it has a gap. `file` has one region. */
+/** Returns a function that repairs a feed if the global database may lack rows. `file` must contain exactly one region. */
 function createRepair(file: FeedFile, options: VerifyOptions, surroundings: Surroundings): () => Promise<number> {
   let excess: string | undefined;
   return async () => {
@@ -35,12 +35,13 @@ function createRepair(file: FeedFile, options: VerifyOptions, surroundings: Surr
     refuseRepair(
       region,
       excess ??
-        findRepairObstacle(listContinuityFacts(stream.subscriber, stream.publisher), stream.subscriber.isEnabled),
+        findRepairObstacle(buildContinuityFacts(stream.subscriber, stream.publisher), stream.subscriber.isEnabled),
     );
     surroundings.report('gap', { region, state, reason }, `region ${region}: ${String(reason)}`);
     return compareFeeds(file, options, surroundings).catch((error: unknown) => {
-      // Each further attempt would read all rows again.
-      if (error instanceof ExcessiveDeletion) excess = `the repair would delete more than ${options.maxDeletions} rows`;
+      // // Remember the refusal, because each further attempt would read all rows again.
+      if (error instanceof DeletionLimitError)
+        excess = `the repair would delete more than ${options.maxDeletions} rows`;
       throw error;
     });
   };

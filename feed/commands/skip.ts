@@ -1,4 +1,4 @@
-// cfha feed skip: shows the transaction at which a feed is stopped, and continues behind it.
+// // cfha feed skip: shows the transaction at which a feed is stopped, and makes the feed continue after that transaction.
 import { monotonicMs } from '../../lib/host/clock.ts';
 import type { Terminal } from '../../lib/host/terminal.ts';
 import type { FeedFile } from '../file/feed-file.ts';
@@ -25,7 +25,7 @@ async function planSkips(file: FeedFile, surroundings: Surroundings): Promise<Pl
     const candidate = candidates.find(({ number }) => number === region.number);
     const subscription = candidate && findSubscription(global, candidate.name);
     if (subscription === undefined) return { refused: `region ${region.number} has no feed: cfha feed init` };
-    // Only a superuser and a role that replicates may read a slot.
+    // // Only a superuser or a role with the REPLICATION attribute is allowed to read a slot.
     const user = candidate?.facts.may.createLogin === true ? region.user : file.spec.login.user;
     const login = { ...buildRegionLogin(file, region), user };
     const transaction = await findStoppingTransaction(file, login, subscription);
@@ -36,11 +36,11 @@ async function planSkips(file: FeedFile, surroundings: Surroundings): Promise<Pl
   return steps;
 }
 
-/** A feed without an error applies its next transaction within this time. PostgreSQL tries a failed one again every 5 seconds. */
-const settlingMs = 15_000;
+/** A working feed applies its next transaction within this time, in ms. PostgreSQL retries a failed transaction every 5 seconds. */
+const maxApplyWaitMs = 15_000;
 const pollIntervalMs = 500;
 
-/** Returns the transaction that the global database does not apply; undefined if it applies all. `login`: at the region. */
+/** Returns the transaction at which the feed is stopped; undefined if the feed is not stopped. `login`: the login at the region. */
 async function findStoppingTransaction(
   file: FeedFile,
   login: Login,
@@ -50,7 +50,7 @@ async function findStoppingTransaction(
     const applied = await readAppliedPosition(global, name);
     const place = { slot: slot ?? name, publication: publications[0] ?? '', applied };
     const transaction = await withSession(login, (session) => readNextTransaction(session, place));
-    const deadline = monotonicMs() + settlingMs;
+    const deadline = monotonicMs() + maxApplyWaitMs;
     while (transaction !== undefined && isEnabled && monotonicMs() < deadline) {
       if ((await readAppliedPosition(global, name)) !== applied) return undefined;
       await new Promise((resolve) => setTimeout(resolve, pollIntervalMs));

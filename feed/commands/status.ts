@@ -1,4 +1,4 @@
-// cfha feed status: shows for each region whether its rows arrive, how late, and whether a failover would interrupt that.
+// // cfha feed status: shows for each region whether rows arrive, the lag, and whether a failover would interrupt the feed.
 import { resolve } from 'node:path';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { readBoundedText } from '../../lib/host/files/bounded-read.ts';
@@ -37,7 +37,7 @@ export async function feedStatusCommand(options: StatusOptions, output: Output):
 
 const maxPageBytes = 16 * 1024 * 1024;
 
-/** Adds the present backlog to the page. Throws `OperationalError` if the file has other content, or cannot be written. */
+/** Adds the current backlog to the HTML page. Throws `OperationalError` if the file is not such a page, or cannot be written. */
 function updatePage(path: string, streams: readonly StreamFacts[]): void {
   const read = readBoundedText(path, maxPageBytes);
   const earlier = 'missing' in read ? [] : parseSamples('text' in read ? read.text : '');

@@ -1,27 +1,33 @@
-// cfha feed add-table and drop-table: change one table of running feeds, and leave all other differences from the feed file.
+// // cfha feed add-table and drop-table: add one table to running feeds, or remove one. Other differences from the feed file stay
+// unchanged.
 import { runReportingErrors, type Terminal } from '../../lib/host/terminal.ts';
 import type { FeedFile } from '../file/feed-file.ts';
-import { describeAddition, readFeedFacts, type FeedFacts } from '../look/feed-facts.ts';
+import { readAdditionCandidate, readFeedFacts, type FeedFacts } from '../look/feed-facts.ts';
 import { findSubscription } from '../rules/facts.ts';
 import { findAdditionProblems, formatFinding, type Candidate } from '../rules/findings.ts';
 import { planTableChanges } from '../rules/steps/table-changes.ts';
 import { runChange, type ChangeOptions, type Plan } from './changes.ts';
-import { followCopies } from './copies.ts';
+import { waitForInitialCopies } from './copies.ts';
 import { createReporter, openFeedFile } from './feed-command.ts';
 
 type TableOptions = ChangeOptions & { readonly table: string };
 type AddOptions = TableOptions & {
-  /** The regions whose rows in this table of the global database may be deleted. */
+  /** The regions whose rows cfha is allowed to delete from this table in the global database. */
   readonly replaceRegions: readonly number[];
 };
 
-/** Publishes a table in each region whose feed file does not exclude it, and follows its copy. Returns the exit code of `runChange`. */
+/**
+ * Publishes a table in each region for which the feed file does not exclude it, and waits for the initial copy. Returns the exit code of
+ * `runChange`.
+ */
 export async function feedAddTableCommand(options: AddOptions, terminal: Terminal): Promise<number> {
   const code = await runChange(options, terminal, (file) => planAddition(file, options));
   const file = code === 0 ? openFeedFile(options, terminal) : undefined;
   if (file === undefined) return code;
   const surroundings = { ...terminal, report: createReporter(options.json, terminal) };
-  return runReportingErrors(terminal, async () => followCopies(file, await readFeedFacts(file, []), surroundings));
+  return runReportingErrors(terminal, async () =>
+    waitForInitialCopies(file, await readFeedFacts(file, []), surroundings),
+  );
 }
 
 async function planAddition(file: FeedFile, { table, replaceRegions }: AddOptions): Promise<Plan> {
@@ -33,7 +39,10 @@ async function planAddition(file: FeedFile, { table, replaceRegions }: AddOption
     return { refused: `the feed file excludes the table ${table}. Change exclude_tables or exclude_presets first` };
   const additions = await Promise.all(
     facts.candidates.map((one) =>
-      describeAddition(file, facts, { ...one, changes: { added: one.changes.added.filter(isChosen), removed: [] } }),
+      readAdditionCandidate(file, facts, {
+        ...one,
+        changes: { added: one.changes.added.filter(isChosen), removed: [] },
+      }),
     ),
   );
   const errors = additions

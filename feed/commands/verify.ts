@@ -23,27 +23,27 @@ export type VerifyOptions = FeedOptions & {
   /** True if differing rows are copied again. */
   readonly repair: boolean;
   readonly yes: boolean;
-  /** The tables to compare; none: all. */
+  /** The tables to compare. An empty list selects all tables. */
   readonly tables: readonly string[];
-  /** The part of the time in which the servers read, in percent. */
+  /** The share of the time that the comparison spends reading, in percent. The comparison pauses for the rest of the time. */
   readonly load: number;
-  /** True if the rows are printed that a repair would change. `repair` is then false. */
+  /** True if the command only prints the rows that a repair would change. `repair` is then false. */
   readonly plan?: boolean;
-  /** The most rows that one call deletes in the global database. */
+  /** The maximum number of rows that one run deletes in the global database. */
   readonly maxDeletions: number;
 };
 
 type Totals = { tables: number; differences: number; busyBlocks: number; foreignIds: number };
 
-/** A repair has stopped, because it would exceed `maxDeletions`. */
-export class ExcessiveDeletion extends OperationalError {}
+/** Thrown when a repair stops because it would delete more than `maxDeletions` rows. */
+export class DeletionLimitError extends OperationalError {}
 
 type Comparison = {
   readonly file: FeedFile;
   readonly facts: FeedFacts;
   readonly options: VerifyOptions;
   readonly totals: Totals;
-  /** Is called with the number of rows that a repair is about to delete. Throws `ExcessiveDeletion`. */
+  /** Called with the number of rows that a repair is about to delete. Throws `DeletionLimitError` if the total exceeds the limit. */
   readonly beforeDeletion: (rows: number) => void;
   readonly surroundings: Surroundings;
 };
@@ -91,7 +91,7 @@ function createDeletionLimit({ repair, maxDeletions }: VerifyOptions): Compariso
   return (more) => {
     rows += more;
     if (repair && rows > maxDeletions)
-      throw new ExcessiveDeletion(
+      throw new DeletionLimitError(
         `the repair would delete ${rows} rows of the global database, and has stopped. List them: cfha feed repair --plan --json. If the region has given them up, repair with a higher --max-deletions`,
       );
   };
@@ -116,7 +116,7 @@ function formatTotals({ tables, differences, busyBlocks, foreignIds }: Totals, r
 
 /** The time limit of a query that reads a whole table. */
 const queryTimeoutMs = 3_600_000;
-/** The largest row that a repair copies, as JSON. */
+/** The size of the largest row that a repair copies, in bytes of JSON. */
 const maxRowBytes = 200_000_000;
 
 async function compareRegion(comparison: Comparison, region: RegionSpec): Promise<void> {
@@ -131,7 +131,7 @@ async function compareRegion(comparison: Comparison, region: RegionSpec): Promis
     withSession({ ...buildGlobalLogin(file), ...limits }, async (global) => {
       for (const session of [source, global]) await session.query(comparisonSettingsSql);
       const feed = { region: source, global, slot: getSlotName(candidate, facts.global), number: region.number };
-      if (renewsSlot && comparison.options.plan === true) return planRenewal(feed, candidate, comparison);
+      if (renewsSlot && comparison.options.plan === true) return printSlotRenewalPlan(feed, candidate, comparison);
       if (renewsSlot) await renewSlot(feed, candidate, comparison);
       await (comparison.options.repair ? repairTables : compareTables)(feed, candidate, comparison);
     }),
@@ -141,18 +141,21 @@ async function compareRegion(comparison: Comparison, region: RegionSpec): Promis
 async function repairTables(feed: ComparedFeed, candidate: Candidate, comparison: Comparison): Promise<void> {
   const record = await beginRepair(feed, candidate);
   await compareTables(feed, candidate, comparison).catch(async (error: unknown) => {
-    // A refusal has opened no gap.
-    if (error instanceof ExcessiveDeletion) await endRepair(feed, candidate, { record, isWhole: false });
+    // // The repair stopped before it deleted too many rows, and has lost no change. So the former record is restored.
+    if (error instanceof DeletionLimitError) await endRepair(feed, candidate, { record, isWhole: false });
     throw error;
   });
   if (!comparison.surroundings.stopping())
-    await endRepair(feed, candidate, { record, isWhole: repairsAll(comparison.options) });
+    await endRepair(feed, candidate, { record, isWhole: repairsAllTables(comparison.options) });
 }
 
-const repairsAll = ({ repair, plan = false, tables }: VerifyOptions): boolean =>
+const repairsAllTables = ({ repair, plan = false, tables }: VerifyOptions): boolean =>
   (repair || plan) && tables.length === 0;
 
-/** A running feed proves its source by the marker that it confirms. Without a slot, only the same address does. */
+/**
+ * Throws `OperationalError` unless the server in the feed file is the feed's source. A running feed proves its source by confirming a WAL
+ * message from that server. Without a slot, the only proof is that the subscription has the same address.
+ */
 function expectOwnRegion(candidate: Candidate, renewsSlot: boolean): void {
   const { number, name, links } = candidate;
   const wrong = findWrongSource(candidate);
@@ -163,7 +166,10 @@ function expectOwnRegion(candidate: Candidate, renewsSlot: boolean): void {
     );
 }
 
-/** A database that is being restored has no publication yet, and its tables are empty. */
+/**
+ * Throws `OperationalError` if the publication is missing, or a published table is not subscribed. A region that is being restored has no
+ * publication yet, and its tables are empty.
+ */
 function expectPublishedTables({ number, name, publication, facts }: Candidate, { global }: FeedFacts): void {
   if (facts.publication === undefined)
     throw new OperationalError(
@@ -181,25 +187,29 @@ function findGap({ name, facts: region }: Candidate, { global }: FeedFacts): Fee
   return findFeedGap({ record: subscription?.record, region, slot, globalTimeline: global.timeline });
 }
 
-/** Throws `OperationalError` if this command cannot compare the region: a comparison needs a feed that runs. */
+/**
+ * Returns whether the repair must replace the slot. Throws `OperationalError` if the feed is paused, or if the slot is lost and the command
+ * does not repair all tables.
+ */
 function needsNewSlot(candidate: Candidate, { facts, options }: Comparison): boolean {
   const { name, number, facts: region } = candidate;
   const subscription = findSubscription(facts.global, name);
   const gap = findGap(candidate, facts);
   if (gap?.state === 'lost') {
-    if (repairsAll(options)) return true;
+    if (repairsAllTables(options)) return true;
     throw new OperationalError(
       `region ${number}: ${gap.reason}. Compare all tables: cfha feed repair --region ${number}`,
     );
   }
   // A slot that has survived a promotion may be behind its subscriber, or lack the slot of a table's copy.
-  if (subscription?.isEnabled === true) return repairsAll(options) && isPromotedSince(subscription.record, region);
+  if (subscription?.isEnabled === true)
+    return repairsAllTables(options) && isPromotedSince(subscription.record, region);
   throw new OperationalError(`the feed of region ${number} is paused. Run cfha feed resume --region ${number} first`);
 }
 
 /**
- * Continues a feed with a new slot, without a copy. Before that, it deletes rows that the region does not have:
- * the region may give their IDs to new rows, which would conflict.
+ * Continues a feed with a new slot, without an initial copy. First deletes the rows that only the global database has. The region may reuse
+ * the IDs of those rows, and the new rows would then conflict.
  */
 async function renewSlot(feed: ComparedFeed, candidate: Candidate, comparison: Comparison): Promise<void> {
   const { file, facts, surroundings } = comparison;
@@ -207,7 +217,7 @@ async function renewSlot(feed: ComparedFeed, candidate: Candidate, comparison: C
   if (region === undefined) return;
   const conninfo =
     (await readSubscriptionConninfo(feed.global, candidate.name)) ?? buildSecrets(file, region, facts.global).conninfo;
-  // A feed that still runs must not be stopped by a repair that is then refused.
+  // // Check the deletion limit first: a repair that will be refused must not stop a feed that still runs.
   if (findGap(candidate, facts)?.state !== 'lost')
     createDeletionLimit(comparison.options)(countRows(await listExtraRows(feed, candidate, facts)));
   if ((await performSteps(file, [planSlotRemoval(candidate, facts.global, conninfo)], surroundings)) !== 0) return;
@@ -224,7 +234,7 @@ const countRows = (tables: readonly { readonly ids: readonly string[] }[]): numb
   tables.reduce((sum, { ids }) => sum + ids.length, 0);
 
 /** Prints the rows that `renewSlot` would delete. Other differences can be found only while the feed runs. */
-async function planRenewal(feed: ComparedFeed, candidate: Candidate, comparison: Comparison): Promise<void> {
+async function printSlotRenewalPlan(feed: ComparedFeed, candidate: Candidate, comparison: Comparison): Promise<void> {
   const extras = await listExtraRows(feed, candidate, comparison.facts);
   for (const { rows } of extras) reportRows(rows, feed.number, comparison);
   comparison.totals.tables += extras.length;
@@ -234,7 +244,7 @@ async function planRenewal(feed: ComparedFeed, candidate: Candidate, comparison:
 
 type DifferentRow = { readonly table: string; readonly id: string; readonly kind: string };
 
-/** The number of rows of a table that are printed one by one. The JSON output has all. */
+/** The maximum number of rows that the text output lists for one table. The JSON output lists all rows. */
 const maxPrintedRows = 20;
 
 function reportRows(

@@ -1,11 +1,12 @@
-// The option --watch of `cfha feed status` and `cfha feed repair`: work at intervals, and the lines that CloudForms writes to evm.log.
+// // The option --watch of `cfha feed status` and `cfha feed repair`: repeats the command at intervals.
+// The status lines have the format that CloudForms writes to evm.log.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { runReportingErrors, type Output } from '../../lib/host/terminal.ts';
 import { judgeStream, type StreamFacts } from '../rules/stream.ts';
 import { formatReplicationStatus, formatTimeLeft, type Sample } from '../rules/stream-text.ts';
 
-/** Repeats the work until a signal ends the process. A server that does not answer is reported once, and ends nothing. */
+/** Repeats `work` until a signal ends the process. An error, such as an unreachable server, is printed once and does not stop the loop. */
 export async function repeatWork(work: () => Promise<number>, seconds: number, { err }: Output): Promise<never> {
   for (let last = ''; ; await sleep(seconds * 1000)) {
     let problem = '';
@@ -15,7 +16,7 @@ export async function repeatWork(work: () => Promise<number>, seconds: number, {
   }
 }
 
-/** Returns a function that formats the line of a region, with what has changed since its last line. */
+/** Returns a function that formats a region's status line. The line shows the changes since the previous line of that region. */
 export function createLogFormatter(): (stream: StreamFacts) => string {
   const samples = new Map<number, Sample & { readonly atMs: number }>();
   const describe = (stream: StreamFacts): string => {

@@ -1,4 +1,4 @@
-// Lists of tables that do not go into the global database. A list may name tables that a region does not have.
+// // Lists of tables that are not replicated to the global database. A list may name tables that a region does not have.
 
 const dialogsAndServices = [
   ...['dialog_fields', 'dialog_groups', 'dialog_tabs', 'dialogs'],
@@ -8,7 +8,7 @@ const dialogsAndServices = [
 const hours = Array.from({ length: 24 }, (_, hour) => String(hour).padStart(2, '0'));
 
 /**
- * The tables that ManageIQ itself leaves out of its publication `miq`: state of appliances, queues, metrics, policies, reports and automation.
+ * The tables that ManageIQ excludes from its publication `miq`: state of appliances, queues, metrics, policies, reports and automation.
  * https://github.com/ManageIQ/manageiq/blob/master/config/replication_exclude_tables.yml
  */
 const manageiq = [
@@ -32,9 +32,9 @@ const manageiq = [
 
 export const excludePresets = {
   manageiq,
-  /** Section 5.2 of the reference architecture: what both regions leave out. */
+  /** The tables that both regions exclude in section 5.2 of the reference architecture. */
   cloudforms: [...dialogsAndServices, 'miq_shortcuts'],
-  /** Section 5.3 of the reference architecture: what the region behind the slow line leaves out. */
+  /** The tables that the region with the slow network link excludes in section 5.3 of the reference architecture. */
   'cloudforms-far': [...dialogsAndServices, 'advanced_settings'],
 } as const satisfies Readonly<Record<string, readonly string[]>>;
 

@@ -1,6 +1,6 @@
-// Parses a feed file and the password file that it names. Returns either both, or all problems.
+// // Reads a feed file and the password file that the feed file names. Returns the content of both files, or all problems.
 import { dirname } from 'node:path';
-import { convertIssue, parseYaml, type Problem } from '../../lib/config-file/yaml-file.ts';
+import { convertIssueToProblems, parseYaml, type Problem } from '../../lib/config-file/yaml-file.ts';
 import { readPrivateFile, readSmallFile, resolveConfiguredPath } from '../../lib/host/files/transfer.ts';
 import { excludePresets } from './exclude-presets.ts';
 import { feedSchema, type FeedSpec, type RegionSpec } from './schema.ts';
@@ -17,7 +17,7 @@ export function parseFeedSpec(text: string): { spec: FeedSpec } | { problems: re
   const result = feedSchema.safeParse(parsed.value);
   const problems = result.success
     ? findRegionConflicts(result.data)
-    : result.error.issues.flatMap((issue) => convertIssue(issue, parsed.value));
+    : result.error.issues.flatMap((issue) => convertIssueToProblems(issue, parsed.value));
   return result.success && problems.length === 0 ? { spec: result.data } : { problems: parsed.placed(problems) };
 }
 
@@ -40,12 +40,12 @@ function findRegionConflicts({ regions }: FeedSpec): readonly Problem[] {
   ]);
 }
 
-/** Returns the name of a region's subscription, which its slot has too. ManageIQ uses the same names. */
+/** Returns the name of a region's subscription, which is also the name of its slot. ManageIQ uses the same names. */
 export function getSubscriptionName({ number, subscription }: RegionSpec): string {
   return subscription ?? `region_${number}_subscription`;
 }
 
-/** Returns the names of the tables of a region that do not go into the global database. */
+/** Returns the names of a region's tables that are not replicated to the global database. */
 export function listExcludedTables(spec: FeedSpec, region: RegionSpec): ReadonlySet<string> {
   return new Set(
     [spec, region].flatMap(({ exclude_presets, exclude_tables }) => [
@@ -55,7 +55,7 @@ export function listExcludedTables(spec: FeedSpec, region: RegionSpec): Readonly
   );
 }
 
-/** Returns the SQL conditions for rows by table. Those of the region outrank the common ones. */
+/** Returns the SQL row filter of each table. A region's own filter overrides the filter that the file sets for all regions. */
 export function getRowFilters(spec: FeedSpec, region: RegionSpec): Readonly<Record<string, string>> {
   return { ...spec.row_filters, ...region.row_filters };
 }

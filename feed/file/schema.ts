@@ -1,4 +1,4 @@
-// Declares the keys of a feed file: the global database, the regions, and which of their tables go into it. docs/feed.md describes them.
+// // Declares the keys of a feed file: the global database, the regions, and which tables are replicated. docs/feed.md describes the keys.
 import type * as z from 'zod';
 import {
   absolutePath,

@@ -9,7 +9,7 @@ import {
   confirmDifferences,
   formatBlocksSql,
   formatIdBlocksSql,
-  formatOwnRows,
+  formatOnlyTable,
   formatRowsSql,
   listDifferentBlocks,
   type Blocks,
@@ -20,14 +20,17 @@ import type { Table } from '../rules/facts.ts';
 import { formatIdCondition, isIdOfRegion } from '../rules/region-ids.ts';
 import { optional, readFactsRow } from './table-facts.ts';
 
-/** The same text for the same value on all servers, and one process for each query. A policy that would hide rows causes an error. */
+/**
+ * Session settings for a comparison. Equal values get the same text on all servers, and each query uses one process. A row security policy
+ * that would hide rows causes an error.
+ */
 export const comparisonSettingsSql =
   "set timezone = 'UTC'; set max_parallel_workers_per_gather = 0; set jit = off; set row_security = off";
 
-/** The first key of the advisory locks of repairs: "cfha" in ASCII. */
+/** The first of the two keys of a repair's advisory lock: "cfha" in ASCII. The second key is the region's number. */
 const repairLockKey = 0x63_66_68_61;
 
-/** Takes the lock for repairs of a region until the session ends. Throws `OperationalError` if another session has it. */
+/** Takes the repair lock of a region until the session ends. Throws `OperationalError` if another session holds the lock. */
 export async function lockRepair(global: Session, region: number): Promise<void> {
   // If this host loses its power, the server ends the session and frees the lock within a minute.
   await global.query('set tcp_keepalives_idle = 20; set tcp_keepalives_interval = 5; set tcp_keepalives_count = 6');
@@ -36,7 +39,7 @@ export async function lockRepair(global: Session, region: number): Promise<void>
     throw new OperationalError(`another cfha feed repair works on region ${region}. Wait until it has ended`);
 }
 
-/** Which rows and columns of a table a publication has; undefined: all. */
+/** The row filter and the column list of a published table. Undefined means all rows, or all columns. */
 export type PublishedPart = { readonly filter: string | undefined; readonly columns: readonly string[] | undefined };
 
 const partsSchema = z.record(
@@ -89,15 +92,16 @@ export async function waitForConfirmation(
 
 export type TableComparison = {
   readonly differences: readonly Difference[];
-  /** Blocks whose differing rows changed in every reading, so that nothing is proven about them. */
+  /** The number of ID blocks with differing rows that changed during every reading. The comparison has no result for those rows. */
   readonly busyBlocks: number;
-  /** The IDs of rows that have differed in every reading, without a proof. A repair copies them, too. */
+  /** The IDs of rows that differed in every reading, but whose difference could not be confirmed. A repair copies these rows too. */
   readonly open: readonly string[];
 };
 
 export async function compareTable(feed: ComparedFeed, table: Table, filter = 'true'): Promise<TableComparison> {
   const conditions = { region: filter, global: formatIdCondition(feed.number) };
-  // A block that differs only by changes on their way costs a second reading, and is no difference there.
+  // // A block may differ only because changes are still being replicated. `compareBlock` reads such a block again, and finds no
+  // difference.
   const [region, global] = await Promise.all([
     feed.region.query(formatBlocksSql(table, conditions.region)).then(readBlocks),
     feed.global.query(formatBlocksSql(table, conditions.global)).then(readBlocks),
@@ -115,8 +119,8 @@ export async function compareTable(feed: ComparedFeed, table: Table, filter = 't
 }
 
 /**
- * Returns the IDs of rows that only the global database has, while its subscription is disabled or missing. The region is read last: a row
- * that it lacks by then is either lost or deleted.
+ * Returns the IDs of rows that only the global database has. The subscription must be disabled or missing. The region is read after the
+ * global database, so a row that the region lacks was either lost or deleted there.
  */
 export async function findExtraRows(feed: ComparedFeed, table: Table, filter = 'true'): Promise<readonly string[]> {
   const inGlobal = formatIdCondition(feed.number);
@@ -132,10 +136,10 @@ export async function findExtraRows(feed: ComparedFeed, table: Table, filter = '
 }
 
 /**
- * Replaces rows of the global database by those of the region. The lock stops the feed at this table for a moment: changes that it has not
- * applied yet come afterwards, to the new rows. Returns how many IDs were left out, because they belong to another region.
+ * Replaces rows of the global database with the region's rows. A table lock briefly blocks the feed, which then applies its pending changes
+ * to the new rows. Returns how many IDs were skipped because they belong to another region.
  */
-export async function replaceRows(feed: ComparedFeed, table: Table, choice: RowChoice): Promise<number> {
+export async function replaceRows(feed: ComparedFeed, table: Table, choice: RowSelection): Promise<number> {
   const { ids } = choice;
   const own = ids.filter((id) => isIdOfRegion(readWholeNumber(id), feed.number));
   for (let at = 0; at < own.length; at += maxBatchRows)
@@ -143,8 +147,8 @@ export async function replaceRows(feed: ComparedFeed, table: Table, choice: RowC
   return ids.length - own.length;
 }
 
-/** `unpublished`: the columns of the global table that the feed does not fill. A replaced row retains their values. */
-type RowChoice = {
+/** `unpublished`: the columns of the global table that the feed does not fill. A replaced row keeps its values in these columns. */
+type RowSelection = {
   readonly ids: readonly string[];
   readonly filter: string | undefined;
   readonly unpublished?: readonly string[];
@@ -153,10 +157,10 @@ type RowChoice = {
 const maxBatchRows = 1000;
 const maxBatchBytes = 8_000_000;
 
-/** Halves the rows until they fit into one answer. */
-async function replaceInBatches(feed: ComparedFeed, table: Table, choice: RowChoice): Promise<void> {
+/** Splits the list of IDs in half until the rows of each part fit into `maxBatchBytes`, and replaces each part. */
+async function replaceInBatches(feed: ComparedFeed, table: Table, choice: RowSelection): Promise<void> {
   const { ids } = choice;
-  const sql = `select sum(octet_length(row(t.*)::text)) > ${maxBatchBytes} as large from ${formatOwnRows(table)} t where id = any ($1::bigint[])`;
+  const sql = `select sum(octet_length(row(t.*)::text)) > ${maxBatchBytes} as large from ${formatOnlyTable(table)} t where id = any ($1::bigint[])`;
   const [row] = await feed.region.query(sql, [`{${ids.join()}}`]);
   if (row?.['large'] !== true || ids.length === 1) return replaceBatch(feed, table, choice);
   for (const half of [ids.slice(0, ids.length / 2), ids.slice(ids.length / 2)])
@@ -166,13 +170,13 @@ async function replaceInBatches(feed: ComparedFeed, table: Table, choice: RowCho
 async function replaceBatch(
   feed: ComparedFeed,
   table: Table,
-  { ids, filter = 'true', unpublished = [] }: RowChoice,
+  { ids, filter = 'true', unpublished = [] }: RowSelection,
 ): Promise<void> {
-  const own = formatOwnRows(table);
+  const own = formatOnlyTable(table);
   const columns = Object.keys(table.columns).map(quoteIdentifier).join(', ');
   await feed.global.query('begin');
   try {
-    // The feeds of all regions wait for the lock, so neither a silent region nor a lost host may hold it long.
+    // // The feeds of all regions wait for the table lock. The timeouts free the lock if the region stops answering or this host fails.
     await feed.global.query(
       "set local session_replication_role = replica; set local lock_timeout = '30s'; set local idle_in_transaction_session_timeout = '30s'",
     );
@@ -180,7 +184,7 @@ async function replaceBatch(
     const list = `{${ids.join()}}`;
     const sql = `select coalesce(json_agg(r), '[]')::text as rows from (select ${columns} from ${own} where id = any ($1::bigint[]) and (${filter})) r`;
     const [row] = await feed.region.query(sql, [list]);
-    await swapRows(feed.global, table, { rows: row?.['rows'], list, unpublished });
+    await deleteAndInsertRows(feed.global, table, { rows: row?.['rows'], list, unpublished });
     await feed.global.query('commit');
   } catch (error) {
     await feed.global.query('rollback');
@@ -188,15 +192,19 @@ async function replaceBatch(
   }
 }
 
-/** `rows`: the rows of the region, as JSON. `list`: the IDs, as an array of PostgreSQL. */
-type RowSwap = { readonly rows: unknown; readonly list: string; readonly unpublished: readonly string[] };
+/** `rows`: the rows of the region, as JSON. `list`: the IDs, as a PostgreSQL array literal. */
+type RowReplacement = { readonly rows: unknown; readonly list: string; readonly unpublished: readonly string[] };
 
 /** Deletes all rows before it inserts any, because two rows may have exchanged a unique value. */
-async function swapRows(global: Session, table: Table, { rows, list, unpublished }: RowSwap): Promise<void> {
+async function deleteAndInsertRows(
+  global: Session,
+  table: Table,
+  { rows, list, unpublished }: RowReplacement,
+): Promise<void> {
   const name = `public.${quoteIdentifier(table.name)}`;
   const columns = Object.keys(table.columns).map(quoteIdentifier).join(', ');
   const others = unpublished.map(quoteIdentifier).join(', ');
-  const chosen = `${formatOwnRows(table)} where id = any ($1::bigint[])`;
+  const chosen = `${formatOnlyTable(table)} where id = any ($1::bigint[])`;
   const source = `(select ${columns} from json_populate_recordset(null::${name}, $1::json) where id = any ($2::bigint[])) source`;
   const insert = (names: string, rest: string) =>
     global.query(`insert into ${name} (${names}) overriding system value select ${names} from ${source} ${rest}`, [
@@ -214,8 +222,8 @@ async function swapRows(global: Session, table: Table, { rows, list, unpublished
 type Block = { readonly block: bigint; readonly conditions: { readonly region: string; readonly global: string } };
 
 /**
- * Reads a block until each row that differed has been equal once, or has differed twice in the same way. Of a row that changes in every
- * reading, as a heartbeat does, only its presence in the global database can be proved.
+ * Reads a block repeatedly, until each differing row has been equal once or has differed twice in the same way. Some rows, such as
+ * heartbeats, change during every reading. For those rows the comparison proves only that the global database has them.
  */
 async function compareBlock(feed: ComparedFeed, table: Table, { block, conditions }: Block) {
   const read = async (side: 'region' | 'global'): Promise<Rows> =>

@@ -1,8 +1,8 @@
-// Opens sessions at the global database and at the regions, with the passwords of the feed file’s password file.
+// // Opens sessions to the global database and to the regions, with passwords from the password file that the feed file names.
 import { readSmallFile } from '../../lib/host/files/transfer.ts';
 import { findUser, getOwnIdentity } from '../../lib/host/identity.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
-import { spawnExec } from '../../lib/host/processes/spawn.ts';
+import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
 import { describeSessionFailure } from '../../lib/postgres/client/failure.ts';
 import { findPassword } from '../../lib/postgres/client/passfile.ts';
 import { openSession, type ConnectionTarget, type Session } from '../../lib/postgres/client/session.ts';
@@ -16,11 +16,11 @@ export type Login = {
   readonly passwords: string;
   /** Names the server in error messages, such as `region 10`. */
   readonly label: string;
-  /** The role; by default that of the server’s entry in the feed file. */
+  /** The role that logs in; by default `server.user`. */
   readonly user?: string;
   /** The time limit of each statement. */
   readonly timeoutMs?: number;
-  /** The size limit of one answer in bytes. */
+  /** The size limit of one query result, in bytes. */
   readonly maxBytes?: number;
 };
 
@@ -43,13 +43,13 @@ async function buildTarget({
   maxBytes,
 }: Login): Promise<ConnectionTarget> {
   const { host, port, database, ca } = server;
-  const local = host.startsWith('/') ? await findUser(user, spawnExec()) : undefined;
+  const local = host.startsWith('/') ? await findUser(user, createSpawnExec()) : undefined;
   return {
     ...{ host, port, database, user, timeoutMs, maxBytes, connectMs: connectTimeoutMs, keepsAlive: true },
     application: 'cfha feed',
     password: findServerPassword(passwords, server, user),
     ca: ca === undefined ? undefined : readCertificate(ca),
-    // Peer authentication admits the system user with the name of the role.
+    // // Peer authentication needs the operating system user that has the same name as the role.
     as: local ?? getOwnIdentity(),
   };
 }
@@ -60,7 +60,10 @@ function readCertificate(path: string): string {
   return read.text;
 }
 
-/** Opens a session, and ends it after `work`. Throws `OperationalError` with the name of the server if it or a statement fails. */
+/**
+ * Opens a session, runs `work`, and closes the session. Throws `OperationalError` with the server's name if the connection or a statement
+ * fails.
+ */
 export async function withSession<T>(login: Login, work: (session: Session) => Promise<T>): Promise<T> {
   let session: Session | undefined;
   try {

@@ -1,16 +1,22 @@
-// The parts of queries that read what feed/rules/continuity.ts judges.
+// // SQL fragments that read the facts for feed/rules/continuity.ts.
 import * as z from 'zod';
 import { parseFeedRecord } from '../rules/continuity.ts';
 
-/** Selects the timeline of a primary; 0 on a standby. The control file has a new timeline only after the next checkpoint. */
+/**
+ * Selects the timeline of a primary, or 0 on a standby. The WAL file name is used, because pg_control shows a new timeline only after the
+ * next checkpoint.
+ */
 export const timelineSql = `case when pg_is_in_recovery() then 0 else ('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)::int end`;
 
 /** Arguments of json_build_object for `lineageShape`. */
 export const lineageSql = `'system', (select system_identifier::text from pg_control_system()), 'timeline', ${timelineSql}`;
 export const lineageShape = { system: z.string().regex(/^-?\d{1,20}$/), timeline: z.int() };
 
-/** Selects whether standbys keep a copy of the slot `s` up to date: by PostgreSQL 17, or by the extension pg_failover_slots. */
-export const isCarriedSql = `(coalesce(to_jsonb(s)->>'failover' = 'true' and current_setting('sync_replication_slots', true) = 'on', false)
+/**
+ * Selects whether standbys keep a copy of the slot `s` up to date, through the slot synchronisation of PostgreSQL 17 or through
+ * pg_failover_slots.
+ */
+export const isSlotOnStandbysSql = `(coalesce(to_jsonb(s)->>'failover' = 'true' and current_setting('sync_replication_slots', true) = 'on', false)
  or exists (select from pg_settings where name = 'shared_preload_libraries' and setting like '%pg_failover_slots%'))`;
 
 /** Selects the comment on the subscription `s`, for `recordSchema`. */

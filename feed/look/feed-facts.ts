@@ -10,7 +10,7 @@ import type { GlobalFacts, MergeFacts, RegionFacts } from '../rules/facts.ts';
 import type { Candidate } from '../rules/findings.ts';
 import { failoverOptions, type Secrets } from '../rules/steps/init-steps.ts';
 import { findTableChanges, hasNumericId, selectTables } from '../rules/publication.ts';
-import { readLink } from '../rules/region-identity.ts';
+import { parseConnectionTarget } from '../rules/region-identity.ts';
 import { formatIdCondition } from '../rules/region-ids.ts';
 import { findServerPassword, withSession, type Login } from './connections.ts';
 import { findOccupiedTables, readGlobalFacts, readSubscriptionConninfo, tryLogin } from './global-facts.ts';
@@ -48,7 +48,10 @@ export function buildSecrets({ spec, passwords }: FeedFile, region: RegionSpec, 
   return { conninfo, verifier: createVerifier(password) };
 }
 
-/** `replaced`: the regions whose rows in the global database may be deleted. */
+/**
+ * Reads the facts of the global database and of all regions. `replaced`: the regions whose rows cfha is allowed to delete in the global
+ * database.
+ */
 export async function readFeedFacts(file: FeedFile, replaced: readonly number[]): Promise<FeedFacts> {
   return withSession(buildGlobalLogin(file), async (session) => {
     const global = await readGlobalFacts(session);
@@ -60,13 +63,16 @@ export async function readFeedFacts(file: FeedFile, replaced: readonly number[])
     const candidates: Candidate[] = [];
     for (const { region, read } of regions)
       if ('facts' in read)
-        candidates.push(await describeCandidate({ file, region, session, global, replaced }, read.facts));
+        candidates.push(await readCandidate({ file, region, session, global, replaced }, read.facts));
     const silent = regions.flatMap(({ region, read }) => ('failure' in read ? [[region.number, read.failure]] : []));
     return { global, candidates, silent: Object.fromEntries(silent) as FeedFacts['silent'] };
   });
 }
 
-/** `mark`: the key of an advisory lock that is held in the global database. A system identifier would be the same in a clone. */
+/**
+ * Reads the facts of one region. `mark`: the key of an advisory lock that cfha holds in the global database. If the region has that lock
+ * too, both are the same database. The system identifier cannot show this, because a clone has the same identifier.
+ */
 async function readRegion(
   file: FeedFile,
   region: RegionSpec,
@@ -100,7 +106,7 @@ type CandidateSources = {
   readonly replaced: readonly number[];
 };
 
-async function describeCandidate(sources: CandidateSources, facts: RegionFacts): Promise<Candidate> {
+async function readCandidate(sources: CandidateSources, facts: RegionFacts): Promise<Candidate> {
   const { file, region, global, replaced } = sources;
   const { spec, passwords } = file;
   const name = getSubscriptionName(region);
@@ -116,7 +122,7 @@ async function describeCandidate(sources: CandidateSources, facts: RegionFacts):
     hasPassword:
       spec.login.passfile !== undefined || findServerPassword(passwords, region, spec.login.user) !== undefined,
     filters: getRowFilters(spec, region),
-    links: { wanted: readLink(wanted), present: readLink(present) },
+    links: { wanted: parseConnectionTarget(wanted), present: parseConnectionTarget(present) },
     mayReplace: replaced.includes(region.number),
     changes: findTableChanges(facts, listExcludedTables(spec, region)),
     merge: isNew
@@ -125,8 +131,8 @@ async function describeCandidate(sources: CandidateSources, facts: RegionFacts):
   };
 }
 
-/** Returns which of these tables have rows in the global database that are in the way of a copy. */
-async function readOccupation(
+/** Returns the tables that already have rows in the global database with which an initial copy could conflict. */
+async function readOccupiedTables(
   session: Session,
   global: GlobalFacts,
   { number, tables }: Pick<Candidate, 'number' | 'tables'>,
@@ -140,12 +146,16 @@ async function readOccupation(
   };
 }
 
-/** Returns a region of an existing feed with the tables that its publication lacks. */
-export async function describeAddition(file: FeedFile, { global }: FeedFacts, region: Candidate): Promise<Candidate> {
+/** Returns the `Candidate` of an existing feed, reduced to the tables that the publication lacks. */
+export async function readAdditionCandidate(
+  file: FeedFile,
+  { global }: FeedFacts,
+  region: Candidate,
+): Promise<Candidate> {
   const addition = { ...region, tables: region.changes.added };
   return withSession(buildGlobalLogin(file), async (session) => ({
     ...addition,
-    merge: { loginFailure: undefined, ...(await readOccupation(session, global, addition)) },
+    merge: { loginFailure: undefined, ...(await readOccupiedTables(session, global, addition)) },
   }));
 }
 
@@ -157,7 +167,7 @@ async function readMergeFacts(
   const { conninfo } = buildSecrets(file, region, global);
   const mayTry = global.isSuperuser && login?.canLogin === true && login.canReplicate;
   return {
-    ...(await readOccupation(session, global, { number: region.number, tables })),
+    ...(await readOccupiedTables(session, global, { number: region.number, tables })),
     loginFailure: mayTry ? await tryLogin(session, { conninfo, publication: file.spec.publication }) : undefined,
   };
 }

@@ -1,17 +1,20 @@
-// Reads from the global database what a feed depends on.
+// // Reads the facts that a feed needs from the global database.
 import * as z from 'zod';
 import { describeSessionFailure } from '../../lib/postgres/client/failure.ts';
 import type { Session } from '../../lib/postgres/client/session.ts';
 import { quoteIdentifier, quoteLiteral } from '../../lib/postgres/sql/quoting.ts';
-import { withoutRecordsSql } from '../../lib/postgres/sql/secret-statements.ts';
+import { disableStatementLoggingSql } from '../../lib/postgres/sql/secret-statements.ts';
 import type { GlobalFacts } from '../rules/facts.ts';
 import { optional, readFactsRow, tableSchema, tablesSql } from './table-facts.ts';
 import { recordSchema, recordSql, timelineSql } from './continuity-facts.ts';
 
-/** Options cannot be appended to a URI. */
+/** Selects whether keepalive options must be appended to the connection string. False for a URI, to which options cannot be appended. */
 const lacksKeepalivesSql = `subconninfo !~ '^postgres(ql)?://|keepalives'`;
 
-/** The subscriptions of this database. `to_jsonb` reads `subfailover`, which PostgreSQL has from 17 on, and never the connection string. */
+/**
+ * Selects the subscriptions of this database, without their connection strings. `subfailover` exists from PostgreSQL 17 on, so the query
+ * reads that column through `to_jsonb`.
+ */
 const subscriptionsSql = `(select coalesce(json_agg(json_build_object('name', subname, 'isEnabled', subenabled, 'slot', subslotname,
   'publications', to_json(subpublications), 'failover', to_jsonb(s)->'subfailover', 'synchronousCommit', subsynccommit,
   'lacksKeepalives', ${lacksKeepalivesSql}, 'record', ${recordSql},
@@ -24,7 +27,7 @@ const uniqueWithoutIdSql = `(select coalesce(json_object_agg(name, indexes), '{}
  where c.relnamespace = 'public'::regnamespace and i.indisunique and not exists (select from pg_attribute a
   where a.attrelid = c.oid and a.attname = 'id' and a.attnum = any (i.indkey)) group by c.relname) u)`;
 
-/** One asynchronous standby suffices to lose rows, as that of another site does. */
+/** Selects `GlobalFacts.standbys`. One asynchronous standby, such as that of another site, is enough to lose rows in a failover. */
 const standbysSql = `case when exists (select from pg_stat_replication where state = 'streaming' and sync_state = 'async'
   and application_name <> all ('{pg_receivewal, pg_basebackup, barman_receive_wal}')
   and pid not in (select active_pid from pg_get_replication_slots() where slot_type = 'logical' and active)) then 'asynchronous'
@@ -69,7 +72,7 @@ export async function readGlobalFacts(session: Session): Promise<GlobalFacts> {
   return readFactsRow(await session.query(globalSql), globalSchema);
 }
 
-/** Returns the tables that have rows. `condition`: an SQL condition for these rows. */
+/** Returns the tables that have at least one row that meets the SQL `condition`. */
 export async function findOccupiedTables(
   session: Session,
   tables: readonly string[],
@@ -82,7 +85,7 @@ export async function findOccupiedTables(
   return (await session.query(rows.join(' union all '))).map(({ name }) => String(name));
 }
 
-/** Returns the connection string of a subscription, which may have a password; undefined if there is no such subscription. */
+/** Returns the connection string of a subscription; undefined if there is no such subscription. The string may contain a password. */
 export async function readSubscriptionConninfo(session: Session, name: string): Promise<string | undefined> {
   const [row] = await session.query(
     'select subconninfo from pg_subscription where subname = $1 and subdbid = (select oid from pg_database where datname = current_database())',
@@ -92,15 +95,15 @@ export async function readSubscriptionConninfo(session: Session, name: string): 
 }
 
 /**
- * Lets the global server log in at a region, by a subscription that is rolled back. Returns the error; undefined if the login succeeds. The
- * statement has a password.
+ * Tests whether the global server can log in at a region: creates a subscription and rolls it back. Returns the error; undefined if the
+ * login succeeds. The statement may contain a password, so logging is turned off first.
  */
 export async function tryLogin(
   session: Session,
   { conninfo, publication }: { conninfo: string; publication: string },
 ): Promise<string | undefined> {
   try {
-    await session.query(`begin; ${withoutRecordsSql}`);
+    await session.query(`begin; ${disableStatementLoggingSql}`);
     await session.query(`create subscription cfha_feed_trial connection ${quoteLiteral(conninfo)}
  publication ${quoteIdentifier(publication)} with (slot_name = none, create_slot = false, enabled = false, copy_data = false)`);
     return undefined;

@@ -1,4 +1,4 @@
-// Reads the transaction that a region sends next: the first one that the global database has not applied.
+// // Reads the transaction that a region sends next, which is the first transaction that the global database has not applied.
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Session } from '../../lib/postgres/client/session.ts';
 import { quoteIdentifier } from '../../lib/postgres/sql/quoting.ts';
@@ -10,7 +10,7 @@ export type Transaction = {
   readonly end: string;
   /** The number of changed rows. */
   readonly size: number;
-  /** The first changes. */
+  /** The first row changes of the transaction; a long transaction is cut off. */
   readonly changes: readonly RowChange[];
 };
 
@@ -21,14 +21,15 @@ export async function readAppliedPosition(global: Session, subscription: string)
   return String((await global.query(sql, [subscription]))[0]?.['position']);
 }
 
-/** The position of a copy of the slot moves with each transaction that is read. The copy goes with the session. */
+/** Creates a temporary copy of the slot. Reading a transaction advances only the copy. PostgreSQL drops the copy when the session ends. */
 const copySlotSql = "select from pg_copy_logical_replication_slot($1, 'cfha_feed_skip', true)";
 
 const maxShownChanges = 100;
-/** The ID is among the first columns, and a row may have megabytes. */
+/** Only this many bytes of each row are read: the ID is among the first columns, and a row may have megabytes. */
 const maxRowBytes = 1000;
 
-// Rows: I, U, D and T; relations: R; the end of the transaction: C, with the position behind the commit record.
+// // pgoutput message types: I, U, D and T change rows, and R describes a relation. C is the commit; its LSN is the end of the commit
+// record.
 const transactionSql = `with messages as materialized (
   select row_number() over () as n, chr(get_byte(data, 0)) as kind, lsn, data
   from pg_logical_slot_get_binary_changes('cfha_feed_skip', null, 1, 'proto_version', '1', 'publication_names', $1))
@@ -36,15 +37,15 @@ const transactionSql = `with messages as materialized (
   lsn > $2::pg_lsn as is_next, (select count(*) from messages where kind in ('I', 'U', 'D', 'T'))::int as size
  from messages where kind = 'C' or n <= ${maxShownChanges} order by n`;
 
-type Place = { readonly slot: string; readonly publication: string; readonly applied: string };
+type SlotPosition = { readonly slot: string; readonly publication: string; readonly applied: string };
 
 /**
- * Returns the first transaction behind the position `applied` that changes published rows; undefined if there is none. The session needs a
- * role that may replicate.
+ * Returns the first transaction after the LSN `applied` that changes published rows; undefined if there is none. The session needs a
+ * superuser or a role with the REPLICATION attribute.
  */
 export async function readNextTransaction(
   region: Session,
-  { slot, publication, applied }: Place,
+  { slot, publication, applied }: SlotPosition,
 ): Promise<Transaction | undefined> {
   await region.query(copySlotSql, [slot]);
   for (;;) {
@@ -55,12 +56,12 @@ export async function readNextTransaction(
     const size = Number(end['size']);
     if (end['is_next'] !== true || size === 0) continue;
     const messages = rows.map(({ kind, content }) => ({ kind: String(kind), content: String(content) }));
-    return { end: readEnd(end['lsn']), size, changes: readRowChanges(messages) };
+    return { end: readEndLsn(end['lsn']), size, changes: readRowChanges(messages) };
   }
 }
 
-/** Returns an LSN that may become part of a statement for the global database. Throws `OperationalError` for any other value. */
-function readEnd(value: unknown): string {
+/** Returns the value as an LSN, which is safe to embed in SQL for the global database. Throws `OperationalError` if the value is no LSN. */
+function readEndLsn(value: unknown): string {
   const lsn = parseLsn(String(value));
   if (lsn === undefined) throw new OperationalError('the region has sent a transaction whose end is no LSN');
   return formatLsn(lsn);

@@ -5,7 +5,7 @@ import type { Candidate } from '../rules/findings.ts';
 import { findExtraRows, readPublishedParts, type ComparedFeed } from './comparison.ts';
 import type { FeedFacts } from './feed-facts.ts';
 
-/** `unpublished`: the other columns of the global table. */
+/** `unpublished`: the columns of the global table that the region does not publish. */
 export type PublishedTable = {
   readonly table: Table;
   readonly filter: string | undefined;
@@ -30,7 +30,10 @@ export async function listPublishedTables(
   });
 }
 
-/** Returns for each table the rows that only the global database has. While the feed runs, deletions on their way are among them. */
+/**
+ * Returns for each table the rows that only the global database has. While the feed runs, the result includes rows whose deletion is not
+ * replicated yet.
+ */
 export async function listExtraRows(feed: ComparedFeed, candidate: Candidate, facts: FeedFacts) {
   const extras = [];
   for (const { table, filter } of await listPublishedTables(feed, candidate, facts)) {

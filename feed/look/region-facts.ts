@@ -1,4 +1,4 @@
-// Reads from the primary of a region what a feed depends on.
+// // Reads the facts that a feed needs from the primary of a region.
 import * as z from 'zod';
 import { describeSessionFailure } from '../../lib/postgres/client/failure.ts';
 import type { Session } from '../../lib/postgres/client/session.ts';
@@ -7,10 +7,11 @@ import type { IdRange, RegionFacts, Table } from '../rules/facts.ts';
 import { creationComment } from '../rules/steps/init-steps.ts';
 import { formatPublicationSql, hasNumericId, selectTables } from '../rules/publication.ts';
 import { optional, readFactsRow, tableSchema, tablesSql } from './table-facts.ts';
-import { isCarriedSql, lineageShape, lineageSql } from './continuity-facts.ts';
+import { isSlotOnStandbysSql, lineageShape, lineageSql } from './continuity-facts.ts';
 
-// $1: the publication, $2: the role of the global server, $3: the comment on what cfha has created. Before PostgreSQL 16 only a superuser may create a role that replicates. Only a
-// superuser can keep its password verifier out of the server's log, so cfha requires one with every version.
+// // $1: the publication, $2: the role of the global server, $3: the SQL comment on objects that cfha has created.
+// Before PostgreSQL 16 only a superuser can create a role with REPLICATION. With every version, only a superuser can keep the role's
+// password verifier out of the server's log. So `createLogin` always requires a superuser.
 const regionSql = `select json_build_object(${lineageSql},
  'version', current_setting('server_version_num')::int, 'inRecovery', pg_is_in_recovery(), 'walLevel', current_setting('wal_level'),
  'walLimitBytes', (select nullif(setting::bigint, -1) * 1048576 from pg_settings where name = 'max_slot_wal_keep_size'),
@@ -22,7 +23,7 @@ const regionSql = `select json_build_object(${lineageSql},
  'tables', ${tablesSql},
  'publication', (select json_build_object('isOurs', coalesce(obj_description(p.oid, 'pg_publication') = $3, false), 'truncates', pubtruncate, 'tables', (select coalesce(json_agg(tablename), '[]') from pg_publication_tables t
   where t.pubname = p.pubname and t.schemaname = 'public')) from pg_publication p where pubname = $1),
- 'slots', (select coalesce(json_agg(json_build_object('name', slot_name, 'isActive', active, 'walStatus', coalesce(wal_status, 'lost'), 'isCarried', ${isCarriedSql})), '[]')
+ 'slots', (select coalesce(json_agg(json_build_object('name', slot_name, 'isActive', active, 'walStatus', coalesce(wal_status, 'lost'), 'isCarried', ${isSlotOnStandbysSql})), '[]')
   from pg_get_replication_slots() s where slot_type = 'logical')
 )::text as facts`;
 
@@ -41,14 +42,14 @@ const regionSchema = z.object({
   slots: z.array(z.object({ name: z.string(), isActive: z.boolean(), walStatus: z.string(), isCarried: z.boolean() })),
 });
 
-export type RegionQuestion = {
+export type RegionQueryOptions = {
   readonly publication: string;
   readonly login: string;
   readonly excluded: ReadonlySet<string>;
   readonly filters: Readonly<Record<string, string>>;
 };
 
-export async function readRegionFacts(session: Session, question: RegionQuestion): Promise<RegionFacts> {
+export async function readRegionFacts(session: Session, question: RegionQueryOptions): Promise<RegionFacts> {
   const { publication, login, excluded, filters } = question;
   const facts = readFactsRow(await session.query(regionSql, [publication, login, creationComment]), regionSchema);
   const selected = selectTables(facts, excluded);
@@ -57,13 +58,13 @@ export async function readRegionFacts(session: Session, question: RegionQuestion
   return {
     ...facts,
     ids: await readIdRanges(session, withId),
-    rejection: mayTry ? await tryFilters(session, selected, filters) : undefined,
+    rejection: mayTry ? await tryRowFilters(session, selected, filters) : undefined,
   };
 }
 
 const idsSchema = z.record(z.string(), z.tuple([z.number().nullable(), z.number().nullable()]));
 
-/** Reads the lowest and the highest ID of each table, which the index of the primary key has. */
+/** Reads the lowest and the highest ID of each table. The index of the primary key makes this query fast. */
 async function readIdRanges(session: Session, tables: readonly string[]): Promise<Readonly<Record<string, IdRange>>> {
   if (tables.length === 0) return {};
   const rows = tables.map(
@@ -81,11 +82,11 @@ async function readIdRanges(session: Session, tables: readonly string[]): Promis
 }
 
 /**
- * Creates the publication in a transaction that is rolled back. Returns why the server rejects it. EXPLAIN of an UPDATE shows whether a row
- * filter would make the application’s own changes fail: its columns must belong to the replica identity. The UPDATE itself would call the
- * triggers of the table’s owner with the rights of this role, even without a row.
+ * Tests the row filters: creates the publication and rolls it back. Returns PostgreSQL's error; undefined if the filters are valid. A
+ * filter on a column outside the replica identity would make the application’s own changes fail. EXPLAIN of an UPDATE detects such a
+ * filter. A real UPDATE, even of no rows, would run the table owner’s triggers with the rights of this role.
  */
-async function tryFilters(
+async function tryRowFilters(
   session: Session,
   tables: readonly Table[],
   filters: Readonly<Record<string, string>>,

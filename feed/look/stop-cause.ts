@@ -1,9 +1,9 @@
-// Finds why the global server applies no changes of a region: its login fails, a table does not fit, or it rejects a change.
+// // Finds why the global server applies no changes of a region: the login fails, a table definition differs, or a change causes an error.
 import * as z from 'zod';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { describeSessionFailure } from '../../lib/postgres/client/failure.ts';
 import type { Session } from '../../lib/postgres/client/session.ts';
-import { withoutRecordsSql } from '../../lib/postgres/sql/secret-statements.ts';
+import { disableStatementLoggingSql } from '../../lib/postgres/sql/secret-statements.ts';
 import { findPendingError } from '../rules/apply-error.ts';
 import { findSchemaDifferences } from '../rules/schema-differences.ts';
 import type { StopCause } from '../rules/stream.ts';
@@ -24,16 +24,17 @@ export async function findStopCause(global: Session, feed: StoppedFeed): Promise
 }
 
 /**
- * Lets the global server log in at the region once more, by a subscription that is rolled back. Returns the error; undefined if the login
- * succeeds. The server itself reads the connection string, so its password leaves the server neither for cfha nor for the log.
+ * Tests whether the global server can log in at the region: creates a subscription and rolls it back. Returns the error; undefined if the
+ * login succeeds. PostgreSQL itself reads the connection string, so the password reaches neither cfha nor the log.
  */
 async function findLoginFailure(session: Session, name: string): Promise<string | undefined> {
   try {
     await session.query('begin');
-    // A time limit is no exception that the block below catches, and the server would log its context.
-    await session.query(withoutRecordsSql);
+    // // The DO block below does not catch a statement timeout. PostgreSQL would log that error's context, which contains the password.
+    await session.query(disableStatementLoggingSql);
     await session.query("select set_config('cfha.subscription', $1, true)", [name]);
-    // An error inside EXECUTE has the statement in its context, which the server would log. So only its message is raised again.
+    // // The context of an error inside EXECUTE contains the statement, and would be logged. So the block raises only the error's message
+    // again.
     await session.query(`do $do$ begin execute (select format('create subscription cfha_feed_trial connection %L publication %I '
  'with (slot_name = none, create_slot = false, enabled = false, copy_data = false)', subconninfo, subpublications[1])
  from pg_subscription where subname = current_setting('cfha.subscription'));
@@ -69,7 +70,8 @@ async function findFatalDifference(global: Session, { region, publication }: Sto
 
 const logEndBytes = 262_144;
 
-// The bytes may begin inside a character, so they are no text for the server. Without logging_collector there is no row.
+// // The last bytes of the log may start inside a multibyte character, so the query returns them as base64.
+// Without logging_collector the query returns no row.
 const logEndSql = `select 'pg_' || s.oid as origin,
  encode(pg_read_binary_file(file, greatest((pg_stat_file(file, true)).size - ${logEndBytes}, 0), ${logEndBytes}, true), 'base64') as log
  from pg_subscription s, pg_current_logfile('stderr') file

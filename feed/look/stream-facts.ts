@@ -8,7 +8,14 @@ import type { PublisherFacts, StandbyFacts, StreamFacts, SubscriberFacts } from 
 import { withSession } from './connections.ts';
 import { buildGlobalLogin, buildRegionLogin } from './feed-facts.ts';
 import { optional, readFactsRow } from './table-facts.ts';
-import { isCarriedSql, lineageShape, lineageSql, recordSchema, recordSql, timelineSql } from './continuity-facts.ts';
+import {
+  isSlotOnStandbysSql,
+  lineageShape,
+  lineageSql,
+  recordSchema,
+  recordSql,
+  timelineSql,
+} from './continuity-facts.ts';
 import { findStopCause } from './stop-cause.ts';
 
 // $1: the subscription. pg_stat_subscription_stats exists since PostgreSQL 15, its columns confl_* since 18.
@@ -48,13 +55,14 @@ async function readSubscriber(session: Session, name: string, version: number): 
   };
 }
 
-// $1: the slot, $2: the publication. The delay of a connected subscriber is that of its WAL sender. A standby of this server is a sender without a logical slot.
+// // $1: the slot, $2: the publication. The lag of a connected subscriber is the replay_lag of its WAL sender.
+// A WAL sender without a logical slot counts as a standby of the region.
 const publisherSql = (version: number): string => `select json_build_object(${lineageSql},
  'version', current_setting('server_version_num')::int, 'mayMonitor', pg_has_role('pg_read_all_stats', 'USAGE'),
  'walLimitBytes', (select nullif(setting::bigint, -1) * 1048576 from pg_settings where name = 'max_slot_wal_keep_size'),
  'walBytesPerSecond', ${version < 140000 ? 'null' : '(select wal_bytes / nullif(extract(epoch from now() - stats_reset), 0) from pg_stat_get_wal())'},
  'slot', (select json_build_object('isActive', active, 'walStatus', coalesce(wal_status, 'lost'), 'safeBytes', safe_wal_size,
-   'isCarried', ${isCarriedSql}, 'backlogTransactions', age(catalog_xmin),
+   'isCarried', ${isSlotOnStandbysSql}, 'backlogTransactions', age(catalog_xmin),
    'writtenBytes', pg_wal_lsn_diff(pg_current_wal_lsn(), '0/0'), 'backlogBytes', coalesce(pg_wal_lsn_diff(pg_current_wal_lsn(), confirmed_flush_lsn), 0),
    'retainedBytes', coalesce(pg_wal_lsn_diff(pg_current_wal_lsn(), restart_lsn), 0),
    'backlogSeconds', coalesce((select extract(epoch from w.replay_lag) from pg_stat_get_wal_senders() w where w.pid = s.active_pid),
@@ -117,7 +125,7 @@ async function readPublisher(file: FeedFile, region: RegionSpec, slot: string): 
     });
     const nodes = region.nodes?.map((address) => ({ name: address, address }));
     const read = await Promise.all((nodes ?? facts.standbys).map((node) => readStandby({ file, region, slot }, node)));
-    // The nodes of the feed file include the primary.
+    // // `nodes` in the feed file also lists the primary, which is removed here.
     const standbys = read.filter(({ inRecovery }) => inRecovery !== false);
     return { ...facts, mayMonitor: facts.mayMonitor || nodes !== undefined, standbys } satisfies PublisherFacts;
   } catch (error) {
@@ -126,11 +134,11 @@ async function readPublisher(file: FeedFile, region: RegionSpec, slot: string): 
   }
 }
 
-type SlotPlace = { readonly file: FeedFile; readonly region: RegionSpec; readonly slot: string };
+type RegionSlot = { readonly file: FeedFile; readonly region: RegionSpec; readonly slot: string };
 
 /** Reads the copy of a slot on a standby. The standby has the databases, the roles and the port of its primary. */
 async function readStandby(
-  { file, region, slot }: SlotPlace,
+  { file, region, slot }: RegionSlot,
   standby: { name: string; address: string },
 ): Promise<StandbyFacts & { readonly inRecovery?: boolean }> {
   const server = { ...region, host: standby.address };
@@ -144,7 +152,10 @@ async function readStandby(
   }
 }
 
-/** Returns true if the global server should receive and does not. PostgreSQL starts a failed worker again and again, so one may be there. */
+/**
+ * Returns true if the subscription is enabled but does not receive. A worker alone proves nothing, because PostgreSQL restarts a failed
+ * worker repeatedly.
+ */
 function isStopped(subscriber: SubscriberFacts | undefined, publisher: StreamFacts['publisher']): boolean {
   if (subscriber?.isEnabled !== true || 'silent' in publisher || publisher.slot === undefined) return false;
   return !subscriber.hasWorker || !publisher.slot.isActive;

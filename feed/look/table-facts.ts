@@ -4,10 +4,13 @@ import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { parseJson } from '../../lib/json.ts';
 import type { Row } from '../../lib/postgres/client/session.ts';
 
-/** A value that is null in SQL and undefined here. */
+/** Returns a schema that converts SQL null to undefined. */
 export const optional = <T extends z.ZodType>(type: T) => type.nullable().transform((value) => value ?? undefined);
 
-/** Selects a JSON array of tables. A partition belongs to its partitioned table, and an unlogged table is never replicated. */
+/**
+ * Selects a JSON array of tables. Partitions are omitted, because their partitioned table stands for them. Unlogged tables are omitted,
+ * because PostgreSQL never replicates them.
+ */
 export const tablesSql = `(select coalesce(json_agg(json_build_object(
  'name', c.relname, 'isParent', c.relkind = 'r' and c.relhassubclass, 'isOwned', pg_has_role(c.relowner, 'USAGE'), 'bytes', pg_table_size(c.oid),
  'hasIdentity', case c.relreplident when 'f' then true when 'n' then false when 'i' then true
@@ -29,7 +32,7 @@ export const tableSchema = z.object({
   required: z.array(z.string()),
 });
 
-/** Returns the JSON value in the column `facts`. Throws `OperationalError` if it has another form. */
+/** Returns the JSON value in the column `facts`. Throws `OperationalError` if the value does not match `schema`. */
 export function readFactsRow<T>(rows: readonly Row[], schema: z.ZodType<T>): T {
   const value = rows[0]?.['facts'];
   const result = schema.safeParse(parseJson(typeof value === 'string' ? value : undefined));

@@ -1,4 +1,4 @@
-// The page of `cfha feed status --html`: for each region its status, and its backlog over time with promotions marked. Pure.
+// // Formats the page of `cfha feed status --html`: each region's status, and a chart of its backlog with promotions marked. No I/O.
 import { formatSize } from '../../lib/host/size-text.ts';
 import { escapeMarkup, formatElement } from '../../lib/markup.ts';
 import { formatFeed } from '../rules/stream-text.ts';
@@ -14,7 +14,7 @@ pre{white-space:pre-wrap;background:#f4f5f7;padding:.8em}text{font-size:12px;fil
 .grid{stroke:#ddd}.backlog{fill:none;stroke:#1558b0;stroke-width:2;stroke-linecap:round;stroke-linejoin:round}
 .halt{fill:#fbe3c4;shape-rendering:crispEdges}.region,.global{stroke:#b3261e;stroke-dasharray:4 3}.global{stroke:#6a3fb5}`;
 
-/** Returns a page that loads nothing else. */
+/** Returns a self-contained HTML page. */
 export function formatBacklogPage(feeds: readonly RegionFeed[], samples: readonly BacklogSample[]): string {
   const sections = feeds.map((feed) => {
     const chart = formatChart(samples.filter(({ region }) => region === feed.region));
@@ -45,11 +45,11 @@ function formatChart(samples: readonly BacklogSample[]): string {
   return formatElement(
     'svg',
     { viewBox: `0 0 ${plot.left + plot.width + 30} ${bottom + 26}`, role: 'img', 'aria-label': 'backlog over time' },
-    ...listHalts(samples, scales),
+    ...formatInterruptions(samples, scales),
     ...grid,
     formatElement('path', { class: 'backlog', d: formatLine(samples, scales) }),
-    ...listPromotions(samples, 'region', scales),
-    ...listPromotions(samples, 'global', scales),
+    ...formatPromotionMarks(samples, 'region', scales),
+    ...formatPromotionMarks(samples, 'global', scales),
     formatElement('text', { x: plot.left, y: bottom + 18 }, formatTime(fromMs)),
     formatElement('text', { x: plot.left + plot.width, y: bottom + 18, 'text-anchor': 'end' }, formatTime(untilMs)),
   );
@@ -62,7 +62,7 @@ function formatGridLine(bytes: number, { y }: Scales): string {
   return line + formatElement('text', { x: plot.left - 6, y: y(bytes) + 4, 'text-anchor': 'end' }, formatSize(bytes));
 }
 
-/** The line has a gap where the backlog is unknown. */
+/** Returns the SVG path of the backlog. The line is interrupted where the backlog is unknown. */
 function formatLine(samples: readonly BacklogSample[], { x, y }: Scales): string {
   const parts = samples.map(({ atMs, bytes }, n) => {
     if (bytes === undefined) return '';
@@ -71,7 +71,7 @@ function formatLine(samples: readonly BacklogSample[], { x, y }: Scales): string
   return parts.join('');
 }
 
-function listHalts(samples: readonly BacklogSample[], { x }: Scales): readonly string[] {
+function formatInterruptions(samples: readonly BacklogSample[], { x }: Scales): readonly string[] {
   const changes = samples.filter(({ state }, n) => state !== samples[n - 1]?.state);
   return changes.flatMap(({ atMs, state }, n) => {
     if (state === 'streaming') return [];
@@ -81,7 +81,7 @@ function listHalts(samples: readonly BacklogSample[], { x }: Scales): readonly s
   });
 }
 
-function listPromotions(
+function formatPromotionMarks(
   samples: readonly BacklogSample[],
   side: 'region' | 'global',
   { x }: Scales,
@@ -90,7 +90,7 @@ function listPromotions(
     side === 'region' ? (['timeline', plot.top - 4] as const) : (['globalTimeline', plot.top - 18] as const);
   const known = samples.filter((sample) => (sample[key] ?? 0) > 0);
   const marks = known.filter((sample, n) => n > 0 && sample[key] !== known[n - 1]?.[key]).map(({ atMs }) => x(atMs));
-  // Of marks that are close together, only the first has a label.
+  // // If several marks are close together, only the first mark gets a label.
   const labelled = marks.filter((at, n) => at - (marks[n - 1] ?? -Infinity) >= labelWidth);
   return [
     ...marks.map((at) => formatElement('path', { class: side, d: `M${at} ${top}V${bottom}` })),

@@ -1,4 +1,4 @@
-// The samples of the backlog that a page of `cfha feed status --html` shows. The page itself stores them, so each call adds to the last one.
+// // The backlog samples that a page of `cfha feed status --html` shows. The page itself stores the samples, and each run appends new ones.
 import * as z from 'zod';
 import { parseJson } from '../../lib/json.ts';
 import { judgeStream, type StreamFacts } from '../rules/stream.ts';
@@ -7,19 +7,19 @@ const sampleSchema = z.object({
   atMs: z.number().min(0).max(8e15),
   region: z.int(),
   state: z.string().regex(/^[a-z]+$/),
-  /** The backlog; missing if it is unknown. */
+  /** The backlog in bytes of WAL; missing if unknown. */
   bytes: z.number().min(0).optional(),
-  /** The timelines of the region and of the global database. A new one shows a promotion. */
+  /** The timelines of the region and of the global database. A changed timeline indicates a promotion. */
   timeline: z.int().optional(),
   globalTimeline: z.int().optional(),
 });
 
 export type BacklogSample = z.infer<typeof sampleSchema>;
 
-/** A week of one sample per minute for two regions. */
+/** This limit holds one week of samples for two regions, at one sample per minute. */
 const maxSamples = 20_160;
 
-/** Returns the samples with one more for each feed, without the oldest beyond the limit. */
+/** Returns `earlier` with one new sample for each feed. Drops the oldest samples if there are more than `maxSamples`. */
 export function addSamples(
   earlier: readonly BacklogSample[],
   streams: readonly StreamFacts[],
@@ -39,7 +39,7 @@ export function formatSamplesElement(samples: readonly BacklogSample[]): string 
   return `${opening}${JSON.stringify(samples)}</script>`;
 }
 
-/** Returns the samples of a page; undefined if the text is no such page. */
+/** Returns the samples that a page stores; undefined if the text is not a page of `cfha feed status --html`. */
 export function parseSamples(page: string): readonly BacklogSample[] | undefined {
   return z.array(sampleSchema).safeParse(parseJson(page.split(opening)[1]?.split('</script>')[0])).data;
 }

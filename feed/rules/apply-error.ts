@@ -1,14 +1,17 @@
-// Finds in the log of the global server why it rejects a change. PostgreSQL has the text of this error nowhere else.
+// // Searches the global server's log for the error that stops a subscription. PostgreSQL reports the text of this error only in the log.
 // https://www.postgresql.org/docs/15/logical-replication-conflicts.html
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { parseLsn } from '../../lib/postgres/wal/lsn.ts';
 
-/** An error has its message, a detail and a hint before its context. */
+/** How many log lines before a CONTEXT line are searched. The message, the detail and the hint of an error come before that line. */
 const maxErrorLines = 6;
 
 type Progress = { readonly origin: string; readonly applied: string };
 
-/** Returns the last error of a subscription with its detail; undefined if there is none, or if its transaction was applied since then. */
+/**
+ * Returns the last error of a subscription, with its detail. Returns undefined if there is no error, or if the failed transaction was
+ * applied later.
+ */
 export function findPendingError(log: string, { origin, applied }: Progress): string | undefined {
   const lines = log.split('\n');
   const at = lines.findLastIndex((line) =>
@@ -21,7 +24,10 @@ export function findPendingError(log: string, { origin, applied }: Progress): st
   return cleanLine(texts.join(': '), 400);
 }
 
-/** The context has the beginning of the commit record, and `applied` is the end of one. */
+/**
+ * Whether the failed transaction is still not applied. The CONTEXT line names the start of that transaction's commit record. `applied` is
+ * the end of the last applied commit record.
+ */
 function isPending(context: string, applied: string): boolean {
   const commit = parseLsn(/finished at (\S+)$/.exec(context)?.[1] ?? '');
   return commit !== undefined && commit >= (parseLsn(applied) ?? 0n);

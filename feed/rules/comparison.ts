@@ -1,17 +1,18 @@
-// Compares the rows of a region with those of the global database while both change. A change that is still on its way is never taken for a
-// difference: the region is read before and after the global database, and between the first two the feed confirms everything written so far.
-// So a row whose version is the same in both readings of the region must be the same in the global database.
+// // Compares the rows of a region with those of the global database while both change. A change that is not replicated yet never counts as
+// a difference. The region is read before and after the global database. After the first reading of the region, cfha waits until the feed
+// has confirmed everything written so far. So a row with the same version in both readings of the region must be equal in the global
+// database.
 import { quoteIdentifier } from '../../lib/postgres/sql/quoting.ts';
 import { hasNumericId } from './publication.ts';
 import type { Table } from './facts.ts';
 
-/** IDs per block. The checksums of a block decide whether its rows are read one by one. */
+/** A block is a range of this many IDs. The rows of a block are compared one by one only if the block's checksums differ. */
 const idsPerBlock = 10_000;
 
-/** The number of rows and the sum of their checksums, by the number of the block. */
+/** Maps the number of each block to the block's row count and the sum of its row checksums. */
 export type Blocks = ReadonlyMap<bigint, string>;
 
-/** Rows by ID: the checksum, and in the region the transaction that wrote the row. */
+/** Maps each ID to the row's checksum and `version`. The version is the row's xmin, and is used only for the region's rows. */
 export type Rows = ReadonlyMap<string, { readonly checksum: string; readonly version: string }>;
 
 export type Difference = {
@@ -31,38 +32,38 @@ export function listComparableTables(region: readonly Table[], global: readonly 
   });
 }
 
-/** Returns the table for FROM, DELETE and LOCK, without the rows of tables that inherit from it. */
-export const formatOwnRows = ({ name, isParent }: Table): string =>
+/** Returns the table's name for FROM, DELETE and LOCK. ONLY excludes the rows of child tables. */
+export const formatOnlyTable = ({ name, isParent }: Table): string =>
   `${isParent ? 'only ' : ''}public.${quoteIdentifier(name)}`;
 
-/** The checksum of a row, the same on all servers. The session needs fixed forms of output, and the time zone UTC. */
+/** Returns the SQL for a row's checksum. The checksum is the same on all servers if the sessions use the same output formats and UTC. */
 function formatChecksum({ columns }: Table): string {
   const names = Object.keys(columns).toSorted().map(quoteIdentifier);
   return `('x' || left(md5(row(${names.join(', ')})::text), 16))::bit(64)::bigint`;
 }
 
-/** Selects the columns `block` and `checksum`. `condition`: the rows of the region. */
+/** Returns the query for the columns `block` and `checksum`. `condition`: the SQL condition that selects the region's rows. */
 export function formatBlocksSql(table: Table, condition: string): string {
   return `select (id / ${idsPerBlock})::text as block, count(*) || ' ' || sum(${formatChecksum(table)}) as checksum
- from ${formatOwnRows(table)} where ${condition} group by id / ${idsPerBlock}`;
+ from ${formatOnlyTable(table)} where ${condition} group by id / ${idsPerBlock}`;
 }
 
-/** Selects the same columns with a checksum of the IDs alone, which is several times faster. */
+/** Like `formatBlocksSql`, but the checksum covers only the IDs. This query is several times faster. */
 export function formatIdBlocksSql(table: Table, condition: string): string {
   return `select (id / ${idsPerBlock})::text as block, count(*) || ' ' || sum(hashint8extended(id, 0)) as checksum
- from ${formatOwnRows(table)} where ${condition} group by id / ${idsPerBlock}`;
+ from ${formatOnlyTable(table)} where ${condition} group by id / ${idsPerBlock}`;
 }
 
 /**
- * Selects the columns `id`, `checksum` and `version` of the rows of one block. A block is a number, never a text: each server gets the blocks
- * of the other one.
+ * Returns the query for `id`, `checksum` and `version` of the rows in one block. `block` may come from the other server, so its type is a
+ * number: a text would allow SQL injection.
  */
 export function formatRowsSql(table: Table, condition: string, block: bigint): string {
   return `select id::text, (${formatChecksum(table)})::text as checksum, xmin::text as version
- from ${formatOwnRows(table)} where (${condition}) and id >= ${block} * ${idsPerBlock}::bigint and id < (${block} + 1) * ${idsPerBlock}::bigint`;
+ from ${formatOnlyTable(table)} where (${condition}) and id >= ${block} * ${idsPerBlock}::bigint and id < (${block} + 1) * ${idsPerBlock}::bigint`;
 }
 
-/** Returns the blocks that differ, also those that only one side has. */
+/** Returns the blocks whose checksums differ, including blocks that only one database has. */
 export function listDifferentBlocks(region: Blocks, global: Blocks): readonly bigint[] {
   return [...new Set([...region.keys(), ...global.keys()])].filter((block) => region.get(block) !== global.get(block));
 }
@@ -71,11 +72,11 @@ export type RowReadings = { readonly before: Rows; readonly global: Rows; readon
 
 export type RowComparison = {
   readonly differences: readonly Difference[];
-  /** The IDs of rows that differ and have changed meanwhile, so that they have to be read again. */
+  /** The IDs of differing rows that changed in the region between the two readings. These rows must be read again. */
   readonly changing: readonly string[];
 };
 
-/** Compares the rows with these IDs; by default all. */
+/** Compares the rows with the given `ids`; by default all rows. */
 export function compareRows(
   table: string,
   { before, global, after }: RowReadings,
@@ -88,17 +89,20 @@ export function compareRows(
   return {
     differences: different
       .filter(isUnchanged)
-      .map((id) => ({ table, id, kind: describeKind(before.has(id), global.has(id)) })),
+      .map((id) => ({ table, id, kind: classifyDifference(before.has(id), global.has(id)) })),
     changing: different.filter((id) => !isUnchanged(id)),
   };
 }
 
-function describeKind(inRegion: boolean, inGlobal: boolean): Difference['kind'] {
+function classifyDifference(inRegion: boolean, inGlobal: boolean): Difference['kind'] {
   if (!inGlobal) return 'missing in the global database';
   return inRegion ? 'different' : 'not in the region';
 }
 
-/** Returns the differences that a second comparison has confirmed. A row may have been inserted and deleted between two readings. */
+/**
+ * Returns the differences that both comparisons have found. One comparison is not enough: a row may have been inserted and deleted between
+ * two readings.
+ */
 export function confirmDifferences(first: readonly Difference[], second: readonly Difference[]): readonly Difference[] {
   const known = new Set(first.map((one) => `${one.id} ${one.kind}`));
   return second.filter((one) => known.has(`${one.id} ${one.kind}`));

@@ -1,18 +1,19 @@
-// Decides whether the global database has received every change of a region. PostgreSQL continues a subscription with any slot of the right
-// name, and reports nothing if changes are missing. So the comment on the subscription records where its slot began. docs/decisions/0026.
+// // Decides whether the global database has received every change of a region. PostgreSQL continues a subscription with any slot of the
+// right name, and reports nothing if changes are missing. So cfha records in the subscription's SQL comment on which system and timeline
+// the slot was created. See docs/decisions/0026.
 import { parseJson } from '../../lib/json.ts';
 import { quoteIdentifier, quoteLiteral } from '../../lib/postgres/sql/quoting.ts';
 
-/** The system identifier of a primary, and its timeline, which rises with each promotion. */
+/** The system identifier and the timeline of a primary. The timeline rises with each promotion. */
 export type Lineage = { readonly system: string; readonly timeline: number };
 
-/** The region's lineage when the slot was created. Timeline 0: a repair is replacing the slot. */
+/** The region's system identifier and timeline when the slot was created. Timeline 0 means that a repair is replacing the slot. */
 export type FeedRecord = Lineage & {
-  /** The timeline of the global database; missing if its standbys are synchronous, so that its failover loses nothing. */
+  /** The timeline of the global database. Missing if the global standbys are synchronous, because a failover there then loses nothing. */
   readonly globalTimeline?: number | undefined;
-  /** False from a skipped transaction or a new slot until a repair of all tables has ended. */
+  /** Becomes false when a transaction is skipped or the slot is replaced. Becomes true again when a repair of all tables has finished. */
   readonly isCompared: boolean;
-  /** Differs for each skip and each change of tables. A repair that began before it must not clear the record. */
+  /** A unique text for each run of `skip` or `apply-ddl`. A repair that started before that run must not mark the feed as complete. */
   readonly cause?: string | undefined;
 };
 
@@ -41,7 +42,7 @@ export function createFeedRecord(
 export type ContinuityFacts = {
   readonly record: FeedRecord | undefined;
   readonly region: Lineage;
-  /** `isCarried`: standbys keep copies of the slot up to date, so it is valid after a promotion. */
+  /** `isCarried`: standbys keep copies of the slot up to date, so the slot stays valid after a promotion. */
   readonly slot: { readonly walStatus: string; readonly isCarried: boolean } | undefined;
   readonly globalTimeline: number;
 };
@@ -78,7 +79,10 @@ function findSlotLoss({ record, region, slot }: ContinuityFacts): string | undef
 export const isPromotedSince = (record: FeedRecord | undefined, region: Lineage): boolean =>
   record !== undefined && record.timeline !== region.timeline;
 
-/** Returns why only an administrator may start the repair; undefined if `cfha feed repair --watch` may. A repair deletes rows. */
+/**
+ * Returns why only an administrator is allowed to start the repair; undefined if `cfha feed repair --watch` can start it. The restriction
+ * exists because a repair deletes rows.
+ */
 export function findRepairObstacle({ record, region }: ContinuityFacts, isEnabled: boolean): string | undefined {
   if (record === undefined) return 'the subscription has no record of its region';
   if (record.system !== region.system) return 'the region has another database system than before';

@@ -1,9 +1,9 @@
-// Computes how far the initial copies are.
+// // Computes the progress of the initial copies.
 import type { Table, TableState } from './facts.ts';
 
 export type CopyFacts = {
   readonly states: Readonly<Record<string, TableState>>;
-  /** The bytes that PostgreSQL has copied of the tables that it copies now. */
+  /** The bytes copied so far, for each table whose copy is running. */
   readonly copiedBytes: Readonly<Record<string, number>>;
   /** How often the copy of a table has failed. PostgreSQL tries again. */
   readonly errors: number;
@@ -12,20 +12,20 @@ export type CopyFacts = {
 export type CopyProgress = {
   readonly tables: number;
   readonly copiedTables: number;
-  /** The tables whose changes arrive in the order of the whole feed. The copy is complete when these are all. */
+  /** The number of tables in the state `r` (ready). The initial copy is complete when all tables are in that state. */
   readonly streamingTables: number;
   readonly bytes: number;
   readonly copiedBytes: number;
   readonly errors: number;
 };
 
-/** `f` and later: the rows are copied, and the changes since then follow. */
+/** The states in which a table's rows are copied. In `f` and `s`, the table still catches up with the changes made during the copy. */
 const copiedStates: readonly (TableState | undefined)[] = ['f', 's', 'r'];
 
 export function computeCopyProgress(tables: readonly Table[], facts: CopyFacts): CopyProgress {
   const sizes = tables.filter(({ name }) => name in facts.states);
   const isCopied = ({ name }: Table): boolean => copiedStates.includes(facts.states[name]);
-  // The text of a COPY may be longer than the table.
+  // // COPY counts bytes of text, which may exceed the table's size on disk.
   const copied = sizes.map((table) =>
     isCopied(table) ? table.bytes : Math.min(table.bytes, facts.copiedBytes[table.name] ?? 0),
   );
@@ -33,17 +33,17 @@ export function computeCopyProgress(tables: readonly Table[], facts: CopyFacts):
     tables: sizes.length,
     copiedTables: sizes.filter(isCopied).length,
     streamingTables: sizes.filter(({ name }) => facts.states[name] === 'r').length,
-    bytes: sumOf(sizes.map(({ bytes }) => bytes)),
-    copiedBytes: sumOf(copied),
+    bytes: sumNumbers(sizes.map(({ bytes }) => bytes)),
+    copiedBytes: sumNumbers(copied),
     errors: facts.errors,
   };
 }
 
-const sumOf = (all: readonly number[]): number => all.reduce((sum, one) => sum + one, 0);
+const sumNumbers = (all: readonly number[]): number => all.reduce((sum, one) => sum + one, 0);
 
 /** Returns the progress of several regions together. */
 export function sumCopyProgress(all: readonly CopyProgress[]): CopyProgress {
-  const sum = (key: keyof CopyProgress): number => sumOf(all.map((one) => one[key]));
+  const sum = (key: keyof CopyProgress): number => sumNumbers(all.map((one) => one[key]));
   return {
     tables: sum('tables'),
     copiedTables: sum('copiedTables'),

@@ -3,15 +3,15 @@ import type { FeedRecord, Lineage } from './continuity.ts';
 
 export type Table = {
   readonly name: string;
-  /** The types of the columns. Generated columns are not replicated, so they are missing. */
+  /** The type of each column, by name. Generated columns are omitted, because they are not replicated. */
   readonly columns: Readonly<Record<string, string>>;
   /** Columns that need a value and have no default. */
   readonly required: readonly string[];
-  /** True if PostgreSQL can find the row of an UPDATE or a DELETE in another database: by a primary key or another replica identity. */
+  /** True if the table has a primary key or another replica identity. A subscriber needs one to find the row of an UPDATE or a DELETE. */
   readonly hasIdentity: boolean;
-  /** True if the role with which cfha logs in may change the table. */
+  /** True if the role with which cfha logs in has the rights of the table's owner. */
   readonly isOwned: boolean;
-  /** True if other tables inherit from this one. Each of them is published by itself. */
+  /** True if other tables inherit from this table. Each child table is published separately. */
   readonly isParent: boolean;
   readonly bytes: number;
 };
@@ -25,10 +25,10 @@ export type Slot = {
   readonly isCarried: boolean;
 };
 
-/** The lowest and the highest ID of a table; undefined for an empty one. */
+/** The lowest and the highest ID of a table; undefined for an empty table. */
 export type IdRange = readonly [least: number, greatest: number] | undefined;
 
-/** `isOurs`: created by `cfha feed`, which may therefore drop it. */
+/** `isOurs`: `cfha feed` has created the role or the publication, and is therefore allowed to drop it. */
 export type RegionFacts = Lineage & {
   /** `server_version_num`, such as 150012. */
   readonly version: number;
@@ -38,9 +38,9 @@ export type RegionFacts = Lineage & {
   readonly walLimitBytes: number | undefined;
   readonly freeSlots: number;
   readonly freeSenders: number;
-  /** What the role with which cfha logs in may do. */
+  /** The privileges of the role with which cfha logs in. */
   readonly may: { readonly publish: boolean; readonly createLogin: boolean };
-  /** The role of the global server; undefined if it does not exist. */
+  /** The role with which the global server logs in at the region; undefined if the role does not exist. */
   readonly login: { readonly canLogin: boolean; readonly canReplicate: boolean; readonly isOurs: boolean } | undefined;
   readonly tables: readonly Table[];
   readonly publication:
@@ -48,7 +48,7 @@ export type RegionFacts = Lineage & {
   readonly slots: readonly Slot[];
   /** The ID ranges of the tables that have a column `id`. */
   readonly ids: Readonly<Record<string, IdRange>>;
-  /** Why the server rejects the publication with its row filters; undefined if it accepts it. */
+  /** The error with which PostgreSQL rejects the row filters of the publication; undefined if there is no error. */
   readonly rejection: string | undefined;
 };
 
@@ -62,11 +62,11 @@ export type Subscription = {
   readonly publications: readonly string[];
   /** True if the region’s slot is synchronised to standbys; undefined before PostgreSQL 17. */
   readonly failover: boolean | undefined;
-  /** `off` or `local`: the global server confirms a change to the region before its standbys have it. */
+  /** With `off` or `local`, the global server confirms a change to the region before the global standbys have that change. */
   readonly synchronousCommit: string;
-  /** True if the connection string has no keepalives, so that a power loss of the region is noticed only after a minute. */
+  /** True if the connection string has no keepalives. The global server then notices a power loss of the region only after a minute. */
   readonly lacksKeepalives: boolean;
-  /** Undefined until `cfha feed init` has seen the subscription. */
+  /** Undefined until `cfha feed init` has written the record into the subscription's comment. */
   readonly record: FeedRecord | undefined;
   readonly tables: Readonly<Record<string, TableState>>;
 };
@@ -78,11 +78,11 @@ export type GlobalFacts = {
   readonly isSuperuser: boolean;
   readonly maxWorkers: number;
   readonly maxOrigins: number;
-  /** Whether the global database has standbys, and commits wait for them. */
+  /** Whether the global database has standbys, and whether commits wait for those standbys. */
   readonly standbys: 'none' | 'asynchronous' | 'synchronous';
   readonly tables: readonly Table[];
   readonly subscriptions: readonly Subscription[];
-  /** Unique indexes without the column `id`, by table. Equal values of two regions conflict there. */
+  /** Unique indexes without the column `id`, by table. If two regions have the same value, their rows conflict in such an index. */
   readonly uniqueWithoutId: Readonly<Record<string, readonly string[]>>;
 };
 
@@ -92,9 +92,13 @@ export function findSubscription({ subscriptions }: GlobalFacts, name: string): 
 }
 
 /** Returns true if a subscription with this `synchronous_commit` confirms a change before the global standbys have it. */
-export const confirmsEarly = (synchronousCommit: string): boolean => ['off', 'local'].includes(synchronousCommit);
+export const confirmsBeforeStandbys = (synchronousCommit: string): boolean =>
+  ['off', 'local'].includes(synchronousCommit);
 
-/** Returns the first published table whose changes the subscription discards; undefined if it has all. */
+/**
+ * Returns the first published table that is not subscribed; undefined if all are subscribed. PostgreSQL discards the changes of such a
+ * table.
+ */
 export function findUnsubscribedTable(
   published: readonly string[],
   subscribed: Subscription['tables'],
@@ -102,14 +106,14 @@ export function findUnsubscribedTable(
   return published.find((name) => !Object.hasOwn(subscribed, name));
 }
 
-/** Where a connection of the global server leads, as a text, and whether it verifies the certificate there. */
+/** The target of the global server's connection to a region, as text, and whether the connection verifies the region's certificate. */
 export type Link = { readonly address: string; readonly isVerified: boolean };
 
-/** The global database as one region sees it. */
+/** The facts of the global database that decide whether one region can be added. */
 export type MergeFacts = {
-  /** The tables that have rows of the region, by their IDs. */
+  /** The global tables that already have rows with IDs of this region. */
   readonly occupied: readonly string[];
-  /** The tables without IDs that have rows. */
+  /** The global tables that have rows but no numeric column `id`. The region of those rows is unknown. */
   readonly unclear: readonly string[];
   /** Why the global server cannot log in at the region; undefined if it can, or if the role is still missing. */
   readonly loginFailure: string | undefined;

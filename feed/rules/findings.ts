@@ -1,4 +1,4 @@
-// Judges whether a feed can be created, before anything is changed. All findings are reported at once.
+// // Checks whether a feed can be created, before anything is changed. All findings are reported together.
 import {
   findSubscription,
   type GlobalFacts,
@@ -50,7 +50,7 @@ export type FindingCode =
   | 'SLOT_TAKEN'
   | 'PAUSED';
 
-/** A region of the feed file, with everything that is known about it. */
+/** A region of the feed file, with the facts that cfha has read about the region. */
 export type Candidate = {
   readonly number: number;
   /** The name of the subscription and of the slot. */
@@ -58,7 +58,7 @@ export type Candidate = {
   readonly publication: string;
   /** The role with which cfha logs in at the region. */
   readonly user: string;
-  /** The role with which the global server logs in there. */
+  /** The role with which the global server logs in at the region. */
   readonly login: string;
   readonly hasPassword: boolean;
   readonly filters: Readonly<Record<string, string>>;
@@ -66,9 +66,12 @@ export type Candidate = {
   readonly mayReplace: boolean;
   readonly facts: RegionFacts;
   readonly merge: MergeFacts;
-  /** The connection that the feed file describes, and that of the subscription. The two are the same until a subscription exists. */
+  /**
+   * `wanted`: the connection that the feed file describes. `present`: that of the subscription; equal to `wanted` if there is no
+   * subscription.
+   */
   readonly links: { readonly wanted: Link; readonly present: Link };
-  /** The tables that go into the global database. */
+  /** The tables that are replicated to the global database. */
   readonly tables: readonly Table[];
   /** How an existing publication differs from the feed file. */
   readonly changes: TableChanges;
@@ -76,14 +79,14 @@ export type Candidate = {
 
 type Judgement = readonly [code: FindingCode, problem: string, remedy: string];
 
-/** Returns the judgement if `holds` is false. */
+/** Returns a list with the given problem if `holds` is false; otherwise an empty list. */
 const unless = (holds: boolean, ...judgement: Judgement): readonly Judgement[] => (holds ? [] : [judgement]);
 
 export function formatFinding({ level, code, where, problem, remedy }: Finding): string {
   return `${level} ${code}: ${where}: ${problem}\n  To do: ${remedy}`;
 }
 
-/** Returns a list of names, shortened after eight. */
+/** Returns the names separated by commas. A list of more than eight names is shortened. */
 export function formatNames(names: readonly string[]): string {
   return names.length > 8 ? `${names.slice(0, 7).join(', ')} and ${names.length - 7} more` : names.join(', ');
 }
@@ -110,12 +113,12 @@ export function findRegionProblems(region: Candidate, global: GlobalFacts): read
     ...findServerProblems(region.facts),
     ...(existing === undefined
       ? findObstaclesToCreation(region)
-      : [...findSlotProblems(region, existing), ...findPause(region, existing)]),
+      : [...findSlotProblems(region, existing), ...findPausedProblem(region, existing)]),
     ...tables.errors,
   ];
   return [
     ...errors.map(toFinding('error', `region ${region.number}`)),
-    ...[...findRisks(region, global), ...findLinkRisks(region), ...tables.warnings].map(
+    ...[...findRisks(region, global), ...findConnectionRisks(region), ...tables.warnings].map(
       toFinding('warning', `region ${region.number}`),
     ),
   ];
@@ -161,7 +164,7 @@ function findServerProblems(facts: RegionFacts): readonly Judgement[] {
   ]; // prettier-ignore
 }
 
-/** Returns what forbids to create the subscription and its slot. */
+/** Returns the problems that prevent creating the subscription and its slot. */
 function findObstaclesToCreation(region: Candidate): readonly Judgement[] {
   const { facts, merge, name, login } = region;
   return [
@@ -174,7 +177,7 @@ function findObstaclesToCreation(region: Candidate): readonly Judgement[] {
   ]; // prettier-ignore
 }
 
-/** Returns what forbids to copy the rows of tables. */
+/** Returns the problems that prevent the initial copy of the tables. */
 function findCopyProblems({ merge, mayReplace, number }: Candidate): readonly Judgement[] {
   return [
     ...unless(merge.occupied.length === 0 || mayReplace, 'OCCUPIED', `the global database has rows of the region already, in ${formatNames(merge.occupied)}`, `add --replace-region ${number} to delete these rows there and copy them again`),
@@ -182,7 +185,7 @@ function findCopyProblems({ merge, mayReplace, number }: Candidate): readonly Ju
   ]; // prettier-ignore
 }
 
-/** Returns why the role may not create the publication, or not let the global server read its tables. */
+/** Returns the privileges that cfha's role lacks to create the publication, or to grant the global server access to the tables. */
 function findPublicationProblems({ facts, tables, login, user }: Candidate): readonly Judgement[] {
   const foreign = tables.filter(({ isOwned }) => !isOwned).map(({ name }) => name);
   if (facts.publication !== undefined && login === user) return [];
@@ -202,7 +205,10 @@ function findLoginProblems({ facts, login, hasPassword }: Candidate): readonly J
   ]; // prettier-ignore
 }
 
-/** Returns what is wrong with the slot of an existing subscription. A new slot would start later, and rows would be missing without a sign. */
+/**
+ * Returns the problems of an existing subscription's slot. A new slot would start at a later LSN, and rows would be missing without any
+ * error.
+ */
 function findSlotProblems({ facts, name, number }: Candidate, existing: Subscription): readonly Judgement[] {
   const slot = facts.slots.find((one) => one.name === existing.slot);
   const again = `create the slot again and compare all rows: cfha feed repair --region ${number}`;
@@ -212,8 +218,8 @@ function findSlotProblems({ facts, name, number }: Candidate, existing: Subscrip
   ]; // prettier-ignore
 }
 
-/** Returns a judgement if the subscription is disabled, as after an interrupted change. */
-function findPause({ name, number }: Candidate, { isEnabled }: Subscription): readonly Judgement[] {
+/** Returns a problem if the subscription is disabled, for example after an interrupted command. */
+function findPausedProblem({ name, number }: Candidate, { isEnabled }: Subscription): readonly Judgement[] {
   return [
     ...unless(isEnabled, 'PAUSED', `the subscription ${name} is disabled: the global database gets no changes, and the region retains its WAL`, `enable it: cfha feed resume --region ${number}`),
   ]; // prettier-ignore
@@ -222,7 +228,7 @@ function findPause({ name, number }: Candidate, { isEnabled }: Subscription): re
 function findTableProblems({ facts, tables, number, filters, publication }: Candidate): readonly Judgement[] {
   const names = (all: readonly Table[]) => formatNames(all.map(({ name }) => name));
   const anonymous = tables.filter(({ hasIdentity }) => !hasIdentity);
-  const strays = Object.entries(facts.ids).filter(([, range]) => !isWithin(range, number));
+  const strays = Object.entries(facts.ids).filter(([, range]) => !isRangeInRegion(range, number));
   return [
     ...unless(tables.length > 0, 'NO_TABLES', `the publication ${publication} has no tables`, 'correct exclude_tables'),
     ...unless(anonymous.length === 0, 'IDENTITY', `without a primary key, an UPDATE or DELETE in the region would fail: ${names(anonymous)}`, 'add a primary key, set a replica identity (alter table … replica identity full), or exclude the tables'),
@@ -232,7 +238,7 @@ function findTableProblems({ facts, tables, number, filters, publication }: Cand
   ]; // prettier-ignore
 }
 
-function isWithin(range: IdRange, region: number): boolean {
+function isRangeInRegion(range: IdRange, region: number): boolean {
   return range === undefined || range.every((id) => findRegionOfId(id) === region);
 }
 
@@ -248,7 +254,7 @@ function findRisks(
   ]; // prettier-ignore
 }
 
-function findLinkRisks({ name, links: { wanted, present } }: Candidate): readonly Judgement[] {
+function findConnectionRisks({ name, links: { wanted, present } }: Candidate): readonly Judgement[] {
   return [
     ...unless(wanted.address === present.address, 'ADDRESS', `${name} connects to ${present.address}, and the feed file has ${wanted.address}: cfha feed repair creates no new slot`, `use the virtual IP in both; in the global database: alter subscription ${name} connection '…'`),
     ...unless(present.isVerified, 'TLS', 'the global server does not verify the certificate of the region, and may receive the rows in clear text', 'set ca of the region before the feed is created; for an existing subscription, add sslmode=verify-full and sslrootcert to its connection'),

@@ -1,8 +1,11 @@
-// Decides which tables of a region go into the global database, and writes the publication.
+// // Decides which tables of a region are replicated to the global database, and formats the SQL for the publication.
 import { quoteIdentifier } from '../../lib/postgres/sql/quoting.ts';
 import type { RegionFacts, Table } from './facts.ts';
 
-/** Returns the tables of the publication if it exists, otherwise all that are not excluded. An existing publication is never changed. */
+/**
+ * Returns the tables of the publication if it exists, otherwise all tables that are not excluded. `excluded` has no effect on an existing
+ * publication.
+ */
 export function selectTables(
   { tables, publication }: Pick<RegionFacts, 'tables' | 'publication'>,
   excluded: ReadonlySet<string>,
@@ -11,12 +14,12 @@ export function selectTables(
   return tables.filter(({ name }) => (published === undefined ? !excluded.has(name) : published.has(name)));
 }
 
-/** Returns true if the column `id` can tell to which region a row belongs. */
+/** Returns true if the table has an integer column `id`. The ID shows to which region a row belongs. */
 export function hasNumericId({ columns }: Table): boolean {
   return ['bigint', 'integer'].includes(columns['id'] ?? '');
 }
 
-/** Returns a table and its condition as CREATE PUBLICATION and ALTER PUBLICATION expect them. */
+/** Returns a table and its row filter in the syntax of CREATE PUBLICATION and ALTER PUBLICATION. */
 export function formatPublishedTable(name: string, filters: Readonly<Record<string, string>>): string {
   const filter = filters[name];
   return `public.${quoteIdentifier(name)}${filter === undefined ? '' : ` where (${filter})`}`;
@@ -36,7 +39,7 @@ export function formatPublicationSql(
 
 export type TableChanges = { readonly added: readonly Table[]; readonly removed: readonly string[] };
 
-/** Returns the tables that an existing publication lacks, and those that the feed file excludes. */
+/** Returns the tables that an existing publication lacks, and the published tables that the feed file excludes. */
 export function findTableChanges(
   { tables, publication }: Pick<RegionFacts, 'tables' | 'publication'>,
   excluded: ReadonlySet<string>,

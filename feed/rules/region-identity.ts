@@ -5,8 +5,11 @@ import type { Link } from './facts.ts';
 import type { Candidate } from './findings.ts';
 import { findRegionOfId } from './region-ids.ts';
 
-/** Returns where a connection string or a URI leads, without its password. libpq accepts more forms; those have an unknown address. */
-export function readLink(conninfo: string): Link {
+/**
+ * Returns the target of a connection string or a URI, without the password. For other forms that libpq accepts, the host is reported as
+ * unknown.
+ */
+export function parseConnectionTarget(conninfo: string): Link {
   const pairs: Conninfo = { host: 'an unknown host', port: '5432', dbname: 'unknown', ...readPairs(conninfo) };
   const { host, hostaddr = host, port, dbname, sslmode = '' } = pairs;
   return { address: `${hostaddr} port ${port}, database ${dbname}`, isVerified: sslmode.startsWith('verify-') };
@@ -24,7 +27,7 @@ function readPairs(conninfo: string): Conninfo {
   }
 }
 
-/** Returns why the server is not the primary of this region, with the remedy; undefined if nothing shows that. */
+/** Returns why the server cannot be the primary of this region, with the remedy; undefined if no check fails. */
 export function findWrongSource({ number, facts }: Candidate): string | undefined {
   if (facts.inRecovery) return 'the server is a standby. Use the virtual IP of the region as host';
   const ranges = Object.values(facts.ids).flatMap((range) => (range === undefined ? [] : [range.map(findRegionOfId)]));

@@ -1,6 +1,6 @@
 // The IDs of a region. ManageIQ gives each region its own range, so that rows of several regions fit into one table.
 
-/** The first ID of a region is its number times this. ManageIQ: `DEFAULT_RAILS_SEQUENCE_FACTOR`. */
+/** The first ID of a region is the region's number times this factor. ManageIQ calls it `DEFAULT_RAILS_SEQUENCE_FACTOR`. */
 export const idsPerRegion = 1_000_000_000_000;
 
 /** Returns the SQL condition for rows of a region in a table with a column `id`. */

@@ -1,14 +1,14 @@
-// Compares the tables of a region with those of the global database. PostgreSQL replicates rows and no definitions of tables.
+// // Compares the table definitions of a region with those of the global database. Logical replication sends rows, but no DDL.
 import type { Table } from './facts.ts';
 
 export type SchemaDifference = {
   readonly table: string;
-  /** True if the feed of the region stops at a row of this table. */
+  /** True if this difference stops the region's feed as soon as a row of the table is replicated. */
   readonly isFatal: boolean;
   readonly text: string;
 };
 
-/** Returns what differs. Columns are compared by name, as PostgreSQL does when it applies a row; their order has no effect. */
+/** Returns the differences. Columns are compared by name, as PostgreSQL does when it applies a row, so the column order does not matter. */
 export function findSchemaDifferences(region: readonly Table[], global: readonly Table[]): readonly SchemaDifference[] {
   const others = new Map(global.map((table) => [table.name, table]));
   return region.flatMap((table) => {

@@ -36,7 +36,7 @@ function formatBacklog({ backlogBytes, backlogSeconds, backlogTransactions = 0 }
   return `${formatSize(backlogBytes)}${age}${backlogTransactions === 0 ? '' : `, at most ${backlogTransactions} transactions`}`;
 }
 
-/** Returns how much WAL the region retains for the global database, and how long that can continue. */
+/** Returns how much WAL the region retains for the global database, and the time until the slot would reach its limit. */
 export function formatRetention({ retainedBytes, walLimitBytes, secondsToLimit }: RegionFeed): string {
   if (retainedBytes === undefined) return 'not known';
   const limit =
@@ -56,15 +56,18 @@ function formatDuration(seconds: number): string {
 export type Sample = { readonly written: number; readonly confirmed: number };
 
 /**
- * Returns the line that CloudForms writes to evm.log. There the numbers count rows of rubyrep’s table; here they count bytes of WAL: the
- * backlog, and what was added and processed since the last line.
+ * Returns the status line that CloudForms writes to evm.log. In CloudForms the numbers count rows of rubyrep’s table; here they count bytes
+ * of WAL. The numbers are the backlog, the WAL written since the last line, and the WAL confirmed since the last line.
  */
 export function formatReplicationStatus(last: Sample, now: Sample): string {
   const count = (bytes: number) => Math.max(0, bytes);
   return `Replication Status: Current Backlog=[${count(now.written - now.confirmed)}], Added=[${count(now.written - last.written)}], Deleted=[${count(now.confirmed - last.confirmed)}]`;
 }
 
-/** Returns when a slot is lost if its backlog continues to grow as between two samples; empty if it has not grown, or has no limit. */
+/**
+ * Returns the time until the slot is lost if the backlog keeps growing by `grownBytes` every `seconds`. Returns '' if the backlog has not
+ * grown, or the slot has no limit.
+ */
 export function formatTimeLeft(grownBytes: number, seconds: number, safeBytes: number | undefined): string {
   if (safeBytes === undefined || grownBytes <= 0) return '';
   return `; at this rate the slot is lost in ${formatDuration(Math.max(0, Math.floor((safeBytes / grownBytes) * seconds)))}`;

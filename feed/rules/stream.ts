@@ -1,4 +1,4 @@
-// Judges the feed of a region: its state, its backlog, and whether it would survive a failover of the region.
+// // Evaluates the feed of a region: the state, the backlog, and whether the feed would survive a failover of the region.
 import { findUnsubscribedTable, type TableState } from './facts.ts';
 import {
   findFeedGap,
@@ -26,21 +26,21 @@ export type SubscriberFacts = {
   readonly timeline: number;
 };
 
-/** `schema`: a table of the global database does not fit. `conflict`: the global database rejects a change. */
+/** `schema`: a global table's definition does not match the region's. `conflict`: applying a change fails. `stopped`: any other cause. */
 export type StopCause = { readonly state: 'stopped' | 'schema' | 'conflict'; readonly reason: string };
 
 /** The slot on the primary of the region. */
 export type PublisherFacts = Lineage & {
   readonly version: number;
-  /** False if the role may not see the standbys and the delay: it needs `pg_monitor`. */
+  /** False if cfha's role lacks the privilege to see the standbys and the lag. The role then needs `pg_monitor`. */
   readonly mayMonitor: boolean;
   /** The published tables. */
   readonly tables: readonly string[];
   readonly slot: PublisherSlot | undefined;
-  /** True if the region has a slot for the first copy of a table. */
+  /** True if the region has a slot for the initial copy of a table. */
   readonly hasCopySlot: boolean;
   readonly walLimitBytes: number | undefined;
-  /** The average since the statistics were reset; undefined before PostgreSQL 14. */
+  /** The average rate of WAL since the statistics were reset; undefined before PostgreSQL 14. */
   readonly walBytesPerSecond: number | undefined;
   readonly standbys: readonly StandbyFacts[];
 };
@@ -49,16 +49,19 @@ export type PublisherSlot = {
   readonly isActive: boolean;
   readonly walStatus: string;
   readonly isCarried: boolean;
-  /** An upper bound: PostgreSQL moves the oldest transaction of a slot only every 15 seconds. */
+  /**
+   * The number of transactions in the backlog. This is an upper bound, because PostgreSQL advances a slot's catalog_xmin only every 15
+   * seconds.
+   */
   readonly backlogTransactions: number | undefined;
-  /** The end of the region’s WAL, in bytes since its beginning. */
+  /** The region's current WAL write position, as a number of bytes. */
   readonly writtenBytes: number;
   /** WAL that the global server has not confirmed. */
   readonly backlogBytes: number;
   /** The age of the backlog; undefined if the server does not show it. */
   readonly backlogSeconds: number | undefined;
   readonly retainedBytes: number;
-  /** WAL that may still be written until the slot is lost; undefined without a limit. */
+  /** The bytes of WAL that the region can still write before the slot is lost; undefined without a limit. */
   readonly safeBytes: number | undefined;
 };
 
@@ -67,7 +70,7 @@ export type StandbyFacts = {
   readonly address: string;
   /** Why the standby could not be read. */
   readonly silent?: string | undefined;
-  /** True if the extension pg_failover_slots runs, which copies slots before PostgreSQL 17. */
+  /** True if the standby has loaded the extension pg_failover_slots, which copies slots to standbys before PostgreSQL 17. */
   readonly hasCarrier?: boolean | undefined;
   /** The slot’s copy on the standby; undefined if it has none. */
   readonly slot?:
@@ -91,11 +94,11 @@ export type RegionFeed = {
   readonly todo: string | undefined;
   readonly backlogBytes: number | undefined;
   readonly backlogSeconds: number | undefined;
-  /** An upper bound. */
+  /** An upper bound for the number of transactions in the backlog. */
   readonly backlogTransactions: number | undefined;
   readonly retainedBytes: number | undefined;
   readonly walLimitBytes: number | undefined;
-  /** When the slot is lost if the global database stays away, at the average rate of WAL. */
+  /** Seconds until the slot would be lost if the global database stopped receiving, at the average rate of WAL. */
   readonly secondsToLimit: number | undefined;
   readonly failover: Readiness;
   readonly errors: number | undefined;
@@ -109,7 +112,7 @@ export type StreamFacts = {
   readonly region: number;
   readonly subscription: string;
   readonly subscriber: SubscriberFacts | undefined;
-  /** Why the region could not be read, in place of its facts. */
+  /** The facts of the region's primary, or in `silent` the reason why the region could not be read. */
   readonly publisher: PublisherFacts | { readonly silent: string };
 };
 
@@ -118,7 +121,7 @@ export function judgeStream(facts: StreamFacts): RegionFeed {
   const { state, reason, todo } = judgeState(facts);
   return {
     ...{ region, subscription, state, reason, todo },
-    ...('silent' in publisher ? silentPublisher : judgePublisher(publisher)),
+    ...('silent' in publisher ? unknownPublisherStatus : judgePublisher(publisher)),
     errors: subscriber?.errors,
     conflicts: subscriber?.conflicts ?? {},
     tables: subscriber?.tables ?? {},
@@ -136,7 +139,7 @@ type PublisherStatus = Pick<
   | 'failover'
 >;
 
-const silentPublisher: PublisherStatus = {
+const unknownPublisherStatus: PublisherStatus = {
   ...{ backlogBytes: undefined, backlogSeconds: undefined, retainedBytes: undefined, walLimitBytes: undefined },
   backlogTransactions: undefined,
   secondsToLimit: undefined,
@@ -146,7 +149,7 @@ const silentPublisher: PublisherStatus = {
 function judgePublisher(publisher: PublisherFacts): PublisherStatus {
   const { slot, walLimitBytes } = publisher;
   return {
-    ...silentPublisher,
+    ...unknownPublisherStatus,
     ...(slot && measureBacklog(slot)),
     walLimitBytes,
     secondsToLimit: estimateSecondsToLimit(publisher),
@@ -182,10 +185,16 @@ function judgeState({ region, subscription, subscriber, publisher }: StreamFacts
 }
 
 const findGap = (subscriber: SubscriberFacts, publisher: PublisherFacts): FeedGap | undefined =>
-  findLostCopy(subscriber, publisher) ?? findFeedGap(listContinuityFacts(subscriber, publisher));
+  findLostCopySlot(subscriber, publisher) ?? findFeedGap(buildContinuityFacts(subscriber, publisher));
 
-/** A copied table in the state `f` catches up by a slot of its own. Without that slot, its worker fails for ever. */
-function findLostCopy({ tables, errors = 1, record }: SubscriberFacts, publisher: PublisherFacts): FeedGap | undefined {
+/**
+ * Returns a gap if a promotion has lost the slot of a table's initial copy. A table in the state `f` catches up through a separate slot.
+ * Without that slot, the table's worker fails at every retry.
+ */
+function findLostCopySlot(
+  { tables, errors = 1, record }: SubscriberFacts,
+  publisher: PublisherFacts,
+): FeedGap | undefined {
   const table = Object.keys(tables).find((name) => tables[name] === 'f');
   const isLost = !publisher.hasCopySlot && errors > 0 && isPromotedSince(record, publisher);
   return isLost && table !== undefined
@@ -193,7 +202,7 @@ function findLostCopy({ tables, errors = 1, record }: SubscriberFacts, publisher
     : undefined;
 }
 
-export function listContinuityFacts({ record, timeline }: SubscriberFacts, region: PublisherFacts): ContinuityFacts {
+export function buildContinuityFacts({ record, timeline }: SubscriberFacts, region: PublisherFacts): ContinuityFacts {
   return { record, region, slot: region.slot, globalTimeline: timeline };
 }
 
@@ -228,7 +237,7 @@ function estimateSecondsToLimit({ slot, walBytesPerSecond: rate = 0 }: Publisher
   return safeBytes === undefined || rate <= 0 ? undefined : Math.max(0, Math.floor(safeBytes / rate));
 }
 
-/** Ready: each standby has a copy of the slot with which the global server can continue. */
+/** A feed is ready for a failover if each standby of the region has a usable copy of the slot. */
 function judgeReadiness({ mayMonitor, standbys, slot }: PublisherFacts): Readiness {
   if (slot === undefined) return { isReady: false, reason: 'the primary has no slot' };
   if (!mayMonitor)
@@ -253,7 +262,9 @@ function findSlotObstacle({ silent, slot, hasCarrier }: StandbyFacts): string | 
   return slot.isSynced && !slot.isTemporary ? undefined : 'the copy of the slot is not complete yet';
 }
 
-/** Returns the exit code of `cfha feed status`. 0: healthy; 3: all stream, but a failover would stop a feed; 4: a feed does not stream. */
+/**
+ * Returns the exit code of `cfha feed status`. 0: healthy; 3: all feeds stream, but a failover would stop one; 4: a feed does not stream.
+ */
 export function selectExitCode(feeds: readonly RegionFeed[]): 0 | 3 | 4 {
   if (feeds.some(({ state }) => state !== 'streaming' && state !== 'copying')) return 4;
   return feeds.every(({ failover }) => failover.isReady) ? 0 : 3;

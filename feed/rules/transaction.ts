@@ -1,7 +1,9 @@
-// Reads the messages in which a region sends a transaction: those of the plugin pgoutput, protocol version 1.
+// // Parses the messages in which a region sends a transaction. The format is that of the plugin pgoutput, protocol version 1.
 // https://www.postgresql.org/docs/current/protocol-logicalrep-message-formats.html
 
-/** A message: its type is the first byte of the content, in hexadecimal digits. The end of a long row may be missing. */
+/**
+ * A pgoutput message. `content`: the bytes in hexadecimal; the first byte is the type, also given as `kind`. A long row may be truncated.
+ */
 export type Message = { readonly kind: string; readonly content: string };
 
 export type RowChange = {
@@ -15,7 +17,7 @@ type Relation = { readonly name: string; readonly columns: readonly string[] };
 
 const rowKinds = { I: 'insert', U: 'update', D: 'delete' } as const;
 
-/** Returns the changes of rows, in their order. Messages about types and origins have none. */
+/** Returns the row changes in the messages, in order. Messages about types and origins are ignored. */
 export function readRowChanges(messages: readonly Message[]): readonly RowChange[] {
   const relations = new Map<number, Relation>();
   return messages.flatMap(({ kind, content }): readonly RowChange[] => {
@@ -49,7 +51,7 @@ function readTruncation(reader: MessageReader, relations: ReadonlyMap<number, Re
   return changes;
 }
 
-/** Reads the first of the rows in a change: the new one, or the key of the old one. */
+/** Returns the ID from the first tuple of a change. That tuple is the new row, or the key of the old row. */
 function readId(reader: MessageReader, relation: Relation | undefined): string | undefined {
   reader.readInteger(1);
   const count = reader.readInteger(2);
@@ -62,7 +64,7 @@ function readId(reader: MessageReader, relation: Relation | undefined): string |
   return undefined;
 }
 
-/** Reads the fields of a message one after the other. What is missing at its end reads as 0 or an empty text. */
+/** Reads the fields of a message in order. A field beyond the end of a truncated message is read as 0 or ''. */
 class MessageReader {
   private readonly bytes: Buffer;
   private position = 1;

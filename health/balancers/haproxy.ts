@@ -1,8 +1,8 @@
 // The configuration of HAProxy for the clients of a region. https://docs.haproxy.org/2.6/configuration.html
-import type { BalancedRegion } from './region.ts';
+import type { LoadBalancerRegion } from './region.ts';
 
-/** Returns the whole haproxy.cfg: the primary, the readers, and the appliances of the user interface if there are any. */
-export function formatHaproxyConfiguration(region: BalancedRegion): string {
+/** Returns the whole haproxy.cfg. The file has one listener for writers, one for readers, and one for ManageIQ's web appliances, if any. */
+export function formatHaproxyConfiguration(region: LoadBalancerRegion): string {
   const { name, appliances, port } = region;
   const ui = appliances.map((address, n) => `  server ui${n + 1} ${formatHost(address)}:443 check`);
   return `# Clients of region ${name}, printed by cfha lb haproxy. Every node needs the endpoint: cfha serve --install
@@ -30,7 +30,7 @@ ${ui.length === 0 ? '' : formatUserInterface(name, ui)}`;
 const verified = ' check-ssl verify required ca-file /etc/haproxy/cfha-ca.pem';
 const checkOptions = { none: '', server: verified, both: `${verified} crt /etc/haproxy/cfha-client.pem` } as const;
 
-function formatServers({ nodes, port, healthPort, healthTls = 'none' }: BalancedRegion, path: string): string {
+function formatServers({ nodes, port, healthPort, healthTls = 'none' }: LoadBalancerRegion, path: string): string {
   return [
     `  option httpchk OPTIONS ${path}`,
     '  http-check expect status 200',

@@ -1,8 +1,9 @@
-// The configuration of keepalived for two hosts with HAProxy: an address that is on the one whose HAProxy runs. keepalived.conf(5).
+// Generates the keepalived configuration for two HAProxy hosts. The hosts share an IP address, which moves to a host whose HAProxy runs.
+// keepalived.conf(5).
 
 export type SharedAddress = {
   readonly region: string;
-  /** The address with its prefix, such as `10.0.0.50/24`. */
+  /** The address with its prefix length, such as `10.0.0.50/24`. */
   readonly address: string;
   readonly device: string;
 };
@@ -41,7 +42,7 @@ vrrp_instance ${region} {
 `;
 }
 
-/** Returns the last number of the address, which no other address of the network has, or a sum for IPv6. */
+/** Returns a VRRP router ID from 1 to 255. The ID is derived from the last part of the address, so that it differs within a network. */
 function findRouterId(address: string): number {
   const [host = ''] = address.split('/');
   const last = host.includes(':') ? parseInt(host.split(':').at(-1) ?? '', 16) : Number(host.split('.').at(-1));

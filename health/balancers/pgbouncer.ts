@@ -1,8 +1,8 @@
 // The configuration of PgBouncer for the clients of a region. https://www.pgbouncer.org/config.html
-import type { BalancedRegion } from './region.ts';
+import type { LoadBalancerRegion } from './region.ts';
 
-/** Returns the whole pgbouncer.ini. PgBouncer connects to the virtual IP, which follows the primary. */
-export function formatPgbouncerConfiguration({ name, vip, port, databases }: BalancedRegion): string {
+/** Returns the whole pgbouncer.ini. PgBouncer connects to the virtual IP, which is always on the primary's node. */
+export function formatPgbouncerConfiguration({ name, vip, port, databases }: LoadBalancerRegion): string {
   return `; Clients of region ${name}, printed by cfha lb pgbouncer.
 [databases]
 ${databases.map((database) => `${database} = host=${vip} port=${port}`).join('\n')}

@@ -1,16 +1,16 @@
-// What the configuration of a balancer or a pooler needs to know of a region.
+// The values of a region from which the configuration of a load balancer or a connection pooler is generated.
 
-export type BalancedRegion = {
+export type LoadBalancerRegion = {
   readonly name: string;
   readonly nodes: readonly { readonly name: string; readonly address: string }[];
-  /** The virtual IP, which follows the primary. */
+  /** The virtual IP, which is always on the primary's node. */
   readonly vip: string;
   readonly port: number;
   /** The port of `cfha serve`. */
   readonly healthPort: number;
-  /** Which sides of a check need a certificate. */
+  /** TLS for the health check. `server`: the endpoint has a certificate. `both`: the load balancer needs a client certificate too. */
   readonly healthTls?: 'none' | 'server' | 'both';
   readonly databases: readonly string[];
-  /** Addresses of the appliances that serve the user interface; empty for none. */
+  /** The addresses of the ManageIQ appliances that serve the web interface; empty if there are none. */
   readonly appliances: readonly string[];
 };

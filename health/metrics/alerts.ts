@@ -1,24 +1,24 @@
-// Every alert: when it fires, and how to provoke it. The rule file of Prometheus and docs/metrics.md are generated from this table.
-// Each region needs a label `region` on its targets, as docs/metrics.md shows. Pure.
+// Declares every Prometheus alert: when it fires, and how to trigger it in a test. The rule file of Prometheus and docs/metrics.md are
+// generated from this table. The Prometheus targets of each region need a label `region`, as docs/metrics.md shows. Pure.
 import { statusProblems, warningLimits, type ProblemCode, type Warning } from '../../meta/status-problems.ts';
-import { maxJobAges } from '../../meta/job-results.ts';
+import { maxJobAgeSeconds } from '../../meta/job-results.ts';
 
 export type AlertDeclaration = {
-  /** `critical`: clients cannot write, or data may be lost now. `warning`: the next failure would do that. */
+  /** `critical`: clients cannot write, or data may be lost now. `warning`: one more failure would make the state critical. */
   readonly severity: 'critical' | 'warning';
   /** The condition in PromQL. */
   readonly when: string;
   /** How long the condition must hold, in seconds. */
   readonly seconds: number;
   readonly says: string;
-  /** The code with which `cfha status` reports the same; docs/messages.md has its remedy. */
+  /** The code under which `cfha status` reports the same problem. docs/messages.md has the remedy for each code. */
   readonly code: ProblemCode | Warning['code'];
-  /** How to provoke the alert in a region for tests. */
+  /** How to trigger the alert in a test region. */
   readonly drill: string;
 };
 
-const formatJobCondition = (job: keyof typeof maxJobAges): string =>
-  `cfha_backup_failed{step="${job}"} == 1 or time() - cfha_backup_success_timestamp_seconds{step="${job}"} > ${maxJobAges[job]}`;
+const formatJobCondition = (job: keyof typeof maxJobAgeSeconds): string =>
+  `cfha_backup_failed{step="${job}"} == 1 or time() - cfha_backup_success_timestamp_seconds{step="${job}"} > ${maxJobAgeSeconds[job]}`;
 
 const serverAlerts: Readonly<Record<string, AlertDeclaration>> = {
   CfhaNotWritable: {
@@ -92,7 +92,7 @@ const serverAlerts: Readonly<Record<string, AlertDeclaration>> = {
   },
   CfhaFeedStopped: {
     code: 'FEED_STOPPED',
-    // A subscriber that rejects a change connects again and again, each time for a moment.
+    // A subscriber that rejects a change reconnects repeatedly and stays connected only briefly. So the rule uses the minimum over 20 s.
     ...{ severity: 'warning', seconds: 60, when: 'min_over_time(cfha_feed_connected[20s]) == 0' },
     ...{ says: 'no subscriber reads a logical slot of the primary', drill: 'cfha feed pause' },
   },
@@ -133,10 +133,10 @@ const serverAlerts: Readonly<Record<string, AlertDeclaration>> = {
 };
 
 /**
- * How to provoke each problem of `cfha status`, and after how many seconds it is reported. Planned work has the longest time, and what ends
- * by itself in a failover has a longer one than a failover.
+ * For each problem of `cfha status`: how many seconds it must last before its alert fires, and how to trigger it. Problems caused by
+ * planned work have the longest delay. Problems that a failover resolves have a delay that is longer than a failover.
  */
-const problemDrills: Readonly<Record<ProblemCode, readonly [seconds: number, drill: string]>> = {
+const problemAlertSettings: Readonly<Record<ProblemCode, readonly [seconds: number, drill: string]>> = {
   CHANGE_UNDER_WAY: [300, 'set a fence delay of ten minutes, then cut the power of the primary'],
   QUORUM_LOST: [15, 'stop two of three nodes'],
   PROMOTED_BY_HAND: [15, 'cfha pause, then pg_ctl promote on the standby'],
@@ -183,12 +183,14 @@ function buildAlertName(code: string): string {
   return `CfhaProblem${words.map((word) => word.slice(0, 1).toUpperCase() + word.slice(1)).join('')}`;
 }
 
-const problemAlerts = Object.entries(problemDrills).map(([name, [seconds, drill]]): [string, AlertDeclaration] => {
-  const code = name as ProblemCode;
-  const severity = criticalCodes.includes(code) ? 'critical' : 'warning';
-  const when = `max by (region) (cfha_problem{code="${code}"}) > 0`;
-  return [buildAlertName(code), { code, severity, seconds, when, says: statusProblems[code][0], drill }];
-});
+const problemAlerts = Object.entries(problemAlertSettings).map(
+  ([name, [seconds, drill]]): [string, AlertDeclaration] => {
+    const code = name as ProblemCode;
+    const severity = criticalCodes.includes(code) ? 'critical' : 'warning';
+    const when = `max by (region) (cfha_problem{code="${code}"}) > 0`;
+    return [buildAlertName(code), { code, severity, seconds, when, says: statusProblems[code][0], drill }];
+  },
+);
 
 /** The alerts by their names. */
 export const alerts: Readonly<Record<string, AlertDeclaration>> = {

@@ -1,13 +1,14 @@
-// Every metric of /metrics: name, type, meaning and value. The page docs/metrics.md and the dashboard are generated from this table.
-// No label changes its value at a failover, so that each series continues. Pure.
+// Declares the name, type, meaning and value of every metric of /metrics. The page docs/metrics.md and the dashboard are generated from
+// this table. No label changes its value at a failover, so no time series is interrupted. Pure.
 import { statusProblems } from '../../meta/status-problems.ts';
 import { programVersion } from '../../meta/program-version.ts';
 import { selectRegion } from '../../lib/pacemaker/status-record.ts';
-import { isWritable, type HealthFinding } from '../answer.ts';
+import { isWritable, type HealthCheckResult } from '../answer.ts';
 import { isArchiveFailing } from '../../lib/postgres/server/warnings.ts';
 import { createSample, listSeries, readFromRegion, readFromServer, type MetricDeclaration } from './samples.ts';
 
-const findLastFailover = ({ record }: HealthFinding) => record?.events?.findLast(({ event }) => event === 'failover');
+const findLastFailover = ({ record }: HealthCheckResult) =>
+  record?.events?.findLast(({ event }) => event === 'failover');
 
 const problemCodes = Object.keys(statusProblems);
 

@@ -1,7 +1,7 @@
-// The type of a metric, and the functions by which the metrics read their series. Pure.
+// The type of a metric, and the helpers that turn a check result into a metric's samples. Pure.
 import { selectRegion, type RegionRecord } from '../../lib/pacemaker/status-record.ts';
 import type { HealthState } from '../../lib/postgres/server/health-state.ts';
-import type { HealthFinding } from '../answer.ts';
+import type { HealthCheckResult } from '../answer.ts';
 
 export type Sample = { readonly value: number; readonly labels?: Readonly<Record<string, string>> };
 
@@ -10,8 +10,8 @@ export type MetricDeclaration = {
   readonly help: string;
   /** The name of the label, if the metric has several series. */
   readonly label?: string;
-  /** Returns the series; none if the value is unknown. */
-  readonly read: (finding: HealthFinding) => readonly Sample[];
+  /** Returns the current samples of the metric; an empty list if the value is unknown. */
+  readonly read: (finding: HealthCheckResult) => readonly Sample[];
 };
 
 export const createSample = (value: number | boolean | null | undefined): readonly Sample[] =>
@@ -19,13 +19,13 @@ export const createSample = (value: number | boolean | null | undefined): readon
 
 type ReadSamples = MetricDeclaration['read'];
 
-/** Reads from the state of the server; no series while the server does not answer. */
+/** Returns a `read` function for a value of PostgreSQL's state. The metric has no sample while PostgreSQL does not answer. */
 export const readFromServer =
   (read: (state: HealthState) => number | boolean | null | undefined): ReadSamples =>
   ({ state }) =>
     createSample(state && read(state));
 
-/** Reads from the record of the region; no series while the cluster does not answer. */
+/** Returns a `read` function for a value of the region's status record. The metric has no sample while Pacemaker does not answer. */
 export const readFromRegion =
   (read: (region: RegionRecord) => number | boolean | null | undefined): ReadSamples =>
   ({ record }) => {
@@ -33,7 +33,7 @@ export const readFromRegion =
     return createSample(region && read(region));
   };
 
-/** Returns a series for each element that has a value. */
+/** Returns one labelled sample for each element. Elements whose name or value is null are skipped. */
 export function listSeries<T>(
   all: readonly T[] | undefined,
   label: string,

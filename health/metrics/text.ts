@@ -1,12 +1,12 @@
 // Formats the metrics for Prometheus. https://prometheus.io/docs/instrumenting/exposition_formats/#text-based-format Pure.
-import type { HealthFinding } from '../answer.ts';
+import type { HealthCheckResult } from '../answer.ts';
 import { metrics } from './declarations.ts';
 import type { MetricDeclaration, Sample } from './samples.ts';
 
 export const metricsContentType = 'text/plain; version=0.0.4; charset=utf-8';
 
 /** Returns the text of /metrics. */
-export function formatMetrics(finding: HealthFinding): string {
+export function formatMetrics(finding: HealthCheckResult): string {
   return Object.entries<MetricDeclaration>(metrics)
     .map(([name, { type, help, read }]) => {
       const lines = read(finding).map((sample) => formatSample(name, sample));

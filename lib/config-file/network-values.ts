@@ -1,11 +1,11 @@
 // Types of values in configuration files: addresses, networks, names of hosts and nodes.
 import {
-  enclosingNetwork,
+  findEnclosingNetwork,
   isInNetwork,
   isNetwork,
-  readFamily,
-  readRange,
-  shortAddress,
+  findAddressFamily,
+  parseAddressRange,
+  normalizeAddress,
 } from '../host/network/address.ts';
 import { checkedText, integer, key, mapping, text } from './values.ts';
 
@@ -26,20 +26,21 @@ export const ipv4Address = text('an IPv4 address', new RegExp(`^${ipv4}$`));
 
 /** An address of one host, in its short form. */
 export const address = checkedText(anyAddress, new RegExp(`^(${ipv4}|${notLinkLocal}${ipv6})$`), {
-  findFault: addressFault,
-  print: shortAddress,
+  findFault: findAddressFault,
+  print: normalizeAddress,
 });
 
-/** Returns the expected value for a text that is no address of one host; undefined for one. */
-export function addressFault(value: string): string | undefined {
+/** Describes what was expected if the text is not the address of one host; undefined if the text is valid. */
+export function findAddressFault(value: string): string | undefined {
   const [bare = '', zone] = value.replace(/^\[(.*)\]$/, '$1').split('%');
-  if (readFamily(bare) === undefined) return readRange(bare) === undefined ? anyAddress : 'an address without a prefix';
-  const fault = unusableAddressFault(bare);
+  if (findAddressFamily(bare) === undefined)
+    return parseAddressRange(bare) === undefined ? anyAddress : 'an address without a prefix';
+  const fault = findUnusableAddressFault(bare);
   if (fault !== undefined || bare === value) return fault;
   return zone === undefined ? `the address without brackets: ${bare}` : `an address without a zone: ${bare}`;
 }
 
-function unusableAddressFault(address: string): string | undefined {
+function findUnusableAddressFault(address: string): string | undefined {
   if (isInNetwork(address, 'fe80::/10'))
     return 'an address that is valid in more than one network: a link-local address (fe80::/10) is not';
   if (!isInNetwork(address, '::ffff:0:0/96')) return undefined;
@@ -51,21 +52,21 @@ const anyNetwork = 'a network as 10.1.2.0/24 or fd00:1:2::/64, without bits afte
 export const network = checkedText(
   anyNetwork,
   new RegExp(`^(${ipv4}/(3[0-2]|[12]?[0-9])|${ipv6}/(12[0-8]|1[01][0-9]|[1-9]?[0-9]))$`),
-  { findFault: networkFault, print: enclosingNetwork },
+  { findFault: findNetworkFault, print: findEnclosingNetwork },
 );
 
-/** Returns the expected value for a text that is no network; undefined for one. */
-export function networkFault(value: string): string | undefined {
+/** Describes what was expected if the text is not a network; undefined if the text is valid. */
+export function findNetworkFault(value: string): string | undefined {
   if (isNetwork(value)) return undefined;
-  const enclosing = enclosingNetwork(value);
+  const enclosing = findEnclosingNetwork(value);
   return enclosing === value ? anyNetwork : `a network without bits after the prefix: ${enclosing}`;
 }
 
 const hostNameLabel = '[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?';
 const hostNamePattern = `${hostNameLabel}(\\.${hostNameLabel})*`;
 
-/** Returns the expected value for a text that is no host name of at most `most` characters; undefined for one. */
-function nameFault(value: string, { must, most }: { must: string; most: number }): string | undefined {
+/** Describes what was expected if the text is not a host name of at most `most` characters; undefined if the text is valid. */
+function findHostNameFault(value: string, { must, most }: { must: string; most: number }): string | undefined {
   const long = value.split('.').find((part) => part.length > 63);
   if (long !== undefined) return `at most 63 characters between two dots; ${long.slice(0, 12)}… has ${long.length}`;
   if (!new RegExp(`^${hostNamePattern}$`).test(value)) return must;
@@ -74,14 +75,14 @@ function nameFault(value: string, { must, most }: { must: string; most: number }
 
 const host = 'a host name: letters, digits, - and dots';
 export const hostName = checkedText(host, new RegExp(`^(?=.{1,253}$)${hostNamePattern}$`), {
-  findFault: (value) => nameFault(value, { must: host, most: 253 }),
+  findFault: (value) => findHostNameFault(value, { must: host, most: 253 }),
 });
 
-/** PostgreSQL cuts a longer application_name, by which the agent recognises a standby. */
+/** The agent recognises a standby by its application_name, which is the node name. PostgreSQL truncates a longer application_name. */
 const maxNodeNameLength = 63;
 const node = `a host name of at most ${maxNodeNameLength} characters: letters, digits, - and dots`;
 export const nodeName = checkedText(node, new RegExp(`^(?=.{1,${maxNodeNameLength}}$)${hostNamePattern}$`), {
-  findFault: (value) => nameFault(value, { must: node, most: maxNodeNameLength }),
+  findFault: (value) => findHostNameFault(value, { must: node, most: maxNodeNameLength }),
 });
 
 export const prefix = key(integer(8, 126), 'prefix length of the address; for IPv4 at most 30');

@@ -1,5 +1,5 @@
 // Defines the types of values in configuration files: the region file and global.yaml. The error messages, the JSON Schema and
-// docs/region-file.md follow from these declarations.
+// docs/region-file.md are generated from these declarations.
 import * as z from 'zod';
 import { findClosestWord } from '../host/did-you-mean.ts';
 
@@ -8,7 +8,7 @@ export type KeyDescription = { readonly is?: string; readonly must?: string; rea
 
 export const keyDescriptions = z.registry<KeyDescription>();
 
-/** Adds the description of one key to its type. `without`: the result if the key is missing. */
+/** Adds the description of one key to its type. `without`: describes what applies if the key is missing. */
 export function key<T extends z.ZodType>(type: T, is: string, without = 'required'): T {
   // Several keys may use one type, so the description is added to a copy.
   const copy = type.clone();
@@ -16,19 +16,19 @@ export function key<T extends z.ZodType>(type: T, is: string, without = 'require
   return copy;
 }
 
-function describeType<T extends z.ZodType>(type: T, must: string): T {
+function registerExpectedValue<T extends z.ZodType>(type: T, must: string): T {
   keyDescriptions.add(type, { must });
   return type;
 }
 
 /** A text that matches a pattern, which the JSON Schema also contains. */
 export function text(must: string, pattern: RegExp) {
-  return describeType(z.string({ error: must }).regex(pattern, { error: must }), must);
+  return registerExpectedValue(z.string({ error: must }).regex(pattern, { error: must }), must);
 }
 
 /**
- * A text whose message depends on its fault: `findFault` returns the expected value, undefined for a valid text. `print` returns the text
- * in the form that all other files get.
+ * A text whose error message depends on what is wrong. `findFault` describes what was expected, or returns undefined for a valid text.
+ * `print` normalises a valid text for the rest of the program.
  */
 export function checkedText(
   must: string,
@@ -43,18 +43,18 @@ export function checkedText(
     .string({ error: must })
     .regex(pattern, { error })
     .refine((value) => !pattern.test(value) || findFault(value) === undefined, { error });
-  return describeType(checked.overwrite(print), must);
+  return registerExpectedValue(checked.overwrite(print), must);
 }
 
 export function integer(min: number, max: number) {
   const must = `a whole number from ${String(min)} to ${String(max)}`;
-  return describeType(z.int({ error: must }).min(min, { error: must }).max(max, { error: must }), must);
+  return registerExpectedValue(z.int({ error: must }).min(min, { error: must }).max(max, { error: must }), must);
 }
 
 /** A key whose only value is `true`. */
-export const flag = describeType(z.literal(true, { error: 'true' }), 'true');
+export const flag = registerExpectedValue(z.literal(true, { error: 'true' }), 'true');
 
-export const trueOrFalse = describeType(z.boolean({ error: 'true or false' }), 'true or false');
+export const trueOrFalse = registerExpectedValue(z.boolean({ error: 'true or false' }), 'true or false');
 
 /** A mapping that permits only these keys. */
 export function mapping<S extends z.ZodRawShape>(shape: S) {
@@ -62,7 +62,7 @@ export function mapping<S extends z.ZodRawShape>(shape: S) {
   const must = `a mapping with the keys ${keys.join(', ')}`;
   const error = (issue: { code?: string | undefined; keys?: unknown }) =>
     issue.code === 'unrecognized_keys' ? describeUnknownKey(issue.keys, keys) : must;
-  return describeType(z.strictObject(shape, { error }), 'a mapping');
+  return registerExpectedValue(z.strictObject(shape, { error }), 'a mapping');
 }
 
 function describeUnknownKey(given: unknown, known: readonly string[]): string {
@@ -70,7 +70,7 @@ function describeUnknownKey(given: unknown, known: readonly string[]): string {
   return `no such key${formatSuggestion(meant.length === 0 ? undefined : meant.join(', '))}; the keys here are ${known.join(', ')}`;
 }
 
-/** Returns a question that suggests the intended word; empty without one. */
+/** Returns a question that suggests the intended word; empty if `meant` is undefined. */
 export function formatSuggestion(meant: string | undefined): string {
   return meant === undefined ? '' : ` (is ${meant} meant?)`;
 }
@@ -78,24 +78,27 @@ export function formatSuggestion(meant: string | undefined): string {
 export function oneOf<const W extends readonly [string, ...string[]]>(words: W) {
   const must = words.length > 4 ? `one of ${words.join(', ')}` : words.join(' or ');
   const error = ({ input }: { input?: unknown }) => `${must}${formatSuggestion(findClosestWord(String(input), words))}`;
-  return describeType(z.enum(words, { error }), must);
+  return registerExpectedValue(z.enum(words, { error }), must);
 }
 
 export function valueList<T extends z.ZodType>(type: T, must: string, [min, max]: readonly [number, number]) {
-  return describeType(z.array(type, { error: must }).min(min, { error: must }).max(max, { error: must }), must);
+  return registerExpectedValue(
+    z.array(type, { error: must }).min(min, { error: must }).max(max, { error: must }),
+    must,
+  );
 }
 
-/** One text or a list of them. The value is always a list. */
+/** One text or a list of texts. The parsed value is always a list. */
 export function textOrList(must: string, pattern: RegExp) {
   const one = text(must, pattern);
-  return describeType(
+  return registerExpectedValue(
     z.union([one.transform((value) => [value]), valueList(one, must, [1, 100])], { error: must }),
     must,
   );
 }
 
 export function valueMap<K extends z.core.$ZodRecordKey, V extends z.ZodType>(keys: K, values: V, must: string) {
-  return describeType(z.record(keys, values, { error: must }), must);
+  return registerExpectedValue(z.record(keys, values, { error: must }), must);
 }
 
 export const absolutePath = text(

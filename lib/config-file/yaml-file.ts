@@ -21,7 +21,8 @@ type FilePosition = NonNullable<Problem['at']>;
 type KeyPath = readonly (string | number)[];
 
 /**
- * Returns the parsed value, and a function that adds positions to problems and sorts them by position. If the text is no valid YAML, it returns the problems instead.
+ * Returns the parsed value, and a function that adds positions to problems and sorts them by position. Returns the problems instead if the
+ * text is not valid YAML.
  */
 export function parseYaml(
   text: string,
@@ -79,8 +80,8 @@ function parseKeyPath(text: string): KeyPath {
   return [...text.matchAll(/\[(\d+)\]|([^.[\]]+)/g)].map(([, index, key]) => key ?? Number(index));
 }
 
-/** Converts an issue that a zod schema has found to problems with the given values. */
-export function convertIssue(issue: z.core.$ZodIssue, value: unknown): Problem[] {
+/** Converts a Zod issue to problems. Each problem includes the value that the file has at that key. */
+export function convertIssueToProblems(issue: z.core.$ZodIssue, value: unknown): Problem[] {
   if (issue.code === 'unrecognized_keys') {
     return issue.keys.map((key) => ({
       path: formatKeyPath([...issue.path, key]),

@@ -4,7 +4,7 @@
 export function findClosestWord(given: string, known: readonly string[]): string | undefined {
   const most = Math.max(1, Math.floor(given.length / 3));
   const measured = known
-    .map((word) => ({ word, apart: countDifferences(given.toLowerCase(), word.toLowerCase()) }))
+    .map((word) => ({ word, apart: calculateEditDistance(given.toLowerCase(), word.toLowerCase()) }))
     .filter(({ apart }) => apart <= most)
     .toSorted((a, b) => a.apart - b.apart);
   return measured[0]?.word;
@@ -13,7 +13,7 @@ export function findClosestWord(given: string, known: readonly string[]): string
 type DistanceRow = readonly number[];
 
 /** Returns the number of inserted, deleted, changed and swapped letters between two words (optimal string alignment). */
-function countDifferences(a: string, b: string): number {
+function calculateEditDistance(a: string, b: string): number {
   const rows: DistanceRow[] = [Array.from({ length: b.length + 1 }, (_, j) => j)];
   for (let i = 1; i <= a.length; i++) rows.push(calculateNextRow(rows, i, { a, b }));
   return rows.at(-1)?.at(-1) ?? 0;

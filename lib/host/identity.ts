@@ -23,7 +23,7 @@ export async function findUser(name: string, exec: Exec): Promise<User | undefin
   return local ?? findPasswdEntry((await exec({ argv: ['getent', 'passwd', name], timeoutMs: 5000 })).stdout, name);
 }
 
-/** Returns the groups of a user in /etc/group, which are enough to evaluate the mode of a directory. */
+/** Returns the ids of a user's groups, from /etc/group. These groups are enough to evaluate the mode of a directory. */
 export function listGroups(user: User): readonly number[] {
   const lines = readFileSync('/etc/group', 'utf8')
     .split('\n')
@@ -63,16 +63,16 @@ export function getOwnIdentity(): { uid: number; gid: number } {
 }
 
 /**
- * Returns an Exec that runs programs as another user. Every program that reads or writes that user's files needs it, above all those of
- * PostgreSQL.
+ * Returns an Exec that runs programs as another user. Use this Exec for every program that reads or writes that user's files, above all for
+ * PostgreSQL's programs.
  */
 export function execAs(user: User, exec: Exec): Exec {
   return (command) => exec({ ...command, argv: asUserArgv(user, command.argv) });
 }
 
 /**
- * Returns the command line that runs a program as another user with all groups, which the option uid of spawn drops. The command line is
- * unchanged if this process is not root.
+ * Returns the command line that runs a program as another user, with that user's supplementary groups. The option `uid` of spawn would drop
+ * these groups. The command line is unchanged if this process is not root.
  */
 export function asUserArgv(user: User, argv: Argv): Argv {
   return process.geteuid?.() === 0 ? ['runuser', '-u', user.name, '--', ...argv] : argv;

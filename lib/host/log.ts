@@ -12,8 +12,9 @@ export type Log = {
 export const discardingLog: Log = { write: () => undefined, close: () => Promise.resolve() };
 
 /**
- * The source of a regular expression for a name that announces a secret, such as `passwd` and `AWS_SECRET_ACCESS_KEY`. Names of files and
- * methods are left out, because their values are needed. The lengths have a limit, so that no text makes a search slow.
+ * The source of a regular expression that matches the name of a setting with a secret, such as `passwd` and `AWS_SECRET_ACCESS_KEY`.
+ * Settings that name a file or a method do not match, because their values must stay visible. Each repetition has a limit, so that no input
+ * makes the match slow.
  */
 export const secretName = String.raw`[\w.-]{0,40}(?:passw|pass\b|passphrase|secret|token|credential|community|(?:api|access|private)[_-]?key)[\w-]{0,40}(?![\w-])(?<!file|script|path|_auth|_encryption|_method)`;
 
@@ -25,7 +26,7 @@ export function hidePassword(name: string, value: string): string {
   return value.replace(new RegExp(String.raw`(${secretName})\s*=\s*('(\\[^]|[^'\\])*'|\S+)`, 'gi'), '$1=(not shown)');
 }
 
-/** The shortest secret that is masked. A shorter one would also match parts of ordinary words. */
+/** The length of the shortest secret that is masked. A shorter secret would also match parts of ordinary words. */
 const minSecretLength = 4;
 
 /** Replaces the secrets in a text by ***, in every form in which programs print them. */
@@ -34,8 +35,8 @@ export function maskSecrets(text: string, secrets: readonly string[]): string {
 }
 
 /**
- * Returns every form in which a secret may be printed: unchanged, cleaned, by line, and as shells, SQL, JSON, XML and URLs write it. The
- * longest form comes first.
+ * Returns every form in which a secret may be printed: unchanged, without control characters, and split into lines. Each form is also
+ * returned with the escapes of shells, SQL, JSON, XML and URLs. The longest form comes first.
  */
 function listEncodedSecrets(secrets: readonly string[]): readonly string[] {
   const plain = secrets.flatMap((secret) => [
@@ -63,8 +64,8 @@ const secretEncodings: readonly SecretEncoding[] = [
 ];
 
 /**
- * Returns a function that copies a value with all secrets masked. Secrets are masked before the value is encoded, which would change the
- * form of a secret.
+ * Returns a function that copies a value with all secrets masked. Secrets are masked before the value is converted to JSON, because the
+ * conversion would change their form.
  */
 function createMasker(secrets: readonly string[]): (value: unknown) => unknown {
   const copy = (value: unknown): unknown => {
@@ -77,7 +78,8 @@ function createMasker(secrets: readonly string[]): (value: unknown) => unknown {
 }
 
 /**
- * Opens a log that appends JSON lines to a file. If the file cannot be written, it discards the entries, because cfha works without a log.
+ * Opens a log that appends JSON lines to a file. If the file cannot be written, the log discards the entries, because cfha works without a
+ * log.
  */
 export async function openLogFile(path: string, secrets: readonly string[]): Promise<Log> {
   try {

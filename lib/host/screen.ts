@@ -1,10 +1,10 @@
-// Redraws a whole terminal in place, on the second screen that terminals have for such programs.
+// Redraws a whole terminal in place, on the terminal's alternate screen.
 // https://invisible-island.net/xterm/ctlseqs/ctlseqs.html
 import { cleanLine } from './foreign-text.ts';
 
 export type Screen = {
   readonly size: () => { readonly columns: number; readonly rows: number };
-  /** Replaces the content. Lines that are longer than the terminal is wide are cut. */
+  /** Replaces the content. Lines that are wider than the terminal are truncated. */
   readonly draw: (lines: readonly string[]) => void;
   readonly onKey: (key: string, react: () => void) => void;
   /** Is fulfilled when an administrator presses `q` or Ctrl-C. */

@@ -22,7 +22,7 @@ const interruptKey = '\u0003';
 const eraseKeys = ['\u007f', '\b'];
 
 // Reads /dev/tty, because standard input may be a pipe. The function reads byte by byte, without the terminal's line editing: otherwise
-// Ctrl-C would be a signal, which waits until the end of the line.
+// Ctrl-C would send a signal, and Node.js would handle the signal only after the line is complete.
 function askForSecret(question: string): string | undefined {
   const terminal = openTerminal();
   if (terminal === undefined) return undefined;

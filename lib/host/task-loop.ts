@@ -1,7 +1,10 @@
 // Repeats the task of a service.
 import { setTimeout as sleep } from 'node:timers/promises';
 
-/** Runs a task until the signal is aborted. An error is logged once and ends no task: a full disk must not stop the event that reports it. */
+/**
+ * Runs a task until the signal is aborted. A repeated error is logged once. The loop continues after an error, because a full disk must not
+ * prevent the event that reports the full disk.
+ */
 export async function repeatTask(
   task: () => Promise<void>,
   selectPauseMs: () => number,

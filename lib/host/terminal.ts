@@ -26,7 +26,7 @@ export const standardOutput: Output = {
 
 /**
  * Returns the terminal. After the first Ctrl-C, a command that reads `stopping` finishes its present step and stops; any other command ends
- * immediately. The second Ctrl-C, or one at a question, ends every command immediately, except during work that must not be interrupted. A
+ * immediately. A second Ctrl-C, or a Ctrl-C at a prompt, ends every command immediately, except during work that must not be interrupted. A
  * lost terminal counts as one request to stop.
  */
 export function openTerminal() {
@@ -84,7 +84,7 @@ export async function askToContinue(yes: boolean, { ask, err }: Terminal, what: 
   return consent;
 }
 
-/** Runs a command. If `run` throws `OperationalError`, prints the error in one line and returns exit code 1. */
+/** Runs a command. If `work` throws `OperationalError`, prints the error in one line and returns exit code 1. */
 export async function runReportingErrors({ err }: Pick<Output, 'err'>, work: () => Promise<number>): Promise<number> {
   try {
     return await work();
@@ -104,7 +104,7 @@ function findInvokingUser(): string {
   }
 }
 
-/** Asks a question and returns the typed line. Ctrl-D gives an empty one. */
+/** Asks a question and returns the typed line. After Ctrl-D, returns an empty line. */
 function askForLine(text: string): Promise<string> {
   const lines = createInterface({ input: process.stdin, output: process.stderr });
   // At a question, readline receives Ctrl-C instead of the process.

@@ -31,7 +31,10 @@ export type ServiceAccess = Readonly<{
   writes?: readonly string[];
   /** True if the service reads files that an administrator may have put into /root. */
   readsHome?: boolean;
-  /** True if the service connects to no server of this host. Such a service then needs neither the host's /tmp nor other processes. */
+  /**
+   * True if the service connects to no PostgreSQL server on this host. Such a service then needs neither the host's /tmp nor other
+   * processes.
+   */
   isAlone?: boolean;
 }>;
 
@@ -57,7 +60,7 @@ export function buildUnprivilegedSandbox({
 
 /**
  * Returns the directives for a service that reads the cluster and its PostgreSQL server as root. The service changes to PostgreSQL's user,
- * and opens the shared memory of Pacemaker's user. To query another node it runs psql, with a file in the agent's tmpdir.
+ * and opens the shared memory of Pacemaker's user. To query another node, the service runs psql, with a file in the agent's tmpdir.
  */
 export function buildReaderSandbox(runtimeDirectory: string): string {
   return joinLines([
@@ -68,7 +71,7 @@ export function buildReaderSandbox(runtimeDirectory: string): string {
     `StateDirectory=${runtimeDirectory}`,
     'StateDirectoryMode=0700',
     'RuntimeDirectoryMode=0755',
-    // After a stop the file remains, and its age shows that nothing replaces it.
+    // The status file remains after the service has stopped, and the file's age shows that it is no longer updated.
     'RuntimeDirectoryPreserve=yes',
     ...commonDirectives,
   ]);
@@ -90,7 +93,7 @@ export function buildWatcherSandbox(runtimeDirectory: string): string {
 export function buildJobSandbox(): string {
   return joinLines([
     'CapabilityBoundingSet=CAP_SETUID CAP_SETGID CAP_DAC_OVERRIDE',
-    // The value is not `strict`, because pgBackRest and Barman have their directories in their own files.
+    // The value is not `strict`, because pgBackRest and Barman write to directories that only their own configuration files name.
     'ProtectSystem=full',
     ...commonDirectives,
   ]);

@@ -1,5 +1,5 @@
-// Starts a periodic job. Root takes the lock and reads the cluster; then the process becomes the service user for good. So a job reads
-// backups, pages and WAL with no more rights than PostgreSQL has. docs/decisions/0027.
+// Starts a periodic job. Root takes the lock and reads the cluster; then the process changes permanently to the service user. So a job
+// reads backups, pages and WAL with no more rights than PostgreSQL has. docs/decisions/0027.
 import { buildJobAttributeName, formatJobResult, readJobResult, type JobName } from '../../meta/job-results.ts';
 import { timeOfDayMs } from '../host/clock.ts';
 import { takeFileLock } from '../host/files/file-lock.ts';
@@ -8,7 +8,7 @@ import { becomeUser, findUser, getOwnIdentity } from '../host/identity.ts';
 import { OperationalError } from '../host/processes/exec.ts';
 import { startLineReader } from '../host/processes/long-running.ts';
 import { waitForStopSignal } from '../host/processes/signals.ts';
-import { spawnExec } from '../host/processes/spawn.ts';
+import { createSpawnExec } from '../host/processes/spawn.ts';
 import type { Output } from '../host/terminal.ts';
 import { readLocalName } from '../pacemaker/attributes.ts';
 import { findNode, readRegionView, type NodeView, type View } from '../pacemaker/cib/region-view.ts';
@@ -19,7 +19,7 @@ export type Job = {
   readonly settings: JobSettings;
   /** The home directory of the service user. */
   readonly home: string;
-  /** The region at the start of the job, and this node; undefined if no cluster answers. */
+  /** The state of the region and of this node when the job started; undefined if no cluster answers. */
   readonly cluster: { readonly view: View; readonly node: NodeView } | undefined;
   /** Aborted by Ctrl-C and SIGTERM. */
   readonly signal: AbortSignal;
@@ -39,7 +39,10 @@ export type JobCall = {
   readonly lock?: string | undefined;
 };
 
-/** The only part of a job that stays root. The program reads lines of a name and a value, and writes no attribute but those of jobs. */
+/**
+ * This script is the only part of a job that keeps running as root. Each input line has an attribute name and a value. The script writes
+ * only node attributes whose names start with `cfha-`.
+ */
 export const publishScript = `while read -r name value; do
   case $name in cfha-*) timeout 20 crm_attribute --node="$1" --lifetime=forever --name="$name" --update="$value" || exit ;; esac
 done`;
@@ -63,7 +66,7 @@ export async function runJob(call: JobCall, output: Output, work: (job: Job) => 
 async function openJob(call: JobCall, { out, err }: Output, signal: AbortSignal) {
   if (getOwnIdentity().uid !== 0) throw new OperationalError('only root may run this command. Run it with sudo');
   const settings = readJobSettings(call.settings ?? jobSettingsFile);
-  const user = await findUser('postgres', spawnExec());
+  const user = await findUser('postgres', createSpawnExec());
   if (user === undefined) throw new OperationalError('this host has no user postgres. Run the command on a node');
   await takeJobLock(call);
   const cluster = await readCluster(settings);
@@ -82,7 +85,7 @@ async function openJob(call: JobCall, { out, err }: Output, signal: AbortSignal)
   return { job, end };
 }
 
-/** The lock ends with the process. */
+/** The lock is released when the process exits. */
 async function takeJobLock({ name, lock }: JobCall): Promise<void> {
   if (lock === undefined) return;
   const taken = await takeFileLock(`/run/cfha-jobs/${lock}.lock`, `cfha ${name}`);
@@ -94,7 +97,7 @@ async function takeJobLock({ name, lock }: JobCall): Promise<void> {
 
 async function readCluster({ resource }: JobSettings): Promise<Job['cluster']> {
   if (resource === undefined) return undefined;
-  const exec = spawnExec();
+  const exec = createSpawnExec();
   const cib = await exec({ argv: queryCibArgv, timeoutMs: 10_000 });
   if (cib.code !== 0) return undefined;
   const view = readRegionView(cib, resource, timeOfDayMs());

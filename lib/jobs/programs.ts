@@ -2,7 +2,7 @@
 import { basename, join } from 'node:path';
 import { monotonicMs } from '../host/clock.ts';
 import { OperationalError, type Argv, type Result } from '../host/processes/exec.ts';
-import { runTied } from '../host/processes/spawn.ts';
+import { runTiedToProcess } from '../host/processes/spawn.ts';
 import { formatSize } from '../host/size-text.ts';
 import { readProgress } from '../postgres/data/base-backup.ts';
 import type { Job } from './job.ts';
@@ -18,7 +18,7 @@ export const locateProgram = ({ settings }: Job, name: string): string => join(s
 /** Returns the result of a program. Throws if the program is missing or killed, so that no caller reports that as damaged data. */
 export async function tryProgram({ signal, home, progress }: Job, argv: Argv): Promise<Result> {
   let printedMs = monotonicMs();
-  // Hours of progress would push an early warning out of the result.
+  // Progress lines are left out. The result has only the end of standard error, so hours of progress would displace an early warning.
   let messages = '';
   const onErrorOutput = (text: string): void => {
     messages += text.replaceAll(/^ *\d+\/\d+ kB \(.*\s?/gm, '');
@@ -27,15 +27,15 @@ export async function tryProgram({ signal, home, progress }: Job, argv: Argv): P
     printedMs = monotonicMs();
     progress(`  ${formatSize(bytes.done)} of ${formatSize(bytes.total)}`);
   };
-  const result = await runTied({ argv, env: { HOME: home }, onErrorOutput }, signal, maxProgramHours);
+  const result = await runTiedToProcess({ argv, env: { HOME: home }, onErrorOutput }, signal, maxProgramHours);
   signal.throwIfAborted();
-  const failure = result.failure ?? wrapperFailures[result.code ?? 0];
+  const failure = result.failure ?? failuresByExitCode[result.code ?? 0];
   if (failure !== undefined) throw new OperationalError(`${argv[0]}: ${failure}`);
   return { ...result, stderr: cleanOutputEnd(messages) };
 }
 
-/** By the exit code of timeout(1). */
-const wrapperFailures: Readonly<Record<number, string>> = {
+/** The error message for each exit code of timeout(1). */
+const failuresByExitCode: Readonly<Record<number, string>> = {
   124: `not finished after ${maxProgramHours} hours`,
   126: 'the user postgres cannot run this program',
   127: 'this program is missing. Install its package',
@@ -44,12 +44,12 @@ const wrapperFailures: Readonly<Record<number, string>> = {
 /** Returns the standard output of a program. Throws `OperationalError` with its last lines if the program fails. */
 export async function runProgram(job: Job, argv: Argv): Promise<string> {
   const result = await tryProgram(job, argv);
-  if (result.code !== 0) throw new OperationalError(`${basename(argv[0])} failed: ${readLastLines(result)}`);
+  if (result.code !== 0) throw new OperationalError(`${basename(argv[0])} failed: ${formatLastOutputLines(result)}`);
   return result.stdout;
 }
 
-/** Returns the last three lines of a failed program as one. */
-export function readLastLines({ stdout, stderr }: Result): string {
+/** Returns the last three output lines of a failed program, joined into one line. */
+export function formatLastOutputLines({ stdout, stderr }: Result): string {
   const lines = (stderr.trim() || stdout).split('\n').map((line) => line.trim());
   return lines
     .filter((line) => line !== '')

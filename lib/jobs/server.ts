@@ -9,7 +9,7 @@ import { readPidFile } from '../postgres/server/pidfile.ts';
 import { readServerStatus, serverStatusSql, type ServerStatus } from '../postgres/server/queries.ts';
 
 /** `data`: the data directory of the server. */
-export type SessionRequest = { readonly data: string } & Partial<
+export type JobSessionOptions = { readonly data: string } & Partial<
   Pick<ConnectionTarget, 'database' | 'application' | 'timeoutMs' | 'settings'>
 >;
 
@@ -32,7 +32,7 @@ export function listConnectionOptions(data: string): readonly string[] {
 }
 
 export async function withSession<T>(
-  { data, ...request }: SessionRequest,
+  { data, ...request }: JobSessionOptions,
   work: (session: Session) => Promise<T>,
 ): Promise<T> {
   const session = await openSession({
@@ -47,7 +47,7 @@ export function queryServer(data: string, sql: string, values?: readonly unknown
   return withSession({ data }, (session) => session.query(sql, values));
 }
 
-/** Returns undefined if the server is stopped, starts or stops. */
+/** Returns the status of the PostgreSQL server; undefined if the server is stopped, starting or shutting down. */
 export async function queryServerStatus(data: string): Promise<ServerStatus | undefined> {
   if (!isServerReady(data)) return undefined;
   try {
@@ -58,14 +58,17 @@ export async function queryServerStatus(data: string): Promise<ServerStatus | un
   }
 }
 
-/** Returns the names of all databases but templates. A limit of -2 marks a database whose removal was interrupted. */
+/** Returns the names of all databases but templates. A datconnlimit of -2 marks a database whose removal was interrupted. */
 export async function listDatabases(data: string): Promise<readonly string[]> {
   const sql =
     'select datname from pg_database where datallowconn and not datistemplate and datconnlimit <> -2 order by 1';
   return (await queryServer(data, sql)).map((row) => readText(row, 'datname'));
 }
 
-/** Returns the statement that creates a table of the jobs. In a schema of another role, that role's triggers would run as the superuser. */
+/**
+ * Returns the SQL that creates a table in the schema cfha_jobs. The SQL fails unless a superuser owns the schema, because another owner's
+ * triggers would run as the superuser.
+ */
 export function formatCreateTableSql(definition: string): string {
   return `create schema if not exists cfha_jobs;
  do $$ begin if (select not rolsuper from pg_namespace, pg_roles r where r.oid = nspowner and nspname = 'cfha_jobs')
@@ -73,7 +76,7 @@ export function formatCreateTableSql(definition: string): string {
  create table if not exists cfha_jobs.${definition}`;
 }
 
-/** Returns the rows of a table of the jobs; none if no superuser has created the table. */
+/** Returns the rows of a table in the schema cfha_jobs; none if the table is missing or its owner is not a superuser. */
 export async function readJobTable(data: string, table: string): Promise<readonly Row[]> {
   const sql = 'select from pg_class c, pg_roles r where c.oid = to_regclass($1) and r.oid = relowner and rolsuper';
   const found = await queryServer(data, sql, [`cfha_jobs.${table}`]);

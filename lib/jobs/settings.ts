@@ -1,7 +1,7 @@
-// Declares the region-file keys `backup`, `maintenance` and `scan`, and the file in which bootstrap hands them to the nodes.
+// Declares the region-file keys `backup`, `maintenance` and `scan`, and the file in which bootstrap stores these settings on each node.
 import * as z from 'zod';
 import { absolutePath, integer, key, mapping, oneOf, text, valueList } from '../config-file/values.ts';
-import { convertIssue, formatProblem } from '../config-file/yaml-file.ts';
+import { convertIssueToProblems, formatProblem } from '../config-file/yaml-file.ts';
 import { readText } from '../host/files/disk.ts';
 import { OperationalError } from '../host/processes/exec.ts';
 import { parseJson } from '../json.ts';
@@ -105,7 +105,7 @@ export function readJobSettings(file: string): JobSettings {
   if (data !== undefined) return data;
   throw new OperationalError(
     `${file}: ${error.issues
-      .flatMap((issue) => convertIssue(issue, value))
+      .flatMap((issue) => convertIssueToProblems(issue, value))
       .map(formatProblem)
       .join('; ')}`,
   );

@@ -19,7 +19,10 @@ const months = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', '
 
 const dayMs = 86_400_000;
 
-/** Returns the lines of a log. Other lines are skipped. A time is the last one before tomorrow that has this month, day and hour. */
+/**
+ * Parses the lines of pacemaker.log, and skips lines in another format. A line has no year, so the function takes the latest year that puts
+ * the line at most one day in the future.
+ */
 export function readClusterLog(text: string, clock: NodeClock): readonly ClusterLogLine[] {
   const offsetAt = createOffsetReader(clock);
   const latestMs = clock.nowMs + dayMs;
@@ -38,7 +41,7 @@ export function readClusterLog(text: string, clock: NodeClock): readonly Cluster
   });
 }
 
-/** Returns a function from a local time to the offset from UTC in minutes, which daylight saving time changes. */
+/** Returns a function that finds the offset from UTC at a local time, in minutes. The offset changes with daylight saving time. */
 function createOffsetReader({ zone, offsetMinutes }: NodeClock): (localMs: number) => number {
   const format = createZoneFormat(zone);
   const known = new Map<number, number>();

@@ -25,16 +25,16 @@ export function readCorosyncConf(text: string): CorosyncConf {
     ...readMilliseconds(totem, 'token'),
     ...readMilliseconds(totem, 'consensus'),
     nodes: (findSection(root, ['nodelist'])?.inner ?? []).filter(({ name }) => name === 'node').map(readCorosyncNode),
-    ...readVotes(findSection(root, ['quorum'])),
+    ...readQuorumOptions(findSection(root, ['quorum'])),
     ...readQuorumDevice(findSection(root, ['quorum', 'device', 'net'])),
   };
 }
 
 /**
- * Returns two_node and wait_for_all. votequorum(5): "enabling two_node: 1 automatically enables wait_for_all". An explicit 0 disables it
- * again.
+ * Returns two_node and wait_for_all. votequorum(5): "enabling two_node: 1 automatically enables wait_for_all". An explicit `wait_for_all:
+ * 0` overrides that.
  */
-function readVotes(quorum: Section | undefined) {
+function readQuorumOptions(quorum: Section | undefined) {
   const { two_node: twoNode, wait_for_all: waitForAll = twoNode } = quorum?.values ?? {};
   return { twoNode: twoNode === '1', waitForAll: waitForAll === '1' };
 }

@@ -1,4 +1,4 @@
-// Differences between the releases of pcs and Pacemaker. Only this file contains these differences. Recordings of the real programs are in
+// Differences between the releases of pcs and Pacemaker. No other file handles these differences. Recordings of the real programs are in
 // test/recordings/pcs (made by test/record/run.ts).
 //   pcs 0.10 (Debian 11, EL 8): the roles are Master and Slave. 0.10.1 to 0.10.6 have `resource defaults` without `update`.
 //                                  `stonith level remove LEVEL NODE` has no word `target` before the node.
@@ -35,18 +35,18 @@ export function selectDialect({ pcs = '0.11', pacemaker = '2.1' }: ProgramVersio
 const formerRoles: Values = { Promoted: 'Master', Unpromoted: 'Slave' };
 
 /** Replaces former names of roles in the attributes of constraints and operations by the present ones. */
-export function renameRoles(attributes: Values): Values {
+export function normalizeRoleNames(attributes: Values): Values {
   return Object.fromEntries(
-    Object.entries(attributes).map(([name, value]) => [name, name.endsWith('role') ? renameRole(value) : value]),
+    Object.entries(attributes).map(([name, value]) => [name, name.endsWith('role') ? normalizeRoleName(value) : value]),
   );
 }
 
-function renameRole(role: string): string {
+function normalizeRoleName(role: string): string {
   return readRole(role) ?? role;
 }
 
 /** Returns the cluster properties by their former names, stonith-…. If both names are set, the value is the one that Pacemaker uses. */
-export function renameProperties(properties: Values): Values {
+export function normalizePropertyNames(properties: Values): Values {
   const former = Object.entries(renamedOptions).filter(([name, now]) => name in properties || now in properties);
   const others = Object.entries(properties).filter(([name]) => !Object.values(renamedOptions).includes(name));
   return Object.fromEntries([

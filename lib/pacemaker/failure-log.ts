@@ -20,7 +20,7 @@ export function readLastFailure(log: string, resource: string): string | undefin
   return failures.at(-1)?.trim();
 }
 
-/** Matches a complete message of the agent. A shortened one is skipped, because the line before it has the complete text. */
+/** Matches a complete message of the agent. A truncated message is skipped, because the line before it has the complete text. */
 const failurePattern =
   / (\S+_[a-z-]+)_\d+(?:\[\d+\] error output|:\d+:stderr) \[ (?:ERROR: |ocf-exit-reason:)(\[[A-Z_]+\] (?!.*… cfha explain \]).*) \]$/;
 

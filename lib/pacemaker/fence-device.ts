@@ -1,11 +1,12 @@
-// Calls of a fence agent with the options of its device. https://github.com/ClusterLabs/fence-agents/blob/main/doc/FenceAgentAPI.md
+// Builds the input of a fence agent from the options of its fence device.
+// https://github.com/ClusterLabs/fence-agents/blob/main/doc/FenceAgentAPI.md
 import type { Primitive } from './cib/sections.ts';
 import { parseHostMap } from './fence-host-map.ts';
-import { isSameNode, valueOfNode } from './node-name.ts';
+import { isSameNode, findValueForNode } from './node-name.ts';
 
 type Device = Pick<Primitive, 'attributes'>;
 
-/** The result of querying the power of each node at its fence devices. `atMs`: since 1970. */
+/** The result of asking the fence devices for the power status of each node. `atMs`: the time in ms since 1970. */
 export type FenceProof = {
   readonly atMs: number;
   readonly longestMs: number;
@@ -16,7 +17,7 @@ export type FenceProof = {
 export function listNodePlugs({ attributes }: Device, node: string): readonly string[] {
   const map = attributes['pcmk_host_map'];
   const list = attributes['pcmk_host_list'];
-  const mapped = valueOfNode(Object.fromEntries(parseHostMap(map ?? '')), node);
+  const mapped = findValueForNode(Object.fromEntries(parseHostMap(map ?? '')), node);
   if (mapped !== undefined) return mapped.split(',');
   if (list !== undefined) return list.split(/[;,\s]+/).some((name) => isSameNode(name, node)) ? [node] : [];
   // Without a list, Pacemaker queries the device for its hosts, unless pcmk_host_check is static-list.
@@ -24,11 +25,11 @@ export function listNodePlugs({ attributes }: Device, node: string): readonly st
 }
 
 /** Returns the first plug of a node; undefined if the device does not fence it. */
-export function findNodeInDevice(device: Device, node: string): string | undefined {
+export function findFirstPlug(device: Device, node: string): string | undefined {
   return listNodePlugs(device, node)[0];
 }
 
-/** Returns the options that a fence agent reads from standard input, without Pacemaker's own. */
+/** Returns the options that a fence agent reads from standard input, without Pacemaker's own `pcmk_` options. */
 export function formatFenceOptions(device: Device, plug: string, action: string): string {
   const own = Object.entries(device.attributes).filter(([name]) => !name.startsWith('pcmk_') && name !== 'action');
   return [...own, ['action', action], ['plug', plug]].map(([name, value]) => `${name ?? ''}=${value ?? ''}\n`).join('');

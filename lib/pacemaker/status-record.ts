@@ -1,5 +1,5 @@
-// The file with the status of the region, for the health endpoint: the cluster answers only root, and the endpoint has no such rights.
-// The unit cfha-status.service replaces the file every few seconds. docs/decisions/0025.
+// Defines the file from which the health endpoint reads the status of the region. The endpoint is unprivileged, and only root can query the
+// cluster. The unit cfha-status.service replaces the file every few seconds. docs/decisions/0025.
 import { readBoundedText } from '../host/files/bounded-read.ts';
 import { parseJson } from '../json.ts';
 import type { Problem } from '../../meta/status-problems.ts';
@@ -9,16 +9,16 @@ import type { FenceProof } from './fence-device.ts';
 export const statusRecordDirectory = '/run/cfha-status';
 export const statusRecordFile = `${statusRecordDirectory}/region.json`;
 export const fenceProofFile = `${statusRecordDirectory}/fence-proof.json`;
-/** Exists while the receiver of events does not accept them. */
+/** This file exists while events cannot be delivered to their receiver. */
 export const deliveryFailureFile = `${statusRecordDirectory}/events-wait`;
 
-/** What the recorder saves for longer than a boot: the history, and events that are not delivered yet. */
+/** The directory for the recorder's data that must survive a reboot: the history, and events that are not delivered yet. */
 export const statusStateDirectory = '/var/lib/cfha-status';
 
-/** Where events go. `cfha bootstrap` writes the file from the key `monitoring`; only root may read it. */
+/** The file that configures where events are sent. `cfha bootstrap` writes the file from the key `monitoring`; only root may read it. */
 export const monitoringFile = '/etc/cfha/monitoring.json';
 
-/** Another value belongs to another version of cfha, whose record is not read. */
+/** The version of the file format. A record with another value was written by another version of cfha, and is not read. */
 export const statusRecordFormat = 2;
 
 export type NodeRecord = {
@@ -27,7 +27,7 @@ export type NodeRecord = {
   readonly address: string | null;
   readonly online: boolean;
   readonly role: 'primary' | 'standby' | null;
-  /** How commits wait for a standby that streams; null for other nodes. */
+  /** The replication mode of a streaming standby; null for other nodes. */
   readonly sync: 'async' | 'sync' | 'quorum' | null;
   readonly failures: number;
   readonly rejoining: boolean;
@@ -63,13 +63,13 @@ export type RegionRecord = {
   /** The number of settings of the region file that another file overrides on this node; null if it is unknown. */
   readonly drift: number | null;
   readonly fenceProof: FenceProof | null;
-  /** The last success of each job of backups, in seconds since 1970, and whether its last run has failed. */
+  /** For each backup job: the time of its last success in seconds since 1970, and whether its last run has failed. */
   readonly backups?: readonly { readonly job: string; readonly succeeded_at: number; readonly failed: boolean }[];
   /** The object of `cfha status --json`. */
   readonly status: unknown;
 };
 
-/** An object of `cfha history --json`, as far as the metrics read it. */
+/** The fields that the metrics read from an event of `cfha history --json`. */
 export type EventRecord = {
   readonly event: string;
   readonly at: string;
@@ -81,10 +81,10 @@ export type EventRecord = {
 export type TimelineEnd = readonly [timeline: number, lsn: number, reason: string, time?: string];
 
 /** The last events of this node's history, and the last ends of timelines; the oldest first. */
-export type PastRecord = { readonly events?: readonly EventRecord[]; readonly timelines?: readonly TimelineEnd[] };
+export type HistoryRecord = { readonly events?: readonly EventRecord[]; readonly timelines?: readonly TimelineEnd[] };
 
 /** The content of the file. `at`: when it was written (monotonic clock, ms). `problem`: why the cluster could not be read. */
-export type StatusRecord = PastRecord & { readonly at: number } & (
+export type StatusRecord = HistoryRecord & { readonly at: number } & (
     { readonly region: RegionRecord } | { readonly problem: string }
   );
 
@@ -96,7 +96,7 @@ export function selectRegion(record: StatusRecord | undefined): RegionRecord | u
 /** The size limit of the file. The record of three nodes has 4 kB, and 1 kB for each event. */
 const maxBytes = 256 * 1024;
 
-/** A record that is older was not replaced in time: the cluster or its reader hangs. */
+/** The age limit of a record. An older record shows that the cluster or the recorder hangs. */
 const maxAgeMs = 20_000;
 
 /** Returns the text of the file. */

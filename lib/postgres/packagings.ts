@@ -1,4 +1,5 @@
-// Where each maker's packages of PostgreSQL put programs, data and unit. Every default path comes from this table.
+// Lists where the PostgreSQL packages of Debian, PGDG and AppStream put the binaries, the data directory and the systemd unit. Every
+// default path comes from this table.
 
 export type Packaging = {
   /** The directory of the programs, such as pg_ctl. */
@@ -9,7 +10,7 @@ export type Packaging = {
   /** The unit that starts PostgreSQL at boot, and the name of the service that starts only this instance. */
   readonly unit: string;
   readonly service: string;
-  /** The package with pg_waldump and the extensions, which the package of the server may not require. */
+  /** The package with pg_waldump and the extensions. The server package does not always depend on this package. */
   readonly contrib: string;
 };
 
@@ -21,7 +22,7 @@ const packagings = {
   appStream: (_: string): Packaging => ({ programs: '/usr/bin',                     home: '/var/lib/pgsql',      data: '/var/lib/pgsql/data',           unit: 'postgresql.service',      service: 'postgresql',           contrib: 'postgresql-contrib' }),
 } as const;
 
-/** The programs without which a region cannot start, or cannot take a former primary back. */
+/** The programs without which a region cannot start, or cannot rejoin a former primary. */
 export const serverPrograms = [
   ...['initdb', 'pg_ctl', 'psql', 'pg_controldata', 'pg_basebackup', 'pg_verifybackup'],
   ...['pg_rewind', 'pg_waldump', 'pg_receivewal'],
@@ -30,7 +31,7 @@ export const serverPrograms = [
 /** The oldest and the newest major version of PostgreSQL that the resource agent supports. */
 export const supportedVersions = { from: 13, to: 18 } as const;
 
-/** Returns the packagings of a major version, those with the version in their paths first. */
+/** Returns the packagings of a major version. The packagings with the version in their paths come first. */
 export function listPackagings(version: number | string): readonly Packaging[] {
   return Object.values(packagings).map((describe) => describe(String(version)));
 }
@@ -42,7 +43,7 @@ export function listSupportedPackagings(): readonly Packaging[] {
   return [...versions.flatMap((v) => [packagings.debian(v), packagings.pgdg(v)]), packagings.appStream('')];
 }
 
-/** Returns the packaging whose programs are in this directory; AppStream's for an unknown one. */
+/** Returns the packaging that has this bindir; the AppStream packaging for an unknown bindir. */
 export function findPackaging(programs: string, version: number): Packaging {
   return listPackagings(version).find((one) => one.programs === programs) ?? packagings.appStream('');
 }

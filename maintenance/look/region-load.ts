@@ -1,4 +1,4 @@
-// Measures on the primary what the governor judges.
+// // Measures the load of the region on the primary. The governor decides from these values whether a task is allowed to run.
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { queryServer } from '../../lib/jobs/server.ts';
 import { readStatusRecord } from '../../lib/pacemaker/status-record.ts';
@@ -8,7 +8,7 @@ import type { RegionLoad } from '../rules/governor.ts';
 
 const blocksSql = `exists (select from pg_stat_activity where case when wait_event = 'relation' and backend_type = 'client backend' then $1 = any (pg_blocking_pids(pid)) end)`;
 
-// A standby replays WAL and belongs to no database, unlike a subscriber or pg_receivewal.
+// // The query counts only standbys. A standby reports a replay LSN, unlike pg_receivewal, and uses no database, unlike a subscriber.
 const loadSql = `select count(*) filter (where r.state = 'streaming')::int as standbys,
  greatest(max(pg_current_wal_lsn() - replay_lsn), 0)::float8 as lag,
  (select count(*) from pg_ls_archive_statusdir() where name like '%.ready')::int as archive,
@@ -16,10 +16,13 @@ const loadSql = `select count(*) filter (where r.state = 'streaming')::int as st
  ${blocksSql} as blocks
  from pg_stat_replication r join pg_stat_activity a using (pid) where replay_lsn is not null and datid is null`;
 
-/** A transaction with WAL of its own waits for the disk and for synchronous standbys, as that of a client does. */
+/**
+ * The test commit whose duration is measured. The statement writes WAL, so its commit waits for the disk and for synchronous standbys, like
+ * a client's commit.
+ */
 const commitSql = "select pg_logical_emit_message(true, 'cfha maintenance', '')";
 
-/** Returns a function that measures the load. `pid`: the process of the running task; 0 without one. */
+/** Returns a function that measures the load. `pid`: the backend of the running task; 0 if no task runs. */
 export function createLoadMeter({ query }: Session, expectedStandbys: number): (pid: number) => Promise<RegionLoad> {
   let commitsMs: readonly number[] = [];
   return async (pid) => {
@@ -43,12 +46,12 @@ export function createLoadMeter({ query }: Session, expectedStandbys: number): (
   };
 }
 
-/** Returns true if a client waits for a lock of this process. */
+/** Returns true if a client waits for a table lock that the backend `pid` blocks. */
 export async function isBlockingSession(data: string, pid: number): Promise<boolean> {
   return readBoolean(requireRow((await queryServer(data, `select ${blocksSql} as blocks`, [pid]))[0]), 'blocks');
 }
 
-/** Returns the code of the first problem that `cfha status` reports. Only a region with `monitoring` has this record. */
+/** Returns the code of the first problem that `cfha status` reports. The status record exists only if the region file sets `monitoring`. */
 function findRecordedProblem(): string | undefined {
   const record = readStatusRecord(monotonicMs());
   if (record === undefined) return undefined;

@@ -1,35 +1,37 @@
 // Measures tables and indexes from the catalogs and the statistics. No query reads a relation itself, and none needs an extension.
 import * as z from 'zod';
 import { listDatabases, queryServer, withSession } from '../../lib/jobs/server.ts';
-import { readFreshSizes } from '../index-records.ts';
+import { readRebuiltIndexSizes } from '../index-records.ts';
 import type { AgedObject } from '../rules/advice.ts';
 import type { IndexFacts, RelationFacts, TableFacts } from '../rules/tasks.ts';
 
-// pg_relation_size() would wait for a table that a migration has locked.
-const ownTables = `pg_class t join pg_namespace n on n.oid = t.relnamespace and t.relkind in ('r', 'm') and t.relpersistence <> 't'
+// // Tables with an ACCESS EXCLUSIVE lock, as during a migration, are omitted: pg_relation_size() would wait for that lock.
+const userTablesSql = `pg_class t join pg_namespace n on n.oid = t.relnamespace and t.relkind in ('r', 'm') and t.relpersistence <> 't'
  and t.oid >= 16384 and nspname <> 'cfha_jobs'
  and t.oid <> all (array(select relation from pg_locks where locktype = 'relation' and mode = 'AccessExclusiveLock'))`;
 
 const selectOption = (name: string): string =>
   `(select option_value from pg_options_to_table(t.reloptions) where option_name = '${name}')`;
 
-// The statistics begin at zero after a failover, and reltuples is as old as the last VACUUM. The larger number never overstates bloat.
+// // The statistics start at zero after a failover, and reltuples is as old as the last VACUUM. Using the larger row count avoids
+// overstating the bloat.
 const tableRows = 'greatest(t.reltuples, pg_stat_get_live_tuples(t.oid))';
 
 const tablesSql = `select nspname as schema, relname as name, t.oid, coalesce(pg_relation_size(t.oid), 0)::float8 as bytes,
  ${tableRows}::float8 as rows, pg_stat_get_dead_tuples(t.oid)::float8 as "deadRows",
  case when coalesce(${selectOption('autovacuum_enabled')}::boolean, true)
  then coalesce(${selectOption('autovacuum_vacuum_scale_factor')}, current_setting('autovacuum_vacuum_scale_factor'))::float8 end as share
- from ${ownTables}`;
+ from ${userTablesSql}`;
 
-// An entry of a B-tree has a header of 8 bytes, its columns padded to 8, and a pointer of 4. A new index fills 90 % of each page.
+// // A B-tree entry has an 8-byte header, its columns padded to a multiple of 8 bytes, and a 4-byte line pointer.
+// A new index fills 90 % of each page.
 // The index of an exclusion constraint cannot be rebuilt concurrently.
 const indexesSql = `select nspname as schema, c.relname as name, c.oid, t.relname as table, coalesce(pg_relation_size(c.oid), 0)::float8 as bytes,
  (${tableRows} * case when indpred is null then 1 else greatest(c.reltuples, 0) / greatest(t.reltuples, 1) end)::float8 as rows,
  (select (12 + 8 * ceil(sum(coalesce(stawidth, nullif(attlen, -1), 32)) / 8.0)) / 0.89 from pg_attribute
   left join pg_statistic on not stainherit and starelid = case indkey[attnum - 1] when 0 then c.oid else t.oid end
   and staattnum = coalesce(nullif(indkey[attnum - 1], 0), attnum) where attrelid = c.oid)::float8 as estimate
- from ${ownTables} join pg_index on indrelid = t.oid join pg_class c on c.oid = indexrelid join pg_am a on a.oid = c.relam
+ from ${userTablesSql} join pg_index on indrelid = t.oid join pg_class c on c.oid = indexrelid join pg_am a on a.oid = c.relam
  where amname = 'btree' and indisvalid and not indisexclusion and t.reltuples >= 0`;
 
 const relation = { schema: z.string(), name: z.string(), oid: z.number(), bytes: z.number(), rows: z.number() };
@@ -37,7 +39,7 @@ const tablesSchema = z.array(z.object({ ...relation, deadRows: z.number(), share
 const indexesSchema = z.array(z.object({ ...relation, table: z.string(), estimate: z.number() }));
 
 export async function measureRelations(data: string): Promise<RelationFacts> {
-  const findFreshSize = await readFreshSizes(data);
+  const findFreshSize = await readRebuiltIndexSizes(data);
   const facts = { tables: [] as TableFacts[], indexes: [] as IndexFacts[] };
   for (const database of await listDatabases(data))
     await withSession({ data, database, settings: { lock_timeout: '1s' } }, async ({ query }) => {

@@ -1,20 +1,27 @@
-// What maintenance cannot repair by itself, each with its command. The commands end work of others or change a schema, so cfha runs none.
+// // Lists the problems that maintenance does not repair itself, each with the command for an administrator.
+// cfha runs none of these commands, because they abort the work of others or change a schema.
 import { quoted } from '../../lib/host/processes/shell.ts';
 import { quoteLiteral } from '../../lib/postgres/sql/quoting.ts';
 import { isListed, quoteRelation, type TableFacts } from './tasks.ts';
 
-/** Something old. `name`: of the database, the process, the prepared transaction or the slot. */
+/**
+ * An object whose age can hinder VACUUM. `name`: the database's name, the backend's PID, the prepared transaction's GID, or the slot's
+ * name.
+ */
 export type AgedObject = {
   readonly kind: 'database' | 'transaction' | 'prepared' | 'slot';
   readonly name: string;
   readonly database: string;
-  /** In transactions for a database and a slot; otherwise in seconds. */
+  /** The age: in transactions for a database or a slot, otherwise in seconds. */
   readonly age: number;
 };
 
 export type Advice = { readonly code: string; readonly says: string; readonly todo: string };
 
-/** PostgreSQL refuses writes at two billion transactions, and autovacuum usually freezes at 200 million. */
+/**
+ * The ages above which advice is given. PostgreSQL refuses writes at an age of two billion transactions, and autovacuum usually freezes at
+ * 200 million.
+ */
 const maxAges = { database: 500_000_000, slot: 10_000_000, transaction: 3600, prepared: 600 } as const;
 const consequence = 'so VACUUM cannot remove newer dead rows';
 
@@ -25,7 +32,7 @@ export function listAdvice(
 ): readonly Advice[] {
   const slow = tables.filter(({ name, autovacuumShare }) => isListed(name, patterns) && autovacuumShare > 0.05);
   return [
-    ...aged.filter(({ kind, age }) => age > maxAges[kind]).map(describeAged),
+    ...aged.filter(({ kind, age }) => age > maxAges[kind]).map(createAgeAdvice),
     ...slow.map((table) => ({
       code: 'AUTOVACUUM_LATE',
       says: `autovacuum begins too late for the busy table ${table.name}`,
@@ -34,7 +41,7 @@ export function listAdvice(
   ];
 }
 
-function describeAged({ kind, name, database, age }: AgedObject): Advice {
+function createAgeAdvice({ kind, name, database, age }: AgedObject): Advice {
   const [minutes, millions] = [`${Math.round(age / 60)} minutes`, `${Math.round(age / 1e6)} million transactions`];
   switch (kind) {
     case 'database':

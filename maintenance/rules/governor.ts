@@ -1,4 +1,5 @@
-// The governor: maintenance runs only while the region has room for it. The same rule holds before a task and during it.
+// // The governor allows maintenance only while the region has spare capacity. The same rule applies before a task starts and while it
+// runs.
 import { formatSize } from '../../lib/host/size-text.ts';
 import type { MaintenanceSettings } from '../../lib/jobs/settings.ts';
 import { warningLimits } from '../../meta/status-problems.ts';
@@ -10,20 +11,20 @@ export type RegionLoad = {
   readonly failoverProblem: string | undefined;
   readonly lagBytes: number;
   readonly archiveFiles: number;
-  /** The WAL after which the first slot is lost; undefined without a slot or a limit. */
+  /** The bytes of WAL that can still be written before any slot is lost; undefined without a slot or a limit. */
   readonly safeBytes: number | undefined;
-  /** The times of the last test commits, the newest last. */
+  /** The durations of the last test commits, the newest last. */
   readonly commitsMs: readonly number[];
   /** True if another session waits for a lock of the task. Clients would queue behind that session. */
   readonly blocksSession: boolean;
 };
 
-/** Each check comes after some more WAL, so the work stops before the lag reaches its limit. */
+/** A task stops at this share of `max_lag_mb`. The margin covers the WAL that the task writes between two checks. */
 const lagShare = 0.5;
 
 export const blockedSessionObstacle = 'another session waits for the table';
 
-/** Returns why no task may run now; undefined if one may. */
+/** Returns why no task is allowed to run now; undefined if nothing prevents a task. */
 export function findObstacle(load: RegionLoad, limits: MaintenanceSettings): string | undefined {
   const { failoverProblem = '', lagBytes, archiveFiles, safeBytes = Infinity } = load;
   const slowCommits = load.commitsMs.slice(-3).filter((ms) => ms > limits.max_commit_ms);

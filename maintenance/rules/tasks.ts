@@ -19,7 +19,7 @@ export type TableFacts = Relation & {
 
 export type IndexFacts = Relation & {
   readonly table: string;
-  /** Of a new index: measured after the last rebuild, or else estimated from the width of its columns. */
+  /** The bytes per row that a newly built index would have: measured after the last rebuild, or else estimated from the column widths. */
   readonly freshBytesPerRow: number;
 };
 
@@ -29,13 +29,13 @@ export type Task = Relation & {
   readonly why: string;
 };
 
-/** A relation gets work when both its ratio and its waste reach the limit. `listed`: the tables of `maintenance.tables`. */
+/** A relation gets a task if both its bloat ratio and its wasted bytes reach these limits. `listed`: the tables in `maintenance.tables`. */
 const limits = {
   listed: { indexRatio: 1.25, deadShare: 0.1, wastedBytes: 128 * 1024 },
   other: { indexRatio: 2, deadShare: 0.4, wastedBytes: 16 * 1024 ** 2 },
 } as const;
 
-/** The metapage and the root. */
+/** The size of an empty B-tree: the metapage and the root page. */
 export const emptyIndexBytes = 2 * 8192;
 
 export function isListed(table: string, patterns: readonly string[]): boolean {
@@ -44,7 +44,7 @@ export function isListed(table: string, patterns: readonly string[]): boolean {
 
 export type RelationFacts = { readonly tables: readonly TableFacts[]; readonly indexes: readonly IndexFacts[] };
 
-/** Returns the tasks in their order: small relations first, so that a queue does not wait for hours behind a large table. */
+/** Returns the tasks, smallest relation first. So a small, busy table such as a job queue does not wait for hours behind a large table. */
 export function planTasks({ tables, indexes }: RelationFacts, patterns: readonly string[]): readonly Task[] {
   const selectLimits = (table: string) => limits[isListed(table, patterns) ? 'listed' : 'other'];
   const vacuums = tables.flatMap(({ deadRows, autovacuumShare: _, ...table }): Task[] => {
@@ -67,9 +67,13 @@ export function planTasks({ tables, indexes }: RelationFacts, patterns: readonly
 export const quoteRelation = ({ schema, name }: Pick<Relation, 'schema' | 'name'>): string =>
   `${quoteIdentifier(schema)}.${quoteIdentifier(name)}`;
 
-/** Neither statement blocks a client that reads or writes. VACUUM would do so to shorten the file, also on the standbys. */
+/**
+ * Returns the task's statement, which blocks no reader or writer. `truncate false` is needed because shortening the file would block
+ * clients, also on the standbys.
+ */
 export function formatTaskSql(task: Task): string {
   return `${task.action === 'reindex' ? 'reindex index concurrently' : 'vacuum (analyze, truncate false)'} ${quoteRelation(task)}`;
 }
 
-export const nameTask = ({ action, database, schema, name }: Task): string => `${action} ${database}.${schema}.${name}`;
+export const formatTaskName = ({ action, database, schema, name }: Task): string =>
+  `${action} ${database}.${schema}.${name}`;

@@ -1,4 +1,4 @@
-// cfha scan: finds damaged data on a standby, before a failover makes them the only copy.
+// // cfha scan: finds damaged data on a standby, before a failover makes that standby's data the only copy.
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { getOwnPid } from '../../lib/host/processes/processes.ts';
 import { describeError, type Job } from '../../lib/jobs/job.ts';
@@ -10,7 +10,7 @@ import { scanPageHeaders } from './page-headers.ts';
 import { scanPages, type ScanResult } from './pages.ts';
 import { scanWal } from './wal.ts';
 
-/** Returns 3 if data are damaged. `isScheduled`: the timer scans only a standby. */
+/** Returns 3 if data are damaged, otherwise 0. `isScheduled`: true if the timer started the scan, which then runs only on a standby. */
 export async function scanServer(job: Job, isScheduled: boolean): Promise<0 | 3> {
   if (isScheduled && (await queryServerStatus(job.settings.data))?.inRecovery !== true) return 0;
   await lowerPriority(job, getOwnPid());
@@ -30,10 +30,10 @@ export async function scanServer(job: Job, isScheduled: boolean): Promise<0 | 3>
   return code;
 }
 
-/** Throws if a step fails before any damage is found: half a scan must not clear an earlier finding. */
+/** Runs all scans. Throws if a scan fails before any damage is found, because an incomplete scan must not clear an earlier finding. */
 async function runScans(job: Job): Promise<ScanResult> {
   const { data, scan = scanSchema.parse({}) } = job.settings;
-  // The WAL comes first, because the scan of the pages makes a restartpoint.
+  // // The WAL is scanned first, because the scan of the pages causes a restartpoint.
   const steps = [
     ['the WAL', () => scanWal(job)] as const,
     ['all pages', () => scanPages(job, scan.rate_mb)] as const,

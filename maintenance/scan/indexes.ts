@@ -1,4 +1,4 @@
-// Tests the order of each B-tree with amcheck. Checksums miss an index that another version of a collation has sorted.
+// // Tests the order of each B-tree with amcheck. Checksums do not detect an index that was sorted with another version of a collation.
 import { describeError, type Job } from '../../lib/jobs/job.ts';
 import { lowerPriority, maxProgramHours } from '../../lib/jobs/programs.ts';
 import { queryServer, withSession } from '../../lib/jobs/server.ts';
@@ -11,7 +11,7 @@ const extensionSql = `select nspname, pg_backend_pid() as pid from pg_extension,
 const indexesSql = `select c.oid, c.oid::regclass::text as name from pg_index, pg_class c, pg_am a
  where c.oid = indexrelid and a.oid = relam and amname = 'btree' and relkind = 'i' and relpersistence = 'p' and indisvalid order by relpages`;
 
-/** data_corrupted, index_corrupted, io_error and undefined_file. */
+/** The SQLSTATE codes that indicate damage: data_corrupted, index_corrupted, io_error and undefined_file. */
 const damageStates: readonly unknown[] = ['XX001', 'XX002', '58030', '58P01'];
 
 export function scanIndexes(job: Job, database: string): Promise<ScanResult> {
@@ -28,7 +28,8 @@ export function scanIndexes(job: Job, database: string): Promise<ScanResult> {
       };
     const pid = readCount(extension, 'pid');
     await lowerPriority(job, pid);
-    // The exact type of the argument excludes a function of another role with the same name. A dropped index has no row.
+    // // The cast to the exact argument type keeps another role's function of the same name from being called.
+    // For an index that was dropped meanwhile, the query returns no row.
     const sql = `select ${quoteIdentifier(readText(extension, 'nspname'))}.bt_index_check(oid::regclass) from pg_class where oid = $1`;
     const found = { damage: [] as string[], skipped: [] as string[] };
     const cancel = () => void queryServer(data, 'select pg_cancel_backend($1)', [pid]).catch(() => undefined);
@@ -38,7 +39,7 @@ export function scanIndexes(job: Job, database: string): Promise<ScanResult> {
       await query(sql, [index['oid']]).catch((error: unknown) => {
         const state = readSqlState(error);
         if (state === undefined) throw error;
-        // Replay cancels a query that is in its way. The next scan tests that index.
+        // // A recovery conflict can cancel the query. The index then counts as skipped, and the next scan tests it.
         found[damageStates.includes(state) ? 'damage' : 'skipped'].push(
           `${database}.${readText(index, 'name')}: ${describeError(error)}`,
         );

@@ -1,4 +1,5 @@
-// Finds overwritten page headers. pg_basebackup compares no checksum of a page that looks new, or whose LSN is later than the backup's start.
+// // Finds overwritten page headers. pg_basebackup skips the checksum of a page that looks new, or whose LSN is later than the backup's
+// start.
 // https://www.postgresql.org/docs/current/storage-page-layout.html
 import { createReadStream, globSync } from 'node:fs';
 import { join } from 'node:path';
@@ -13,7 +14,7 @@ import { describeDamagedFiles, type ScanResult } from './pages.ts';
 
 const pageBytes = 8192;
 const chunkBytes = 512 * pageBytes;
-/** Free space maps are left out: PostgreSQL writes them without WAL, and repairs them. */
+/** Matches the files to scan. Free space maps are omitted: PostgreSQL writes them without WAL, and repairs them itself. */
 const relationFilePattern = /\/\d+(_vm)?(\.\d+)?$/;
 
 const walEndSql = `select (case when pg_is_in_recovery() then greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn())
@@ -23,7 +24,7 @@ const queryWalEnd = async (data: string): Promise<Lsn> =>
   BigInt(readText(requireRow((await queryServer(data, walEndSql))[0]), 'bytes'));
 
 /** Returns true if a page is empty, or has a header that this server may have written. */
-export function hasPossibleHeader(page: Buffer, walEnd: Lsn): boolean {
+export function hasPlausibleHeader(page: Buffer, walEnd: Lsn): boolean {
   if (page.length < pageBytes) return true; // the server is extending the file
   const isNew = page.readUInt16LE(14) === 0;
   const lsn = (BigInt(page.readUInt32LE(0)) << 32n) + BigInt(page.readUInt32LE(4));
@@ -37,18 +38,18 @@ export async function scanPageHeaders(job: Job, rateMb: number): Promise<ScanRes
   let walEnd = await queryWalEnd(data);
   for (const file of files.filter((one) => relationFilePattern.test(one)))
     for await (const { page, from } of readPages(job, join(data, file), rateMb)) {
-      if (hasPossibleHeader(page, walEnd)) continue;
-      // The server may have written the page during the read, or since the last query.
+      if (hasPlausibleHeader(page, walEnd)) continue;
+      // // PostgreSQL may have written the page while it was read, or after `walEnd` was queried. So read both again.
       const again = readByteRange(join(data, file), { from, to: from + pageBytes }) ?? Buffer.alloc(0);
       walEnd = await queryWalEnd(data);
-      if (hasPossibleHeader(again, walEnd)) continue;
+      if (hasPlausibleHeader(again, walEnd)) continue;
       damaged.push(file);
       break;
     }
   return { damage: await describeDamagedFiles(data, damaged), skipped: [] };
 }
 
-/** Returns the pages of a file with their offsets; none if the server has dropped the relation. */
+/** Yields the pages of a file with their offsets. Stops without an error if PostgreSQL has dropped the relation. */
 async function* readPages(
   { signal }: Job,
   file: string,

@@ -1,12 +1,14 @@
 // Compares every page of a running server with its checksum. pg_checksums needs a stopped server, so a base backup is taken and discarded.
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Job } from '../../lib/jobs/job.ts';
-import { locateProgram, readLastLines, tryProgram } from '../../lib/jobs/programs.ts';
+import { locateProgram, formatLastOutputLines, tryProgram } from '../../lib/jobs/programs.ts';
 import { listConnectionOptions, queryServer, withSession } from '../../lib/jobs/server.ts';
 import { readText, requireRow } from '../../lib/postgres/client/row.ts';
-import { discardedLabel } from '../../lib/postgres/data/base-backup.ts';
+import { discardedBackupLabel } from '../../lib/postgres/data/base-backup.ts';
 
-/** `damage`: one sentence for each damaged object. `skipped`: what this server cannot test, with the remedy. */
+/**
+ * `damage`: one sentence for each damaged object. `skipped`: one sentence for each test that could not run, with the reason or the remedy.
+ */
 export type ScanResult = {
   readonly damage: readonly string[];
   readonly skipped: readonly string[];
@@ -43,26 +45,26 @@ export async function scanPages(job: Job, rateMb: number): Promise<ScanResult> {
       '--checkpoint=fast',
       `--max-rate=${rateMb}M`,
       '--progress',
-      `--label=${discardedLabel}`,
+      `--label=${discardedBackupLabel}`,
     ],
   ]);
   const failures = result.stderr.matchAll(/(?:checksum verification failed in|could not read) file "\.\/([^"]+)"/g);
   const files = [...new Set([...failures].map(([, file = '']) => file))];
   if (files.length === 0 && result.code !== 0)
-    throw new OperationalError(`pg_basebackup failed: ${readLastLines(result)}`);
+    throw new OperationalError(`pg_basebackup failed: ${formatLastOutputLines(result)}`);
   return { damage: await describeDamagedFiles(data, files), skipped: [] };
 }
 
-/** Returns a sentence for each of the first files, whose paths are relative to the data directory. */
+/** Returns a sentence for each damaged file, up to `maxNamedFiles`. The paths in `files` are relative to the data directory. */
 export async function describeDamagedFiles(data: string, files: readonly string[]): Promise<readonly string[]> {
   const damage: string[] = [];
   for (const file of files.slice(0, maxNamedFiles))
-    damage.push(`${await nameRelation(data, file).catch(() => 'a relation')} has a damaged page in ${file}`);
+    damage.push(`${await queryRelationName(data, file).catch(() => 'a relation')} has a damaged page in ${file}`);
   return damage;
 }
 
-/** Throws if the file is outside a database, or if the catalogs are damaged too. */
-async function nameRelation(data: string, file: string): Promise<string> {
+/** Returns `database.relation` for a data file. Throws if the file belongs to no database, or if the catalogs are damaged too. */
+async function queryRelationName(data: string, file: string): Promise<string> {
   const [, tablespace = '0', databaseOid, filenode] = /^(?:base|pg_tblspc\/(\d+)\/\w+)\/(\d+)\/(\d+)/.exec(file) ?? [];
   const database = readText(
     requireRow((await queryServer(data, 'select datname from pg_database where oid = $1', [databaseOid]))[0]),

@@ -1,11 +1,11 @@
-// Reads the WAL that this server would replay after a crash.
+// // Checks that the WAL that this server would replay after a crash is readable.
 import { readText } from '../../lib/host/files/disk.ts';
 import type { Job } from '../../lib/jobs/job.ts';
-import { locateProgram, readLastLines, tryProgram } from '../../lib/jobs/programs.ts';
+import { locateProgram, formatLastOutputLines, tryProgram } from '../../lib/jobs/programs.ts';
 import { queryServer } from '../../lib/jobs/server.ts';
 import { readCount, readLsn, requireRow } from '../../lib/postgres/client/row.ts';
 import { readServerStatus, serverStatusSql } from '../../lib/postgres/server/queries.ts';
-import { findFailedSegment, listSegmentRuns, readRunArgv } from '../../lib/postgres/wal/segment-runs.ts';
+import { findFailedSegment, listSegmentRuns, verifySegmentRunArgv } from '../../lib/postgres/wal/segment-runs.ts';
 import { buildHistoryName, parseHistoryFile } from '../../lib/postgres/wal/timeline-history.ts';
 import type { ScanResult } from './pages.ts';
 
@@ -14,21 +14,23 @@ const rangeSql = `select redo_lsn::text as start, bytes_per_wal_segment as segme
 
 /** A checkpoint may remove a segment while it is read, so damage counts only if a second reading finds it too. */
 export async function scanWal(job: Job): Promise<ScanResult> {
-  return { damage: (await readRequiredWal(job)).length === 0 ? [] : await readRequiredWal(job), skipped: [] };
+  return { damage: (await findWalDamage(job)).length === 0 ? [] : await findWalDamage(job), skipped: [] };
 }
 
-async function readRequiredWal(job: Job): Promise<readonly string[]> {
+async function findWalDamage(job: Job): Promise<readonly string[]> {
   const { data } = job.settings;
   const range = requireRow((await queryServer(data, rangeSql))[0]);
   const { timeline, systemIdentifier: systemId } = readServerStatus((await queryServer(data, serverStatusSql))[0]);
   const [directory, segmentBytes, end] = [`${data}/pg_wal`, readCount(range, 'segment'), readLsn(range, 'end')];
   const ancestors = parseHistoryFile(readText(`${directory}/${buildHistoryName(timeline)}`) ?? '');
   const runs = listSegmentRuns({ systemId, timeline, ancestors, end }, readLsn(range, 'start'), segmentBytes);
-  // Replay may not have reached the timeline that the standby receives.
+  // // A standby may already receive a timeline that replay has not reached. The WAL of that timeline is skipped.
   for (const run of runs.filter(({ to }) => to <= end)) {
-    const result = await tryProgram(job, readRunArgv(locateProgram(job, 'pg_waldump'), directory, run));
+    const result = await tryProgram(job, verifySegmentRunArgv(locateProgram(job, 'pg_waldump'), directory, run));
     if (result.code !== 0)
-      return [`pg_wal/${findFailedSegment(result.stderr, run, segmentBytes)} is damaged: ${readLastLines(result)}`];
+      return [
+        `pg_wal/${findFailedSegment(result.stderr, run, segmentBytes)} is damaged: ${formatLastOutputLines(result)}`,
+      ];
   }
   return [];
 }

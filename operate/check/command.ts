@@ -1,7 +1,7 @@
-// cfha check: one service, or all, for Nagios, Icinga and other monitoring systems that run plugins.
+// cfha check: a plugin for Nagios, Icinga and similar monitoring systems. The plugin checks one service or all services.
 import { findClosestWord } from '../../lib/host/did-you-mean.ts';
 import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
-import { spawnExec } from '../../lib/host/processes/spawn.ts';
+import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import type { View } from '../../lib/pacemaker/cib/region-view.ts';
 import { readRegion } from '../command-run.ts';
@@ -43,7 +43,7 @@ export async function checkCommand(options: CheckOptions, { out }: Pick<Output, 
   };
   if (problem !== undefined) return unknown(problem);
   try {
-    const facts = await collectServiceFacts(options.resource, spawnExec());
+    const facts = await collectServiceFacts(options.resource, createSpawnExec());
     const names = Object.keys(services).filter(
       (name): name is ServiceName => options.name === undefined || name === options.name,
     );
@@ -58,7 +58,7 @@ export async function checkCommand(options: CheckOptions, { out }: Pick<Output, 
   }
 }
 
-/** Returns what is wrong with the call; undefined if it is valid. */
+/** Returns what is wrong with the options; undefined if they are valid. */
 export function findOptionProblem({ name, warning, critical }: CheckOptions): string | undefined {
   const known = Object.keys(services);
   if (name === undefined)

@@ -13,7 +13,7 @@ export type CheckResult = {
   readonly figures: readonly string[];
 };
 
-/** The thresholds apply to the first figure. The thresholds make a result worse, never better. */
+/** Compares the first figure of a measurement with the thresholds. The thresholds can make the state worse, never better. */
 export function judgeMeasurement(name: string, { state, says, figures }: Measurement, limits: Limits): CheckResult {
   const [first] = figures;
   const exceeded =
@@ -33,7 +33,7 @@ export function judgeMeasurement(name: string, { state, says, figures }: Measure
   };
 }
 
-/** A critical state counts more than an unknown one, because it is certain. */
+/** The states from best to worst. `critical` is worse than `unknown`, because a critical problem is certain. */
 const severity: readonly CheckState[] = ['ok', 'warning', 'unknown', 'critical'];
 
 export function findWorstState(states: readonly CheckState[]): CheckState {
@@ -46,7 +46,7 @@ export function formatCheckResult({ name, state, says, figures }: CheckResult): 
   return `${name.toUpperCase()} ${state.toUpperCase()} - ${says.replaceAll(/[|\n]/g, ' ')}${data}\n`;
 }
 
-/** Returns the worst state in the first line, with all figures, and one line for each service. */
+/** Returns a summary line with the worst state and all figures, followed by one line for each service. */
 export function formatAllResults(results: readonly CheckResult[]): string {
   const state = findWorstState(results.map((result) => result.state));
   const bad = results.filter((result) => result.state !== 'ok').map(({ name }) => name);

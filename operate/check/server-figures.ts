@@ -1,13 +1,13 @@
-// The figures of this node's server that only `cfha check` needs.
+// Queries the figures of the local PostgreSQL server that only `cfha check` needs.
 import type { Row } from '../../lib/postgres/client/session.ts';
 
 export type ServerFigures = {
   readonly connections: number;
-  /** The connections that ordinary users can have. */
+  /** max_connections minus the connections that are reserved for superusers. */
   readonly maxConnections: number;
   /** False if the server archives nothing: archive_mode is off, or this is a standby that does not archive. */
   readonly archives: boolean;
-  /** Complete WAL files that are not in the archive yet. */
+  /** The number of complete WAL files that are not in the archive yet. */
   readonly waitingFiles: number;
   /** True if the last attempt of archive_command failed. */
   readonly archiveFails: boolean;
@@ -20,7 +20,7 @@ export const serverFiguresSql = `select
  (select count(*)::int from pg_ls_archive_statusdir() where name like '%.ready') as waiting,
  (select coalesce(last_failed_time > coalesce(last_archived_time, '-infinity'), false) from pg_stat_archiver) as fails`;
 
-/** Reads a row of `serverFiguresSql`; undefined if it has another form. */
+/** Reads a row of `serverFiguresSql`; undefined if a column is missing or has the wrong type. */
 export function readServerFigures(row: Row | undefined): ServerFigures | undefined {
   const {
     connections,

@@ -1,4 +1,4 @@
-// The services of `cfha check`, as data: what each one measures, its default thresholds and the rights that it needs. Pure.
+// Declares the services of `cfha check`. Each service has a measurement, default thresholds and the privileges that it needs. Pure.
 import { isSynchronousStatus } from '../../meta/attributes.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { primaryOf, valueOf, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
@@ -15,7 +15,7 @@ export type ServiceFacts = {
   readonly server: ServerFigures | undefined;
 };
 
-/** The result of a measurement. `state`: decided without thresholds; the thresholds can only make it worse. */
+/** The result of a measurement. `state` is the verdict before the thresholds are applied. The thresholds can only make the state worse. */
 export type Measurement = {
   readonly state: 'ok' | 'warning' | 'critical' | 'unknown';
   readonly says: string;
@@ -25,7 +25,7 @@ export type Measurement = {
 
 export type Service = {
   readonly says: string;
-  /** The default thresholds; undefined: the service decides by itself. */
+  /** The default thresholds; undefined if the measurement alone decides the state. */
   readonly warning?: string;
   readonly critical?: string;
   /**
@@ -64,7 +64,7 @@ export const services = {
     rights: 'root',
     measure: ({ facts, status: { warnings } }) =>
       facts.local === undefined
-        ? unknownServer
+        ? noServerMeasurement
         : createMeasurement(
             warnings.length === 0 ? 'ok' : 'warning',
             warnings.map(({ says }) => says).join('; ') || 'none',
@@ -113,7 +113,7 @@ export const services = {
     rights: 'root',
     measure: ({ server }) =>
       server === undefined
-        ? unknownServer
+        ? noServerMeasurement
         : createMeasurement(
             'ok',
             `${server.connections} of ${server.maxConnections} connections are in use`,
@@ -134,7 +134,7 @@ export const services = {
     critical: '7:',
     rights: 'root',
     measure: ({ facts: { local, now } }) => {
-      if (local === undefined) return unknownServer;
+      if (local === undefined) return noServerMeasurement;
       if (local.certificateExpiry === undefined) return createMeasurement('ok', 'the server has no TLS certificate');
       const days = Math.floor((local.certificateExpiry.getTime() - now.getTime()) / 86_400_000);
       return createMeasurement('ok', `the certificate expires in ${days} days`, createFigure('days', days));
@@ -152,7 +152,7 @@ function createMeasurement(state: Measurement['state'], says: string, ...figures
   return { state, says, figures };
 }
 
-const unknownServer = createMeasurement('unknown', 'no PostgreSQL server answers on this node');
+const noServerMeasurement = createMeasurement('unknown', 'no PostgreSQL server answers on this node');
 
 function measureLag({ view, facts }: ServiceFacts): Measurement {
   const { lags = [] } = facts;
@@ -178,7 +178,10 @@ function measureLag({ view, facts }: ServiceFacts): Measurement {
   );
 }
 
-/** Judges the standbys without a figure. The primary has one for each standby that streams; another node may only have had no answer. */
+/**
+ * Judges the standbys whose lag is missing. The primary reports a lag for each standby that streams, so there a missing lag is critical. On
+ * another node, the cause may only be an unanswered query.
+ */
 function judgeMissingLags(
   standbys: readonly NodeView[],
   { lags = [], local }: FactsOutsideCib,
@@ -223,7 +226,7 @@ function measureFencing({ view, status }: ServiceFacts): Measurement {
 }
 
 function measureArchive({ server }: ServiceFacts): Measurement {
-  if (server === undefined) return unknownServer;
+  if (server === undefined) return noServerMeasurement;
   if (!server.archives) return createMeasurement('ok', 'this server archives nothing');
   const waiting = createFigure('waiting', server.waitingFiles);
   return server.archiveFails

@@ -1,6 +1,6 @@
 // Thresholds and performance data in the form of the Monitoring Plugins. https://www.monitoring-plugins.org/doc/guidelines.html
 
-/** A range of good values. `inside`: the values in the range are the bad ones. */
+/** A range of good values. If `inside` is true, the range contains the bad values instead. */
 export type Threshold = {
   readonly from: number;
   readonly to: number;
@@ -16,16 +16,16 @@ export function parseThreshold(text: string): Threshold | undefined {
   const inside = text.startsWith('@');
   const range = text.slice(inside ? 1 : 0);
   const [first = '', second, ...more] = range.split(':');
-  const [from, to] = second === undefined ? [0, parseNumber(first)] : [parseBegin(first), parseEnd(second)];
-  const isRange = more.length === 0 && range !== ':' && from <= to; // false if one of them is NaN
+  const [from, to] = second === undefined ? [0, parseNumber(first)] : [parseLowerBound(first), parseUpperBound(second)];
+  const isRange = more.length === 0 && range !== ':' && from <= to; // false if a bound is NaN
   return isRange ? { from, to, inside, text: `${inside ? '@' : ''}${formatRange(from, to)}` } : undefined;
 }
 
-function parseBegin(text: string): number {
+function parseLowerBound(text: string): number {
   return text === '~' ? -Infinity : parseNumber(text);
 }
 
-function parseEnd(text: string): number {
+function parseUpperBound(text: string): number {
   return text === '' ? Infinity : parseNumber(text);
 }
 
@@ -40,7 +40,7 @@ function formatRange(from: number, to: number): string {
   return `${from === -Infinity ? '~' : String(from)}:${end}`;
 }
 
-/** Returns true if the value is outside the good range. */
+/** Returns true if the threshold counts the value as bad; false without a threshold. */
 export function isExceeded(threshold: Threshold | undefined, value: number): boolean {
   if (threshold === undefined) return false;
   const within = value >= threshold.from && value <= threshold.to;

@@ -1,4 +1,4 @@
-// cfha history: reads what each node has recorded, brings the times to one clock, and prints the events.
+// cfha history: reads the logs of each node, converts their times to the clock of this host, and prints the events.
 import { describeProgramExit } from '../../agent/act/outcome.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { OperationalError, type Command, type Result } from '../../lib/host/processes/exec.ts';
@@ -24,11 +24,11 @@ export type HistoryOptions = {
   readonly json: boolean;
 };
 
-/** The time in which a node must answer, and the time for reading its logs. */
-const answerMs = 10_000;
-const readingMs = 60_000;
+/** The time limits for a short command on a node, and for the script that reads the node's logs. */
+const commandTimeoutMs = 10_000;
+const logReadTimeoutMs = 60_000;
 
-/** Returns the exit code. 0: printed; 1: no node could be read. Nodes that do not answer are named, and the others are enough. */
+/** Returns the exit code. 0: printed; 1: no node could be read. A node that does not answer causes only a message. */
 export async function historyCommand(
   options: HistoryOptions,
   hosts: HistoryHosts,
@@ -52,7 +52,7 @@ export type RegionHistory = {
   readonly entries: readonly HistoryEntry[];
   /** The nodes whose records could not be read, and why. */
   readonly missing: readonly { readonly node: string; readonly problem: string }[];
-  /** The configuration of the cluster, as the first node has it on its disk; undefined if no node has one. */
+  /** The CIB file of the first node that has such a file; undefined if no node has one. */
   readonly cib: string | undefined;
 };
 
@@ -61,7 +61,7 @@ export async function readRegionHistory(
   options: Pick<HistoryOptions, 'resource' | 'sinceMs'>,
   hosts: HistoryHosts,
 ): Promise<RegionHistory> {
-  const answers = await Promise.all(hosts.names.map((node) => readNode(node, hosts, options)));
+  const answers = await Promise.all(hosts.names.map((node) => fetchNodeRecords(node, hosts, options)));
   const missing = answers.filter((answer) => 'problem' in answer);
   const found = answers.filter((answer) => 'records' in answer);
   if (found.length === 0) return { entries: [], missing, cib: undefined };
@@ -69,34 +69,34 @@ export async function readRegionHistory(
   return { entries, missing, cib: findConfiguration(found) };
 }
 
-type ReadNode = {
+type NodeWithRecords = {
   readonly node: string;
   readonly records: NodeRecords;
   /** How far the node's clock is ahead of this host's. */
   readonly offsetMs: number;
 };
 
-async function readNode(
+async function fetchNodeRecords(
   node: string,
   { run }: HistoryHosts,
   { sinceMs }: Pick<HistoryOptions, 'sinceMs'>,
-): Promise<ReadNode | { readonly node: string; readonly problem: string }> {
-  // The first command opens the connection, so that the second one measures the clock.
-  const first = await run(node, { argv: ['id', '-u'], timeoutMs: answerMs });
+): Promise<NodeWithRecords | { readonly node: string; readonly problem: string }> {
+  // The first command opens the ssh connection, so that the time to connect does not distort the clock offset that is measured next.
+  const first = await run(node, { argv: ['id', '-u'], timeoutMs: commandTimeoutMs });
   if (first.code !== 0) return { node, problem: describeProgramExit(first) };
   if (first.stdout.trim() !== '0') return { node, problem: 'only root can read them: run cfha as root' };
   const askedMs = timeOfDayMs();
-  const clock = await run(node, { argv: ['date', '+%s.%N'], timeoutMs: answerMs });
+  const clock = await run(node, { argv: ['date', '+%s.%N'], timeoutMs: commandTimeoutMs });
   const offsetMs = Number(clock.stdout) * 1000 - (askedMs + timeOfDayMs()) / 2;
   const script = buildHistoryScript(Math.floor(sinceMs / 1000));
-  const result = await run(node, { argv: ['sh', '-s'], input: script, timeoutMs: readingMs });
+  const result = await run(node, { argv: ['sh', '-s'], input: script, timeoutMs: logReadTimeoutMs });
   const records = result.code === 0 ? readNodeRecords(result.stdout) : undefined;
   if (records === undefined || Number.isNaN(offsetMs)) return { node, problem: describeProgramExit(result) };
   return { node, records, offsetMs };
 }
 
 function findEntries(
-  nodes: readonly ReadNode[],
+  nodes: readonly NodeWithRecords[],
   { resource }: Pick<HistoryOptions, 'resource'>,
 ): readonly HistoryEntry[] {
   const resources = findResources(nodes, resource);
@@ -104,19 +104,19 @@ function findEntries(
     records.lines.map((line) => ({ ...line, node, atMs: line.atMs - offsetMs })),
   );
   const fencings = nodes.flatMap(({ records, offsetMs }) =>
-    records.fencings.map((sign) => ({ ...sign, atMs: sign.atMs - offsetMs })),
+    records.fencings.map((event) => ({ ...event, atMs: event.atMs - offsetMs })),
   );
   return findHistoryEntries(readLoggedEvents(lines, resources, fencings));
 }
 
 /** Reads the names of the resources from the first node that has the configuration of the cluster. */
-function findResources(nodes: readonly ReadNode[], wanted: string | undefined): RegionResources {
+function findResources(nodes: readonly NodeWithRecords[], wanted: string | undefined): RegionResources {
   const cib = findConfiguration(nodes);
   if (cib === undefined) throw new OperationalError('no node has a configuration of Pacemaker');
   const { resource, vip } = buildRegionView(parseCib(cib), wanted);
   return { resource, vip: vip?.id };
 }
 
-function findConfiguration(nodes: readonly ReadNode[]): string | undefined {
+function findConfiguration(nodes: readonly NodeWithRecords[]): string | undefined {
   return nodes.map(({ records }) => records.cib).find((text) => text !== '');
 }

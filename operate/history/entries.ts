@@ -1,14 +1,14 @@
-// Finds the events of a region in the signs of its logs: failovers, switchovers, fencings, rejoins and refusals. Pure.
+// Builds the history of a region from its logged events: failovers, switchovers, fencings, rejoins and refusals. Pure.
 import { reasons } from '../../agent/reasons.ts';
-import { sameHistoryStart } from '../../agent/rules/rejoin/divergence.ts';
+import { sameHistoryPrefix } from '../../agent/rules/rejoin/divergence.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
-import { reportedFailure } from '../../meta/watcher.ts';
+import { asyncFailureExplanation } from '../../meta/watcher.ts';
 import { isPromotionPlan, type LoggedEvent } from './signs.ts';
 
 export type PhaseName =
   'last write' | 'noticed' | 'stopping' | 'membership' | 'fenced' | 'demoted' | 'promoted' | 'address';
 
-/** `tookMs`: the time since the previous phase; 0 for the first one. */
+/** `tookMs`: the time since the previous phase; 0 for the first phase. */
 export type Phase = { readonly phase: PhaseName; readonly atMs: number; readonly tookMs: number };
 
 /** The WAL that was lost. `bytes`: undefined if it is unknown. */
@@ -33,34 +33,41 @@ export type HistoryEntry = {
 
 const automaticInitiator = 'Pacemaker';
 /** The longest time between an administrator's consent and its effect. */
-const requestMs = 600_000;
-/** The longest time between Corosync's first sign of a lost node and the membership without it. */
-const silenceMs = 30_000;
+const maxRequestAgeMs = 600_000;
+/** The longest time between Corosync's first report of an unreachable node and the new membership without that node. */
+const maxMembershipDelayMs = 30_000;
 
-/** Returns the events in order of time. */
-export function findHistoryEntries(signs: readonly LoggedEvent[]): readonly HistoryEntry[] {
-  const promotions = signs.flatMap((sign) => (sign.kind === 'promoted' ? [{ node: sign.node, atMs: sign.atMs }] : []));
+/** Returns the entries of the history in order of time. */
+export function findHistoryEntries(events: readonly LoggedEvent[]): readonly HistoryEntry[] {
+  const promotions = events.flatMap((event) =>
+    event.kind === 'promoted' ? [{ node: event.node, atMs: event.atMs }] : [],
+  );
   const changes = promotions.map((promotion, n) => {
     const [before, after] = [promotions[n - 1], promotions[n + 1]];
-    const during = signs.filter(({ atMs }) => atMs > (before?.atMs ?? -Infinity) && atMs <= promotion.atMs);
-    const later = signs.filter(({ atMs }) => atMs > promotion.atMs && atMs <= (after?.atMs ?? Infinity));
-    return describePromotion(promotion, { ...findFormerPrimary(before?.node, during), later });
+    const during = events.filter(({ atMs }) => atMs > (before?.atMs ?? -Infinity) && atMs <= promotion.atMs);
+    const later = events.filter(({ atMs }) => atMs > promotion.atMs && atMs <= (after?.atMs ?? Infinity));
+    return buildPromotionEntry(promotion, { ...findFormerPrimary(before?.node, during), later });
   });
-  const others = [...findFencings(signs, changes), ...findMessages(signs)];
+  const others = [...findFencings(events, changes), ...findMessageEntries(events)];
   return [...changes, ...others].toSorted((a, b) => a.atMs - b.atMs);
 }
 
 type Promotion = { readonly node: string; readonly atMs: number };
-type PromotionContext = {
+type EventsAroundPromotion = {
   /** The node that was promoted before; undefined if the logs do not reach that far. */
   readonly from: string | undefined;
-  /** The signs since the previous promotion, and those until the next one. */
+  /** `during`: the logged events since the previous promotion. `later`: the logged events until the next promotion. */
   readonly during: readonly LoggedEvent[];
   readonly later: readonly LoggedEvent[];
 };
 
-/** The logs of a node lack the promotions during its absence. At its return the node logs which other one is the primary. */
-function findFormerPrimary(from: string | undefined, during: readonly LoggedEvent[]): Omit<PromotionContext, 'later'> {
+/**
+ * The logs of a node lack the promotions that happened while the node was absent. When the node returns, it logs which node is the primary.
+ */
+function findFormerPrimary(
+  from: string | undefined,
+  during: readonly LoggedEvent[],
+): Omit<EventsAroundPromotion, 'later'> {
   const at = during.findLastIndex(({ kind }) => kind === 'found primary');
   const found = during[at];
   return found?.kind === 'found primary' && !isSameNode(found.node, from ?? '')
@@ -68,9 +75,9 @@ function findFormerPrimary(from: string | undefined, during: readonly LoggedEven
     : { from, during };
 }
 
-function describePromotion(promotion: Promotion, around: PromotionContext): HistoryEntry {
+function buildPromotionEntry(promotion: Promotion, around: EventsAroundPromotion): HistoryEntry {
   const { node, atMs } = promotion;
-  const address = around.later.find((sign) => sign.kind === 'address' && isSameNode(sign.node, node))?.atMs;
+  const address = around.later.find((event) => event.kind === 'address' && isSameNode(event.node, node))?.atMs;
   const trigger = findTrigger(around);
   if (around.from === undefined || trigger === undefined) {
     const phases = measurePhases([
@@ -92,40 +99,40 @@ function describePromotion(promotion: Promotion, around: PromotionContext): Hist
   return { kind: isPlanned ? 'switchover' : 'failover', ...common, loss: findLoss(node, around.from, around) };
 }
 
-/** Returns the administrator who has chosen the node after the end of the previous primary, with `cfha failover`. */
+/** Returns the administrator who ran `cfha failover` after the previous primary had lost its role; undefined if there is none. */
 function findLaterInitiator(during: readonly LoggedEvent[], endMs: number): string | undefined {
-  const request = findRequest(during, undefined);
+  const request = findConfirmedPlan(during, undefined);
   return request !== undefined && request.beganMs > endMs ? request.by : undefined;
 }
 
 type KnownPhase = readonly [phase: PhaseName, atMs: number | undefined];
 
-/** A frozen primary is noticed within this time. An earlier commit shows only that the database was idle. */
-const unnoticedMs = 180_000;
+/** The cluster detects a frozen primary within this time. If the last commit is older, the database was only idle. */
+const maxDetectionMs = 180_000;
 
-/** Returns the phases with which the gap of the clients begins. In a planned change clients still write after the request. */
-function findFirstPhases({ during }: PromotionContext, { beganMs, isPlanned }: Trigger): readonly KnownPhase[] {
-  const [writtenMs, stoppingMs] = [findLastMs(during, 'last write'), findLastMs(during, 'stopping')];
-  // Without a request, the first sign of a planned change is the end of its demotion.
-  if (isPlanned && beganMs - stoppingMs < requestMs)
+/** Returns the phases that start the time in which clients cannot write. In a planned change, clients still write after the request. */
+function findFirstPhases({ during }: EventsAroundPromotion, { beganMs, isPlanned }: Trigger): readonly KnownPhase[] {
+  const [writtenMs, stoppingMs] = [findLastEventMs(during, 'last write'), findLastEventMs(during, 'stopping')];
+  // Without a request, the first logged event of a planned change is the end of the primary's demotion.
+  if (isPlanned && beganMs - stoppingMs < maxRequestAgeMs)
     return [writtenMs >= Math.min(beganMs, stoppingMs) ? ['last write', writtenMs] : ['stopping', stoppingMs]];
   if (writtenMs >= beganMs) return [['last write', writtenMs]];
-  const isWriteRecent = !isPlanned && beganMs - writtenMs <= unnoticedMs;
+  const isWriteRecent = !isPlanned && beganMs - writtenMs <= maxDetectionMs;
   return [
     ['last write', isWriteRecent ? writtenMs : undefined],
     ['noticed', beganMs],
   ];
 }
 
-/** Returns the time of the last sign of a kind; -Infinity without one. */
-const findLastMs = (signs: readonly LoggedEvent[], wanted: LoggedEvent['kind']): number =>
-  signs.findLast(({ kind }) => kind === wanted)?.atMs ?? -Infinity;
+/** Returns the time of the last logged event of a kind; -Infinity if there is none. */
+const findLastEventMs = (events: readonly LoggedEvent[], wanted: LoggedEvent['kind']): number =>
+  events.findLast(({ kind }) => kind === wanted)?.atMs ?? -Infinity;
 
 /** Returns when the former primary left the membership, was fenced and was demoted. */
-function findPrimaryPhases({ from, during }: PromotionContext, { beganMs }: Trigger): readonly KnownPhase[] {
-  const own = during.filter((sign) => sign.atMs >= beganMs && 'node' in sign && isSameNode(sign.node, from ?? ''));
+function findPrimaryPhases({ from, during }: EventsAroundPromotion, { beganMs }: Trigger): readonly KnownPhase[] {
+  const own = during.filter((event) => event.atMs >= beganMs && 'node' in event && isSameNode(event.node, from ?? ''));
   const timeOf = (kind: LoggedEvent['kind']) =>
-    own.find((sign) => sign.kind === kind && !('ok' in sign && !sign.ok))?.atMs;
+    own.find((event) => event.kind === kind && !('ok' in event && !event.ok))?.atMs;
   return [
     ['membership', timeOf('lost')],
     ['fenced', timeOf('fenced')],
@@ -135,28 +142,33 @@ function findPrimaryPhases({ from, during }: PromotionContext, { beganMs }: Trig
 
 type Trigger = { readonly beganMs: number; readonly isPlanned: boolean; readonly cause: string; readonly by: string };
 
-/** Returns why the previous primary lost its role: an administrator's request, or the first sign of its end. */
-function findTrigger({ from = '', during }: PromotionContext): Trigger | undefined {
-  const own = findEnd(removeSurvivedLosses(during).filter((sign) => 'node' in sign && isSameNode(sign.node, from)));
-  if (own === undefined) return findRequest(during, own);
-  const request = describeEnd(own, from).isPlanned ? findRequest(during, own) : undefined;
+/** Returns why the previous primary lost its role: an administrator's request, or the first logged failure, shutdown or demotion. */
+function findTrigger({ from = '', during }: EventsAroundPromotion): Trigger | undefined {
+  const own = findRoleLossEvent(
+    removeFalseNodeLosses(during).filter((event) => 'node' in event && isSameNode(event.node, from)),
+  );
+  if (own === undefined) return findConfirmedPlan(during, own);
+  const request = describeRoleLoss(own, from).isPlanned ? findConfirmedPlan(during, own) : undefined;
   if (request !== undefined) return request;
-  const silence = during.find((sign) => sign.kind === 'silence' && own.atMs - sign.atMs < silenceMs);
+  const silence = during.find((event) => event.kind === 'silence' && own.atMs - event.atMs < maxMembershipDelayMs);
   const isSilent = own.kind === 'lost' && silence !== undefined && silence.atMs < own.atMs;
-  return { beganMs: isSilent ? silence.atMs : own.atMs, by: automaticInitiator, ...describeEnd(own, from) };
+  return { beganMs: isSilent ? silence.atMs : own.atMs, by: automaticInitiator, ...describeRoleLoss(own, from) };
 }
 
-/** Returns the last plan that an administrator has confirmed before the end of the previous primary, and shortly before the promotion. */
-function findRequest(during: readonly LoggedEvent[], end: LoggedEvent | undefined): Trigger | undefined {
+/**
+ * Returns the last promotion plan that an administrator confirmed shortly before the promotion. Returns undefined if there is none, or if
+ * the confirmation came after the previous primary had lost its role.
+ */
+function findConfirmedPlan(during: readonly LoggedEvent[], end: LoggedEvent | undefined): Trigger | undefined {
   const lastMs = during.at(-1)?.atMs ?? 0;
   const request = during.findLast(
-    (sign) => sign.kind === 'requested' && isPromotionPlan(sign.plan) && lastMs - sign.atMs < requestMs,
+    (event) => event.kind === 'requested' && isPromotionPlan(event.plan) && lastMs - event.atMs < maxRequestAgeMs,
   );
   if (request?.kind !== 'requested' || request.atMs > (end?.atMs ?? Infinity)) return undefined;
   return { beganMs: request.atMs, isPlanned: true, cause: request.plan, by: request.by };
 }
 
-const primaryEndKinds: readonly LoggedEvent['kind'][] = [
+const roleLossKinds: readonly LoggedEvent['kind'][] = [
   'failed',
   'lost',
   'fenced',
@@ -165,29 +177,40 @@ const primaryEndKinds: readonly LoggedEvent['kind'][] = [
   'demoted',
 ];
 
-/** A standby that is cut off logs the primary as lost. The standby finds that primary again at its return, and has later commits of it. */
-function removeSurvivedLosses(signs: readonly LoggedEvent[]): readonly LoggedEvent[] {
+/**
+ * Removes the events that report a running primary as lost. A standby that is cut off logs the primary as lost. After its return, that
+ * standby finds the same primary again, and has later commits of that primary.
+ */
+function removeFalseNodeLosses(events: readonly LoggedEvent[]): readonly LoggedEvent[] {
   // If only Corosync's network is cut, commits arrive until the fencing.
-  const aliveMs = Math.max(findLastMs(signs, 'found primary'), findLastMs(signs, 'last write') - 2 * silenceMs);
-  return signs.filter(({ kind, atMs }) => kind !== 'lost' || atMs > aliveMs);
+  const aliveMs = Math.max(
+    findLastEventMs(events, 'found primary'),
+    findLastEventMs(events, 'last write') - 2 * maxMembershipDelayMs,
+  );
+  return events.filter(({ kind, atMs }) => kind !== 'lost' || atMs > aliveMs);
 }
 
-/** A sign that is older than the next one by this time was a failure that the primary has survived. */
-const sameEndMs = 3_600_000;
+/** If two events are further apart than this, the earlier event was a failure that the primary survived. */
+const maxIncidentGapMs = 3_600_000;
 
-/** Returns the first sign of the last end. A failed primary resigns before Pacemaker logs the failure, so any other sign comes first. */
-function findEnd(signs: readonly LoggedEvent[]): LoggedEvent | undefined {
-  const ends = signs.filter(({ kind }) => primaryEndKinds.includes(kind) || kind === 'resigned');
-  const last = ends.slice(ends.findLastIndex(({ atMs }, n) => atMs - (ends[n - 1]?.atMs ?? -Infinity) > sameEndMs));
+/**
+ * Returns the first event of the incident in which the primary lost its role. A failed primary logs `resigned` before Pacemaker logs the
+ * failure, so every other kind of event takes precedence.
+ */
+function findRoleLossEvent(events: readonly LoggedEvent[]): LoggedEvent | undefined {
+  const ends = events.filter(({ kind }) => roleLossKinds.includes(kind) || kind === 'resigned');
+  const last = ends.slice(
+    ends.findLastIndex(({ atMs }, n) => atMs - (ends[n - 1]?.atMs ?? -Infinity) > maxIncidentGapMs),
+  );
   return last.find(({ kind }) => kind !== 'resigned') ?? last[0];
 }
 
-function describeEnd(sign: LoggedEvent, from: string): Pick<Trigger, 'isPlanned' | 'cause'> {
-  switch (sign.kind) {
+function describeRoleLoss(event: LoggedEvent, from: string): Pick<Trigger, 'isPlanned' | 'cause'> {
+  switch (event.kind) {
     case 'failed':
       return {
         isPlanned: false,
-        cause: `PostgreSQL failed on ${from} (${sign.operation}): ${sign.operation === 'asyncmon' ? reportedFailure : (sign.because ?? 'see its log')}`,
+        cause: `PostgreSQL failed on ${from} (${event.operation}): ${event.operation === 'asyncmon' ? asyncFailureExplanation : (event.because ?? 'see its log')}`,
       };
     case 'shut down':
       return { isPlanned: true, cause: `Pacemaker was stopped on ${from}` };
@@ -208,13 +231,13 @@ function measurePhases(found: readonly (readonly [PhaseName, number | undefined]
 }
 
 /**
- * Returns what the promotion lost. The best evidence is the comparison of the former primary's WAL when it rejoins. Before that, the new
- * primary's own message counts.
+ * Returns what the promotion lost. The best evidence is the comparison of the former primary's WAL when it rejoins. Until that rejoin, the
+ * result comes from the message that the new primary logged at its promotion.
  */
 function findLoss(
   node: string,
   from: string,
-  { during, later }: Pick<PromotionContext, 'during' | 'later'>,
+  { during, later }: Pick<EventsAroundPromotion, 'during' | 'later'>,
 ): Loss | undefined {
   const [compared] = listMessages(later, from).flatMap((message) => describeComparedLoss(message, from) ?? []);
   const promoting = listMessages([...during, ...later], node).find(({ code }) => code === 'PROMOTING');
@@ -223,16 +246,18 @@ function findLoss(
 
 type Message = Extract<LoggedEvent, { readonly kind: 'message' }>;
 
-function listMessages(signs: readonly LoggedEvent[], node: string): readonly Message[] {
-  return signs.flatMap((sign) => (sign.kind === 'message' && isSameNode(sign.node, node) ? [sign] : []));
+function listMessages(events: readonly LoggedEvent[], node: string): readonly Message[] {
+  return events.flatMap((event) => (event.kind === 'message' && isSameNode(event.node, node) ? [event] : []));
 }
 
-/** The agent also removes the lock while there is no primary. Then nothing was compared, and the message has other evidence. */
-const nothingLostStart = reasons.UNLOCKED({ evidence: sameHistoryStart });
+/**
+ * The agent also removes the lock while there is no primary. In that case no WAL was compared, and the message starts with another text.
+ */
+const losslessUnlockPrefix = reasons.UNLOCKED({ evidence: sameHistoryPrefix });
 
 /** Returns undefined if the message is not the result of a comparison. */
 function describeComparedLoss({ code, text }: Message, from: string): Loss | undefined {
-  if (code === 'UNLOCKED' && text.startsWith(nothingLostStart))
+  if (code === 'UNLOCKED' && text.startsWith(losslessUnlockPrefix))
     return { bytes: 0, says: `none: the new primary has all WAL of ${from}` };
   if (code !== 'REWINDING' && code !== 'DIVERGED') return undefined;
   const [, bytes] = /\b(\d+) bytes of WAL exist only/.exec(text) ?? [];
@@ -249,14 +274,14 @@ function describeExpectedLoss(text: string | undefined, from: string): Loss | un
     : { bytes: undefined, says: `unknown until ${from} has been compared with the new primary` };
 }
 
-/** Fencings that are not a phase of a failover. */
-function findFencings(signs: readonly LoggedEvent[], changes: readonly HistoryEntry[]): readonly HistoryEntry[] {
+/** Returns the fencings that are not a phase of a failover. */
+function findFencings(events: readonly LoggedEvent[], changes: readonly HistoryEntry[]): readonly HistoryEntry[] {
   const phases = new Set(changes.flatMap((entry) => entry.phases.map(({ atMs }) => atMs)));
-  const fencings = signs.filter((sign) => sign.kind === 'fenced');
-  return fencings.flatMap((sign, n) => {
-    if (phases.has(sign.atMs) || isRetry(sign, fencings[n - 1])) return [];
-    const { node, atMs, client, by: executor, ok } = sign;
-    const reason = signs.findLast((one) => one.kind === 'fencing' && isSameNode(one.node, node) && one.atMs <= atMs);
+  const fencings = events.filter((event) => event.kind === 'fenced');
+  return fencings.flatMap((event, n) => {
+    if (phases.has(event.atMs) || isRetry(event, fencings[n - 1])) return [];
+    const { node, atMs, client, by: executor, ok } = event;
+    const reason = events.findLast((one) => one.kind === 'fencing' && isSameNode(one.node, node) && one.atMs <= atMs);
     const because = reason?.kind === 'fencing' ? reason.because : `requested by ${client}`;
     const by = /^pacemaker-controld\b/.test(client) ? automaticInitiator : client;
     const cause = ok ? because : `failed: ${because}`;
@@ -266,9 +291,9 @@ function findFencings(signs: readonly LoggedEvent[], changes: readonly HistoryEn
 
 type Fencing = Extract<LoggedEvent, { readonly kind: 'fenced' }>;
 
-/** Pacemaker repeats a failed fencing without end. */
+/** Pacemaker repeats a failed fencing indefinitely. */
 function isRetry({ ok, node, atMs }: Fencing, before: Fencing | undefined): boolean {
-  return !ok && before?.ok === false && isSameNode(before.node, node) && atMs - before.atMs < repetitionMs;
+  return !ok && before?.ok === false && isSameNode(before.node, node) && atMs - before.atMs < repetitionWindowMs;
 }
 
 const rejoinCodes = ['REWINDING', 'CLONING', 'UNLOCKED', 'CANNOT_FOLLOW'];
@@ -287,35 +312,38 @@ const refusalCodes = [
   'FOREIGN_DATA',
 ];
 
-/** The messages of the agent that the history reads. */
+/** The codes of the agent's messages that appear in the history. */
 export const historyCodes = [...rejoinCodes, ...refusalCodes, 'PROMOTING'];
 
-/** Returns a text that the repetitions of a message share. A clone or a rewind for another reason is another event. */
-export const identifyMessage = ({ node, code, text }: Message): string =>
+/** Returns a key that is the same for all repetitions of a message. A clone or a rewind for another reason is another event. */
+export const buildMessageKey = ({ node, code, text }: Message): string =>
   [node.toLowerCase(), code, ...(['CLONING', 'REWINDING'].includes(code) ? [text] : [])].join(' ');
 
-/** A message that the agent repeats within this time belongs to the same event, unless a node was promoted or this one has streamed since. */
-const repetitionMs = 600_000;
+/**
+ * A message that the agent repeats within this time belongs to the same event. The event is over once any node is promoted, or once the
+ * message's node streams.
+ */
+const repetitionWindowMs = 600_000;
 
 function classifyMessage(code: string): 'rejoin' | 'refusal' | undefined {
   if (rejoinCodes.includes(code)) return 'rejoin';
   return refusalCodes.includes(code) ? 'refusal' : undefined;
 }
 
-function findMessages(signs: readonly LoggedEvent[]): readonly HistoryEntry[] {
+function findMessageEntries(events: readonly LoggedEvent[]): readonly HistoryEntry[] {
   const last = new Map<string, Message>();
-  return signs.flatMap((sign) => {
-    if (sign.kind !== 'message') {
-      for (const [key, { node }] of last) if (endsEvents(sign, node)) last.delete(key);
+  return events.flatMap((event) => {
+    if (event.kind !== 'message') {
+      for (const [key, { node }] of last) if (resetsRepetitions(event, node)) last.delete(key);
       return [];
     }
-    const { node, code, text: cause, atMs } = sign;
+    const { node, code, text: cause, atMs } = event;
     const kind = classifyMessage(code);
-    const isRepeated = atMs - (last.get(identifyMessage(sign))?.atMs ?? -Infinity) < repetitionMs;
-    last.set(identifyMessage(sign), sign);
+    const isRepeated = atMs - (last.get(buildMessageKey(event))?.atMs ?? -Infinity) < repetitionWindowMs;
+    last.set(buildMessageKey(event), event);
     return kind === undefined || isRepeated ? [] : [{ kind, atMs, node, code, cause, by: 'the agent', phases: [] }];
   });
 }
 
-const endsEvents = (sign: LoggedEvent, node: string): boolean =>
-  sign.kind === 'promoted' || (sign.kind === 'streaming' && isSameNode(sign.node, node));
+const resetsRepetitions = (event: LoggedEvent, node: string): boolean =>
+  event.kind === 'promoted' || (event.kind === 'streaming' && isSameNode(event.node, node));

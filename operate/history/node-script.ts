@@ -1,4 +1,4 @@
-// The shell script that prints, on a node, what the history of a region is read from; and the reader of its output.
+// Builds the shell script that prints the logs of a node for `cfha history`, and parses the output of that script.
 import * as z from 'zod';
 import { parseJson } from '../../lib/json.ts';
 import { statusStateDirectory } from '../../lib/pacemaker/status-record.ts';
@@ -6,7 +6,7 @@ import { readFenceHistory } from '../../lib/pacemaker/fence-history.ts';
 import { readClusterLog, type ClusterLogLine } from '../../lib/pacemaker/cluster-log.ts';
 import { loggedEventPatterns, type LoggedEvent } from './signs.ts';
 
-/** The lines that the recorder saves for a year, because logs are rotated sooner. */
+/** The file in which the recorder saves log lines for a year, because the logs are rotated sooner. */
 export const savedLinesFile = `${statusStateDirectory}/history.json`;
 
 /** What one node has recorded. The times are those of its own clock. */
@@ -18,9 +18,9 @@ export type NodeRecords = {
 };
 
 /**
- * Returns the script. The script needs root and changes nothing. `sinceSeconds`: the beginning, in seconds since 1970. The oldest log comes
- * first, so that `tail` keeps the latest lines. Of the journal, only lines of root count: every user can write one with the identifier
- * `cfha`.
+ * Returns the script. The script needs root and changes nothing. `sinceSeconds`: the earliest time to read, in seconds since 1970. The
+ * oldest log comes first, so that `tail` keeps the latest lines. The script reads only root's lines from the journal, because every user
+ * can write a line with the identifier `cfha`.
  */
 export function buildHistoryScript(sinceSeconds: number): string {
   const words = loggedEventPatterns.join('|').replaceAll("'", `'"'"'`);

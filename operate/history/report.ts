@@ -39,10 +39,10 @@ function formatEntry(entry: HistoryEntry): string {
 
 /** Returns the entries as one JSON object per line. Times are in UTC, durations in ms. */
 export function formatHistoryJson(entries: readonly HistoryEntry[]): string {
-  return entries.map((entry) => `${JSON.stringify(describeEntry(entry))}\n`).join('');
+  return entries.map((entry) => `${JSON.stringify(buildEntryJson(entry))}\n`).join('');
 }
 
-export function describeEntry(entry: HistoryEntry) {
+export function buildEntryJson(entry: HistoryEntry) {
   const { kind, atMs, node, from = null, cause, code = null, by, phases, loss } = entry;
   return {
     ...{ event: kind, at: new Date(atMs).toISOString(), node, from, code, cause, by },

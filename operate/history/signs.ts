@@ -1,15 +1,18 @@
-// The log lines from which the history of a region is read, as data: what each of them shows.
+// Parses the log lines from which the history of a region is built. Each known line becomes one logged event.
 import type { ClusterLogLine } from '../../lib/pacemaker/cluster-log.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { attributes, type PromotionScore } from '../../meta/attributes.ts';
 
 export type LoggedEvent = { readonly atMs: number } & (
   | { readonly kind: 'promoted' | 'demoted' | 'lost' | 'shut down' | 'in standby' | 'address'; readonly node: string }
-  /** What the other nodes log of a node: it is the primary when they join, it is about to stop its server, or it has done so. */
+  /**
+   * Other nodes log these events about a node. `found primary`: the node is the primary when they join. `stopping`: the node is about to
+   * stop PostgreSQL. `resigned`: the node has stopped PostgreSQL.
+   */
   | { readonly kind: 'found primary' | 'stopping' | 'resigned'; readonly node: string }
   /** The primary has recorded that the standby on the node streams. */
   | { readonly kind: 'streaming'; readonly node: string }
-  /** The last commit of the former primary that a promoted node has. */
+  /** The last commit of the former primary that the promoted node has replayed. */
   | { readonly kind: 'last write' }
   /** An operation of PostgreSQL has failed on the node. Only that node logs the reason. */
   | { readonly kind: 'failed'; readonly node: string; readonly operation: string; readonly because?: string }
@@ -30,7 +33,7 @@ export type LoggedEvent = { readonly atMs: number } & (
   | { readonly kind: 'message'; readonly node: string; readonly code: string; readonly text: string }
 );
 
-/** The resources of PostgreSQL and of the virtual IP for clients. */
+/** The resource IDs of PostgreSQL and of the clients' virtual IP. */
 export type RegionResources = { readonly resource: string; readonly vip: string | undefined };
 
 type EventLine = ClusterLogLine & {
@@ -110,7 +113,7 @@ const eventReaders: readonly (readonly [RegExp, EventReader])[] = [
   ],
 ];
 
-/** Returns true for the line of a plan that names the next primary: of `cfha switchover`, `failover` and `standby`. */
+/** Returns true if a line of a plan names the next primary. The plans of `cfha switchover`, `failover` and `standby` have such a line. */
 export const isPromotionPlan = (line: string): boolean => /^\S+ (is promoted|becomes the primary)/.test(line);
 
 /** Returns the line by which the recorder saves the time of the last commit before a promotion. */
@@ -127,7 +130,7 @@ export const createPrimaryLine = (node: string, atMs: number): ClusterLogLine =>
   text: `the primary is ${node}`,
 });
 
-/** The words of which a line has at least one, for `grep -E` on the nodes. */
+/** Patterns for `grep -E` on the nodes. Every log line that the history needs matches at least one pattern. */
 export const loggedEventPatterns = [
   'Result of (promote|demote|start|stop|monitor) operation',
   'state is now lost',
@@ -142,7 +145,10 @@ export const loggedEventPatterns = [
   'confirmed by ',
 ];
 
-/** Results that are no failure and change no role: `promoted` is that of a monitor. Pacemaker 3 writes them with capitals. */
+/**
+ * Results that are no failure and change no role: `promoted` is the result of a primary's monitor. Pacemaker 3 writes the results with
+ * capital letters.
+ */
 const harmlessResults: readonly string[] = ['ok', 'cancelled', 'promoted', 'master', 'pending'];
 
 function readResult(
@@ -169,7 +175,7 @@ function readServerResult({ operation, node, result, atMs }: OperationResult): L
 }
 
 /**
- * Returns what the lines show, with signs from other sources, in order of time. A sign that several nodes have logged at the same time is
+ * Returns the events in the log lines together with `others`, in order of time. An event that several nodes have logged at the same time is
  * returned once.
  */
 export function readLoggedEvents(
@@ -184,30 +190,35 @@ export function readLoggedEvents(
     }
     return [];
   });
-  const explained = read.filter((sign) => sign.kind === 'failed' && sign.because !== undefined);
-  const isExplainedElsewhere = (sign: LoggedEvent): boolean =>
-    sign.kind === 'failed' && sign.because === undefined && explained.some((other) => isSameEvent(other, sign));
-  const sorted = [...others, ...read].filter((sign) => !isExplainedElsewhere(sign)).toSorted((a, b) => a.atMs - b.atMs);
-  return sorted.filter((sign, n) => !isRepetition(sign, sorted.slice(Math.max(0, n - 20), n)));
+  const explained = read.filter((event) => event.kind === 'failed' && event.because !== undefined);
+  const isExplainedElsewhere = (event: LoggedEvent): boolean =>
+    event.kind === 'failed' && event.because === undefined && explained.some((other) => isSameEvent(other, event));
+  const sorted = [...others, ...read]
+    .filter((event) => !isExplainedElsewhere(event))
+    .toSorted((a, b) => a.atMs - b.atMs);
+  return sorted.filter((event, n) => !isRepetition(event, sorted.slice(Math.max(0, n - 20), n)));
 }
 
-/** A node that has resigned since its promotion is promoted again, however soon. */
-function isRepetition(sign: LoggedEvent, earlier: readonly LoggedEvent[]): boolean {
+/**
+ * Returns true if an earlier event is the same event. If a node has resigned between two promotions, both promotions count, however close
+ * they are.
+ */
+function isRepetition(event: LoggedEvent, earlier: readonly LoggedEvent[]): boolean {
   const isResignation = (other: LoggedEvent): boolean =>
-    sign.kind === 'promoted' && other.kind === 'resigned' && isSameNode(other.node, sign.node);
-  return earlier.slice(earlier.findLastIndex(isResignation) + 1).some((other) => isSameEvent(other, sign));
+    event.kind === 'promoted' && other.kind === 'resigned' && isSameNode(other.node, event.node);
+  return earlier.slice(earlier.findLastIndex(isResignation) + 1).some((other) => isSameEvent(other, event));
 }
 
-const sameMs = 1500;
+const sameEventWindowMs = 1500;
 /** The agent records the promotion before Pacemaker logs the end of the operation. */
-const samePromotionMs = 20_000;
+const samePromotionWindowMs = 20_000;
 
 function isSameEvent(a: LoggedEvent, b: LoggedEvent): boolean {
-  const limitMs = a.kind === 'promoted' ? samePromotionMs : sameMs;
-  return Math.abs(b.atMs - a.atMs) <= limitMs && formatIdentity(a) === formatIdentity(b);
+  const limitMs = a.kind === 'promoted' ? samePromotionWindowMs : sameEventWindowMs;
+  return Math.abs(b.atMs - a.atMs) <= limitMs && buildEventKey(a) === buildEventKey(b);
 }
 
-function formatIdentity(sign: LoggedEvent): string {
-  const node = 'node' in sign ? sign.node.toLowerCase() : '';
-  return `${sign.kind} ${node} ${sign.kind === 'message' ? sign.code : ''}`;
+function buildEventKey(event: LoggedEvent): string {
+  const node = 'node' in event ? event.node.toLowerCase() : '';
+  return `${event.kind} ${node} ${event.kind === 'message' ? event.code : ''}`;
 }

@@ -1,8 +1,11 @@
-// Reads the beginning of a time span from the command line.
+// Parses the value of `cfha history --since`.
 
 const unitMs = { min: 60_000, h: 3_600_000, d: 86_400_000, w: 604_800_000 } as const;
 
-/** Parses `7d`, `24h`, `90min`, `2w`, or a date such as `2026-12-24` or `2026-12-24 13:00`. Returns ms since 1970; undefined if it is none. */
+/**
+ * Parses `7d`, `24h`, `90min`, `2w`, or a date such as `2026-12-24` or `2026-12-24 13:00`. Returns ms since 1970; undefined for other text,
+ * and for a future date.
+ */
 export function parseSince(text: string, nowMs: number): number | undefined {
   const [, count, unit] = /^(\d{1,4})(min|h|d|w)$/.exec(text) ?? [];
   if (count !== undefined) return nowMs - Number(count) * unitMs[unit as keyof typeof unitMs];

@@ -8,7 +8,7 @@ export type DocumentedMessage = {
   readonly program: string;
   /** The text, with placeholders such as `<node>` for its details. */
   readonly text: string;
-  /** What to do, in Markdown. Links start in docs/. */
+  /** What to do, in Markdown. Links are relative to docs/. */
   readonly remedy: string;
   /** The page with the code's anchor, such as `docs/messages.md`. */
   readonly page: string;
@@ -16,7 +16,7 @@ export type DocumentedMessage = {
 
 const namedDetails = new Proxy({}, { get: (_, name) => `<${String(name)}>` });
 
-/** Returns what a function makes of its details, with placeholders such as `<node>` in their places. */
+/** Calls a message function with placeholders such as `<node>` instead of real details, and returns the result. */
 export function fillPlaceholders<T>(text: (details: never) => T): T {
   return text(namedDetails as never);
 }
@@ -29,8 +29,8 @@ export function formatAnchor(code: string): string {
 type CodeOptions = { readonly json: boolean; readonly messages: readonly DocumentedMessage[] };
 
 /**
- * Prints every message with this code. Returns the exit code: 0, or 2 for a misspelt code; undefined if the word is no code, but perhaps the
- * ID of a resource. Codes have capital letters only.
+ * Prints every message with this code. Returns the exit code: 0, or 2 for a misspelt code. Returns undefined if the word is not a code: the
+ * word might be the ID of a resource. Codes have capital letters only.
  */
 export function explainCode(word: string, { json, messages }: CodeOptions, { out, err }: Output): number | undefined {
   const code = word.replace(/^\[(.*)\]$/, '$1');
@@ -56,7 +56,7 @@ Runbook:     ${page}#${code}
 `;
 }
 
-/** Returns Markdown without its marks. A link becomes its text and, in brackets, the page. */
+/** Converts Markdown to plain text. A link becomes its text and, in brackets, the page. */
 export function formatPlainText(markdown: string): string {
   return markdown
     .replaceAll(/\[([^\]]+)\]\(([^)]+)\)/g, (_, text: string, page: string) =>

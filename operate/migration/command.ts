@@ -11,7 +11,7 @@ import {
 import { describeNewBehaviour } from './notes.ts';
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { OperationalError, type Argv, type Exec } from '../../lib/host/processes/exec.ts';
-import { spawnExec } from '../../lib/host/processes/spawn.ts';
+import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
 import { queryCibArgv } from '../../lib/pacemaker/cib/state.ts';
 import { queryLocalServer } from '../local-query.ts';
 import { primaryTimelineSql, readPrimaryTimeline, findStalePromotions } from '../status/timeline-records.ts';
@@ -19,7 +19,7 @@ import { readRegionView } from '../../lib/pacemaker/cib/region-view.ts';
 import { pushCibArgv } from '../../lib/pacemaker/pcs.ts';
 import {
   deletePropertyArgv,
-  listCibPair,
+  buildCibPairPaths,
   readResourceState,
   refreshResourceArgv,
   setAgentArgv,
@@ -34,7 +34,9 @@ type MigrateOptions = {
   readonly back: boolean;
   readonly plan: boolean;
   readonly yes: boolean;
-  /** Folder with two CIB files whose difference is pushed with the agent (`cfha adopt`). */
+  /**
+   * The directory with two CIB files from `cfha adopt`. The difference between the files is pushed together with the change of the agent.
+   */
   readonly configuration: string | undefined;
 };
 
@@ -79,11 +81,11 @@ async function replaceAgent(
   target: TargetAgent,
   { out, err, stopping }: InterruptibleOutput,
 ): Promise<number> {
-  const exec = spawnExec();
+  const exec = createSpawnExec();
   let phaseBegan = monotonicMs();
   const first = await readRunningAgent(resource, exec);
   err(describeNewBehaviour(first, resource));
-  const files = configuration === undefined ? undefined : listCibPair(configuration);
+  const files = configuration === undefined ? undefined : buildCibPairPaths(configuration);
   let progress: MigrationProgress = {
     ...{ resource, target, done: [], before: listMonitorExitCodes(first) },
     replacesParameters: files !== undefined,
@@ -98,15 +100,15 @@ async function replaceAgent(
       return reportRefusal(step.because, { progress, running, err });
     printStep(step, out);
     await performStep(stepArgv(step, resource, files), exec);
-    progress = addStep(step, progress);
-    if (step.do === 'refused') phaseBegan = monotonicMs(); // to restore the old agent has its own time limit
+    progress = recordStep(step, progress);
+    if (step.do === 'refused') phaseBegan = monotonicMs(); // the rollback has its own time limit
   }
 }
 
 /** Prints nothing if the cluster does not answer: `--plan` works without a cluster. */
 async function printPlanNotes(resource: string, err: Output['err']): Promise<void> {
   try {
-    err(describeNewBehaviour(await readRunningAgent(resource, spawnExec()), resource));
+    err(describeNewBehaviour(await readRunningAgent(resource, createSpawnExec()), resource));
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
   }
@@ -114,7 +116,7 @@ async function printPlanNotes(resource: string, err: Output['err']): Promise<voi
 
 /** Prints each promotion record that would make the new agent stop the primary, and the command that deletes the record. */
 async function printStalePromotions(resource: string, err: Output['err']): Promise<void> {
-  const exec = spawnExec();
+  const exec = createSpawnExec();
   try {
     const view = readRegionView(await exec({ argv: queryCibArgv, timeoutMs: 10_000 }), resource, timeOfDayMs());
     for (const { says, todo } of findStalePromotions(
@@ -133,7 +135,7 @@ function canRestoreAgent({ done, rollback }: MigrationProgress): boolean {
   return done.length > 0 && rollback === undefined;
 }
 
-function addStep(step: MigrationStep, progress: MigrationProgress): MigrationProgress {
+function recordStep(step: MigrationStep, progress: MigrationProgress): MigrationProgress {
   if (step.do === 'refused') return { ...progress, rollback: step.because };
   return step.do === 'wait' ? progress : { ...progress, done: [...progress.done, step] };
 }
@@ -147,7 +149,10 @@ function printStep(step: MigrationStep, out: Output['out']): void {
 
 type LimitsReached = { readonly isStopping: boolean; readonly isLate: boolean };
 
-/** Refuses the next step after the time limit or Ctrl-C: the old agent is then restored, or the migration ends if that takes too long. */
+/**
+ * Refuses the next step after the time limit or after Ctrl-C, which starts the rollback to the old agent. If the rollback also exceeds the
+ * time limit, the migration ends.
+ */
 function applyLimits(
   next: MigrationStep,
   { rollback }: MigrationProgress,
@@ -230,7 +235,7 @@ function stepArgv(step: MigrationStep, resource: string, files: CibPair | undefi
   }
 }
 
-/** Runs the command of a step. Without a command it waits until the next look at the cluster. */
+/** Runs the command of a step. Without a command, the function waits for one poll interval. */
 async function performStep(argv: Argv | undefined, exec: Exec): Promise<void> {
   if (argv === undefined) {
     await new Promise((resolve) => setTimeout(resolve, pollIntervalMs));

@@ -1,9 +1,12 @@
-// What an administrator has to know before `cfha migrate` replaces the agent pgsql by cfpgsql.
+// The notes that `cfha migrate` prints before it replaces the pgsql agent by cfpgsql.
 import { formatBox } from '../../lib/host/text-box.ts';
 import type { ResourceState } from '../../lib/pacemaker/cib/migration.ts';
 import { parameterTypes } from '../../meta/parameter-types.ts';
 
-/** Returns the text that is printed before cfpgsql replaces pgsql; empty if the resource behaves as before, or if its agent is not pgsql. */
+/**
+ * Returns the text that is printed before cfpgsql replaces the pgsql agent. The text is empty if the resource will behave as before, or has
+ * another agent.
+ */
 export function describeNewBehaviour({ agent, parameters }: ResourceState, resource: string): string {
   if (agent?.type !== 'pgsql') return '';
   const restartsOnPromote = parameterTypes.boolean.read(parameters['restart_on_promote'] ?? '') === true;

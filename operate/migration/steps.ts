@@ -1,5 +1,5 @@
-// The steps of `cfha migrate`. In maintenance mode, the new agent probes PostgreSQL on all nodes. If it finds the same roles as the old
-// agent, maintenance mode ends. If the roles differ, the old agent is restored first.
+// The steps of `cfha migrate`. In maintenance mode, the new agent probes PostgreSQL on all nodes. If the new agent finds the same roles as
+// the old agent, maintenance mode ends. If the roles differ, the old agent is restored first.
 import type { AgentName, ResourceState } from '../../lib/pacemaker/cib/migration.ts';
 import { parametersUnknownToPgsql } from '../../meta/parameters.ts';
 
@@ -20,7 +20,7 @@ export type MigrationStep =
   | { readonly do: 'finished'; readonly nothingDone: boolean; readonly endedEarly?: true }
   | { readonly do: 'refused'; readonly because: string };
 
-/** The steps taken so far, and the exit code of each node's monitor before them. */
+/** The steps taken so far, and the exit code of each node's monitor before the first step. */
 export type MigrationProgress = {
   readonly resource: string;
   readonly target: TargetAgent;
@@ -41,8 +41,8 @@ export function listMonitorExitCodes(running: ResourceState): MonitorExitCodes {
 export function nextMigrationStep(running: ResourceState, progress: MigrationProgress): MigrationStep {
   const wanted = agentNames[progress.rollback === undefined ? progress.target : otherAgent(progress.target)];
   const isThere = running.agent?.type === wanted.type && running.agent.provider === wanted.provider;
-  if (isThere) return nextStepOfNewAgent(running, progress, wanted);
-  return nextStepOfOldAgent(running, progress, wanted);
+  if (isThere) return nextStepAfterAgentChange(running, progress, wanted);
+  return nextStepBeforeAgentChange(running, progress, wanted);
 }
 
 function includesStep(done: readonly MigrationStep[], what: MigrationStep['do']): boolean {
@@ -53,14 +53,19 @@ export function otherAgent(target: TargetAgent): TargetAgent {
   return target === 'pgsql' ? 'cfpgsql' : 'pgsql';
 }
 
-function nextStepOfOldAgent(running: ResourceState, progress: MigrationProgress, wanted: AgentName): MigrationStep {
+function nextStepBeforeAgentChange(
+  running: ResourceState,
+  progress: MigrationProgress,
+  wanted: AgentName,
+): MigrationStep {
   const objection = progress.rollback === undefined ? findMigrationObstacle(running, progress) : undefined;
   if (objection !== undefined) return { do: 'refused', because: objection };
   if (!running.maintenance)
     return progress.done.at(-1)?.do === 'maintenance on'
       ? { do: 'wait', for: 'maintenance mode' }
       : { do: 'maintenance on' };
-  // A monitor of a standby that found the primary's operations deleted would see no primary and start an election.
+  // Wait for the monitors to stop. Once the primary's operation history is deleted, a standby's monitor would find no primary and start an
+  // election.
   const watched = Object.entries(running.probes).filter(([, probe]) => probe?.recurring === true);
   if (watched.length === 0) return { do: 'set agent', agent: wanted };
   return { do: 'wait', for: `the recurring monitors on ${watched.map(([node]) => node).join(', ')} to end` };
@@ -73,14 +78,17 @@ function findMigrationObstacle(running: ResourceState, progress: MigrationProgre
     return `the resource's agent is ${formatAgentName(running.agent)}, neither pgsql nor cfpgsql`;
   if (running.maintenance && !includesStep(done, 'maintenance on'))
     return describeMaintenanceObstacle(running, { resource, target });
-  const unknown = listLostParameters(running, progress);
+  const unknown = listUnsupportedParameters(running, progress);
   if (unknown.length > 0)
     return `pgsql has no parameter ${unknown.join(', ')}. Remove it first: pcs resource update RESOURCE PARAMETER=`;
   return done.length === 0 ? describeUnhealthyRegion(listMonitorExitCodes(running)) : undefined;
 }
 
-/** Returns the parameters that the resource has and the next agent lacks, unless the parameters change together with the agent. */
-function listLostParameters(
+/**
+ * Returns the parameters that are set on the resource and that the target agent lacks. The list is empty if the parameters change together
+ * with the agent.
+ */
+function listUnsupportedParameters(
   { parameters }: ResourceState,
   { target, replacesParameters }: MigrationProgress,
 ): string[] {
@@ -132,19 +140,23 @@ function formatAgentName(agent: AgentName | undefined): string {
   return agent === undefined ? 'unknown' : `ocf:${agent.provider}:${agent.type}`;
 }
 
-function nextStepOfNewAgent(running: ResourceState, progress: MigrationProgress, wanted: AgentName): MigrationStep {
+function nextStepAfterAgentChange(
+  running: ResourceState,
+  progress: MigrationProgress,
+  wanted: AgentName,
+): MigrationStep {
   const { done, rollback } = progress;
   if (!running.maintenance) return finishOutsideMaintenance(running, progress, wanted);
   if (done.length === 0 && !hasUnprobedNodes(running, wanted))
     return { do: 'refused', because: describeUnfinishedMigration(running, progress) };
   if (rollback !== undefined && !includesStep(done, 'set agent')) return { do: 'maintenance off' };
   const open = listUnprobedNodes(running, wanted);
-  return open.length > 0 ? probeNextNode(open, running, progress) : compareExitCodes(running, progress, wanted);
+  return open.length > 0 ? probeNextNode(open, running, progress) : decideAfterProbes(running, progress, wanted);
 }
 
 /**
  * Finishes the migration after maintenance mode. If another administrator has ended that mode, Pacemaker itself runs the new agent, or
- * restarts PostgreSQL with it. The migration then ends when the agent reports a primary and its standbys.
+ * restarts PostgreSQL with the new agent. The migration then ends when the agent reports a primary and its standbys.
  */
 function finishOutsideMaintenance(
   running: ResourceState,
@@ -162,7 +174,7 @@ function finishOutsideMaintenance(
   return end.do === 'finished' ? { ...end, endedEarly: true } : end;
 }
 
-function compareExitCodes(
+function decideAfterProbes(
   running: ResourceState,
   { before, rollback }: MigrationProgress,
   { type }: AgentName,
@@ -184,7 +196,7 @@ function probeNextNode(open: readonly string[], running: ResourceState, { done }
     : { do: 'refresh', node };
 }
 
-/** Returns how to end maintenance mode if the agent is replaced already: by an administrator, or by a killed `cfha migrate`. */
+/** Returns how to end maintenance mode after an administrator or a killed `cfha migrate` has already replaced the agent. */
 function describeUnfinishedMigration(running: ResourceState, { resource, target }: MigrationProgress): string {
   const already = `${resource} has the agent ${formatAgentName(agentNames[target])} already, and the cluster is in maintenance mode`;
   const wrong = describeUnhealthyRegion(listMonitorExitCodes(running));

@@ -1,5 +1,5 @@
-// Combines the answers of all endpoints of a region or a pair of sites to one status. The record of the cluster in an answer may be five seconds
-// old, and the state of the server is current: so the servers can make the status worse, and never better. Pure.
+// Combines the answers from all endpoints of a region, or of a pair of sites, into one status. In an answer, the cluster's record can be
+// five seconds old, while the state of PostgreSQL is current. So the state of PostgreSQL can make the status worse, but never better. Pure.
 import * as z from 'zod';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { problemSchema, statusSchema, type ReportedProblem, type StatusObject } from './status-object.ts';
@@ -22,25 +22,25 @@ export const nodeStatusSchema = z.object({
 });
 
 export type NodeStatus = z.infer<typeof nodeStatusSchema>;
-export type SilentEndpoint = { readonly host: string; readonly problem: string };
+export type FailedEndpoint = { readonly host: string; readonly problem: string };
 
 /** `answers` has at least one element. */
-export function combineStatus(answers: readonly NodeStatus[], silent: readonly SilentEndpoint[]): StatusObject {
+export function combineStatus(answers: readonly NodeStatus[], silent: readonly FailedEndpoint[]): StatusObject {
   const writers = answers.filter(({ server }) => server.writable);
   const primaries = answers.filter(({ server }) => server.role === 'primary');
   const records = [...writers, ...primaries, ...answers].flatMap(({ region }) => region ?? []);
-  const base = records[0] ?? describeWithoutCluster(answers, writers[0]);
-  const outage = base.writable && writers.length === 0 ? describeOutage(base, answers, silent) : {};
-  const problems = removeRepeated([
+  const base = records[0] ?? buildStatusWithoutCluster(answers, writers[0]);
+  const outage = base.writable && writers.length === 0 ? detectOutage(base, answers, silent) : {};
+  const problems = removeRepeatedProblems([
     ...findSeveralPrimaries(writers),
     ...(outage.problems ?? []),
     ...[base, ...records].flatMap((record) => record.problems),
     ...answers.flatMap(findServerProblem),
     ...answers.flatMap(findClusterProblem),
   ]);
-  const warnings = removeRepeated([
+  const warnings = removeRepeatedProblems([
     ...silent.map(({ host, problem }) =>
-      describeProblem('ENDPOINT_SILENT', host, [
+      createProblem('ENDPOINT_SILENT', host, [
         `the endpoint on ${host} does not answer (${problem})`,
         'systemctl status cfha-serve',
       ]),
@@ -57,16 +57,19 @@ function judgeStatus({ writable, problems, warnings, todo }: StatusObject): Pick
   return { code: writable ? (all.length === 0 ? 0 : 3) : 4, todo: all.find((one) => one.todo !== '')?.todo ?? todo };
 }
 
-const describeProblem = (code: string, node: string, [says, command]: readonly [string, string]): ReportedProblem => ({
+const createProblem = (code: string, node: string, [says, command]: readonly [string, string]): ReportedProblem => ({
   ...{ code, node, says },
   todo: `${command}, on ${node}`,
 });
 
-/** The record has a primary, and no endpoint has a server that writes. A refused connection proves only that the endpoint is stopped. */
-function describeOutage(
+/**
+ * Returns the outage for a record that has a primary while no endpoint reports a writable server. A refused connection is no outage: the
+ * refusal proves only that the endpoint is stopped.
+ */
+function detectOutage(
   { primary }: StatusObject,
   answers: readonly NodeStatus[],
-  silent: readonly SilentEndpoint[],
+  silent: readonly FailedEndpoint[],
 ): Partial<StatusObject> {
   const node = primary ?? '';
   const hasAnswered = answers.some((one) => isSameNode(one.node, node));
@@ -93,7 +96,7 @@ function findOmittedNodes({ nodes }: StatusObject, answers: readonly NodeStatus[
 function findSeveralPrimaries([first, second]: readonly NodeStatus[]): readonly ReportedProblem[] {
   if (first === undefined || second === undefined || isSameNode(first.node, second.node)) return [];
   return [
-    describeProblem('PRIMARIES_SEVERAL', first.node, [
+    createProblem('PRIMARIES_SEVERAL', first.node, [
       `${first.node} and ${second.node} both accept writes`,
       'cfha status',
     ]),
@@ -104,28 +107,28 @@ function findServerProblem({ node, server, region, cluster_problem: cluster }: N
   const command = region === null && cluster === null ? 'cfha sites status' : 'cfha explain';
   if (server.failure !== null)
     return [
-      describeProblem('SERVER_SILENT', node, [`the server on ${node} does not answer (${server.failure})`, command]),
+      createProblem('SERVER_SILENT', node, [`the server on ${node} does not answer (${server.failure})`, command]),
     ];
   const isDisconnected = server.role === 'standby' && server.lag_bytes === null;
   return isDisconnected
-    ? [describeProblem('STANDBY_DISCONNECTED', node, [`${node} does not stream from a primary`, command])]
+    ? [createProblem('STANDBY_DISCONNECTED', node, [`${node} does not stream from a primary`, command])]
     : [];
 }
 
 function findClusterProblem({ node, cluster_problem: problem }: NodeStatus): readonly ReportedProblem[] {
   return problem === null
     ? []
-    : [describeProblem('CLUSTER_SILENT', node, [`${node}: ${problem}`, 'systemctl status pacemaker cfha-status'])];
+    : [createProblem('CLUSTER_SILENT', node, [`${node}: ${problem}`, 'systemctl status pacemaker cfha-status'])];
 }
 
-function removeRepeated(problems: readonly ReportedProblem[]): ReportedProblem[] {
+function removeRepeatedProblems(problems: readonly ReportedProblem[]): ReportedProblem[] {
   return problems.filter(
     (one, n) => problems.findIndex(({ code, node }) => code === one.code && node === one.node) === n,
   );
 }
 
-/** Returns the status of a pair of sites, or of a region whose cluster is stopped, from the servers alone. */
-function describeWithoutCluster(answers: readonly NodeStatus[], writer: NodeStatus | undefined): StatusObject {
+/** Returns the status of a pair of sites, or of a region whose cluster is stopped, from the state of the PostgreSQL servers alone. */
+function buildStatusWithoutCluster(answers: readonly NodeStatus[], writer: NodeStatus | undefined): StatusObject {
   const lags = answers.flatMap(({ server }) => server.lag_bytes ?? []);
   const todo = answers.some((one) => one.cluster_problem !== null)
     ? 'pcs cluster start --all, on a node'

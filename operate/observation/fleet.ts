@@ -1,14 +1,15 @@
-// Regions and pairs of sites that `cfha status` queries over their endpoints, without ssh and without root: by --host, or from a fleet file.
+// Lets `cfha status` query regions and pairs of sites at their endpoints, without ssh and without root. The hosts come from --host or from
+// a fleet file.
 import { dirname } from 'node:path';
 import { filePath, mapping, text, valueList, valueMap } from '../../lib/config-file/values.ts';
-import { convertIssue, formatProblem, parseYaml } from '../../lib/config-file/yaml-file.ts';
+import { convertIssueToProblems, formatProblem, parseYaml } from '../../lib/config-file/yaml-file.ts';
 import { readSmallFile, resolveConfiguredPath } from '../../lib/host/files/transfer.ts';
-import { isAddress, urlHost } from '../../lib/host/network/address.ts';
+import { isAddress, formatUrlHost } from '../../lib/host/network/address.ts';
 import { sendRequest, type ClientTls } from '../../lib/host/network/http.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { parseJson } from '../../lib/json.ts';
 import { formatRegion } from '../watch/screen.ts';
-import { combineStatus, nodeStatusSchema, type NodeStatus, type SilentEndpoint } from './endpoint-status.ts';
+import { combineStatus, nodeStatusSchema, type NodeStatus, type FailedEndpoint } from './endpoint-status.ts';
 import type { RemoteRegion } from './remote-status.ts';
 
 const endpointForm = 'a host such as db1, db1:8008 or https://db1:8008';
@@ -28,7 +29,7 @@ export function readFleetFile(file: string): readonly RemoteRegion[] {
   if ('problems' in parsed) throw new OperationalError(`${file}: ${parsed.problems.map(formatProblem).join('\n')}`);
   const result = fleetSchema.safeParse(parsed.value);
   if (!result.success) {
-    const problems = parsed.placed(result.error.issues.flatMap((issue) => convertIssue(issue, parsed.value)));
+    const problems = parsed.placed(result.error.issues.flatMap((issue) => convertIssueToProblems(issue, parsed.value)));
     throw new OperationalError(problems.map((problem) => `${file}: ${formatProblem(problem)}`).join('\n'));
   }
   const { regions, tls: files } = result.data;
@@ -45,7 +46,7 @@ function readFile(path: string): string {
   return read.text;
 }
 
-/** Throws `OperationalError` if a host has another form. */
+/** Throws `OperationalError` if a host is not written like `db1`, `db1:8008` or `https://db1:8008`. */
 export function createEndpointRegion(name: string, hosts: readonly string[], tls?: ClientTls): RemoteRegion {
   const urls = hosts.map((host) => buildStatusUrl(host, tls === undefined ? 'http://' : 'https://'));
   return {
@@ -67,22 +68,22 @@ export function createEndpointRegion(name: string, hosts: readonly string[], tls
 function buildStatusUrl(endpoint: string, defaultScheme: string): URL {
   const pattern = /^(https?:\/\/)?([\w.-]+|\[[\da-fA-F:]+\])(:\d+)?\/?$/;
   const [, scheme = defaultScheme, host, port = ':8008'] =
-    pattern.exec(isAddress(endpoint) ? urlHost(endpoint) : endpoint) ?? [];
+    pattern.exec(isAddress(endpoint) ? formatUrlHost(endpoint) : endpoint) ?? [];
   const url = host === undefined ? null : URL.parse(`${scheme}${host}${port}/status`);
   if (url === null) throw new OperationalError(`"${endpoint}" is not ${endpointForm}`);
   return url;
 }
 
-/** An endpoint answers within 0.7 s, also if its server hangs. */
-const answerMs = 950;
-/** A host without power is recognised sooner. The longest round trip over land and sea is about 0.35 s. */
+/** An endpoint answers within 0.7 s, even if PostgreSQL hangs. */
+const answerTimeoutMs = 950;
+/** The shorter limit for the connection detects a host without power sooner. The longest intercontinental round trip takes about 0.35 s. */
 const connectMs = 500;
 
 async function queryEndpoint(
   { href, hostname: host }: URL,
   tls: ClientTls | undefined,
-): Promise<NodeStatus | SilentEndpoint> {
-  const answer = await sendRequest(href, { timeoutMs: answerMs, connectMs, tls });
+): Promise<NodeStatus | FailedEndpoint> {
+  const answer = await sendRequest(href, { timeoutMs: answerTimeoutMs, connectMs, tls });
   if ('problem' in answer) return { host, ...answer };
   return (
     nodeStatusSchema.safeParse(parseJson(answer.text)).data ?? { host, problem: 'the answer is no status of cfha' }

@@ -1,7 +1,12 @@
-// What the results of backups, restore proofs and scans mean for the status of a region. Pure.
+// Turns the results of backups, restore proofs and scans into problems and warnings for the status of a region. Pure.
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import type { View } from '../../lib/pacemaker/cib/region-view.ts';
-import { findBackupStart, findNewestJobResult, maxJobAges, readJobResult } from '../../meta/job-results.ts';
+import {
+  findBackupTimerInstallTime,
+  findNewestJobResult,
+  maxJobAgeSeconds,
+  readJobResult,
+} from '../../meta/job-results.ts';
 import type { Problem, Warning } from '../../meta/status-problems.ts';
 import { formatLocalTime } from '../status/pause-text.ts';
 
@@ -16,7 +21,7 @@ export function findDamagedNodes({ nodes }: View): readonly Problem[] {
 }
 
 const backupJobs = [
-  { job: 'backup', code: 'BACKUP_OLD', noun: 'backup', maxAge: maxJobAges.backup, command: 'cfha backup take' },
+  { job: 'backup', code: 'BACKUP_OLD', noun: 'backup', maxAge: maxJobAgeSeconds.backup, command: 'cfha backup take' },
   {
     job: 'check',
     code: 'BACKUP_DAMAGED',
@@ -28,20 +33,20 @@ const backupJobs = [
     job: 'proof',
     code: 'RESTORE_UNPROVEN',
     noun: 'restore proof',
-    maxAge: maxJobAges.proof,
+    maxAge: maxJobAgeSeconds.proof,
     command: 'cfha backup prove',
   },
 ] as const;
 
-/** Returns true if the timer is older than `maxAge`, so that a job without any result is late. */
-const isStartOlder = (nodes: View['nodes'], maxAge: number, now: Date): boolean =>
-  now.getTime() / 1000 - (findBackupStart(nodes) ?? Infinity) > maxAge;
+/** Returns true if the backup timer was started more than `maxAge` seconds ago. A job without any result is then late. */
+const isBackupTimerOlder = (nodes: View['nodes'], maxAge: number, now: Date): boolean =>
+  now.getTime() / 1000 - (findBackupTimerInstallTime(nodes) ?? Infinity) > maxAge;
 
 export function findBackupWarnings({ nodes }: View, now: Date): readonly Warning[] {
   return backupJobs.flatMap(({ job, code, noun, maxAge, command }): Warning | [] => {
     const result = findNewestJobResult(nodes, job);
     if (result === undefined)
-      return isStartOlder(nodes, maxAge, now)
+      return isBackupTimerOlder(nodes, maxAge, now)
         ? { code, says: `no ${noun} has ever ended`, todo: `journalctl -u cfha-backup on each node, then ${command}` }
         : [];
     const { node, problem, succeededAt } = result;
@@ -53,11 +58,14 @@ export function findBackupWarnings({ nodes }: View, now: Date): readonly Warning
   });
 }
 
-/** Returns the last success of each job of backups that has ended or is late, in seconds since 1970, and whether its last run has failed. */
+/**
+ * Returns an entry for each backup job that has run or is late. The entry has the last success in seconds since 1970, and whether the last
+ * run failed.
+ */
 export function listBackupResults({ nodes }: View, now: Date) {
   return backupJobs.flatMap(({ job, maxAge }) => {
     const result = findNewestJobResult(nodes, job);
-    if (result === undefined && !isStartOlder(nodes, maxAge, now)) return [];
+    if (result === undefined && !isBackupTimerOlder(nodes, maxAge, now)) return [];
     return { job, succeeded_at: result?.succeededAt ?? 0, failed: result?.problem !== undefined };
   });
 }
@@ -66,7 +74,7 @@ export function listBackupResults({ nodes }: View, now: Date) {
 export function describeBackups({ nodes }: View): readonly string[] {
   const [backup, proof] = (['backup', 'proof'] as const).map((job) => findNewestJobResult(nodes, job)?.succeededAt);
   const formatSuccess = (seconds = 0): string => (seconds === 0 ? 'never' : formatLocalTime(seconds * 1000));
-  return (backup ?? findBackupStart(nodes)) === undefined
+  return (backup ?? findBackupTimerInstallTime(nodes)) === undefined
     ? []
     : [`last taken ${formatSuccess(backup)}; restore last proved ${formatSuccess(proof)}`];
 }

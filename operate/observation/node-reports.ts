@@ -1,5 +1,5 @@
-// Some problems are visible only on one node, such as a failing archive on the primary. The recorder of that node publishes their codes
-// in a node attribute, so that `cfha status` is not green on the other nodes. Pure.
+// Some problems are visible only on one node, such as a failing archive on the primary. The recorder of that node publishes the codes of
+// these problems in a node attribute. So `cfha status` on the other nodes does not report a healthy region. Pure.
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import { writeAttributeArgv } from '../../lib/pacemaker/attributes.ts';
 import { findNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
@@ -13,7 +13,7 @@ const listCodes = ({ notWritable, problems, warnings }: RegionStatus): readonly 
   ...new Set([notWritable ?? [], [...problems, ...warnings].map(({ code }) => code)].flat()),
 ];
 
-/** Returns the command that publishes the codes of a node; without codes it deletes the attribute. */
+/** Returns the command that publishes the codes of a node; without codes, the command deletes the attribute. */
 export function publishReportArgv(node: string, codes = ''): Argv {
   return writeAttributeArgv({
     node,
@@ -23,8 +23,11 @@ export function publishReportArgv(node: string, codes = ''): Argv {
   });
 }
 
-/** Returns the command that updates the report of this node; undefined if it is current, or during a failover, which a write would delay. */
-export function planReport(view: View, facts: FactsOutsideCib, node: string): Argv | undefined {
+/**
+ * Returns the command that updates the report of this node; undefined if the report is current. Also returns undefined during a failover,
+ * because a write to the CIB would delay the failover.
+ */
+export function planReportUpdate(view: View, facts: FactsOutsideCib, node: string): Argv | undefined {
   const status = judgeRegion(view, facts);
   const { fencing, servers, now } = facts;
   const silent = Object.fromEntries(Object.entries(facts.silent ?? {}).filter(([name]) => !isSameNode(name, node)));

@@ -1,4 +1,4 @@
-// Reads in one session what `cfha status` needs of the server on this node.
+// Queries the local PostgreSQL server for `cfha status`, in one session.
 import type { ActionContext } from '../../agent/context.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { QueryResult, Row } from '../../lib/postgres/client/session.ts';
@@ -19,10 +19,11 @@ export type OwnServer = {
   readonly isHung: boolean;
 };
 
-/** The server decides how many slots and standbys it reports. */
+/** Limits the warnings, because the server can report any number of slots and standbys. */
 const maxWarnings = 20;
 
-// The agent's own files override on purpose. Only a superuser may run this, so it is the last statement of the session.
+// The query ignores the agent's own files, which override settings on purpose. Only a superuser can run this query, so it is the last
+// statement of the session.
 const driftSql = `with lines as materialized (select lower(name) as name, setting, sourcefile, seqno from pg_file_settings)
  select coalesce(string_agg(distinct name, ' '), '') as names from lines ours join lines later using (name)
  where ours.sourcefile like '%/cfha.conf' and later.seqno > ours.seqno and later.setting <> ours.setting
@@ -31,22 +32,23 @@ const driftSql = `with lines as materialized (select lower(name) as name, settin
 export async function readOwnServer(context: ActionContext): Promise<OwnServer> {
   const { node, parameters } = context.call;
   const statements = [localReplicationSql, healthStateSql, ...(parameters.monitor_user === '' ? [driftSql] : [])];
-  // The state has the server's own default_transaction_read_only. A role for monitoring may be read-only on purpose.
+  // The query must report the server's own default_transaction_read_only. The exception is a monitoring role, which might be read-only on
+  // purpose.
   const settings = parameters.monitor_user === '' ? { default_transaction_read_only: undefined } : {};
   const answers = await queryInContext(context, statements, settings);
   const state = readAnswer(answers[1], readHealthState);
   const drift = readAnswer(answers[2], (row) => String(row?.['names']).split(' ').filter(Boolean));
   return {
     ...{ local: readAnswer(answers[0], readLocalReplication), state, drift },
-    warnings: [...(state === undefined ? [] : findServerWarnings(state, node)), ...describeDrift(node, drift)].slice(
-      0,
-      maxWarnings,
-    ),
+    warnings: [
+      ...(state === undefined ? [] : findServerWarnings(state, node)),
+      ...findDriftWarnings(node, drift),
+    ].slice(0, maxWarnings),
     isHung: answers.some((answer) => 'failure' in answer && answer.failure.kind === 'hung'),
   };
 }
 
-/** Returns undefined for a failure, and for a row of another form. */
+/** Returns undefined for a failure, and for a row with unexpected columns. */
 function readAnswer<T>(answer: QueryResult | undefined, read: (row: Row | undefined) => T): T | undefined {
   try {
     return answer !== undefined && 'rows' in answer ? read(answer.rows[0]) : undefined;
@@ -56,7 +58,7 @@ function readAnswer<T>(answer: QueryResult | undefined, read: (row: Row | undefi
   }
 }
 
-function describeDrift(node: string, names: readonly string[] = []): readonly Warning[] {
+function findDriftWarnings(node: string, names: readonly string[] = []): readonly Warning[] {
   const says = `on ${node}, another file overrides settings of the region file: ${cleanLine(names.join(', '), 300)}`;
   return names.length === 0
     ? []

@@ -19,18 +19,18 @@ type SshNodes = {
   readonly run: (node: string, command: Command) => Promise<Result>;
 };
 
-/** A node has its answer within two seconds; the rest is for ssh and for a slow machine. */
-const answerMs = 6000;
+/** `cfha status` on a node answers within two seconds. The rest of this limit is for ssh and for a slow node. */
+const answerTimeoutMs = 6000;
 
-/** The exit codes with which `cfha status` reports a region. Any other one means that the node knows nothing. */
-const reportingCodes: readonly (number | undefined)[] = [0, 3, 4];
+/** The exit codes with which `cfha status` reports a region. Any other exit code means that the node has no report. */
+const reportExitCodes: readonly (number | undefined)[] = [0, 3, 4];
 
 type Report = { readonly code: number; readonly node: string; readonly stdout: string };
 export type RemoteAnswer = Report | { readonly code: 1; readonly problem: string };
 
 /**
- * Prints the whole status of one region, or one line for each of several. Returns the worst exit code of all. 0: healthy; 1: no node of a
- * region answers; 3: writable, but a failover would fail or lose data; 4: not writable.
+ * Prints the whole status of one region, or one line for each region if there are several. Returns the worst exit code of all. 0: healthy;
+ * 1: no node of a region answers; 3: writable, but a failover would fail or lose data; 4: not writable.
  */
 export async function remoteStatusCommand(
   regions: readonly RemoteRegion[],
@@ -50,7 +50,7 @@ export async function remoteStatusCommand(
   return findWorstCode(codes);
 }
 
-/** A region that cannot be reached may be down: it counts more than one that is known to be writable. */
+/** An unreachable region (1) might be down, so it is worse than a writable region with a problem (3). */
 export function findWorstCode(codes: readonly number[]): number {
   return [4, 1, 3].find((code) => codes.includes(code)) ?? 0;
 }
@@ -60,10 +60,10 @@ export function createSshRegion(nodes: SshNodes): RemoteRegion {
 }
 
 /**
- * How long the first report waits for the others, in ms, by its exit code. Only the primary has the warnings about its archive and its slots.
- * A healthy region has no node that is off, so its nodes get their whole time.
+ * How long to wait for the other nodes after the first report, in ms, by the exit code of that report. Only the primary reports the
+ * warnings about its archive and its slots. In a healthy region all nodes run, so each node gets the full time limit.
  */
-const waitsMs: Readonly<Record<number, number>> = { 0: answerMs, 3: 700, 4: 0 };
+const extraWaitMsByExitCode: Readonly<Record<number, number>> = { 0: answerTimeoutMs, 3: 700, 4: 0 };
 
 /** Queries all nodes at the same time, and returns the worst report. */
 async function queryNodes({ names, run }: SshNodes, options: readonly string[]): Promise<RemoteAnswer> {
@@ -71,24 +71,30 @@ async function queryNodes({ names, run }: SshNodes, options: readonly string[]):
   const ask = async (node: string): Promise<Report> => {
     const { code, stdout, stderr, failure } = await run(node, {
       argv: ['cfha', 'status', ...options],
-      timeoutMs: answerMs,
+      timeoutMs: answerTimeoutMs,
     });
-    if (code !== undefined && reportingCodes.includes(code)) return { code, node, stdout };
+    if (code !== undefined && reportExitCodes.includes(code)) return { code, node, stdout };
     problems.push(`${node}: ${failure ?? stderr.trim().split('\n').at(-1) ?? ''}`);
     throw new Error('no report');
   };
   const reports: Report[] = [];
   const pending = names.map((node) => ask(node).then((report) => reports.push(report)));
   await Promise.any(pending).catch(() => undefined);
-  await Promise.race([Promise.allSettled(pending), sleep(waitsMs[reports[0]?.code ?? 4], undefined, { ref: false })]);
+  await Promise.race([
+    Promise.allSettled(pending),
+    sleep(extraWaitMsByExitCode[reports[0]?.code ?? 4], undefined, { ref: false }),
+  ]);
   const [worst] = reports.toSorted((a, b) => b.code - a.code);
   if (worst === undefined) return { code: 1, problem: problems.join('; ') };
   const silent = names.find((name) => !reports.some(({ node }) => node === name));
-  return worst.code === 0 && silent !== undefined ? addSilentNode(worst, silent, options.length > 0) : worst;
+  return worst.code === 0 && silent !== undefined ? addMissingReportWarning(worst, silent, options.length > 0) : worst;
 }
 
-/** The healthy report of one node lacks the warnings of the others, such as a failing archive. */
-function addSilentNode({ node, stdout }: Report, silent: string, json: boolean): Report {
+/**
+ * Adds a warning about a node that has not answered. A healthy report of one node lacks the warnings of other nodes, such as a failing
+ * archive.
+ */
+function addMissingReportWarning({ node, stdout }: Report, silent: string, json: boolean): Report {
   const [says, todo] = [`${silent} sends no report over ssh`, `ssh ${silent} cfha status`];
   const warnings = [{ code: 'ENDPOINT_SILENT', node: silent, says, todo }];
   const text = json

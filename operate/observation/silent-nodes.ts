@@ -1,15 +1,15 @@
-// Finds nodes and servers that do not answer now, although Pacemaker still has them as running: it learns that only from its next monitor,
-// or when Corosync's token is lost.
+// Finds nodes and PostgreSQL servers that do not answer, although Pacemaker still lists them as running. Pacemaker detects such a failure
+// only at the next monitor, or when Corosync's token is lost.
 import type { Exec } from '../../lib/host/processes/exec.ts';
 import { probeServer } from '../../lib/postgres/server/ssl-probe.ts';
 import { corosyncLinksArgv, readUnreachableNodes } from '../../lib/pacemaker/corosync-links.ts';
 import { primaryOf, type View } from '../../lib/pacemaker/cib/region-view.ts';
 
-/** The time after which a node or a server counts as silent, in ms. `cfha status` has its answer within two seconds. */
+/** The time after which a node or a server counts as unresponsive, in ms. With this limit, `cfha status` answers within two seconds. */
 export const answerLimitMs = 1500;
 
 /** Returns why a node does not answer, by the node's name; empty if all answer, or in maintenance mode. */
-export async function findSilentNodes(view: View, exec: Exec): Promise<Readonly<Record<string, string>>> {
+export async function findUnresponsiveNodes(view: View, exec: Exec): Promise<Readonly<Record<string, string>>> {
   if (view.maintenance) return {};
   const [links, primary] = await Promise.all([
     exec({ argv: corosyncLinksArgv, timeoutMs: answerLimitMs }),
@@ -20,7 +20,7 @@ export async function findSilentNodes(view: View, exec: Exec): Promise<Readonly<
   return { ...primary, ...Object.fromEntries(nodes.map(({ name }) => [name, 'the node is not reachable'])) };
 }
 
-/** Probes the primary at the address to which its standbys connect. The primary's port can be refused or filtered at other addresses. */
+/** Probes the primary at the address to which its standbys connect. The primary's port might be closed or filtered at other addresses. */
 async function probePrimary(view: View): Promise<Readonly<Record<string, string>>> {
   const { vip, parameters } = view;
   const primary = primaryOf(view);

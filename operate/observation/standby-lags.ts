@@ -1,4 +1,4 @@
-// Measures the lag of every standby: the primary reports it; on another node, the LSNs of all servers are compared.
+// Measures the lag of every standby. On the primary, PostgreSQL reports the lags. On any other node, the LSNs of all servers are compared.
 import { queryPrimaryHistory, withPrimaryClient } from '../../agent/look/primary-connection.ts';
 import type { ActionContext } from '../../agent/context.ts';
 import { monotonicMs } from '../../lib/host/clock.ts';
@@ -9,8 +9,8 @@ import type { LocalReplication, StandbyLag } from '../status/local-server.ts';
 import { answerLimitMs } from './silent-nodes.ts';
 
 /**
- * Returns the lag of each standby that could be measured. `context`: as of a monitor on this node. The primary also reports subscribers,
- * pg_receivewal and base backups: only entries with the name of a node and a figure are standbys.
+ * Returns the lag of each standby that could be measured. `context`: the result of `createMonitorContext`. The primary also reports
+ * subscribers, pg_receivewal and base backups. An entry counts as a standby only if it has a node's name and a lag.
  */
 export async function measureStandbyLags(
   view: View,
@@ -22,17 +22,17 @@ export async function measureStandbyLags(
   if (context === undefined) return [];
   const standbys = view.nodes.filter(({ online, role }) => online && role === 'Unpromoted');
   const others = standbys.filter(({ name }) => !isSameNode(name, context.call.node));
-  const own = describeOwnLag(local, context.call.node);
-  return others.length === 0 ? own : [...own, ...(await compareServers(view, others, context))];
+  const own = readOwnLag(local, context.call.node);
+  return others.length === 0 ? own : [...own, ...(await measureLagsByLsn(view, others, context))];
 }
 
-function describeOwnLag(local: LocalReplication | undefined, node: string): readonly StandbyLag[] {
+function readOwnLag(local: LocalReplication | undefined, node: string): readonly StandbyLag[] {
   return local?.role === 'standby' && local.behindBytes !== undefined
     ? [{ node, state: 'streaming', bytes: Math.max(0, local.behindBytes), seconds: undefined }]
     : [];
 }
 
-async function compareServers(
+async function measureLagsByLsn(
   view: View,
   standbys: readonly NodeView[],
   context: ActionContext,

@@ -1,10 +1,10 @@
-// The JSON object of `cfha status --json`: figures and codes, with the sentences for an administrator beside them.
+// The JSON object of `cfha status --json`: figures and codes for programs, and sentences for an administrator.
 import { primaryOf, valueOf, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { selectExitCode, type FactsOutsideCib, type RegionStatus } from '../status/region-status.ts';
 import { listBackupResults } from './job-findings.ts';
 
-/** Returns the object as text. The keys are documented in docs/day-two.md, and remain. A missing value is `null`. */
+/** Returns the object as text. The keys are documented in docs/day-two.md, and must stay stable. A missing value is `null`. */
 export function formatStatusJson(view: View, facts: FactsOutsideCib, status: RegionStatus): string {
   const { change, problems, warnings, notWritable, rejoins, todo } = status;
   const object = {
@@ -27,14 +27,14 @@ export function formatStatusJson(view: View, facts: FactsOutsideCib, status: Reg
     feeds: facts.state?.slots.flatMap(({ name, active, backlogBytes }) =>
       backlogBytes === null ? [] : { slot: name, connected: active, backlog_bytes: backlogBytes },
     ),
-    nodes: view.nodes.map((node) => describeNode(view, node, facts)),
+    nodes: view.nodes.map((node) => buildNodeJson(view, node, facts)),
     quorate: view.quorate,
     maintenance: view.maintenance,
     paused_until: formatTime(view.pause?.until),
     fencing: {
       enabled: view.stonith,
       devices: view.devices.map(({ id, failed }) => ({ id, answers: !failed })),
-      last: describeLastFencing(facts),
+      last: buildLastFencingJson(facts),
       tested: formatTime(facts.fenceProof?.atMs),
     },
     rejoins,
@@ -47,7 +47,7 @@ function findLeastLag({ lags = [] }: FactsOutsideCib): number | undefined {
   return lags.length === 0 ? undefined : Math.min(...lags.map(({ bytes }) => bytes));
 }
 
-function describeLastFencing({ fencing }: FactsOutsideCib) {
+function buildLastFencingJson({ fencing }: FactsOutsideCib) {
   const last = fencing?.at(-1);
   return last && { target: last.target, action: last.action, status: last.status, ended: formatTime(last.endedMs) };
 }
@@ -58,7 +58,7 @@ function formatTime(ms: number | undefined): string | undefined {
 
 const roles = { Promoted: 'primary', Unpromoted: 'standby' } as const;
 
-function describeNode(view: View, node: NodeView, { lags, silent }: FactsOutsideCib) {
+function buildNodeJson(view: View, node: NodeView, { lags, silent }: FactsOutsideCib) {
   const lag = lags?.find((one) => isSameNode(one.node, node.name));
   return {
     name: node.name,

@@ -29,7 +29,7 @@ export const statusSchema = z.looseObject({
 export type StatusObject = z.infer<typeof statusSchema>;
 export type ReportedProblem = z.infer<typeof problemSchema>;
 
-/** Returns undefined if the text is no report. */
+/** Returns undefined if the text is not the JSON output of `cfha status`. */
 export function parseStatusJson(json: string): StatusObject | undefined {
   return statusSchema.safeParse(parseJson(json)).data;
 }

@@ -1,5 +1,6 @@
-// cfha status --record, the unit cfha-status.service: writes the status for the endpoint, saves the history, tests fencing and sends events.
-// Each task has a loop of its own, so a slow one delays no other. Pacemaker waits for none of them. docs/decisions/0025.
+// cfha status --record, the unit cfha-status.service: writes the status for the endpoint, saves the history, tests fencing and sends
+// events. Each task has a loop of its own, so a slow task delays no other task. Pacemaker waits for none of these tasks. See
+// docs/decisions/0025.
 import { hostname } from 'node:os';
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { isDirectory, readText, replaceFile } from '../../lib/host/files/disk.ts';
@@ -7,7 +8,7 @@ import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { getOwnIdentity } from '../../lib/host/identity.ts';
 import { OperationalError, type Argv, type Exec } from '../../lib/host/processes/exec.ts';
 import { waitForStopSignal } from '../../lib/host/processes/signals.ts';
-import { spawnExec } from '../../lib/host/processes/spawn.ts';
+import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
 import { repeatTask } from '../../lib/host/task-loop.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import { readLocalName } from '../../lib/pacemaker/attributes.ts';
@@ -24,8 +25,8 @@ import {
 import type { Warning } from '../../meta/status-problems.ts';
 import { queryCib } from '../command-run.ts';
 import type { HistoryEntry } from '../history/entries.ts';
-import { describeEntry } from '../history/report.ts';
-import { planReport, publishReportArgv } from '../observation/node-reports.ts';
+import { buildEntryJson } from '../history/report.ts';
+import { planReportUpdate, publishReportArgv } from '../observation/node-reports.ts';
 import { collectStatusFacts } from '../status.ts';
 import type { EventFacts } from './events.ts';
 import { createFenceProver, listPowerQueries } from './fence-proof.ts';
@@ -34,12 +35,12 @@ import { buildRegionRecord } from './region-record.ts';
 import { readTimelineEnds, readOwnHistory, retentionMs, type HistorySource } from './saved-history.ts';
 import { judgeRegion } from '../status/region-status.ts';
 
-/** The time between two turns. A monitor, which updates most of what a record contains, runs every three seconds. */
+/** The pause between two runs of a task. Most values in the record come from the agent's monitor, which runs every three seconds. */
 const intervalMs = 5000;
-/** During a failover the status changes faster. */
+/** The shorter pause while clients cannot write, because the status changes faster during a failover. */
 const changeIntervalMs = 1000;
-/** The time limit for a write of the report. The next turn repeats a failed one. */
-const reportMs = 2000;
+/** The time limit for a write of the report. The next run repeats a failed write. */
+const reportTimeoutMs = 2000;
 const hourMs = 3_600_000;
 const maxRecordedEvents = 50;
 
@@ -47,25 +48,25 @@ type Observation = HistorySource & {
   readonly cib: Cib;
   readonly region: RegionRecord;
   readonly warnings: readonly Warning[];
-  /** The command that updates this node's report to the others; undefined if the report is current. */
+  /** The command that updates this node's report to the other nodes; undefined if the report is current. */
   readonly report: Argv | undefined;
 };
 
-/** What the tasks share. */
+/** The state that the tasks of the recorder share. */
 type Findings = {
   present: Observation | { readonly problem: string };
   entries: readonly HistoryEntry[];
   timelines: readonly TimelineEnd[];
 };
 
-/** Works until a signal ends the process. Exit code 0: ended by a signal; 1: it does not run as its unit. */
+/** Runs until a signal ends the process. Exit code 0: ended by a signal; 1: not run as root, or the directory of the record is missing. */
 export async function recordStatusCommand(resource: string | undefined, { out, err }: Output): Promise<0 | 1> {
   if (getOwnIdentity().uid !== 0 || !isDirectory(statusRecordDirectory)) {
     err(`cfha status: cannot write ${statusRecordFile}; run as root: cfha serve --install\n`);
     return 1;
   }
   out(`cfha status: writing the status of the region to ${statusRecordFile} every ${intervalMs / 1000} s\n`);
-  const exec = spawnExec();
+  const exec = createSpawnExec();
   const findings: Findings = { present: { problem: 'not read yet' }, entries: [], timelines: [] };
   const outbox = openOutbox(exec, out);
   const recordStatus = async (): Promise<void> => {
@@ -74,7 +75,7 @@ export async function recordStatusCommand(resource: string | undefined, { out, e
     writeRecord(findings, at);
     outbox.collect(listEventFacts(findings), readCorosync()?.name ?? '');
     const argv = 'report' in findings.present ? findings.present.report : undefined;
-    if (argv !== undefined) await exec({ argv, timeoutMs: reportMs });
+    if (argv !== undefined) await exec({ argv, timeoutMs: reportTimeoutMs });
   };
   const stopped = new AbortController();
   const repeat = (task: () => Promise<void>, selectPause = () => intervalMs) =>
@@ -91,7 +92,8 @@ export async function recordStatusCommand(resource: string | undefined, { out, e
     ),
     waitForStopSignal().then(() => stopped.abort()),
   ]);
-  if ('node' in findings.present) await exec({ argv: publishReportArgv(findings.present.node), timeoutMs: reportMs });
+  if ('node' in findings.present)
+    await exec({ argv: publishReportArgv(findings.present.node), timeoutMs: reportTimeoutMs });
   return 0;
 }
 
@@ -107,7 +109,7 @@ async function observeRegion(resource: string | undefined, exec: Exec): Promise<
     const [facts, node] = await Promise.all([collectStatusFacts(view, exec), readLocalName(exec)]);
     const region = buildRegionRecord(view, facts, { node, corosync: readCorosync() });
     const { warnings } = judgeRegion(view, facts);
-    return { cib, view, node, region, state: facts.state, warnings, report: planReport(view, facts, node) };
+    return { cib, view, node, region, state: facts.state, warnings, report: planReportUpdate(view, facts, node) };
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
     return { problem: error.message };
@@ -115,7 +117,7 @@ async function observeRegion(resource: string | undefined, exec: Exec): Promise<
 }
 
 function writeRecord({ present, entries, timelines }: Findings, at: number): void {
-  const events = entries.slice(-maxRecordedEvents).map(describeEntry);
+  const events = entries.slice(-maxRecordedEvents).map(buildEntryJson);
   const record = { at, events, timelines, ...('region' in present ? { region: present.region } : present) };
   replaceFile(statusRecordFile, formatStatusRecord(record), { uid: 0, gid: 0, mode: 0o644 });
 }
@@ -143,7 +145,10 @@ function listEventFacts({ present, entries }: Findings): EventFacts {
   };
 }
 
-/** Returns the task that reads the logs: after each change of the nodes, once more for lines that are logged late, and each hour. */
+/**
+ * Returns the task that reads the logs. The task runs each hour, after each change of the nodes' state, and shortly afterwards for lines
+ * that were logged late.
+ */
 function createHistoryTask(findings: Findings, exec: Exec): () => Promise<void> {
   let last = { state: '', readMs: timeOfDayMs() - retentionMs, dueMs: 0 };
   return async () => {
@@ -166,15 +171,18 @@ function createHistoryTask(findings: Findings, exec: Exec): () => Promise<void> 
   };
 }
 
-/** Returns the task that tests fencing. The test waits while a node is absent or no primary serves, because a real fencing may need the device. */
+/**
+ * Returns the task that tests fencing. The test waits while a node is absent or clients cannot write, because a real fencing might need the
+ * device.
+ */
 function createFenceTask(findings: Findings, exec: Exec, log: Output['err']): () => Promise<void> {
-  const findQuiet = ({ present }: Findings): Observation | undefined =>
+  const findCalmObservation = ({ present }: Findings): Observation | undefined =>
     'region' in present && present.region.writable && present.view.nodes.every(({ online }) => online)
       ? present
       : undefined;
-  const prove = createFenceProver({ exec, log, mayQuery: () => findQuiet(findings) !== undefined });
+  const prove = createFenceProver({ exec, log, mayQuery: () => findCalmObservation(findings) !== undefined });
   return async () => {
-    const quiet = findQuiet(findings);
+    const quiet = findCalmObservation(findings);
     if (quiet !== undefined)
       await prove(
         listPowerQueries(

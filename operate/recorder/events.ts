@@ -1,13 +1,14 @@
-// Decides which messages a node sends: one for each entry of the history, one when a problem has lasted, and one when it has ended. Pure.
+// Decides which events a node sends. Each entry of the history causes one event. A lasting problem causes one event, and another when the
+// problem is solved. Pure.
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import type { HistoryEntry } from '../history/entries.ts';
-import { describeEntry, entryNames } from '../history/report.ts';
+import { buildEntryJson, entryNames } from '../history/report.ts';
 import { statusWarnings } from '../../meta/status-problems.ts';
 
 export type RegionEvent = {
-  /** The same in each delivery of this event. */
+  /** The ID is the same in each delivery of this event. */
   readonly id: string;
-  /** `problem`, `solved`, or a kind of the history. */
+  /** `problem`, `solved`, or the kind of a history entry, such as `failover`. */
   readonly event: string;
   readonly code: string;
   readonly at: string;
@@ -15,7 +16,7 @@ export type RegionEvent = {
   readonly cause: string;
   readonly loss: string | null;
   readonly todo: string | null;
-  /** All of this in one line. */
+  /** The whole event as one line of text. */
   readonly text: string;
 };
 
@@ -29,7 +30,7 @@ export type PresentProblem = {
 type TrackedProblem = PresentProblem & {
   readonly sinceMs: number;
   readonly isSent: boolean;
-  /** Since when a problem that was sent is absent. */
+  /** The time at which a problem disappeared after its event was sent. */
   readonly goneMs?: number | undefined;
 };
 
@@ -50,14 +51,14 @@ export type EventFacts = {
   readonly isServerSilent?: boolean;
 };
 
-/** A problem is sent when it has lasted this long, and is solved when it has been absent this long. So a flapping one is sent once. */
-const lastingMs = 30_000;
+/** A problem is sent when it has lasted this long, and is solved when it has been absent this long. So a flapping problem is sent once. */
+const debounceMs = 30_000;
 const maxEntryAgeMs = 7 * 86_400_000;
 
 /** Warnings that every node finds. */
 const regionWarnings = ['STANDBY_LAGGING', 'BACKUP_OLD', 'BACKUP_DAMAGED', 'RESTORE_UNPROVEN'];
 
-/** Problems that only their own node finds. */
+/** The codes of the problems that only one node can detect. */
 const localCodes = [
   ...Object.keys(statusWarnings).filter((code) => !regionWarnings.includes(code)),
   'CERTIFICATE_EXPIRES',
@@ -75,7 +76,7 @@ export function findEvents(
   const sinceMs = Math.max(memory.sinceMs, facts.nowMs - maxEntryAgeMs);
   const due = facts.entries
     .filter((entry) => (entry.phases.at(-1) ?? entry).atMs >= sinceMs && isOwnEntry(entry, facts))
-    .map(describeHistoryEvent);
+    .map(createHistoryEvent);
   const present = new Map(
     facts.problems
       .filter(({ code }) => code !== 'CHANGE_UNDER_WAY')
@@ -83,11 +84,11 @@ export function findEvents(
   );
   const changes = [
     ...Object.entries(memory.problems).flatMap(([key, one]) =>
-      present.has(key) ? [] : { key, ...trackAbsent(one, facts) },
+      present.has(key) ? [] : { key, ...trackAbsentProblem(one, facts) },
     ),
     ...[...present].map(([key, one]) => ({
       key,
-      ...trackPresent({ sinceMs: facts.nowMs, isSent: false, ...memory.problems[key], ...one }, facts),
+      ...trackPresentProblem({ sinceMs: facts.nowMs, isSent: false, ...memory.problems[key], ...one }, facts),
     })),
   ];
   const fresh = due.filter(({ id }) => !memory.sent.includes(id));
@@ -103,25 +104,28 @@ export function findEvents(
   };
 }
 
-/** True if this node sends the entry, and no later line of the log will change it. A fencing may still become a phase of a failover. */
+/**
+ * True if this node sends the entry, and no later line of the log will change the entry. A fencing might still become a phase of a
+ * failover.
+ */
 function isOwnEntry({ kind, node, cause, phases, atMs }: HistoryEntry, facts: EventFacts): boolean {
   const last = phases.at(-1);
   if (kind === 'fencing')
-    return cause.toLowerCase().endsWith(`(by ${facts.node.toLowerCase()})`) && facts.nowMs - atMs > 2 * lastingMs;
+    return cause.toLowerCase().endsWith(`(by ${facts.node.toLowerCase()})`) && facts.nowMs - atMs > 2 * debounceMs;
   return (
     isSameNode(node, facts.node) &&
-    (last === undefined || last.phase === 'address' || facts.nowMs - last.atMs > lastingMs)
+    (last === undefined || last.phase === 'address' || facts.nowMs - last.atMs > debounceMs)
   );
 }
 
-function describeHistoryEvent(entry: HistoryEntry): RegionEvent {
+function createHistoryEvent(entry: HistoryEntry): RegionEvent {
   const { kind, node, from = node, cause, phases, code = kind.toUpperCase() } = entry;
   const { atMs } = phases.find(({ phase }) => phase === 'promoted') ?? entry;
   const loss = entry.loss?.says ?? null;
   const todo = selectAdvice(entry);
   const title = `${entryNames[kind]}: ${[...new Set([from, node])].join(' to ')}`;
   const text = [`${title}: ${cause}`, loss && `Lost: ${loss}`, todo && `To do: ${todo}`].filter(Boolean).join('. ');
-  return { ...describeEntry(entry), id: `${node}-${Math.round(atMs)}`, code, loss, todo, text };
+  return { ...buildEntryJson(entry), id: `${node}-${Math.round(atMs)}`, code, loss, todo, text };
 }
 
 function selectAdvice({ kind, code = '' }: HistoryEntry): string | null {
@@ -133,24 +137,24 @@ function selectAdvice({ kind, code = '' }: HistoryEntry): string | null {
 
 type Tracking = { readonly problem?: TrackedProblem; readonly event?: RegionEvent };
 
-function trackPresent(found: TrackedProblem, { node, nowMs, reporter = '' }: EventFacts): Tracking {
+function trackPresentProblem(found: TrackedProblem, { node, nowMs, reporter = '' }: EventFacts): Tracking {
   const problem = { ...found, goneMs: undefined };
   const isOwn = localCodes.includes(problem.code) || isSameNode(node, reporter);
-  if (problem.isSent || !isOwn || nowMs - problem.sinceMs < lastingMs) return { problem };
-  return { problem: { ...problem, isSent: true }, event: describeProblemEvent('problem', problem, problem.sinceMs) };
+  if (problem.isSent || !isOwn || nowMs - problem.sinceMs < debounceMs) return { problem };
+  return { problem: { ...problem, isSent: true }, event: createProblemEvent('problem', problem, problem.sinceMs) };
 }
 
-function trackAbsent(problem: TrackedProblem, { nowMs, reporter, isServerSilent }: EventFacts): Tracking {
+function trackAbsentProblem(problem: TrackedProblem, { nowMs, reporter, isServerSilent }: EventFacts): Tracking {
   if (!problem.isSent) return {};
-  // Without the cluster or the server, a problem is only not visible.
+  // While the cluster or PostgreSQL does not answer, a missing problem is only hidden, and does not count as solved.
   if (reporter === undefined || (isServerSilent === true && localCodes.includes(problem.code))) return { problem };
   const { goneMs = nowMs } = problem;
-  return nowMs - goneMs < lastingMs
+  return nowMs - goneMs < debounceMs
     ? { problem: { ...problem, goneMs } }
-    : { event: describeProblemEvent('solved', problem, goneMs) };
+    : { event: createProblemEvent('solved', problem, goneMs) };
 }
 
-function describeProblemEvent(event: 'problem' | 'solved', problem: PresentProblem, atMs: number): RegionEvent {
+function createProblemEvent(event: 'problem' | 'solved', problem: PresentProblem, atMs: number): RegionEvent {
   const { code, node = null } = problem;
   const cause = problem.says.replace(/^(no|not yet|unsure): /, '');
   const todo = event === 'solved' || problem.todo === '' ? null : problem.todo;

@@ -1,5 +1,5 @@
-// The daily test of fencing: this node queries the power of every node, through the real fence agents. Nothing is switched. Pacemaker's own
-// monitor runs on one node only, and tests no name of a machine.
+// The daily test of fencing: this node queries the power state of every node through the real fence agents. The test switches nothing on or
+// off. Pacemaker's own monitor of a device runs on one node only, and does not test the plug names.
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { maskSecrets, secretName } from '../../lib/host/log.ts';
@@ -7,23 +7,26 @@ import type { Exec } from '../../lib/host/processes/exec.ts';
 import { runInOwnUnitArgv } from '../../lib/host/processes/systemd.ts';
 import { descendants } from '../../lib/pacemaker/cib/element.ts';
 import { readPrimitive, type Cib, type Primitive } from '../../lib/pacemaker/cib/sections.ts';
-import { findNodeInDevice, formatFenceOptions, type FenceProof } from '../../lib/pacemaker/fence-device.ts';
+import { findFirstPlug, formatFenceOptions, type FenceProof } from '../../lib/pacemaker/fence-device.ts';
 import { fenceProofFile } from '../../lib/pacemaker/status-record.ts';
-import { readSaved, writeSaved } from './saved-files.ts';
+import { readJsonFile, writeJsonIfChanged } from './saved-files.ts';
 
 const dayMs = 86_400_000;
 /** The pauses after one, two and more failed tests. Frequent logins with a wrong password would lock the account of the device. */
-const retriesMs = [20_000, 600_000, 3_600_000];
+const retryDelaysMs = [20_000, 600_000, 3_600_000];
 const limitSeconds = 60;
 
 /** Returns the last result of this node since its boot; undefined if there is none. */
 export function readFenceProof(): FenceProof | undefined {
-  return readSaved(fenceProofFile) as FenceProof | undefined;
+  return readJsonFile(fenceProofFile) as FenceProof | undefined;
 }
 
 export type PowerQuery = { readonly device: Primitive; readonly node: string; readonly plug: string };
 
-/** Returns a query for each node and each of its devices. Left out: agents that report no power, and values that cibsecret has hidden. */
+/**
+ * Returns a query for each node and each of its devices. A device is left out if its agent reports no power state, or if cibsecret hides
+ * one of its parameters.
+ */
 export function listPowerQueries({ resources }: Cib, nodes: readonly string[]): readonly PowerQuery[] {
   return (resources === undefined ? [] : descendants(resources, 'primitive'))
     .map(readPrimitive)
@@ -33,33 +36,39 @@ export function listPowerQueries({ resources }: Cib, nodes: readonly string[]): 
     )
     .flatMap((device) =>
       nodes.flatMap((node) => {
-        const plug = findNodeInDevice(device, node);
+        const plug = findFirstPlug(device, node);
         return plug === undefined ? [] : [{ device, node, plug }];
       }),
     );
 }
 
-/** `mayQuery` is false while a real fencing may need the devices. */
-type ProofContext = { readonly exec: Exec; readonly log: (line: string) => void; readonly mayQuery: () => boolean };
+/** `mayQuery` is false while a real fencing might need the devices. */
+type FenceTestContext = { readonly exec: Exec; readonly log: (line: string) => void; readonly mayQuery: () => boolean };
 
-/** Returns a function that runs the test if it is due: at the start, daily, and after a change of the queries. A failure counts the second time. */
-export function createFenceProver(context: ProofContext): (queries: readonly PowerQuery[]) => Promise<void> {
+/**
+ * Returns a function that runs the test if it is due: at the start, daily, and after a change of the queries. A failure is saved only if
+ * the next test fails, too.
+ */
+export function createFenceProver(context: FenceTestContext): (queries: readonly PowerQuery[]) => Promise<void> {
   let last = { queries: '', dueMs: 0, failed: 0 };
   return async (queries) => {
     if (JSON.stringify(queries) !== last.queries) last = { queries: JSON.stringify(queries), dueMs: 0, failed: 0 };
     const proof = monotonicMs() < last.dueMs ? undefined : await proveFencing(queries, context);
     if (proof === undefined) return;
-    const failed = proof.failures.length === 0 ? 0 : Math.min(last.failed + 1, retriesMs.length);
+    const failed = proof.failures.length === 0 ? 0 : Math.min(last.failed + 1, retryDelaysMs.length);
     // The random part keeps the nodes from using a device at the same time.
-    last = { ...last, failed, dueMs: monotonicMs() + (retriesMs[failed - 1] ?? dayMs) * (1 - Math.random() / 2) };
-    if (failed !== 1) writeSaved(fenceProofFile, proof, 0o644);
+    last = { ...last, failed, dueMs: monotonicMs() + (retryDelaysMs[failed - 1] ?? dayMs) * (1 - Math.random() / 2) };
+    if (failed !== 1) writeJsonIfChanged(fenceProofFile, proof, 0o644);
   };
 }
 
-/** Runs the queries one after the other, until one fails: some devices allow only one session. Returns undefined if it has to give way. */
+/**
+ * Runs the queries one after the other, until one fails: some devices allow only one session. Returns undefined if a real fencing might
+ * need the devices.
+ */
 export async function proveFencing(
   queries: readonly PowerQuery[],
-  { exec, log, mayQuery }: ProofContext,
+  { exec, log, mayQuery }: FenceTestContext,
 ): Promise<FenceProof | undefined> {
   let longestMs = 0;
   for (const query of queries) {
@@ -70,14 +79,14 @@ export async function proveFencing(
     if (power === 'on') continue;
     const { device, node, plug } = query;
     const says = `the fence device ${device.id} does not report ${node} (${plug}) as on`;
-    // The endpoint publishes the result, so only the journal gets the output of the agent.
+    // The endpoint publishes the result, so only the journal gets the output of the fence agent.
     log(`cfha status: ${says}: ${problem}\n`);
     return { atMs: timeOfDayMs(), longestMs, failures: [{ node, says }] };
   }
   return { atMs: timeOfDayMs(), longestMs, failures: [] };
 }
 
-/** Returns the power of a machine, or the problem of the query. */
+/** Returns the power state of a node, or why the query has failed. */
 export async function queryPower(
   { device, plug }: PowerQuery,
   exec: Exec,

@@ -9,33 +9,33 @@ import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
 import { runInOwnUnitArgv } from '../../lib/host/processes/systemd.ts';
 import { deliveryFailureFile, monitoringFile, statusStateDirectory } from '../../lib/pacemaker/status-record.ts';
 import { findEvents, type EventFacts, type EventMemory, type RegionEvent } from './events.ts';
-import { readSaved, writeSaved } from './saved-files.ts';
-import { isRootsProgram } from '../../lib/host/files/as-owner.ts';
+import { readJsonFile, writeJsonIfChanged } from './saved-files.ts';
+import { isRootControlledFile } from '../../lib/host/files/as-owner.ts';
 
 const outboxFile = `${statusStateDirectory}/events.json`;
-/** Beyond this number the oldest waiting events are dropped. The journal has all. */
-const maxWaiting = 1000;
+/** Beyond this number the oldest waiting events are dropped. The journal still has all events. */
+const maxWaitingEvents = 1000;
 const limitSeconds = 30;
-/** The pause after a failed delivery doubles. */
+/** The pause doubles after each failed delivery, from the first value up to the second. */
 const [firstPauseMs, longestPauseMs] = [5000, 600_000];
 
 type Receiver = { readonly command?: string; readonly url?: string; readonly ca?: string };
 type Saved = { readonly memory: EventMemory; readonly waiting: readonly RegionEvent[] };
 
 export type Outbox = {
-  /** Finds the new events, logs them and saves them. `region`: its name. */
+  /** Finds, logs and saves the new events. `region`: the name of the region. */
   readonly collect: (facts: EventFacts, region: string) => void;
-  /** Sends the waiting events. Throws `OperationalError` at the first one that the receiver does not accept. */
+  /** Sends the waiting events. Throws `OperationalError` at the first event that the receiver does not accept. */
   readonly deliver: () => Promise<void>;
 };
 
 export function openOutbox(exec: Exec, log: (line: string) => void): Outbox {
   const first: Saved = { memory: { sinceMs: timeOfDayMs(), sent: [], problems: {} }, waiting: [] };
-  let saved = { ...first, ...(readSaved(outboxFile) as Partial<Saved> | undefined) };
+  let saved = { ...first, ...(readJsonFile(outboxFile) as Partial<Saved> | undefined) };
   const retry = { atMs: 0, pauseMs: firstPauseMs };
   const sendWaiting = async (): Promise<void> => {
     for (const event of saved.waiting) {
-      const { events: receiver = {} } = (readSaved(monitoringFile) ?? {}) as { events?: Receiver };
+      const { events: receiver = {} } = (readJsonFile(monitoringFile) ?? {}) as { events?: Receiver };
       await sendEvent(`${JSON.stringify(event)}\n`, receiver, exec);
       saved = { ...saved, waiting: saved.waiting.filter((one) => one !== event) };
     }
@@ -50,8 +50,8 @@ export function openOutbox(exec: Exec, log: (line: string) => void): Outbox {
         text: cleanLine(`${region}: ${event.text}`, 1000),
       }));
       for (const { code, text } of named) log(`[${code}] ${text}\n`);
-      saved = { memory, waiting: [...saved.waiting, ...named].slice(-maxWaiting) };
-      writeSaved(outboxFile, saved);
+      saved = { memory, waiting: [...saved.waiting, ...named].slice(-maxWaitingEvents) };
+      writeJsonIfChanged(outboxFile, saved);
     },
     deliver: async () => {
       if (monotonicMs() < retry.atMs) return;
@@ -62,7 +62,7 @@ export function openOutbox(exec: Exec, log: (line: string) => void): Outbox {
       } catch (error) {
         retry.atMs = monotonicMs() + retry.pauseMs;
         retry.pauseMs = Math.min(2 * retry.pauseMs, longestPauseMs);
-        writeSaved(deliveryFailureFile, true, 0o644);
+        writeJsonIfChanged(deliveryFailureFile, true, 0o644);
         throw error;
       }
     },
@@ -76,7 +76,7 @@ async function sendEvent(json: string, { command, url, ca }: Receiver, exec: Exe
       throw new OperationalError(`events wait, because monitoring.events.url fails: ${answer.problem}`);
   }
   if (command === undefined) return;
-  if (!isRootsProgram(command))
+  if (!isRootControlledFile(command))
     throw new OperationalError(
       `events wait: ${command} is missing, or other users than root can change it. Install it below /usr/local/sbin`,
     );

@@ -1,7 +1,7 @@
 // Builds the record of the region that the health endpoint reads. Pure.
 import type { CorosyncConf } from '../../lib/pacemaker/corosync-conf.ts';
 import type { NodeRecord, RegionRecord } from '../../lib/pacemaker/status-record.ts';
-import { valueOfNode } from '../../lib/pacemaker/node-name.ts';
+import { findValueForNode } from '../../lib/pacemaker/node-name.ts';
 import { isSynchronousStatus } from '../../meta/attributes.ts';
 import { isStreaming, primaryOf, valueOf, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { readAgentParameters } from '../status/agent-parameters.ts';
@@ -11,7 +11,7 @@ import { formatStatusJson } from '../observation/status-json.ts';
 import { parseJson } from '../../lib/json.ts';
 import { listBackupResults } from '../observation/job-findings.ts';
 
-/** What the record has besides the status. `node`: the name of this node. `corosync`: undefined if its file cannot be read. */
+/** The inputs of the record other than the status. `node`: the name of this node. `corosync`: undefined if corosync.conf cannot be read. */
 type RecordSource = { readonly node: string; readonly corosync: CorosyncConf | undefined };
 
 export function buildRegionRecord(view: View, facts: FactsOutsideCib, { node, corosync }: RecordSource): RegionRecord {
@@ -24,16 +24,16 @@ export function buildRegionRecord(view: View, facts: FactsOutsideCib, { node, co
     lossBytes: measurePossibleLoss(view, facts.lags),
     problems: notWritable === undefined ? problems : [{ code: notWritable, says: write, todo }, ...problems],
     todo: selectExitCode(status) === 0 ? null : todo,
-    ...{ rejoins, status: parseJson(formatStatusJson(view, facts, status)), ...describeOwnNode(facts) },
+    ...{ rejoins, status: parseJson(formatStatusJson(view, facts, status)), ...buildOwnNodeFields(facts) },
     ...{ quorate: view.quorate, maintenance: view.maintenance },
-    fencing: { enabled: view.stonith, devices: view.devices, last: describeFencing(facts) },
-    switchover: describeSwitchover(view),
+    fencing: { enabled: view.stonith, devices: view.devices, last: buildFencingRecord(facts) },
+    switchover: buildSwitchoverRecord(view),
     backups: listBackupResults(view, facts.now),
-    nodes: view.nodes.map((one) => buildNodeRecord(view, one, valueOfNode(addresses, one.name))),
+    nodes: view.nodes.map((one) => buildNodeRecord(view, one, findValueForNode(addresses, one.name))),
   };
 }
 
-function describeOwnNode({ local, drift, fenceProof }: FactsOutsideCib) {
+function buildOwnNodeFields({ local, drift, fenceProof }: FactsOutsideCib) {
   return {
     certificateExpiry: convertToSeconds(local?.certificateExpiry),
     drift: drift?.length ?? null,
@@ -41,7 +41,7 @@ function describeOwnNode({ local, drift, fenceProof }: FactsOutsideCib) {
   };
 }
 
-function describeSwitchover({ schedule }: View): RegionRecord['switchover'] {
+function buildSwitchoverRecord({ schedule }: View): RegionRecord['switchover'] {
   if (schedule === undefined || schedule.result !== undefined) return null;
   return { at: new Date(schedule.at).toISOString(), to: schedule.to ?? null };
 }
@@ -50,7 +50,7 @@ function convertToSeconds(date: Date | undefined): number | null {
   return date === undefined ? null : Math.floor(date.getTime() / 1000);
 }
 
-function describeFencing({ fencing }: FactsOutsideCib): RegionRecord['fencing']['last'] {
+function buildFencingRecord({ fencing }: FactsOutsideCib): RegionRecord['fencing']['last'] {
   const last = fencing?.findLast(({ endedMs }) => endedMs !== undefined);
   return last?.endedMs === undefined ? null : { at: last.endedMs / 1000, failed: last.status === 'failed' };
 }
@@ -72,7 +72,7 @@ function readSyncState(view: View, node: NodeView): NodeRecord['sync'] {
   return dataStatus === 'STREAMING|QUORUM' ? 'quorum' : 'sync';
 }
 
-/** Returns the WAL that a failure of the primary would lose now, in bytes; null if it is unknown or without limit. */
+/** Returns the WAL that a failure of the primary would lose now, in bytes; null if the loss is unknown or unlimited. */
 function measurePossibleLoss(view: View, lags: readonly StandbyLag[] = []): number | null {
   const streaming = view.nodes.map((node) => readSyncState(view, node)).filter((sync) => sync !== null);
   if (primaryOf(view) === undefined || streaming.length === 0) return null;

@@ -2,13 +2,13 @@
 import { readText, replaceFile } from '../../lib/host/files/disk.ts';
 import { parseJson } from '../../lib/json.ts';
 
-/** Returns undefined if the file is missing, or is no JSON. */
-export function readSaved(file: string): unknown {
+/** Returns undefined if the file is missing, or is not valid JSON. */
+export function readJsonFile(file: string): unknown {
   return parseJson(readText(file));
 }
 
-/** Replaces the file if its content differs. Throws the errors of the system. */
-export function writeSaved(file: string, value: unknown, mode = 0o600): void {
+/** Replaces the file if its content differs. Throws if the file cannot be written. */
+export function writeJsonIfChanged(file: string, value: unknown, mode = 0o600): void {
   const text = `${JSON.stringify(value)}\n`;
   if (text !== readText(file)) replaceFile(file, text, { uid: 0, gid: 0, mode });
 }

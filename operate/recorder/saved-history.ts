@@ -1,4 +1,4 @@
-// Saves for a year the log lines from which `cfha history` reads, and returns the history as this node has it.
+// Saves the log lines that `cfha history` needs for a year, and builds the history from the logs of this node.
 import { describeProgramExit } from '../../agent/act/outcome.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
@@ -9,23 +9,23 @@ import type { ClusterLogLine } from '../../lib/pacemaker/cluster-log.ts';
 import type { TimelineEnd } from '../../lib/pacemaker/status-record.ts';
 import type { HealthState } from '../../lib/postgres/server/health-state.ts';
 import { buildHistoryName, parseHistoryFile } from '../../lib/postgres/wal/timeline-history.ts';
-import { findHistoryEntries, historyCodes, identifyMessage, type HistoryEntry } from '../history/entries.ts';
+import { findHistoryEntries, historyCodes, buildMessageKey, type HistoryEntry } from '../history/entries.ts';
 import { buildHistoryScript, readNodeRecords, removeRepeatedLines, savedLinesFile } from '../history/node-script.ts';
 import { createLastWriteLine, createPrimaryLine, readLoggedEvents, type RegionResources } from '../history/signs.ts';
 import { queryLocalServer } from '../local-query.ts';
-import { writeSaved } from './saved-files.ts';
+import { writeJsonIfChanged } from './saved-files.ts';
 
 export const retentionMs = 366 * 86_400_000;
-/** A failover has about twenty lines. */
+/** A failover causes about twenty lines. */
 const maxLines = 20_000;
-/** A refusal is repeated by each monitor. One line in this time shows that it lasts. */
-const repetitionMs = 300_000;
+/** Each monitor repeats a refusal. One saved line per interval is enough to show that the refusal continues. */
+const repetitionWindowMs = 300_000;
 
 export type HistorySource = { readonly view: View; readonly node: string; readonly state: HealthState | undefined };
 
 export type OwnHistory = { readonly entries: readonly HistoryEntry[]; readonly save: () => void };
 
-/** Reads the saved lines, and those that were logged since a time. Throws `OperationalError` if the logs cannot be read. */
+/** Reads the saved lines, and the lines that were logged since `sinceMs`. Throws `OperationalError` if the logs cannot be read. */
 export async function readOwnHistory(source: HistorySource, sinceMs: number, exec: Exec): Promise<OwnHistory> {
   const { view, node } = source;
   const result = await exec({
@@ -36,17 +36,18 @@ export async function readOwnHistory(source: HistorySource, sinceMs: number, exe
   const records = readNodeRecords(result.stdout);
   if (records === undefined) throw new OperationalError(`the logs cannot be read: ${describeProgramExit(result)}`);
   const resources = { resource: view.resource, vip: view.vip?.id };
-  const lines = selectLines([...records.lines, ...findLastWrite(source)], resources, timeOfDayMs());
-  const signs = readLoggedEvents(
+  const lines = selectHistoryLines([...records.lines, ...findLastWrite(source)], resources, timeOfDayMs());
+  const events = readLoggedEvents(
     lines.map((line) => ({ ...line, node })),
     resources,
   );
-  // The promotion of the present primary may be older than the logs. The next failover needs its name.
-  const primary = signs.some(({ kind }) => kind === 'promoted' || kind === 'found primary')
+  // The promotion of the present primary might be older than the logs. The history entry of the next failover needs the name of this
+  // primary.
+  const primary = events.some(({ kind }) => kind === 'promoted' || kind === 'found primary')
     ? undefined
     : primaryOf(view);
   const added = primary === undefined ? [] : [createPrimaryLine(primary.name, timeOfDayMs())];
-  return { entries: findHistoryEntries(signs), save: () => writeSaved(savedLinesFile, [...lines, ...added]) };
+  return { entries: findHistoryEntries(events), save: () => writeJsonIfChanged(savedLinesFile, [...lines, ...added]) };
 }
 
 /** A promoted server reports the last commit that it has replayed, until it is restarted. */
@@ -56,23 +57,23 @@ function findLastWrite({ state }: HistorySource): readonly ClusterLogLine[] {
 }
 
 /** Returns the lines of the last year that the history reads, in order of time. */
-export function selectLines(
+export function selectHistoryLines(
   lines: readonly ClusterLogLine[],
   resources: RegionResources,
   nowMs: number,
 ): readonly ClusterLogLine[] {
   const lastMs = new Map<string, number>();
   const isNeeded = (line: ClusterLogLine): boolean => {
-    const [sign] = readLoggedEvents([{ ...line, node: '' }], resources);
-    if (sign === undefined) return false;
-    if (sign.kind === 'promoted' || sign.kind === 'streaming') lastMs.clear();
-    if (sign.kind !== 'message') return true;
+    const [event] = readLoggedEvents([{ ...line, node: '' }], resources);
+    if (event === undefined) return false;
+    if (event.kind === 'promoted' || event.kind === 'streaming') lastMs.clear();
+    if (event.kind !== 'message') return true;
     if (
-      !historyCodes.includes(sign.code) ||
-      line.atMs - (lastMs.get(identifyMessage(sign)) ?? -Infinity) < repetitionMs
+      !historyCodes.includes(event.code) ||
+      line.atMs - (lastMs.get(buildMessageKey(event)) ?? -Infinity) < repetitionWindowMs
     )
       return false;
-    lastMs.set(identifyMessage(sign), line.atMs);
+    lastMs.set(buildMessageKey(event), line.atMs);
     return true;
   };
   return removeRepeatedLines(lines)
@@ -82,7 +83,10 @@ export function selectLines(
     .slice(-maxLines);
 }
 
-/** Returns the last hundred ends of timelines; undefined if the server does not answer. The time of an end is that of its file on this node. */
+/**
+ * Returns where the last hundred timelines ended; undefined if the server does not answer. The time of each end is the modification time of
+ * the next timeline's history file on this node.
+ */
 export async function readTimelineEnds(
   { view, state }: HistorySource,
   exec: Exec,

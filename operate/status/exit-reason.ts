@@ -1,11 +1,11 @@
-// Reads the code and the text of a failed operation's exit reason, of which Pacemaker stores the first 127 bytes.
+// Reads the code and the text of a failed operation's exit reason. Pacemaker stores only the first 127 bytes of an exit reason.
 import { reasons } from '../../agent/reasons.ts';
 
 type ReasonCode = keyof typeof reasons;
 
 export type ExitReason = { readonly code: ReasonCode | undefined; readonly words: string };
 
-const longestReasonBytes = 127;
+const maxReasonBytes = 127;
 
 function findCode(name: string | undefined): ReasonCode | undefined {
   return Object.keys(reasons).find((code): code is ReasonCode => code === name);
@@ -34,5 +34,5 @@ function readFormerFormat(text: string): ExitReason | undefined {
 }
 
 function markTruncation(words: string, whole: string): string {
-  return Buffer.byteLength(whole) >= longestReasonBytes ? `${words}…` : words;
+  return Buffer.byteLength(whole) >= maxReasonBytes ? `${words}…` : words;
 }

@@ -54,7 +54,7 @@ export const localReplicationSql = `select pg_is_in_recovery() as standby,
    where name = 'ssl_cert_file' and current_setting('ssl') = 'on'
      and has_function_privilege('pg_read_file(text, bigint, bigint, boolean)', 'execute')) as certificate`;
 
-/** Reads a row of `localReplicationSql`. Throws `OperationalError` if the answer has another form. */
+/** Reads a row of `localReplicationSql`. Throws `OperationalError` if the row has unexpected values. */
 export function readLocalReplication(row: Row | undefined): LocalReplication {
   const { slots, strays, slot_limit: limit, certificate } = row ?? {};
   return {

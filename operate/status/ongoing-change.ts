@@ -1,6 +1,6 @@
 // Finds the failover, switchover or restart that is under way, and its present step. An administrator then only has to wait.
 import type { FenceEvent } from '../../lib/pacemaker/fence-history.ts';
-import { isSameNode, valueOfNode } from '../../lib/pacemaker/node-name.ts';
+import { isSameNode, findValueForNode } from '../../lib/pacemaker/node-name.ts';
 import { primaryOf, valueOf, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { isRecordedEligible } from './promotion-loss.ts';
 
@@ -13,15 +13,15 @@ export type OngoingChange = { readonly phase: ChangePhase; readonly node: string
 export type ChangeFacts = {
   /** All recorded fencings, the oldest first. */
   readonly fencing: readonly FenceEvent[] | undefined;
-  /** The nodes that do not answer, although Pacemaker has them as running. The values are the reasons. */
+  /** The nodes that do not answer, although Pacemaker lists them as running. The values are the reasons. */
   readonly silent?: Readonly<Record<string, string>> | undefined;
   readonly now: Date;
 };
 
-/** The time in which a fenced node usually starts again. After that, its absence is a problem. */
-const restartMs = 300_000;
-/** The time in which Pacemaker usually answers a failed operation. */
-const recoveryMs = 30_000;
+/** The time in which a fenced node usually starts again. After that time, the node's absence is a problem. */
+const maxRebootMs = 300_000;
+/** The time in which Pacemaker usually reacts to a failed operation. */
+const maxReactionMs = 30_000;
 
 /** Returns undefined if nothing is under way, or if Pacemaker cannot act: in maintenance mode and without quorum. */
 export function findOngoingChange(view: View, facts: ChangeFacts): OngoingChange | undefined {
@@ -65,14 +65,17 @@ function describeDemotion({ name }: NodeView): OngoingChange {
   return { phase: 'demotion', node: name, says: `${name} is being demoted. After that, a standby is promoted` };
 }
 
-/** A primary that has just failed or stopped to answer: Pacemaker learns it from a monitor, or from Corosync. */
+/**
+ * Finds a primary that has just failed or stopped answering, or that awaits its first monitor. Pacemaker detects a failure through a
+ * monitor or through Corosync.
+ */
 function findFreshFailure(view: View, { silent, now }: ChangeFacts): OngoingChange | undefined {
   const primary = primaryOf(view);
   if (primary === undefined || view.nodes.length < 2) return undefined;
   const { name, failing, failedAt = 0 } = primary;
-  if (failing && now.getTime() - failedAt * 1000 < recoveryMs)
+  if (failing && now.getTime() - failedAt * 1000 < maxReactionMs)
     return { phase: 'detection', node: name, says: `the primary on ${name} has failed, and Pacemaker reacts` };
-  if (valueOfNode(silent, name) !== undefined)
+  if (findValueForNode(silent, name) !== undefined)
     return { phase: 'detection', node: name, says: `${name} does not answer; the cluster has not decided yet` };
   return valueOf(view, primary, 'status') === 'PRI'
     ? undefined
@@ -83,16 +86,16 @@ function findReturningNode({ nodes }: View, { fencing = [], now }: ChangeFacts):
   const absent = nodes.filter(({ online }) => !online);
   for (const { name } of absent) {
     const last = fencing.findLast(({ target }) => isSameNode(target, name));
-    const agoMs = last === undefined ? Infinity : measureRestart(last, now);
+    const agoMs = last === undefined ? Infinity : measureMsSinceReboot(last, now);
     const seconds = Math.round(agoMs / 1000);
-    if (agoMs < restartMs)
+    if (agoMs < maxRebootMs)
       return { phase: 'return', node: name, says: `${name} was fenced ${seconds} s ago and starts again` };
   }
   return undefined;
 }
 
-/** Returns how long ago the node was switched on again, in ms; Infinity if it was not. */
-function measureRestart({ status, action, endedMs }: FenceEvent, now: Date): number {
+/** Returns the ms since a fencing rebooted the node; Infinity if the fencing was not a successful reboot. */
+function measureMsSinceReboot({ status, action, endedMs }: FenceEvent, now: Date): number {
   const isRestart = status === 'success' && action === 'reboot' && endedMs !== undefined;
   return isRestart ? Math.max(0, now.getTime() - endedMs) : Infinity;
 }

@@ -51,7 +51,7 @@ export function predictReaction(
   };
 }
 
-/** Returns why clients cannot write although Pacemaker records a primary: in maintenance mode its records are not updated. */
+/** Returns why clients cannot write although Pacemaker records a primary: in maintenance mode Pacemaker does not update its records. */
 export function describeLostPrimary(view: View, servers: ServerStates): string | undefined {
   const name = nameOf(primaryOf(view));
   const state = servers[name];

@@ -1,14 +1,17 @@
 // Texts about a pause and about a scheduled switchover.
 import type { View } from '../../lib/pacemaker/cib/region-view.ts';
 
-/** True if an administrator has set maintenance mode without `cfha pause`, so that it has no end. */
+/** True if an administrator has set maintenance mode without `cfha pause`, so that the mode has no end time. */
 export function isManualMaintenance({ maintenance, pause }: Pick<View, 'maintenance' | 'pause'>): boolean {
   return maintenance && pause === undefined;
 }
 
 type Agents = Pick<View, 'resource' | 'formerAgent'>;
 
-/** The command that ends maintenance mode without a restart of PostgreSQL: after an interrupted `cfha migrate`, its other half. */
+/**
+ * Returns the command that ends maintenance mode without a restart of PostgreSQL. After an interrupted `cfha migrate`, that command
+ * finishes the migration.
+ */
 export function endMaintenanceCommand({ resource, formerAgent }: Agents): string {
   if (formerAgent === undefined) return 'pcs property set maintenance-mode=false';
   return `cfha migrate ${resource}${formerAgent === 'pgsql' ? '' : ' --back'} --yes`;

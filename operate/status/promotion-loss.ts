@@ -2,7 +2,7 @@
 import { isEligibleRecord } from '../../agent/rules/sync/standby-record.ts';
 import { parsePublishedHistory } from '../../agent/rules/election/wal-completeness.ts';
 import { parseTimelineId } from '../../agent/rules/election/timeline-record.ts';
-import { compareLineages, type TimelineHistory } from '../../lib/postgres/wal/timeline-history.ts';
+import { compareTimelineHistories, type TimelineHistory } from '../../lib/postgres/wal/timeline-history.ts';
 import { formatLsn } from '../../lib/postgres/wal/lsn.ts';
 import { readAgentParameters } from './agent-parameters.ts';
 import { valueOf, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
@@ -42,7 +42,7 @@ export function isRecordedEligible(view: View, node: NodeView | undefined): bool
   return isEligibleRecord(valueOf(view, node, 'dataStatus'), { parameters: readAgentParameters(view) });
 }
 
-/** Returns a sentence for each other node that has WAL, or may have WAL, that this node lacks. */
+/** Returns a sentence for each other node that has WAL, or might have WAL, that this node lacks. */
 export function listPossibleLosses(view: View, node: NodeView): readonly string[] {
   const own = readPublishedLsn(view, node);
   return view.nodes.filter((other) => other !== node).flatMap((other) => findLossAgainst(view, other, { node, own }));
@@ -51,15 +51,15 @@ export function listPossibleLosses(view: View, node: NodeView): readonly string[
 type PromotionTarget = { readonly node: NodeView; readonly own: PublishedLsn | undefined };
 
 function findLossAgainst(view: View, other: NodeView, { node, own }: PromotionTarget): readonly string[] {
-  // According to their records, the last primary continued with this node and without the other one.
+  // According to their records, the last primary continued with this node and without the other node.
   if (isRecordedEligible(view, node) && !isRecordedEligible(view, other)) return [];
   if (!other.online) return [`${other.name} is offline, and its WAL is unknown`];
   const [mine, his] = [node, other].map((one) => parsePublishedHistory(valueOf(view, one, 'lineage')));
-  if (mine !== undefined && his !== undefined) return compareHistories(other.name, his.lineage, mine.lineage);
-  return compareLsns(view, other, { node, own });
+  if (mine !== undefined && his !== undefined) return describeLossByHistory(other.name, his.lineage, mine.lineage);
+  return describeLossByLsn(view, other, { node, own });
 }
 
-function compareLsns(view: View, other: NodeView, { node, own }: PromotionTarget): readonly string[] {
+function describeLossByLsn(view: View, other: NodeView, { node, own }: PromotionTarget): readonly string[] {
   const theirs = readPublishedLsn(view, other);
   if (theirs === undefined) return other.role === undefined ? [describeUnknownWal(view, other)] : [];
   if (own === undefined)
@@ -68,8 +68,8 @@ function compareLsns(view: View, other: NodeView, { node, own }: PromotionTarget
 }
 
 /** Returns the WAL that only the other node has, from the timeline histories of both. */
-function compareHistories(name: string, theirs: TimelineHistory, own: TimelineHistory): readonly string[] {
-  const found = compareLineages(theirs, own);
+function describeLossByHistory(name: string, theirs: TimelineHistory, own: TimelineHistory): readonly string[] {
+  const found = compareTimelineHistories(theirs, own);
   const after = (from: bigint) => [`${(theirs.end - from).toString()} bytes of ${name} after ${formatLsn(from)}`];
   if (found.relation === 'within') return [];
   if (found.relation === 'unrelated') return [`all data of ${name}: it has no timeline in common with this node`];

@@ -1,9 +1,9 @@
 // Reads from a node attribute why the agent refused to start a former primary.
-import { unknownForkWord } from '../../agent/rules/rejoin/divergence.ts';
+import { unknownForkSuffix } from '../../agent/rules/rejoin/divergence.ts';
 import { nameOf, valueOf, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
 
 type RecordedDivergence = Readonly<Record<'bytes' | 'timeline' | 'from' | 'to', string>> & {
-  /** False if the LSN of the divergence is unknown: then `from` is the earliest possible one, and `bytes` an upper limit. */
+  /** False if the LSN of the divergence is unknown: then `from` is the earliest possible LSN, and `bytes` an upper limit. */
   readonly isPointKnown: boolean;
 };
 
@@ -12,10 +12,10 @@ export function readRecordedDivergence(view: View, node: NodeView | undefined): 
   const text = valueOf(view, node, 'evidence') ?? '';
   const [, bytes, timeline, from, to, more] = /^diverged (\d+) (\d+) (\S+) (\S+)(?: (\S+))?$/.exec(text) ?? [];
   if (bytes === undefined || timeline === undefined || from === undefined || to === undefined) return undefined;
-  return { bytes, timeline, from, to, isPointKnown: more !== unknownForkWord };
+  return { bytes, timeline, from, to, isPointKnown: more !== unknownForkSuffix };
 }
 
-/** Returns the WAL that the node loses when it follows the primary; empty if no divergence is recorded. */
+/** Returns the WAL that the node loses when it becomes a standby of the primary; empty if no divergence is recorded. */
 export function describeDivergedWal(view: View, node: NodeView | undefined): readonly string[] {
   const found = readRecordedDivergence(view, node);
   if (found === undefined) return [];

@@ -24,7 +24,7 @@ import { formatNode } from '../observation/node-line.ts';
 /** Exit code of `cfha status`. 0: healthy; 3: writable, but a failover would fail or lose data; 4: not writable. */
 export type StatusExitCode = 0 | 3 | 4;
 
-/** What `cfha status` reports besides the CIB. A field is undefined if it could not be read. */
+/** The facts for `cfha status` that do not come from the CIB. A field is undefined if it could not be read. */
 export type FactsOutsideCib = {
   /** Why a base backup cannot replace the data of this node; set only if the parameter `rejoin` allows a clone. */
   readonly copyObstacle?: string | undefined;
@@ -33,7 +33,7 @@ export type FactsOutsideCib = {
   readonly lags?: readonly StandbyLag[] | undefined;
   /** All recorded fencings, the oldest first. */
   readonly fencing: readonly FenceEvent[] | undefined;
-  /** Why the server of a node does not answer on its port, although Pacemaker has it as running; by the node's name. */
+  /** The reason for each PostgreSQL server that does not answer, although Pacemaker lists it as running. The keys are node names. */
   readonly silent?: Readonly<Record<string, string>> | undefined;
   /** The role of PostgreSQL on each node; read in maintenance mode only. */
   readonly servers?: ServerStates | undefined;
@@ -47,10 +47,10 @@ export type FactsOutsideCib = {
 };
 
 export type RegionStatus = {
-  /** Without the warnings, which hold up no switchover. */
+  /** The exit code without regard to warnings, because a warning must not prevent a switchover. */
   readonly code: StatusExitCode;
   readonly warnings: readonly Warning[];
-  /** One line for each logical slot, if this node has the primary. */
+  /** One line for each logical slot, if this node is the primary. */
   readonly feeds: readonly string[];
   readonly backups: readonly string[];
   /** The failover, switchover or restart that is under way. */
@@ -59,9 +59,9 @@ export type RegionStatus = {
   readonly notWritable: ProblemCode | undefined;
   /** Why a failover would fail or lose data, the worst first. */
   readonly problems: readonly Problem[];
-  /** The pause and its consequences; empty without one. */
+  /** The pause and its consequences; empty if the region is not paused. */
   readonly pause: readonly string[];
-  /** The scheduled switchover, or the result of the last one; undefined without one. */
+  /** The scheduled switchover, or the result of the last scheduled switchover; undefined if there is neither. */
   readonly scheduled: string | undefined;
   readonly write: string;
   readonly loss: string;
@@ -78,7 +78,7 @@ export function judgeRegion(view: View, facts: FactsOutsideCib): RegionStatus {
   const problems = findFailoverProblems(view, facts, change);
   const warnings = [
     ...(facts.warnings ?? []),
-    ...(verifiesCertificates(view) ? [] : findExpiry(facts)),
+    ...(verifiesCertificates(view) ? [] : findCertificateExpiry(facts)),
     ...findBackupWarnings(view, facts.now),
   ];
   const code = write.yes ? (problems.length === 0 ? 0 : 3) : 4;
@@ -103,12 +103,12 @@ function listFeeds({ state }: FactsOutsideCib): readonly string[] {
   );
 }
 
-/** Returns the exit code of `cfha status`, which is never 0 while an alert would fire. */
+/** Returns the exit code of `cfha status`. A warning turns 0 into 3, so that the code is never 0 while a monitoring alert would fire. */
 export function selectExitCode({ code, warnings }: RegionStatus): StatusExitCode {
   return code === 0 && warnings.length > 0 ? 3 : code;
 }
 
-/** Returns the remedy of the worst problem that has one. */
+/** Returns the remedy of the worst problem that has a remedy. */
 function selectAdvice(problems: readonly (Problem | Warning)[], code: StatusExitCode): string {
   const worst = problems.find(({ todo }) => todo !== '');
   return worst?.todo ?? (code === 0 ? 'nothing' : 'cfha explain, on the node of the primary');
@@ -175,7 +175,7 @@ function findFailoverProblems(
   facts: FactsOutsideCib,
   change: OngoingChange | undefined,
 ): readonly Problem[] {
-  const objectIf = (holds: boolean, ...[code, says, todo]: ProblemText): readonly Problem[] =>
+  const listProblemIf = (holds: boolean, ...[code, says, todo]: ProblemText): readonly Problem[] =>
     holds ? [{ code, says, todo }] : [];
   const promoted = view.nodes.filter(({ role }) => role === 'Promoted').map(({ name }) => name);
   const maintenance = findMaintenanceObjection(view);
@@ -191,8 +191,8 @@ function findFailoverProblems(
             todo: findWaitAdvice(view, change),
           } as const,
         ]),
-    ...objectIf(!view.quorate, 'QUORUM_LOST', 'no: this partition of the cluster has no quorum', quorumRemedy),
-    ...promotedByHand(view, facts),
+    ...listProblemIf(!view.quorate, 'QUORUM_LOST', 'no: this partition of the cluster has no quorum', quorumRemedy),
+    ...findManualPromotion(view, facts),
     ...(maintenance === undefined
       ? []
       : [
@@ -202,13 +202,13 @@ function findFailoverProblems(
             todo: maintenance.todo,
           } as const,
         ]),
-    ...objectIf(
+    ...listProblemIf(
       primaryOf(view) === undefined,
       'PRIMARY_MISSING',
       'no: there is no primary',
       findRemedyWithoutPrimary(view) ?? '',
     ),
-    ...objectIf(
+    ...listProblemIf(
       promoted.length > 1,
       'PRIMARIES_SEVERAL',
       `no: several nodes are promoted: ${promoted.join(', ')}`,
@@ -217,15 +217,15 @@ function findFailoverProblems(
     ...view.nodes
       .filter(({ name, online }) => online || name !== change?.node)
       .flatMap((node) => findNodeProblems(view, node, facts.now)),
-    ...findSilentServers(facts),
+    ...findUnresponsiveServers(facts),
     ...findDamagedNodes(view),
-    ...objectIf(
+    ...listProblemIf(
       !view.stonith,
       'FENCING_OFF',
       'no: fencing is off (stonith-enabled=false)',
       'pcs property set stonith-enabled=true',
     ),
-    ...objectIf(
+    ...listProblemIf(
       view.stonith && view.devices.length === 0,
       'FENCE_DEVICE_MISSING',
       'no: the cluster has no fence device',
@@ -236,28 +236,31 @@ function findFailoverProblems(
       says: `no: the fence device ${id} does not answer`,
       todo: `find the cause in pacemaker.log and repair it; then pcs stonith cleanup ${id}`,
     })),
-    ...findProofProblems(facts),
+    ...findFenceProofProblems(facts),
     ...findFencingProblem(facts.fencing),
-    ...(verifiesCertificates(view) ? findExpiry(facts) : []).map((one) => ({ ...one, says: `unsure: ${one.says}` })),
-    ...objectIf(
+    ...(verifiesCertificates(view) ? findCertificateExpiry(facts) : []).map((one) => ({
+      ...one,
+      says: `unsure: ${one.says}`,
+    })),
+    ...listProblemIf(
       hasUnlimitedSlots(view, facts.local),
       'SLOTS_UNLIMITED',
       'unsure: the slot of an absent standby retains WAL until the disk of the primary is full (max_slot_wal_keep_size = -1)',
       "on each node: alter system set max_slot_wal_keep_size = '4GB'; select pg_reload_conf()",
     ),
-    ...objectIf(
+    ...listProblemIf(
       facts.copyObstacle !== undefined,
       'CLONE_IMPOSSIBLE',
       `unsure: this node cannot be cloned, although the parameter rejoin allows it: ${facts.copyObstacle ?? ''}`,
       'move the data directory below the mount point, with pg_wal inside it; or set rejoin=rewind',
     ),
-    ...objectIf(
+    ...listProblemIf(
       listUnusedSlots(facts.local) !== '',
       'SLOTS_UNUSED',
       `unsure: logical slots of a former primary retain WAL on this standby: ${listUnusedSlots(facts.local)}`,
       'if no client will read them again, here: select pg_drop_replication_slot(NAME); or set logical_slots=drop',
     ),
-    ...objectIf(
+    ...listProblemIf(
       view.bans.length > 0,
       'CONSTRAINTS_LEFT',
       `unsure: location constraints ban PostgreSQL from nodes: ${view.bans.map(({ id }) => id).join(', ')}`,
@@ -272,16 +275,19 @@ function findWaitAdvice(view: View, { phase }: OngoingChange): string {
   return advice ?? 'wait: no action is needed';
 }
 
-/** A server that Pacemaker will stop at the end of the pause. */
-function promotedByHand(view: View, { servers }: FactsOutsideCib): readonly Problem[] {
+/** Returns a problem if an administrator has promoted a server during a pause. Pacemaker will stop that server when the pause ends. */
+function findManualPromotion(view: View, { servers }: FactsOutsideCib): readonly Problem[] {
   const changes = view.pause && servers && predictReaction(view, servers);
   return changes !== undefined && 'refused' in changes
     ? [{ code: 'PROMOTED_BY_HAND', says: `no: ${changes.refused}`, todo: changes.todo }]
     : [];
 }
 
-/** Servers that run for Pacemaker, and do not answer. The primary's is reported by `Writable`, too. */
-function findSilentServers({ silent = {} }: FactsOutsideCib): readonly Problem[] {
+/**
+ * Returns a problem for each server that Pacemaker lists as running and that does not answer. The line `Writable` also reports such a
+ * primary.
+ */
+function findUnresponsiveServers({ silent = {} }: FactsOutsideCib): readonly Problem[] {
   return Object.entries(silent).map(([node, because]) => ({
     ...{ code: 'SERVER_SILENT', node },
     says: `no: the server on ${node} does not answer (${because})`,
@@ -300,7 +306,7 @@ function listUnusedSlots(local: LocalReplication | undefined): string {
   return local?.role === 'standby' ? local.slots.strays.join(', ') : '';
 }
 
-function findProofProblems({ fenceProof }: FactsOutsideCib): readonly Problem[] {
+function findFenceProofProblems({ fenceProof }: FactsOutsideCib): readonly Problem[] {
   const todo = 'correct the fence device (journalctl -t cfha-status), then on each node: systemctl restart cfha-status';
   return (fenceProof?.failures ?? []).map(({ node, says }) => ({
     code: 'FENCE_PROOF_FAILED',
@@ -320,11 +326,11 @@ function findFencingProblem(fencing: FactsOutsideCib['fencing']): readonly Probl
 
 const certificateWarningMs = 30 * 86_400_000;
 
-/** An expired certificate ends no connection, but standbys that verify it cannot connect again. */
+/** An expired certificate closes no open connection, but standbys that verify the certificate cannot reconnect. */
 const verifiesCertificates = ({ parameters }: View): boolean =>
   /sslmode=verify-(ca|full)/.test(parameters['primary_conninfo_opt'] ?? '');
 
-function findExpiry({ local, now }: FactsOutsideCib): readonly (Problem & Warning)[] {
+function findCertificateExpiry({ local, now }: FactsOutsideCib): readonly (Problem & Warning)[] {
   const expiry = local?.certificateExpiry;
   if (expiry === undefined || expiry.getTime() - now.getTime() > certificateWarningMs) return [];
   const date = expiry.toISOString().slice(0, 10);

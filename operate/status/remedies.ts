@@ -9,12 +9,12 @@ import { isRecordedEligible } from './promotion-loss.ts';
 import { primaryOf, isStreaming, valueOf, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import type { Problem } from '../../meta/status-problems.ts';
 
-/** Returns why a failover to the node would fail; empty if it would not. */
+/** Returns why a failover to the node would fail; empty if the failover would succeed. */
 export function findNodeProblems(view: View, node: NodeView, now: Date): readonly Problem[] {
-  return findUnboundProblems(view, node, now).map((problem) => ({ ...problem, node: node.name }));
+  return findProblemsWithoutNodeName(view, node, now).map((problem) => ({ ...problem, node: node.name }));
 }
 
-function findUnboundProblems(view: View, node: NodeView, now: Date): readonly Problem[] {
+function findProblemsWithoutNodeName(view: View, node: NodeView, now: Date): readonly Problem[] {
   const { name } = node;
   if (!node.online)
     return [
@@ -66,7 +66,7 @@ function describeMissingStream(view: View, node: NodeView): Problem {
     : { code, says: `no: ${name} does not stream from the primary`, todo: `cfha explain, on ${name}` };
 }
 
-/** Codes with which the agent refuses to start a former primary: its data may have WAL that the new primary lacks. */
+/** Codes with which the agent refuses to start a former primary: its data might have WAL that the new primary lacks. */
 const lockedStartCodes: readonly (string | undefined)[] = ['LOCKED', 'DIVERGED', 'FOREIGN_DATA'];
 
 function describeStoppedNode(view: View, node: NodeView, now: Date): Problem {
@@ -85,7 +85,7 @@ function describeStoppedNode(view: View, node: NodeView, now: Date): Problem {
       says: `no: ${name} was the primary and waits for an administrator: ${locked}`,
       todo: `cfha unlock ${name}; see "A former primary does not start" in docs/operations.md`,
     };
-  return node.failures > 0 ? describeFailedNode(view, node, { reason, now }) : describeIdleNode(view, node);
+  return node.failures > 0 ? describeFailedNode(view, node, { reason, now }) : describeStopWithoutFailure(view, node);
 }
 
 /** Returns why the agent refused to start a former primary; undefined if it did not. Pacemaker may have cut off the code. */
@@ -167,7 +167,7 @@ function describeRepair(name: string, reason: ExitReason | undefined): string {
 }
 
 /** Returns why PostgreSQL does not run on a node that has no failure: the cluster's configuration prevents it. */
-function describeIdleNode(view: View, { name }: NodeView): Problem {
+function describeStopWithoutFailure(view: View, { name }: NodeView): Problem {
   const code = 'SERVER_STOPPED';
   const says = `no: PostgreSQL does not run on ${name}`;
   const ban = view.bans.find(({ node, bans }) => bans && isSameNode(node ?? '', name));

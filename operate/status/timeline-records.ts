@@ -1,5 +1,5 @@
-// Finds promotion records that contradict the running primary. A restored backup or a renamed node leaves them. At its next probe, such
-// as after an update or a migration, the agent would stop the primary because of them (ROGUE_PRIMARY).
+// Finds promotion records that contradict the running primary. A restored backup or a renamed node leaves such records. The agent would
+// stop the primary because of such a record (ROGUE_PRIMARY). That happens at the next probe, such as after an update or a migration.
 import { parseTimelineId } from '../../agent/rules/election/timeline-record.ts';
 import { writeAttributeArgv } from '../../lib/pacemaker/attributes.ts';
 import type { Row } from '../../lib/postgres/client/session.ts';
@@ -9,7 +9,9 @@ import { nameOf, primaryOf, valueOf, type FailoverObjection, type View } from '.
 /** The timeline on which a primary writes, and its system identifier. */
 export type PrimaryTimeline = { readonly timeline: number; readonly system: string };
 
-/** Selects the timeline from the name of the current WAL file: the last checkpoint may have an earlier one. No row on a standby. */
+/**
+ * Selects the timeline from the name of the current WAL file: the last checkpoint might have an earlier timeline. A standby returns no row.
+ */
 export const primaryTimelineSql = `select ('x' || pg_catalog.substr(pg_catalog.pg_walfile_name(pg_catalog.pg_current_wal_lsn()), 1, 8))::bit(32)::int as timeline,
  system_identifier::text as system from pg_catalog.pg_control_system() where not pg_catalog.pg_is_in_recovery()`;
 
@@ -20,8 +22,9 @@ export function readPrimaryTimeline(row: Row | undefined): PrimaryTimeline | und
 }
 
 /**
- * Returns every promotion record with a later timeline than the primary's, or with another system identifier, and the command that deletes it.
- * `line`: the timeline that the primary's server reports; undefined: that of its node attribute. Empty if there is no primary.
+ * Returns each promotion record that has a later timeline or another system identifier than the primary, with the command that deletes the
+ * record. `line`: the timeline that PostgreSQL on the primary reports; by default the timeline in the primary's node attribute. The list is
+ * empty if there is no primary.
  */
 export function findStalePromotions(view: View, line?: PrimaryTimeline): readonly FailoverObjection[] {
   const primary = primaryOf(view);

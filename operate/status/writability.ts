@@ -1,4 +1,5 @@
-// Decides whether clients can write: by the records of the primary, its last monitor, and its server if that runs on this node.
+// Decides whether clients can write. The inputs are the primary's node attributes, its last monitor, and a query of PostgreSQL if the
+// primary is this node.
 import { isSynchronousStatus } from '../../meta/attributes.ts';
 import type { ProblemCode } from '../../meta/status-problems.ts';
 import type { HealthState } from '../../lib/postgres/server/health-state.ts';
@@ -6,13 +7,16 @@ import { readExitReason } from './exit-reason.ts';
 import type { LocalReplication } from './local-server.ts';
 import { primaryOf, valueOf, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
 
-/** `code`: what prevents clients from writing; undefined if they can write. `todo`: a remedy that no problem of the region has. */
+/**
+ * `code`: what prevents clients from writing; undefined if they can write. `todo`: the remedy, if the list of the region's problems does
+ * not contain it.
+ */
 export type Writability = { readonly says: string; readonly todo?: string } & (
   { readonly yes: true; readonly code?: undefined } | { readonly yes: false; readonly code: ProblemCode }
 );
 
-/** A commit that waits longer than this waits for a standby that does not acknowledge. */
-const longestCommitSeconds = 5;
+/** If a commit waits longer than this, the cause is taken to be a standby that does not acknowledge. */
+const maxCommitWaitSeconds = 5;
 
 export function judgeWritability(view: View, local: LocalReplication | undefined, now: Date): Writability {
   const primary = primaryOf(view);
@@ -26,7 +30,10 @@ export function judgeWritability(view: View, local: LocalReplication | undefined
     : notWritable('COMMITS_WAIT', `reads only, at ${formatClientAddress(view, primary)}: ${waits}`);
 }
 
-/** Returns undefined unless the server on this node is a primary that refuses writes. The agent's monitor only reads, and succeeds. */
+/**
+ * Returns undefined unless the server on this node is a primary that refuses writes. The agent's monitor does not detect this state,
+ * because the monitor only reads.
+ */
 export function findReadOnlyPrimary(state: HealthState | undefined): Writability | undefined {
   if (state?.inRecovery !== false || state.mayWrite) return undefined;
   const says = 'reads only: default_transaction_read_only is on';
@@ -59,7 +66,7 @@ function describeFailure({ name, reason, pendingOperation: underWay }: NodeView)
 
 type LocalObservation = { readonly local: LocalReplication | undefined; readonly now: Date };
 
-/** Returns for which standby commits wait, and how long; undefined if no wait is known. */
+/** Returns which standby the commits wait for, and for how long; undefined if no wait is known. */
 function describeCommitWait(view: View, primary: NodeView, { local, now }: LocalObservation): string | undefined {
   const recorded = primary.attributes[`${view.resource}-waits-for`];
   if (recorded !== undefined) return `commits wait for ${formatRecordedWait(recorded, now)}`;
@@ -71,7 +78,7 @@ function describeCommitWait(view: View, primary: NodeView, { local, now }: Local
 }
 
 function describeMeasuredWait({ waiting: here }: Extract<LocalReplication, { role: 'primary' }>): string | undefined {
-  if (here === undefined || here.count === 0 || here.seconds < longestCommitSeconds) return undefined;
+  if (here === undefined || here.count === 0 || here.seconds < maxCommitWaitSeconds) return undefined;
   const commits = here.count === 1 ? '1 commit waits' : `${here.count} commits wait`;
   return `${commits} for a synchronous standby (SyncRep), the longest for ${Math.round(here.seconds)} s`;
 }
@@ -86,7 +93,7 @@ function listLostSynchronousStandbys(view: View): readonly string[] {
   return voters.length - lost.length < needed ? lost.map(({ name }) => name) : [];
 }
 
-/** Formats the node attribute `NODE since SECONDS: why`, in seconds since 1970. Other text is returned unchanged. */
+/** Formats the node attribute `NODE since SECONDS: why`, where SECONDS counts from 1970. Other text is returned unchanged. */
 function formatRecordedWait(value: string, now: Date): string {
   const [, node, since, why] = /^(\S+) since (\d{9,11}): (.*)$/.exec(value) ?? [];
   if (node === undefined) return value;

@@ -1,13 +1,13 @@
 // Queries the server of this node for what would delay its shutdown.
 import { OperationalError } from '../../lib/host/processes/exec.ts';
-import { spawnExec } from '../../lib/host/processes/spawn.ts';
+import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
 import { readRegion } from '../command-run.ts';
 import { queryLocalServer } from '../local-query.ts';
 import { listKnownReceivers, readShutdownBlockers, shutdownBlockersSql } from './shutdown-blockers.ts';
 
 /** Returns what would delay a shutdown of the primary; empty unless this node is the primary and its server answers. */
 export async function findShutdownBlockers(resource: string | undefined): Promise<readonly string[]> {
-  const exec = spawnExec();
+  const exec = createSpawnExec();
   try {
     const view = await readRegion(exec, resource);
     return readShutdownBlockers(await queryLocalServer(shutdownBlockersSql, view, exec), listKnownReceivers(view));

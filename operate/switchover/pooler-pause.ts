@@ -1,5 +1,5 @@
-// Pauses the poolers of a region during a switchover, so that their clients wait and see no error.
-// A paused pooler is an outage. So a guard starts first: a unit that waits for this process's lock, and then resumes the poolers.
+// Pauses the poolers of a region during a switchover, so that their clients wait and see no error. A paused pooler is an outage. So a guard
+// unit starts before the pause. The guard waits until this process releases its lock, and then resumes the poolers.
 import { runCheckpoint } from '../../agent/act/server.ts';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { takeFileLock } from '../../lib/host/files/file-lock.ts';
@@ -10,20 +10,23 @@ import type { Output } from '../../lib/host/terminal.ts';
 import { readLocalName } from '../../lib/pacemaker/attributes.ts';
 import { findNode, primaryOf, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { describeSessionFailure } from '../../lib/postgres/client/failure.ts';
-import { readPoolers, withConsole, type Poolers } from '../../lib/postgres/client/pooler.ts';
+import { readPoolers, withPoolerConsole, type Poolers } from '../../lib/postgres/client/pooler.ts';
 import type { Session } from '../../lib/postgres/client/session.ts';
 import { quoteIdentifier } from '../../lib/postgres/sql/quoting.ts';
 import { createMonitorContext } from '../local-query.ts';
 
 const lockFile = '/run/cfha-poolers/pause.lock';
 const guardUnit = 'cfha-resume-poolers.service';
-/** After this time the guard resumes the poolers, although cfha still has the lock. */
+/** After this time the guard resumes the poolers, even if cfha still holds the lock. */
 const maxPauseSeconds = 100;
 
 /** The agent gives a checkpoint a third of this time. */
 const checkpointDeadlineMs = 180_000;
 
-/** Writes a checkpoint if this node is the primary, for at most a minute. Paused clients then need not wait for the demotion's one. */
+/**
+ * Writes a checkpoint if this node is the primary, for at most a minute. Paused clients then need not wait for a long checkpoint during the
+ * demotion.
+ */
 export async function checkpointBeforePause(view: View, exec: Exec, report: (line: string) => void): Promise<void> {
   const isPrimaryHere = findNode(view, await readLocalName(exec)) === primaryOf(view);
   const context = isPrimaryHere ? await createMonitorContext(view, exec) : undefined;
@@ -42,15 +45,15 @@ export function createPoolerSwitch(
   let lock: { readonly release: () => void } | undefined;
   return async (paused) => {
     if (paused && lock === undefined) {
-      expectNone(await callEach(poolers, expectRunning), 'cannot be paused');
+      throwOnPoolerProblems(await callEachPoolerDatabase(poolers, expectNotPaused), 'cannot be paused');
       lock = await startGuard(exec);
       report(`pause the poolers: open transactions have ${poolers.wait} s to end`);
-      expectNone(
-        await callEach(poolers, ({ query }, name) => query(`PAUSE ${quoteIdentifier(name)}`)),
+      throwOnPoolerProblems(
+        await callEachPoolerDatabase(poolers, ({ query }, name) => query(`PAUSE ${quoteIdentifier(name)}`)),
         'has open transactions or sessions',
       );
     } else if (!paused && lock !== undefined) {
-      const problems = await callEach(poolers, resumeDatabase);
+      const problems = await callEachPoolerDatabase(poolers, resumeDatabase);
       report(
         problems.length === 0
           ? 'resume the poolers'
@@ -63,7 +66,7 @@ export function createPoolerSwitch(
   };
 }
 
-function expectNone(problems: readonly string[], says: string): void {
+function throwOnPoolerProblems(problems: readonly string[], says: string): void {
   if (problems.length > 0)
     throw new OperationalError(
       `a pooler ${says} (${problems.join('; ')}), so the roles were not changed. To disconnect its clients instead: cfha switchover --no-pause`,
@@ -91,13 +94,13 @@ async function startGuard(exec: Exec): Promise<{ readonly release: () => void }>
 }
 
 /** Calls `work` for each database of each pooler at the same time, and returns the errors. */
-async function callEach(
+async function callEachPoolerDatabase(
   poolers: Poolers,
   work: (session: Session, database: string) => Promise<unknown>,
 ): Promise<readonly string[]> {
   const calls = poolers.addresses.flatMap((host) =>
     poolers.databases.map((name) =>
-      withConsole(poolers, host, (session) => work(session, name)).then(
+      withPoolerConsole(poolers, host, (session) => work(session, name)).then(
         () => [],
         (error: unknown) => cleanLine(`${name} at ${host}: ${describeSessionFailure(error).message}`),
       ),
@@ -109,8 +112,8 @@ async function callEach(
 const isPaused = async ({ query }: Session, name: string): Promise<boolean> =>
   (await query('SHOW DATABASES')).some((row) => row['name'] === name && row['paused'] === 1);
 
-/** The end of the switchover would also end the pause of an administrator. */
-async function expectRunning(session: Session, name: string): Promise<void> {
+/** Throws if the database is paused already. The switchover would otherwise resume a database that an administrator has paused. */
+async function expectNotPaused(session: Session, name: string): Promise<void> {
   if (await isPaused(session, name)) throw new Error('paused already');
 }
 
@@ -118,13 +121,13 @@ async function resumeDatabase(session: Session, name: string): Promise<void> {
   if (await isPaused(session, name)) await session.query(`RESUME ${quoteIdentifier(name)}`);
 }
 
-/** cfha switchover --resume-poolers. Returns 1 if a pooler may still be paused. */
+/** cfha switchover --resume-poolers. Returns 1 if a pooler might still be paused. */
 export async function resumePoolersCommand({ out, err }: Output): Promise<0 | 1> {
   const poolers = readPoolers();
   const problems =
     poolers === undefined
       ? ['this host has no list of poolers. Run the command on a node, as root']
-      : await callEach(poolers, resumeDatabase);
+      : await callEachPoolerDatabase(poolers, resumeDatabase);
   if (problems.length > 0) err(`cfha: ${problems.join('; ')}\n`);
   else out('no pooler is paused\n');
   return problems.length === 0 ? 0 : 1;

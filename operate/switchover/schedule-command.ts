@@ -2,7 +2,7 @@
 import { hostname, userInfo } from 'node:os';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
-import { spawnExec } from '../../lib/host/processes/spawn.ts';
+import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
 import { getInvokedPath } from '../../lib/host/processes/own-executable.ts';
 import type { Terminal } from '../../lib/host/terminal.ts';
 import { readLocalName } from '../../lib/pacemaker/attributes.ts';
@@ -14,7 +14,7 @@ import { formatCaller } from '../../lib/host/identity.ts';
 import { parseStartTime } from '../time-input.ts';
 
 type ScheduleRequest = RegionCommandOptions & {
-  /** When the switchover begins, as text; undefined: the scheduled switchover is cancelled. */
+  /** When the switchover begins, as text; undefined to cancel the scheduled switchover. */
   readonly at: string | undefined;
   readonly to: string | undefined;
   readonly sudoUser: string | undefined;
@@ -33,7 +33,7 @@ export async function scheduleSwitchoverCommand(
     return 2;
   }
   const by = formatCaller(sudoUser, userInfo().username, hostname());
-  const wanted = { at, to, by, node: await readLocalName(spawnExec()), result: undefined };
+  const wanted = { at, to, by, node: await readLocalName(createSpawnExec()), result: undefined };
   return performRegionCommand(
     scheduleSwitchover(wanted, getInvokedPath(), await findObstacle(options.resource)),
     options,
@@ -43,11 +43,11 @@ export async function scheduleSwitchoverCommand(
 
 /** Returns why a switchover now would be cancelled; undefined if it would take place, or the cluster does not answer. */
 async function findObstacle(resource: string | undefined): Promise<string | undefined> {
-  const exec = spawnExec();
+  const exec = createSpawnExec();
   try {
     return findHealthObstacle(await readRegionStatus(await readRegion(exec, resource), exec));
   } catch (error) {
-    if (error instanceof OperationalError) return undefined; // performRegionCommand reports it
+    if (error instanceof OperationalError) return undefined; // performRegionCommand reports this error
     throw error;
   }
 }

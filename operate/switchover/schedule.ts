@@ -5,12 +5,12 @@ import { deleteScheduleArgv, scheduleArgv, type ScheduledSwitchover } from '../.
 import { formatCibTime } from '../../lib/pacemaker/cib/pause.ts';
 import { nameOf, primaryOf, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { formatLocalTime } from '../status/pause-text.ts';
-import { findTarget } from './switchover.ts';
+import { findSwitchoverTarget } from './switchover.ts';
 import {
   endCommand,
   refusePlan,
   refuseUnknownNode,
-  type Move,
+  type CommandStep,
   type CommandPlan,
   type CommandProgress,
   type RegionCommand,
@@ -19,8 +19,8 @@ import {
 const unitName = 'cfha-switchover';
 const unitFolder = '/etc/systemd/system';
 
-/** The timer and the record must exist at the time of the switchover. */
-const leadMs = 5000;
+/** A switchover must be at least this far in the future, so that the timer and the record exist by then. */
+const minLeadTimeMs = 5000;
 
 /** Schedules a switchover. `program`: the path of cfha on this node. `obstacle`: why a switchover now would be cancelled; undefined in a healthy region. */
 export function scheduleSwitchover(wanted: ScheduledSwitchover, program: string, obstacle?: string): RegionCommand {
@@ -31,7 +31,7 @@ export function scheduleSwitchover(wanted: ScheduledSwitchover, program: string,
 }
 
 function planSchedule(view: View, { at, to, node }: ScheduledSwitchover, obstacle: string | undefined): CommandPlan {
-  const target = findTarget(view, to);
+  const target = findSwitchoverTarget(view, to);
   const standbys = view.nodes.filter((one) => one !== primaryOf(view)).map(({ name }) => name);
   const todo = `name the node to promote with --to: ${standbys.join(', ')}`;
   if (target === undefined)
@@ -59,14 +59,14 @@ function nextScheduleStep(
   view: View,
   { before, done, nowMs, stopping }: CommandProgress,
   { wanted, program }: ScheduleRequest,
-): Move {
+): CommandStep {
   if (done.includes('record'))
     return endCommand(
       0,
       `a switchover is scheduled for ${formatLocalTime(wanted.at)}; to cancel it: cfha switchover --cancel`,
     );
   if (stopping) return endCommand(1, 'interrupted; the new switchover is not scheduled');
-  if (done.length === 0 && nowMs > wanted.at - leadMs)
+  if (done.length === 0 && nowMs > wanted.at - minLeadTimeMs)
     return endCommand(1, 'the time has passed, or is too close; nothing was changed');
   if (before.schedule !== undefined && !done.includes('delete')) return deleteScheduleStep;
   return done.includes('timer')
@@ -74,7 +74,7 @@ function nextScheduleStep(
         do: 'run',
         mark: 'record',
         says: 'record the schedule',
-        argv: scheduleArgv({ ...wanted, to: nameOf(findTarget(before, wanted.to)) }),
+        argv: scheduleArgv({ ...wanted, to: nameOf(findSwitchoverTarget(before, wanted.to)) }),
       }
     : {
         do: 'run',
@@ -84,7 +84,7 @@ function nextScheduleStep(
       };
 }
 
-const deleteScheduleStep: Move = {
+const deleteScheduleStep: CommandStep = {
   do: 'run',
   mark: 'delete',
   says: 'delete the present schedule',
@@ -124,7 +124,10 @@ export function findPendingSwitchover({ schedule: found }: Pick<View, 'schedule'
   return found?.result === undefined ? found : undefined;
 }
 
-/** The schedule whose timer this is. Another node may have a left-over timer for the same time. */
+/**
+ * Returns the pending switchover if it is scheduled for this time and this node. Another node might have a left-over timer for the same
+ * time.
+ */
 export function findDueSchedule(
   view: Pick<View, 'schedule'>,
   at: number,
@@ -134,7 +137,10 @@ export function findDueSchedule(
   return record?.at === at && record.node === node ? record : undefined;
 }
 
-/** `Persistent`: a node that was off at the time runs the service at its next boot, which then cancels the switchover. systemd.timer(5). */
+/**
+ * `Persistent`: a node that was off at the time runs the service at its next boot. The service then cancels the switchover if it is too
+ * late. See systemd.timer(5).
+ */
 function createTimerArgv(resource: string, at: number, program: string): Argv {
   const argv = [program, 'switchover', '--resource', resource, '--scheduled', String(at)];
   const service = `[Unit]

@@ -4,20 +4,20 @@ import { setTimeout } from 'node:timers/promises';
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
-import { spawnExec } from '../../lib/host/processes/spawn.ts';
+import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
 import type { Terminal } from '../../lib/host/terminal.ts';
 import { readLocalName } from '../../lib/pacemaker/attributes.ts';
 import { recordResultArgv, type ScheduledSwitchover } from '../../lib/pacemaker/cib/schedule.ts';
 import type { View } from '../../lib/pacemaker/cib/region-view.ts';
 import { findShutdownBlockers } from './blocker-query.ts';
-import { calculateConstraintEnd, performRegionCommand, readRegion } from '../command-run.ts';
+import { calculateConstraintExpiry, performRegionCommand, readRegion } from '../command-run.ts';
 import { findDueSchedule, removeTimerArgv } from './schedule.ts';
 import { readRegionStatus } from '../status.ts';
 import type { RegionStatus } from '../status/region-status.ts';
 import { exchangeRoles } from './switchover.ts';
 
-/** A switchover that would begin later than this after its time is cancelled. */
-const longestDelayMs = 300_000;
+/** A switchover is cancelled if its start would be delayed by more than this time. */
+const maxStartDelayMs = 300_000;
 
 /** `at`: the time of the systemd timer. If the switchover was cancelled or moved to another time, nothing is done, and 0 is returned. */
 export async function runScheduledSwitchover(
@@ -25,7 +25,7 @@ export async function runScheduledSwitchover(
   at: number,
   terminal: Terminal,
 ): Promise<number> {
-  const exec = spawnExec();
+  const exec = createSpawnExec();
   try {
     const view = await waitForRegion(exec, resource, terminal);
     const node = await readLocalName(exec);
@@ -46,7 +46,7 @@ export async function runScheduledSwitchover(
 
 /** Reads the region. After the boot of a node, Pacemaker answers only when it has joined the cluster. */
 async function waitForRegion(exec: Exec, resource: string | undefined, { stopping }: Terminal): Promise<View> {
-  const end = monotonicMs() + longestDelayMs;
+  const end = monotonicMs() + maxStartDelayMs;
   for (;;) {
     try {
       return await readRegion(exec, resource);
@@ -85,10 +85,10 @@ async function attemptSwitchover(
   { at, to, node }: ScheduledSwitchover,
   { view, exec, terminal }: SwitchoverContext,
 ): Promise<SwitchoverResult> {
-  if (timeOfDayMs() - at > longestDelayMs) return describeCancellation(`${node} was off at that time`);
+  if (timeOfDayMs() - at > maxStartDelayMs) return describeCancellation(`${node} was off at that time`);
   const obstacle = findHealthObstacle(await readRegionStatus(view, exec));
   if (obstacle !== undefined) return describeCancellation(obstacle);
-  const verb = exchangeRoles(to, calculateConstraintEnd(), await findShutdownBlockers(view.resource));
+  const verb = exchangeRoles(to, calculateConstraintExpiry(), await findShutdownBlockers(view.resource));
   const options = { resource: view.resource, yes: true, json: false };
   const { last, out, err } = captureLastMessage(terminal);
   const code = await performRegionCommand(verb, options, { ...terminal, out, err });

@@ -1,9 +1,9 @@
-// Finds what would delay the primary's shutdown during a switchover, besides the standbys of the cluster.
+// Finds what would delay the primary's shutdown during a switchover. The standbys of the cluster are not examined here.
 import type { Row } from '../../lib/postgres/client/session.ts';
 import type { View } from '../../lib/pacemaker/cib/region-view.ts';
 import { parseJson } from '../../lib/json.ts';
 
-// Works with PostgreSQL 12 and later. A WAL receiver is listed if it is silent, or has not written the WAL that was sent to it.
+// Works with PostgreSQL 12 and later. The query lists a WAL receiver that has not replied for 30 s, or for 2 s if it has unwritten WAL.
 export const shutdownBlockersSql = `select pg_is_in_recovery() as in_recovery,
  (select count(*)::int from pg_ls_archive_statusdir() where name like '%.ready') as waiting,
  coalesce((select json_agg(json_build_array(application_name, pid, coalesce(client_addr::text, 'this node'),
@@ -20,7 +20,10 @@ export function listKnownReceivers({ nodes, parameters }: Pick<View, 'nodes' | '
   return [...nodes.map(({ name }) => name), ...outside].map((name) => name.toLowerCase());
 }
 
-/** Returns a sentence for each cause of a delay. `known`: the result of `listKnownReceivers`, whose standbys `cfha status` checks. */
+/**
+ * Returns a sentence for each cause of a delay. `known`: the result of `listKnownReceivers`. These receivers are left out, because `cfha
+ * status` checks them.
+ */
 export function readShutdownBlockers(row: Row | undefined, known: readonly string[]): readonly string[] {
   if (row?.['in_recovery'] !== false) return [];
   const { waiting, silent } = row;
@@ -31,10 +34,10 @@ export function readShutdownBlockers(row: Row | undefined, known: readonly strin
           `${waiting} WAL files wait for the archiver (show archive_command; its errors are in the server's log), which gets 10 s for them; the others are archived when this node is the primary again`,
         ]
       : [];
-  return [...files, ...(Array.isArray(list) ? list : []).flatMap((entry) => describeSilentReceiver(entry, known))];
+  return [...files, ...(Array.isArray(list) ? list : []).flatMap((entry) => describeStalledReceiver(entry, known))];
 }
 
-function describeSilentReceiver(entry: unknown, known: readonly string[]): readonly string[] {
+function describeStalledReceiver(entry: unknown, known: readonly string[]): readonly string[] {
   const [name, pid, address, seconds] = Array.isArray(entry) ? (entry as unknown[]) : [];
   if (typeof name !== 'string' || known.includes(name.toLowerCase())) return [];
   return [

@@ -7,7 +7,7 @@ import {
   endCommand,
   firstDefined,
   refusePlan,
-  type Move,
+  type CommandStep,
   type CommandPlan,
   type CommandProgress,
   type RegionCommand,
@@ -50,7 +50,7 @@ export function exchangeRoles(to: string | undefined, until: Date, blockers?: re
 }
 
 function refuseIfDamaged(plan: CommandPlan, view: View, to: string | undefined): CommandPlan {
-  const damage = findDamagedNodes(view).find(({ node }) => node === findTarget(view, to)?.name);
+  const damage = findDamagedNodes(view).find(({ node }) => node === findSwitchoverTarget(view, to)?.name);
   return 'plan' in plan && damage !== undefined
     ? refusePlan(damage.says.replace(/^no: /, ''), `${damage.todo}; or accept it: cfha switchover --force`)
     : plan;
@@ -65,9 +65,12 @@ function refuseIfBlocked(plan: CommandPlan, blockers: readonly string[]): Comman
     : plan;
 }
 
-/** Refuses a plan if the node to promote has not synchronised logical slots of the primary: their subscribers would stop. */
+/**
+ * Refuses a plan if the node to promote has not synchronised all logical slots of the primary. The subscribers of the missing slots would
+ * stop.
+ */
 function refuseIfSubscribersStop(plan: CommandPlan, view: View, to: string | undefined): CommandPlan {
-  const target = findTarget(view, to);
+  const target = findSwitchoverTarget(view, to);
   const there = listLogicalSlots(view, target);
   const missing = listLogicalSlots(view, primaryOf(view)).filter((name) => !there.includes(name));
   return 'plan' in plan && missing.length > 0
@@ -78,23 +81,23 @@ function refuseIfSubscribersStop(plan: CommandPlan, view: View, to: string | und
     : plan;
 }
 
-/** The node to promote; undefined if it is unknown, or not named and there is not exactly one standby. */
-export function findTarget(view: View, to: string | undefined): NodeView | undefined {
+/** Returns the node to promote: the node `to`, or without `to` the only standby. Returns undefined if there is no such node. */
+export function findSwitchoverTarget(view: View, to: string | undefined): NodeView | undefined {
   const others = view.nodes.filter((node) => node !== primaryOf(view));
   return to === undefined ? (others.length === 1 ? others[0] : undefined) : findNode(view, to);
 }
 
 function planSwitchover(view: View, to: string | undefined): CommandPlan {
   const primary = primaryOf(view);
-  const target = findTarget(view, to);
+  const target = findSwitchoverTarget(view, to);
   if (primary !== undefined && primary === target) return { nothing: `${primary.name} is the primary already` };
   return (
-    firstDefined(...refuseSwitchover(view, primary, target)) ??
-    describeSwitchover(view, nameOf(primary), nameOf(target))
+    firstDefined(...listSwitchoverRefusals(view, primary, target)) ??
+    buildSwitchoverPlan(view, nameOf(primary), nameOf(target))
   );
 }
 
-function describeSwitchover(view: View, old: string, target: string): CommandPlan {
+function buildSwitchoverPlan(view: View, old: string, target: string): CommandPlan {
   const stays = startsAsStandby(view);
   return {
     plan: [
@@ -108,7 +111,7 @@ function describeSwitchover(view: View, old: string, target: string): CommandPla
   };
 }
 
-function refuseSwitchover(
+function listSwitchoverRefusals(
   view: View,
   primary: NodeView | undefined,
   target: NodeView | undefined,
@@ -153,9 +156,9 @@ function listStandbyNames(view: View): readonly string[] {
 
 type SwitchoverRequest = { readonly to: string | undefined; readonly until: Date };
 
-function nextSwitchoverStep(view: View, progress: CommandProgress, { to, until }: SwitchoverRequest): Move {
+function nextSwitchoverStep(view: View, progress: CommandProgress, { to, until }: SwitchoverRequest): CommandStep {
   const { before, done, stopping } = progress;
-  const pair = { old: nameOf(primaryOf(before)), target: nameOf(findTarget(before, to)) };
+  const pair = { old: nameOf(primaryOf(before)), target: nameOf(findSwitchoverTarget(before, to)) };
   if (done.includes('end')) return waitForFormerPrimary(view, progress, pair);
   if (done.includes('begin')) return waitForPromotion(view, progress, pair.target);
   return stopping
@@ -169,17 +172,17 @@ function nextSwitchoverStep(view: View, progress: CommandProgress, { to, until }
 
 type SwitchedNodes = { readonly old: string; readonly target: string };
 
-function waitForPromotion(view: View, progress: CommandProgress, target: string): Move {
+function waitForPromotion(view: View, progress: CommandProgress, target: string): CommandStep {
   return primaryOf(view)?.name === target || mustCancel(view, progress, target)
     ? runStep('end', 'remove the constraint', deleteConstraintArgv)
     : { do: 'wait', for: `${target} is promoted`, seconds: limitSeconds.promotion };
 }
 
-function waitForFormerPrimary(view: View, progress: CommandProgress, pair: SwitchedNodes): Move {
+function waitForFormerPrimary(view: View, progress: CommandProgress, pair: SwitchedNodes): CommandStep {
   const { old, target } = pair;
   if (primaryOf(view)?.name !== target) return waitForAnyPrimary(view, progress, pair);
   const isDone = isStreaming(view, findNode(view, old)) || !startsAsStandby(view);
-  if (isDone && isPrimary(view, findNode(view, target))) return endWithProof(view, pair);
+  if (isDone && isPrimary(view, findNode(view, target))) return endWithLossReport(view, pair);
   return progress.sinceMs < limitSeconds.standby * 1000
     ? { do: 'wait', for: `${old} streams as a standby`, seconds: limitSeconds.standby }
     : endCommand(1, `${target} is the primary, but ${old} does not stream`, 'see cfha status for the remedy');
@@ -200,7 +203,7 @@ function mustCancel(view: View, { before, stopping, sinceMs }: CommandProgress, 
   return failed || node?.online !== true || stopping || sinceMs >= limitSeconds.promotion * 1000;
 }
 
-function waitForAnyPrimary(view: View, { sinceMs }: CommandProgress, { old, target }: SwitchedNodes): Move {
+function waitForAnyPrimary(view: View, { sinceMs }: CommandProgress, { old, target }: SwitchedNodes): CommandStep {
   const primary = primaryOf(view)?.name;
   if (primary === old)
     return endCommand(1, `cancelled: ${old} is the primary as before`, `for the cause, see pacemaker.log on ${target}`);
@@ -210,14 +213,14 @@ function waitForAnyPrimary(view: View, { sinceMs }: CommandProgress, { old, targ
 }
 
 /** `cfha switchover` prints these words after a lossless switchover, and the drills of `cfha verify` expect them. */
-export const losslessProof = 'no data is lost';
+export const losslessMessage = 'no data is lost';
 
-function endWithProof(view: View, { old, target }: SwitchedNodes): Move {
+function endWithLossReport(view: View, { old, target }: SwitchedNodes): CommandStep {
   const ended = valueOf(view, findNode(view, old), 'handover');
   const position = valueOf(view, findNode(view, target), 'baseline');
   const proven = ended !== undefined && position !== undefined && position > ended;
   const proof = proven
-    ? `${losslessProof}: the WAL of ${old} ended with the record at ${ended}, and ${target} had WAL up to ${position} at its promotion`
+    ? `${losslessMessage}: the WAL of ${old} ended with the record at ${ended}, and ${target} had WAL up to ${position} at its promotion`
     : `a loss cannot be excluded: ${old} recorded no end of its WAL`;
   const record = { from: old, to: target, ended, position, proven };
   return { do: 'end', code: 0, says: [`${target} is the primary`, proof], record };

@@ -8,7 +8,7 @@ export function describeChanges(before: StatusObject | undefined, after: StatusO
   const present = listProblems(after);
   return [
     ...describeWritability(before, after),
-    ...describeStep(before, after),
+    ...describeNewPhase(before, after),
     ...present.filter((problem) => !known.includes(problem)).map((problem) => `problem: ${problem}`),
     ...known.filter((problem) => !present.includes(problem)).map((problem) => `solved: ${problem}`),
   ];
@@ -23,7 +23,7 @@ function describeWritability(before: StatusObject, after: StatusObject): readonl
   ];
 }
 
-function describeStep(before: StatusObject, { change }: StatusObject): readonly string[] {
+function describeNewPhase(before: StatusObject, { change }: StatusObject): readonly string[] {
   return change === null || change.phase === before.change?.phase
     ? []
     : [`${change.phase} of ${change.node} has started`];

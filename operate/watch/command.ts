@@ -1,4 +1,4 @@
-// cfha status --watch: reads the status of each region every second, and redraws it in place.
+// cfha status --watch: reads the status of each region every second, and redraws the screen.
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import type { Screen } from '../../lib/host/screen.ts';
 import type { StatusObject } from '../observation/status-object.ts';
@@ -35,7 +35,7 @@ export async function watchStatusCommand(sources: readonly StatusSource[], scree
     regions[n] = 'report' in answer ? { name, ...answer, problem: undefined, atMs } : { ...before, ...answer };
     draw();
   };
-  // The time on the screen continues while a region does not answer.
+  // The clock on the screen keeps running while a region does not answer.
   const turn = (): void => {
     draw();
     sources.forEach((source, n) => void update(source, n));

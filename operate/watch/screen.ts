@@ -29,7 +29,10 @@ const orders = [
   ['by name', (a: WatchedRegion, b: WatchedRegion) => a.name.localeCompare(b.name)],
 ] as const;
 
-/** Returns at most `rows` lines: the state of one region, or one line for each of several, and below it the latest events. */
+/**
+ * Returns at most `rows` lines: the state, followed by the latest events. A single region is shown in full; several regions get one line
+ * each.
+ */
 export function formatScreen(
   regions: readonly WatchedRegion[],
   events: readonly WatchEvent[],
@@ -67,7 +70,7 @@ function formatRegionLine(region: WatchedRegion, nowMs: number): string {
 
 function describeRegion({ report, problem, atMs }: WatchedRegion, nowMs: number): string {
   if (problem !== undefined)
-    return report === undefined ? problem : `${problem} (last answer ${countSeconds(atMs, nowMs)} ago)`;
+    return report === undefined ? problem : `${problem} (last answer ${formatElapsedSeconds(atMs, nowMs)} ago)`;
   if (report === undefined) return '';
   const primary = report.primary === null ? 'no primary' : `primary ${report.primary}`;
   if (report.change !== null) return `${primary}; ${report.change.phase} of ${report.change.node}`;
@@ -77,7 +80,8 @@ function describeRegion({ report, problem, atMs }: WatchedRegion, nowMs: number)
 /** Returns the lines of one region. */
 export function formatRegion(region: WatchedRegion, columns: number, nowMs: number): readonly string[] {
   const { name, report, problem, atMs } = region;
-  const stale = problem === undefined || report === undefined ? '' : `; the rest is ${countSeconds(atMs, nowMs)} old`;
+  const stale =
+    problem === undefined || report === undefined ? '' : `; the rest is ${formatElapsedSeconds(atMs, nowMs)} old`;
   const rows: readonly Row[] = [
     [name === '' ? 'Region' : name, `${formatVerdict(region)}${stale}`],
     ...(problem === undefined ? [] : [['No answer', problem] as const]),
@@ -108,7 +112,7 @@ function describeWritability({ writable, not_writable: reason, primary, address 
   return `yes, at ${address ?? 'its own address'} (${primary ?? ''})`;
 }
 
-function countSeconds(sinceMs: number, nowMs: number): string {
+function formatElapsedSeconds(sinceMs: number, nowMs: number): string {
   return `${Math.round((nowMs - sinceMs) / 1000)} s`;
 }
 

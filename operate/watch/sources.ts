@@ -1,6 +1,6 @@
 // Where `cfha status --watch` reads the status of a region: on this node, or from another host.
 import { OperationalError } from '../../lib/host/processes/exec.ts';
-import { spawnExec } from '../../lib/host/processes/spawn.ts';
+import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
 import { readRegion } from '../command-run.ts';
 import type { RemoteRegion } from '../observation/remote-status.ts';
 import { collectStatusFacts } from '../status.ts';
@@ -10,7 +10,7 @@ import type { StatusAnswer, StatusSource } from './command.ts';
 import { parseStatusJson } from '../observation/status-object.ts';
 
 export function createLocalSource(resource: string | undefined): StatusSource {
-  const exec = spawnExec();
+  const exec = createSpawnExec();
   const read = async () => {
     try {
       const view = await readRegion(exec, resource);

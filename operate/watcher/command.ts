@@ -1,12 +1,13 @@
-// cfha watcher, the unit cfha-watcher.service: starts a failover some seconds before a monitor or a fencing delay would. docs/tuning.md.
+// cfha watcher, the unit cfha-watcher.service: starts a failover some seconds earlier, without waiting for the next monitor or for the
+// fencing delay. See docs/tuning.md.
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { getOwnIdentity } from '../../lib/host/identity.ts';
 import { waitForStopSignal } from '../../lib/host/processes/signals.ts';
-import { spawnExec } from '../../lib/host/processes/spawn.ts';
+import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
 import { repeatTask } from '../../lib/host/task-loop.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import { locateMonitorChannel, watcherDirectory } from '../../meta/watcher.ts';
-import { answerMonitors, createLauncherJudge, paceJudge } from './monitors.ts';
+import { answerMonitors, createLauncherJudge, throttleJudge } from './monitors.ts';
 import { watchPeer } from './peer.ts';
 import { watchPostmaster } from './postmaster.ts';
 import { createRegionReader } from './region.ts';
@@ -16,13 +17,13 @@ export type WatcherOptions = { readonly resource: string | undefined; readonly r
 
 const retryMs = 3000;
 
-/** Works until a signal ends the process. Exit code 0: ended by a signal; 1: not root. */
+/** Runs until a signal ends the process. Exit code 0: ended by a signal; 1: not root. */
 export async function runWatcher({ resource, reportOnly }: WatcherOptions, { out, err }: Output): Promise<0 | 1> {
   if (getOwnIdentity().uid !== 0) {
     err('cfha watcher: only root can report to Pacemaker; see systemctl status cfha-watcher\n');
     return 1;
   }
-  const exec = spawnExec();
+  const exec = createSpawnExec();
   const stopped = new AbortController();
   const { signal } = stopped;
   const log = (line: string): void => out(`cfha watcher: ${cleanLine(line)}\n`);
@@ -35,7 +36,7 @@ export async function runWatcher({ resource, reportOnly }: WatcherOptions, { out
       : repeat(() =>
           answerMonitors(
             locateMonitorChannel(watcherDirectory, resource),
-            paceJudge(createLauncherJudge(log)),
+            throttleJudge(createLauncherJudge(log)),
             context,
           ),
         ),

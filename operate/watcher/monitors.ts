@@ -1,4 +1,5 @@
-// Answers the recurring monitors of a healthy server, for which the launcher (meta/launcher.ts) then starts no agent. docs/decisions/0030.
+// Answers the recurring monitors of a healthy server. The launcher (meta/launcher.ts) then does not start the agent. See
+// docs/decisions/0030.
 import { createInterface } from 'node:readline';
 import { buildPacemakerEnvironment } from '../../agent/context.ts';
 import { findSteadyExit, type SteadyExit } from '../../agent/steady-monitor.ts';
@@ -6,17 +7,22 @@ import { monotonicMs } from '../../lib/host/clock.ts';
 import { deleteFile, replaceLink } from '../../lib/host/files/disk.ts';
 import { createNamedPipe } from '../../lib/host/files/named-pipe.ts';
 import { getOwnPid, readEnvironment } from '../../lib/host/processes/processes.ts';
-import { spawnExec } from '../../lib/host/processes/spawn.ts';
+import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
 import { exitCodes } from '../../meta/exit-codes.ts';
-import { answerSeconds, type MonitorChannel } from '../../meta/watcher.ts';
+import { watcherReplyTimeoutSeconds, type MonitorChannel } from '../../meta/watcher.ts';
 import type { WatcherContext } from './region.ts';
 
-/** Returns the result of the monitor that a launcher with this pid was called for; undefined if the agent must run. */
+/** Returns the result of the monitor for the launcher process with this pid; undefined if the agent must run. */
 export type MonitorJudge = (pid: number) => Promise<SteadyExit | undefined>;
 
-/** The agent itself runs a monitor this often, which limits the effect of any difference between it and the watcher. */
+/**
+ * The agent itself runs a monitor this often. The interval limits the harm if the watcher ever judges a server differently from the agent.
+ */
 const agentIntervalMs = 60_000;
-/** The pause after a look without a result. During a failover, a second look would only delay each monitor. */
+/**
+ * After a check without a result, the watcher leaves all monitors to the agent for this time. During a failover, the watcher's extra check
+ * would only delay each monitor.
+ */
 const pauseMs = 10_000;
 
 /** Answers each request of a launcher, until the signal is aborted. Throws if the pipes cannot be created. */
@@ -43,12 +49,12 @@ export async function answerMonitors(
   }
 }
 
-/** Returns a judge that looks at the server with the parameters of the launcher's call. A repeated error is logged once. */
+/** Returns a judge that checks the server with the parameters of the launcher's call. A repeated error is logged once. */
 export function createLauncherJudge(log: WatcherContext['log']): MonitorJudge {
   let lastProblem = '';
   return (pid) => {
     const environment = readEnvironment(pid);
-    const exec = spawnExec(() => buildPacemakerEnvironment(environment));
+    const exec = createSpawnExec(() => buildPacemakerEnvironment(environment));
     return findSteadyExit(environment, exec).catch((error: unknown) => {
       if (String(error) !== lastProblem) log(`a look has failed, so the agent runs the monitor: ${String(error)}`);
       lastProblem = String(error);
@@ -57,8 +63,11 @@ export function createLauncherJudge(log: WatcherContext['log']): MonitorJudge {
   };
 }
 
-/** Returns a judge that leaves a monitor to the agent once a minute, during another look, and after a look without a timely result. */
-export function paceJudge(judge: MonitorJudge, readClockMs: () => number = monotonicMs): MonitorJudge {
+/**
+ * Wraps a judge so that the agent still runs some monitors. The agent runs once a minute, while another check is in progress, and after a
+ * check without a timely result.
+ */
+export function throttleJudge(judge: MonitorJudge, readClockMs: () => number = monotonicMs): MonitorJudge {
   let [agentDueMs, resumeMs] = [0, 0];
   return async (pid) => {
     const startMs = readClockMs();
@@ -68,7 +77,7 @@ export function paceJudge(judge: MonitorJudge, readClockMs: () => number = monot
     }
     resumeMs = Infinity;
     const exit = await judge(pid);
-    const isUseful = exit !== undefined && readClockMs() - startMs < answerSeconds * 1000;
+    const isUseful = exit !== undefined && readClockMs() - startMs < watcherReplyTimeoutSeconds * 1000;
     resumeMs = isUseful ? 0 : readClockMs() + pauseMs;
     return exit;
   };

@@ -1,5 +1,6 @@
-// Fences the primary's node without priority-fencing-delay if its machine is off. The delay only decides between two nodes that can both
-// fence, and a machine without power cannot. Pacemaker's own request joins this one. docs/decisions/0029.
+// Fences the primary's node without priority-fencing-delay if that node is powered off. The delay only decides between two nodes that can
+// both fence, and a node without power cannot fence. Pacemaker merges its own fencing request with the watcher's request. See
+// docs/decisions/0029.
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { readText } from '../../lib/host/files/disk.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
@@ -8,16 +9,19 @@ import { readCorosyncConf } from '../../lib/pacemaker/corosync-conf.ts';
 import { fenceHistoryArgv, readFenceHistory } from '../../lib/pacemaker/fence-history.ts';
 import { watcherName } from '../../meta/watcher.ts';
 import { queryPower } from '../recorder/fence-proof.ts';
-import { hasRecentFencing, listProvingQueries } from './power-proof.ts';
+import { hasRecentFencing, listPowerOffProofQueries } from './power-proof.ts';
 import type { WatcherContext } from './region.ts';
-import { findDelayedTarget, readLinkChange } from './rules.ts';
+import { findDelayedFenceTarget, readLinkChange } from './rules.ts';
 
-/** If Pacemaker was quicker, the node boots already. A fencing of this age therefore counts as this one. */
+/** If Pacemaker has fenced the node first, the node is booting already. So a fencing within this time satisfies the watcher's request. */
 const toleranceSeconds = 10;
-/** The pause after a device has not answered. Frequent logins with a wrong password would lock its account. */
+/** The pause after a device has not answered. Frequent logins with a wrong password would lock the account on the device. */
 const retryMs = 600_000;
 
-/** Follows Corosync's log, which reports a silent node at half of the token timeout. A line only causes a query of the fence devices. */
+/**
+ * Reads Corosync's log continuously. Corosync logs an unreachable node after half of the token timeout. Such a line causes only a query of
+ * the fence devices.
+ */
 export async function watchPeer(context: WatcherContext): Promise<void> {
   // Without --merge, journalctl selects by the id of the boot, which differs inside the sandbox of a container.
   const argv = ['journalctl', '--follow', '--merge', '--lines=0', '--output=cat', '--unit=corosync.service'] as const;
@@ -34,8 +38,8 @@ export async function watchPeer(context: WatcherContext): Promise<void> {
   }
 }
 
-/** Corosync also logs the line when it starts, before Pacemaker answers. */
-function ignoreSilentCluster(error: unknown): undefined {
+/** Corosync also logs a lost link when it starts, before Pacemaker answers. */
+function ignoreUnavailableCluster(error: unknown): undefined {
   if (!(error instanceof OperationalError)) throw error;
   return undefined;
 }
@@ -43,14 +47,14 @@ function ignoreSilentCluster(error: unknown): undefined {
 /** Returns false if a device has not answered. */
 async function fenceIfOff(context: WatcherContext, isStillLost: () => boolean): Promise<boolean> {
   const { exec, log, readRegion } = context;
-  const region = await readRegion().catch(ignoreSilentCluster);
-  const target = region && findDelayedTarget(region);
+  const region = await readRegion().catch(ignoreUnavailableCluster);
+  const target = region && findDelayedFenceTarget(region);
   if (region === undefined || target === undefined) return true;
-  const queries = listProvingQueries(region.cib, target);
+  const queries = listPowerOffProofQueries(region.cib, target);
   if (queries.length === 0) return true;
   const [history, ...powers] = await Promise.all([
     exec({ argv: fenceHistoryArgv, timeoutMs: 10_000 }),
-    ...queries.map((query) => queryPower(query, exec, readQuerySeconds())),
+    ...queries.map((query) => queryPower(query, exec, readQueryTimeoutSeconds())),
   ]);
   const isUnfenced = history.code === 0 && !hasRecentFencing(readFenceHistory(history), target, timeOfDayMs());
   if ([isUnfenced, isStillLost(), ...powers.map(({ power }) => power === 'off')].every(Boolean))
@@ -62,8 +66,11 @@ async function fenceIfOff(context: WatcherContext, isStillLost: () => boolean): 
   return powers.every(({ power }) => power !== undefined);
 }
 
-/** A later answer saves nothing, and some devices permit only one session, which a real fencing needs by then. */
-function readQuerySeconds(): number {
+/**
+ * Returns the time limit of a power query: Corosync's token timeout, and at least 3 s. A later answer saves no time. Also, some devices
+ * permit only one session, and a real fencing needs that session by then.
+ */
+function readQueryTimeoutSeconds(): number {
   const { token = 0 } = readCorosyncConf(readText('/etc/corosync/corosync.conf') ?? '');
   return Math.ceil(Math.max(token, 3000) / 1000);
 }

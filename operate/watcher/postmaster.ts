@@ -3,7 +3,7 @@ import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
-import { readTextWithin } from '../../lib/host/files/bounded-read.ts';
+import { readTextIfSmall } from '../../lib/host/files/bounded-read.ts';
 import { realPath } from '../../lib/host/files/disk.ts';
 import { findUser, type User } from '../../lib/host/identity.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
@@ -21,11 +21,14 @@ import { readPidFile } from '../../lib/postgres/server/pidfile.ts';
 import { probeServer } from '../../lib/postgres/server/ssl-probe.ts';
 import { readAgentParameters } from '../status/agent-parameters.ts';
 import type { WatcherContext } from './region.ts';
-import { findReportExemption, findServerExemption } from './rules.ts';
+import { findReasonNotToReport, findReasonNotToAct } from './rules.ts';
 
 const pollMs = 100;
-/** A postmaster that stays stopped for this time gets a connection, which must stay unanswered for `probeMs`. */
-const stoppedMs = 8000;
+/**
+ * If a signal keeps the postmaster stopped for this time, the watcher connects to it. Without an answer within `probeMs`, the postmaster
+ * counts as frozen.
+ */
+const maxStoppedMs = 8000;
 const probeMs = 2000;
 /** The pause between two searches for a running agent. */
 const agentPollMs = 300;
@@ -34,11 +37,13 @@ type WatchedServer = {
   readonly postmaster: Process;
   readonly identity: ServerIdentity;
   readonly user: User;
-  /** Where standbys connect. */
+  /** The address to which the standbys connect. */
   readonly address: { readonly host: string; readonly port: number };
 };
 
-/** Returns when the present postmaster has ended, and at once if none runs. Throws OperationalError if Pacemaker does not answer. */
+/**
+ * Returns when the present postmaster has exited, and at once if no postmaster runs. Throws OperationalError if Pacemaker does not answer.
+ */
 export async function watchPostmaster(context: WatcherContext, killsFrozen: boolean): Promise<void> {
   const server = await findServer(context);
   if (server === undefined) return;
@@ -46,9 +51,10 @@ export async function watchPostmaster(context: WatcherContext, killsFrozen: bool
   for (let ranMs = monotonicMs(); ; await sleep(pollMs, undefined, { signal: context.signal })) {
     const state = readProcessState(server.postmaster);
     if (state === undefined) return reportDeath(server, context);
-    // A process that waits for a disk has the state D, and one in a debugger t.
+    // Only the state T means stopped by a signal. A process that waits for a disk has the state D, and a process in a debugger has the
+    // state t.
     if (state !== 'T' || !killsFrozen) ranMs = monotonicMs();
-    else if (monotonicMs() - ranMs > stoppedMs) {
+    else if (monotonicMs() - ranMs > maxStoppedMs) {
       await killIfFrozen(server, context);
       ranMs = monotonicMs();
     }
@@ -66,10 +72,13 @@ async function findServer({ readRegion, exec }: WatcherContext): Promise<Watched
 }
 
 function readRecordedPid({ identity, user }: Pick<WatchedServer, 'identity' | 'user'>): number | undefined {
-  return readPidFile(asServiceUser(user, () => readTextWithin(`${identity.data}/postmaster.pid`, 4096)) ?? '')?.pid;
+  return readPidFile(asServiceUser(user, () => readTextIfSmall(`${identity.data}/postmaster.pid`, 4096)) ?? '')?.pid;
 }
 
-/** Every shutdown removes postmaster.pid, so no stop and no restart is reported. A running action finds the death itself. */
+/**
+ * Reports a dead postmaster to Pacemaker. Every shutdown removes postmaster.pid, so no stop and no restart is reported. A running action of
+ * the agent detects the death itself.
+ */
 async function reportDeath(server: WatchedServer, context: WatcherContext): Promise<void> {
   const { exec, log, signal, readRegion } = context;
   const { pid } = server.postmaster;
@@ -77,7 +86,7 @@ async function reportDeath(server: WatchedServer, context: WatcherContext): Prom
   while (isUnclean() && isProgramRunning('cfpgsql')) await sleep(agentPollMs, undefined, { signal });
   if (!isUnclean()) return;
   const { view, node } = await readRegion();
-  const exemption = findReportExemption({ view, node });
+  const exemption = findReasonNotToReport({ view, node });
   if (exemption !== undefined) return log(`the postmaster ${pid} has died; not reported, because ${exemption}`);
   log(`the postmaster ${pid} has died; reporting it to Pacemaker`);
   const { code, stderr } = await exec({
@@ -87,11 +96,14 @@ async function reportDeath(server: WatchedServer, context: WatcherContext): Prom
   if (code !== 0) log(`crm_resource has failed, so the next monitor reports the death: ${stderr}`);
 }
 
-/** A stopped process handles no signal but SIGKILL. The running monitor then ends, for which Pacemaker would wait a minute. */
+/**
+ * A stopped process handles no signal but SIGKILL. The kill also lets the hanging monitor return. Otherwise Pacemaker would wait a minute
+ * for that monitor.
+ */
 async function killIfFrozen(server: WatchedServer, { log, readRegion }: WatcherContext): Promise<void> {
   const { postmaster, identity, address } = server;
   if ((await probeServer(address, probeMs)) !== 'ETIMEDOUT') return;
-  if (findServerExemption(await readRegion()) !== undefined || readProcessState(postmaster) !== 'T') return;
+  if (findReasonNotToAct(await readRegion()) !== undefined || readProcessState(postmaster) !== 'T') return;
   log(`the postmaster ${postmaster.pid} is stopped by a signal and answers no connection; killing the server`);
   for (const one of [postmaster, ...listServerProcesses(identity)]) sendSignal(one, 'SIGKILL');
 }

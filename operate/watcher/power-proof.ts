@@ -1,4 +1,4 @@
-// Decides which answers of fence devices prove that a machine is off, and when the watcher may switch it on again.
+// Decides which answers of fence devices prove that a node is powered off, and when the watcher is allowed to power it on again.
 import { descendants } from '../../lib/pacemaker/cib/element.ts';
 import { readPrimitive, type Cib } from '../../lib/pacemaker/cib/sections.ts';
 import { listNodePlugs } from '../../lib/pacemaker/fence-device.ts';
@@ -7,22 +7,22 @@ import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { listPowerQueries, type PowerQuery } from '../recorder/fence-proof.ts';
 
 /**
- * Returns the queries that together prove that a node is off. Returns none if the machine may have another source of power, or if Pacemaker
- * would leave a fenced machine off.
+ * Returns the queries that together prove that a node is off. Returns no queries if the node might have another source of power, or if
+ * Pacemaker would leave a fenced node off.
  */
-export function listProvingQueries(cib: Cib, node: string): readonly PowerQuery[] {
+export function listPowerOffProofQueries(cib: Cib, node: string): readonly PowerQuery[] {
   const { 'stonith-action': former = 'reboot', 'fencing-action': action = former } = cib.properties;
   const plugs = descendants(cib.resources, 'primitive')
     .map(readPrimitive)
     .flatMap((one) => (one.agent.startsWith('stonith:') ? listNodePlugs(one, node) : []));
-  // A query covers the first plug of a device that reports its power.
+  // A query covers only the first plug of a device, and only a device that reports the power state.
   const queries = listPowerQueries(cib, [node]);
   return action === 'reboot' && queries.length === plugs.length ? queries : [];
 }
 
-const recentMs = 60_000;
+const recentFencingMs = 60_000;
 
-/** Returns true if a fencing may be why the machine is off. An administrator may have wanted it to stay off. */
+/** Returns true if a recent fencing might be the reason why the node is off. An administrator might want the node to stay off. */
 export function hasRecentFencing(events: readonly FenceEvent[], node: string, nowMs: number): boolean {
-  return events.some(({ target, endedMs = nowMs }) => isSameNode(target, node) && nowMs - endedMs < recentMs);
+  return events.some(({ target, endedMs = nowMs }) => isSameNode(target, node) && nowMs - endedMs < recentFencingMs);
 }

@@ -15,7 +15,10 @@ export type WatcherContext = {
   readonly readRegion: () => Promise<LocalView & { readonly cib: Cib }>;
 };
 
-/** Returns a function that reads the present CIB. That function throws OperationalError without a cluster, and for a resource of pgsql. */
+/**
+ * Returns a function that reads the present CIB. That function throws `OperationalError` if the cluster does not answer, or if the agent of
+ * the resource is not cfpgsql.
+ */
 export function createRegionReader(resource: string | undefined, exec: Exec): WatcherContext['readRegion'] {
   let node = '';
   return async () => {

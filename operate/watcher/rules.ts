@@ -1,4 +1,5 @@
-// Decides when the watcher acts. Pure. The watcher only shortens waits: without it, a monitor or Pacemaker does the same some seconds later.
+// Decides when the watcher acts. Pure. The watcher only shortens waits: without the watcher, a monitor or Pacemaker does the same some
+// seconds later.
 import { findNode, primaryOf, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { isTrue, readScore } from '../../lib/pacemaker/cib/values.ts';
 
@@ -13,8 +14,10 @@ function findUnmanagedReason({ view, node }: LocalView): string | undefined {
     : `Pacemaker does not manage PostgreSQL on ${node}`;
 }
 
-/** Returns why the watcher must leave the server of this node alone; undefined if it is a primary that Pacemaker counts as healthy. */
-export function findServerExemption({ view, node }: LocalView): string | undefined {
+/**
+ * Returns why the watcher must leave the server of this node alone; undefined if the server is a primary that Pacemaker counts as healthy.
+ */
+export function findReasonNotToAct({ view, node }: LocalView): string | undefined {
   const own = findNode(view, node);
   if (own?.role !== 'Promoted') return `${node} is not the primary`;
   if (own.pendingOperation !== undefined) return `Pacemaker runs the action ${own.pendingOperation}`;
@@ -22,20 +25,20 @@ export function findServerExemption({ view, node }: LocalView): string | undefin
 }
 
 /**
- * Returns why the watcher must not report the death of this node's postmaster; undefined if it must. Pacemaker 2.1 counts one report as two
- * failures, which would move a primary that migration-threshold lets restart in place.
+ * Returns why the watcher must not report the death of this node's postmaster; undefined if the watcher must report it. Pacemaker 2.1
+ * counts one report as two failures. The double count would cause a failover where migration-threshold permits a restart in place.
  */
-export function findReportExemption(local: LocalView): string | undefined {
+export function findReasonNotToReport(local: LocalView): string | undefined {
   const failures = findNode(local.view, local.node)?.failures ?? 0;
   const isLast = failures + 1 === readScore(local.view.meta['migration-threshold']);
-  return findServerExemption(local) ?? (isLast ? undefined : 'migration-threshold permits a restart in place');
+  return findReasonNotToAct(local) ?? (isLast ? undefined : 'migration-threshold permits a restart in place');
 }
 
 /**
- * Returns the node whose fencing would wait for priority-fencing-delay if it were lost now; undefined if there is none. Of three nodes, the
- * majority fences without a delay. A node that has shut down is not the primary any more, so it stays off.
+ * Returns the node whose fencing would wait for priority-fencing-delay if it were lost now; undefined if there is none. With three nodes,
+ * the majority fences without a delay. A node that has shut down is not the primary any more, so it stays off.
  */
-export function findDelayedTarget({ view, node }: LocalView): string | undefined {
+export function findDelayedFenceTarget({ view, node }: LocalView): string | undefined {
   const target = primaryOf(view)?.name;
   if (target === undefined || findNode(view, target) === findNode(view, node)) return undefined;
   const isFenceable = view.nodes.length === 2 && view.stonith;

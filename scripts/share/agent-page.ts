@@ -1,4 +1,4 @@
-// The manual page of the resource agent, from the declarations that also give its metadata.
+// Generates the manual page of the resource agent. The agent's OCF metadata come from the same declarations.
 import { advertisedActions, type AdvertisedAction } from '../../meta/actions.ts';
 import { exitCodes } from '../../meta/exit-codes.ts';
 import { parameterTypes } from '../../meta/parameter-types.ts';
@@ -10,7 +10,7 @@ const description = [
   'The agent has the parameters, node attributes and files of `ocf:heartbeat:pgsql`. No parameter is required.',
 ];
 
-export function describeAgent(): ManualPage {
+export function buildAgentPage(): ManualPage {
   const commands = ['cfha', 'cfha-migrate', 'cfha-explain'].map((name) => ({ name, section: 8 as const }));
   return {
     name: 'cfpgsql',

@@ -1,4 +1,4 @@
-// The manual page of each command, from the declaration that also gives its --help.
+// Generates the manual page of each command. The command's --help comes from the same declaration.
 import { listFlags, takesValue, type Command, type Parameter } from './commands.ts';
 import {
   formatBold,
@@ -13,26 +13,29 @@ import {
 
 type Reference = Pick<ManualPage, 'name' | 'section'>;
 
-const referTo = ({ name }: Command): Reference => ({ name: name.replaceAll(' ', '-'), section: 8 });
+const toPageReference = ({ name }: Command): Reference => ({ name: name.replaceAll(' ', '-'), section: 8 });
 
-/** Returns the page of a command and those of all commands below it. The first page refers to `related`, each other one to its parents. */
-export function describeCommands(command: Command, related: readonly Reference[]): readonly ManualPage[] {
+/**
+ * Returns the pages of a command and of all its subcommands. Under SEE ALSO, the command's page lists `related`, and a subcommand's page
+ * lists its parent commands.
+ */
+export function buildCommandPages(command: Command, related: readonly Reference[]): readonly ManualPage[] {
   const isProgram = !command.name.includes(' ');
-  const parents = [...(isProgram ? [] : related), referTo(command)];
-  return [describeCommand(command, related), ...command.subcommands.flatMap((one) => describeCommands(one, parents))];
+  const parents = [...(isProgram ? [] : related), toPageReference(command)];
+  return [buildCommandPage(command, related), ...command.subcommands.flatMap((one) => buildCommandPages(one, parents))];
 }
 
-function describeCommand(command: Command, related: readonly Reference[]): ManualPage {
+function buildCommandPage(command: Command, related: readonly Reference[]): ManualPage {
   const { summary, positionals, options, examples, subcommands } = command;
   const { exitCodes, notes } = splitEpilogue(command.epilogue);
   return {
-    ...referTo(command),
+    ...toPageReference(command),
     summary,
     chapters: {
       SYNOPSIS: formatSynopsis(command),
       DESCRIPTION: joinParagraphs([`${summary}.`, ...notes].map(formatProse)),
       COMMANDS: subcommands
-        .map((one) => formatEntry(formatReferences([referTo(one)]), formatProse(one.summary)))
+        .map((one) => formatEntry(formatReferences([toPageReference(one)]), formatProse(one.summary)))
         .join('\n'),
       ARGUMENTS: positionals
         .filter(({ describe }) => describe !== undefined)
@@ -77,7 +80,10 @@ function describeDefault(parameter: Parameter): string {
   return takesValue(parameter) && value !== '' ? `Default: ${value}` : '';
 }
 
-/** Separates the table that `formatExitCodes` of cli/help.ts has made from the other lines at the end of a help. */
+/**
+ * Splits the epilogue of a help text into the table of exit codes (from `formatExitCodes` of cli/help.ts) and the other lines.ts has made
+ * from the other lines at the end of a help.
+ */
 function splitEpilogue(epilogue: string): {
   exitCodes: readonly (readonly [string, string])[];
   notes: readonly string[];

@@ -1,4 +1,5 @@
-// The commands of cfha as data. yargs does not return its declarations, so they are recorded while the builders of cli/commands/ run.
+// The commands of cfha as data. yargs has no API that lists its declarations, so this file records them while the builders of cli/commands/
+// run.
 import type { Argv, Options } from 'yargs';
 import { commands } from '../../cli/command-list.ts';
 import type { CommandContext } from '../../cli/context.ts';
@@ -8,13 +9,13 @@ import { programSummary } from '../../cli/help.ts';
 export type Parameter = Readonly<Options & { name: string }>;
 
 export type Command = Readonly<{
-  /** The words that call it, such as `cfha wal archive`. */
+  /** The full name of the command, such as `cfha wal archive`. */
   name: string;
   /** The positional arguments in the notation of yargs: `<required>` or `[optional]`. */
   usage: readonly string[];
   summary: string;
   positionals: readonly Parameter[];
-  /** The options that the help shows, with those of the parent command. */
+  /** The options that the help shows, including those of the parent command. */
   options: readonly Parameter[];
   examples: readonly Readonly<{ line: string; comment: string }>[];
   /** The text at the end of the help. */
@@ -25,20 +26,20 @@ export type Command = Readonly<{
 type Builder = (program: Argv) => unknown;
 type Declaration = Readonly<{ words: string; summary: string; build: Builder }>;
 
-/** Returns cfha itself, whose subcommands are its commands. Hidden commands and options are left out. */
+/** Returns the tree of all commands, with `cfha` as its root. Hidden commands and options are left out. */
 export function recordProgram(): Command {
-  // Only the handlers use the context, and none runs here.
+  // An empty context is enough: only command handlers use it, and no handler runs here.
   const build: Builder = (program) => commands.forEach((add) => add(program, {} as CommandContext));
   return recordCommand({ words: 'cfha', summary: programSummary, build });
 }
 
-/** Returns a command, followed by all commands below it. */
+/** Returns a command, followed by all its subcommands, recursively. */
 export function listCommands(command: Command): readonly Command[] {
   return [command, ...command.subcommands.flatMap(listCommands)];
 }
 
 /** Returns the last word of a command's name. */
-export const findVerb = ({ name }: Command): string => name.slice(name.lastIndexOf(' ') + 1);
+export const getLastCommandWord = ({ name }: Command): string => name.slice(name.lastIndexOf(' ') + 1);
 
 export const takesValue = ({ type }: Parameter): boolean => type !== 'boolean';
 
@@ -58,7 +59,7 @@ function recordCommand({ words, summary, build }: Declaration, parent?: Pick<Com
   return { ...declared, ...own, usage, summary, subcommands: inner.map((one) => recordCommand(one, own)) };
 }
 
-/** Runs a builder, and returns what it has declared. */
+/** Runs a yargs builder against a recording proxy. Returns the arguments, options, examples and subcommands that the builder declares. */
 function recordCalls(build: Builder) {
   const declared = {
     positionals: [] as Parameter[],

@@ -1,6 +1,7 @@
-// Completion of commands and options for bash and zsh. The scripts contain all words, so a key press starts no process.
+// Completion of commands and options for bash and zsh. The generated scripts list every command and option, so completion never starts
+// cfha.
 import { quoted } from '../../lib/host/processes/shell.ts';
-import { findVerb, listCommands, listFlags, takesValue, type Command, type Parameter } from './commands.ts';
+import { getLastCommandWord, listCommands, listFlags, takesValue, type Command, type Parameter } from './commands.ts';
 
 /** https://www.gnu.org/software/bash/manual/html_node/Programmable-Completion.html */
 export function formatBashCompletion(program: Command): string {
@@ -28,7 +29,7 @@ complete -o default -F _cfha cfha
 }
 
 function formatBashCase({ name, subcommands, positionals, options }: Command): string {
-  const words = [...subcommands.map(findVerb), ...(positionals[0]?.choices ?? [])];
+  const words = [...subcommands.map(getLastCommandWord), ...(positionals[0]?.choices ?? [])];
   const flags = [...options.flatMap(listFlags), '--help'];
   return `    ${quoted(name)}) words=${quoted(words.join(' '))} options=${quoted(flags.join(' '))} ;;`;
 }
@@ -44,7 +45,7 @@ function formatZshFunction({ name, subcommands, positionals, options }: Command)
   const formatCall = (specs: readonly string[]) =>
     ['_arguments', ...[...flags, ...specs].map(quoted)].join(' \\\n    ');
   if (subcommands.length === 0) return `${own}() {\n  ${formatCall(positionals.map(describeZshValue))}\n}\n`;
-  const verbs = subcommands.map((one) => quoted(`${findVerb(one)}:${one.summary}`));
+  const verbs = subcommands.map((one) => quoted(`${getLastCommandWord(one)}:${one.summary}`));
   return `${own}() {
   local context state state_descr line
   local -A opt_args

@@ -1,4 +1,4 @@
-// The configuration files of cfha: the manual page and the JSON Schema of each.
+// Generates the manual page and the JSON Schema of each configuration file of cfha.
 import type { ZodType } from 'zod';
 import { regionFileSchema } from '../../bootstrap/region-file/schema.ts';
 import { feedSchema } from '../../feed/file/schema.ts';
@@ -7,7 +7,7 @@ import { listFileKeys, type FileKey } from '../../lib/config-file/key-list.ts';
 import { pairSchema } from '../../sites/config/schema.ts';
 import { formatBold, formatEntry, formatProse, formatReferences, joinParagraphs, type ManualPage } from './roff.ts';
 
-/** `command` is the command of cfha that reads the file, and also the name of its page in docs/. */
+/** `command` is the command of cfha that reads the file, and also the name of that command's page in docs/. */
 type FileFormat = Readonly<{ name: string; title: string; command: string; schema: ZodType }>;
 
 export const fileFormats: readonly FileFormat[] = [
@@ -20,7 +20,7 @@ export function formatFileSchema({ schema, title }: FileFormat): string {
   return `${JSON.stringify(convertToJsonSchema(schema, title), null, 2)}\n`;
 }
 
-export function describeFileFormat({ name, title, command, schema }: FileFormat): ManualPage {
+export function buildFileFormatPage({ name, title, command, schema }: FileFormat): ManualPage {
   const description = [
     'The file is one YAML mapping. A key `a.b` is the key `b` in the mapping `a`, and `a[]` is each entry of the list `a`.',
     'An editor can complete and check the keys if the first line of the file is:',

@@ -1,20 +1,20 @@
-// Generates the files of the packages that follow from the declarations: manual pages, completion and JSON Schemas.
+// Generates the packaged files that are derived from the code: manual pages, shell completion and JSON Schemas.
 //   scripts/with-node scripts/share/main.ts FOLDER [VERSION [DATE]]
 // FOLDER gets the layout of /usr/share, so `man -M FOLDER/man cfha` shows a page.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { describeAgent } from './agent-page.ts';
-import { describeCommands } from './command-pages.ts';
+import { buildAgentPage } from './agent-page.ts';
+import { buildCommandPages } from './command-pages.ts';
 import { recordProgram } from './commands.ts';
 import { formatBashCompletion, formatZshCompletion } from './completion.ts';
-import { describeFileFormat, fileFormats, formatFileSchema } from './file-formats.ts';
-import { formatManualPage, type Edition } from './roff.ts';
+import { buildFileFormatPage, fileFormats, formatFileSchema } from './file-formats.ts';
+import { formatManualPage, type PageFooter } from './roff.ts';
 
-function generateFiles(edition: Edition): readonly (readonly [path: string, content: string | Buffer])[] {
+function generateFiles(edition: PageFooter): readonly (readonly [path: string, content: string | Buffer])[] {
   const program = recordProgram();
-  const others = [describeAgent(), ...fileFormats.map(describeFileFormat)];
-  const pages = [...describeCommands(program, others), ...others].map((page) => {
+  const others = [buildAgentPage(), ...fileFormats.map(buildFileFormatPage)];
+  const pages = [...buildCommandPages(program, others), ...others].map((page) => {
     const content = gzipSync(formatManualPage(page, edition), { level: 9 });
     return [`man/man${page.section}/${page.name}.${page.section}.gz`, content] as const;
   });

@@ -5,17 +5,17 @@ export type ManualPage = Readonly<{
   /** 5: a file format; 7: the resource agent; 8: a command for root. */
   section: 5 | 7 | 8;
   summary: string;
-  /** The text of each chapter in roff, by its heading. A chapter without text is left out. */
+  /** The roff source of each chapter, keyed by heading. A chapter without text is left out. */
   chapters: Readonly<Record<string, string>>;
 }>;
 
 /** What the footer of each page shows. `date` has the form 2026-12-24. */
-export type Edition = Readonly<{ version: string; date: string }>;
+export type PageFooter = Readonly<{ version: string; date: string }>;
 
-/** The pages of docs/ on a host with the package. */
+/** The directory into which the package installs the pages of docs/. */
 export const installedPages = '/usr/share/doc/cfha/docs';
 
-/** Returns a text that roff prints unchanged, so that a reader can copy a command from it. */
+/** Escapes a text so that roff prints it unchanged. A reader can then copy commands from the page. */
 function escapeText(text: string): string {
   const characters: Readonly<Record<string, string>> = {
     '\\': '\\e',
@@ -36,7 +36,7 @@ function escapeText(text: string): string {
 export const formatBold = (text: string): string => `\\fB${escapeText(text)}\\fR`;
 export const formatItalic = (text: string): string => `\\fI${escapeText(text)}\\fR`;
 
-/** Converts a text of the declarations: code spans become bold, and references to pages name the installed file. */
+/** Converts a Markdown text to roff. Code spans become bold, and links to pages of docs/ become the paths of the installed files. */
 export function formatProse(text: string): string {
   return text
     .replaceAll(/(?<![\w/])docs\/(?=[\w/-]+\.md)/g, `${installedPages}/`)
@@ -51,7 +51,7 @@ export function formatProse(text: string): string {
 export const joinParagraphs = (paragraphs: readonly string[]): string =>
   paragraphs.filter((one) => one !== '').join('\n.PP\n');
 
-/** Returns an entry of a list: its term, and below it each line that is not empty. All arguments are in roff. */
+/** Returns a list entry: the term, and below it the lines that are not empty. All arguments must already be roff source. */
 export function formatEntry(term: string, ...lines: readonly string[]): string {
   const text = lines.filter((line) => line !== '').join('\n.br\n');
   return `.TP\n${term}\n${text}`.trimEnd();
@@ -62,7 +62,10 @@ export function formatReferences(pages: readonly Pick<ManualPage, 'name' | 'sect
 }
 
 /** Returns the source of a page. Lines are neither justified nor hyphenated, because they are full of paths and options. */
-export function formatManualPage({ name, section, summary, chapters }: ManualPage, { version, date }: Edition): string {
+export function formatManualPage(
+  { name, section, summary, chapters }: ManualPage,
+  { version, date }: PageFooter,
+): string {
   const body = Object.entries(chapters).flatMap(([heading, text]) => (text === '' ? [] : [`.SH ${heading}`, text]));
   return [
     `.TH ${name.toUpperCase()} ${section} ${date} "cfha ${version}" "cfha manual"`,

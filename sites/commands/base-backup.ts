@@ -1,10 +1,10 @@
-// Takes a base backup of the other site, and replaces this site's data by it.
+// Takes a base backup of the other site, and replaces this site's data with that backup.
 import { dirname } from 'node:path';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { withServiceClient, type ServiceClient } from '../../lib/postgres/client/service-file.ts';
 import { readSourceSize, sourceSizeArgv } from '../../lib/postgres/data/base-backup.ts';
 import { runControlData, type ControlData } from '../../lib/postgres/data/controldata.ts';
-import { buildDataPaths, checkSwapSpace } from '../../lib/postgres/data/data-directory.ts';
+import { buildDataPaths, checkReplacementSpace } from '../../lib/postgres/data/data-directory.ts';
 import {
   takeVerifiedBackup,
   markCopyComplete,
@@ -16,15 +16,15 @@ import { expectSuccess } from '../../lib/postgres/client/stderr.ts';
 import { findCopyObstacle } from '../../lib/postgres/data/disk-space.ts';
 import { getOtherHost, type Site } from '../config/site.ts';
 import { writeStandbyFiles } from './standby-files.ts';
-import { listTlsConninfo } from '../config/tls.ts';
+import { buildTlsConninfo } from '../config/tls.ts';
 
 const dayMs = 86_400_000;
 
 /**
- * Calls `ask` with a client for the other site's PostgreSQL. The client's libpq service `replication` is for pg_basebackup, `database` for
- * pg_rewind.
+ * Calls `ask` with a client for the other site's PostgreSQL. The client has two libpq services: `replication` for pg_basebackup, and
+ * `database` for pg_rewind.
  */
-export function withOtherServer<T>(site: Site, ask: (asking: ServiceClient) => Promise<T>): Promise<T> {
+export function withOtherSiteClient<T>(site: Site, ask: (asking: ServiceClient) => Promise<T>): Promise<T> {
   const { database, postgres } = site.spec;
   const { passfile, replication_user: user } = database;
   const base = {
@@ -33,7 +33,7 @@ export function withOtherServer<T>(site: Site, ask: (asking: ServiceClient) => P
     user,
     passfile,
     connect_timeout: '5',
-    ...listTlsConninfo(site.spec),
+    ...buildTlsConninfo(site.spec),
   };
   const services = {
     replication: { ...base, replication: 'true', dbname: 'replication' },
@@ -50,34 +50,34 @@ export function withOtherServer<T>(site: Site, ask: (asking: ServiceClient) => P
 export async function requireCopySpace(site: Site): Promise<void> {
   const { programs, data } = site.spec.postgres;
   const source = readSourceSize(
-    await withOtherServer(site, (other) =>
+    await withOtherSiteClient(site, (other) =>
       other.run(sourceSizeArgv(`${programs}/psql`, 'database'), { timeoutMs: 20_000 }),
     ),
   );
   requireFreeBytes(data, source);
 }
 
-/** Throws `OperationalError` if a copy of `source` does not fit beside the data directory. */
+/** Throws `OperationalError` if the file system of the data directory has no room for a copy of `source`. */
 export function requireFreeBytes(
   data: string,
   source: { readonly bytes: number; readonly tablespaces?: readonly string[] },
 ): void {
-  const obstacle = findCopyObstacle({ ...source, ...checkSwapSpace(data) });
+  const obstacle = findCopyObstacle({ ...source, ...checkReplacementSpace(data) });
   if (obstacle !== undefined) throw new OperationalError(`${obstacle}: nothing was changed`);
 }
 
 type SiteData = Pick<Site, 'spec' | 'user' | 'exec'>;
 
-export function describeReplacement({ spec: { postgres }, user, exec }: SiteData): DataReplacement {
+export function buildDataReplacement({ spec: { postgres }, user, exec }: SiteData): DataReplacement {
   return { pgctl: `${postgres.programs}/pg_ctl`, user, exec, paths: buildDataPaths(postgres.data) };
 }
 
-/** Takes a base backup of the other site into a directory beside this site's data, and verifies it. */
-export async function copyOtherSite(site: Site): Promise<void> {
+/** Takes a base backup of the other site into a directory next to this site's data directory, and verifies the backup. */
+export async function takeOtherSiteBackup(site: Site): Promise<void> {
   await requireCopySpace(site);
-  const replacement = describeReplacement(site);
+  const replacement = buildDataReplacement(site);
   const failed = await takeVerifiedBackup(replacement, {
-    run: (argv) => withOtherServer(site, (other) => other.run(argv, { timeoutMs: dayMs })),
+    run: (argv) => withOtherSiteClient(site, (other) => other.run(argv, { timeoutMs: dayMs })),
     leftMs: () => dayMs,
   });
   if (failed !== undefined) expectSuccess(failed.program, failed.result);
@@ -86,14 +86,14 @@ export async function copyOtherSite(site: Site): Promise<void> {
 }
 
 export function readControlData(site: SiteData, data: string): Promise<ControlData> {
-  return runControlData(describeReplacement(site), data);
+  return runControlData(buildDataReplacement(site), data);
 }
 
-/** Renames the complete copy to the data directory. The old data stay beside the new directory until PostgreSQL runs with the new ones. */
+/** Makes the complete base backup the data directory. The old directory is renamed, and stays until PostgreSQL runs with the new data. */
 export function replaceSiteData(site: Site): Promise<void> {
-  return replaceData(describeReplacement(site));
+  return replaceData(buildDataReplacement(site));
 }
 
 export function removeReplacedSiteData(site: Site): void {
-  removeReplacedData(describeReplacement(site));
+  removeReplacedData(buildDataReplacement(site));
 }

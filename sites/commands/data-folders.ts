@@ -1,11 +1,11 @@
-// Creates directories beside the data directory, with the rights of the parent directory's owner: docs/decisions/0019.
+// // Creates directories next to the data directory, with the rights of the parent directory's owner: docs/decisions/0019.
 import { lchownSync, mkdirSync } from 'node:fs';
 import { removeDirectoryTree } from '../../lib/host/files/directories.ts';
 import { getOwnIdentity, type User } from '../../lib/host/identity.ts';
 import { asPathOwner } from '../../lib/host/files/as-owner.ts';
 
 /** Creates a directory that belongs to the user, with mode 0700. Removes an existing file or directory of this name first. */
-export function makeUserFolder(path: string, user: User): void {
+export function createUserDirectory(path: string, user: User): void {
   removeDirectoryTree(path, user);
   asPathOwner(path, user, () => {
     mkdirSync(path, { mode: 0o700 });

@@ -1,19 +1,20 @@
-// The jobs standby-initialize, standby-release and primary-initialize, which replace a site's data. Each can run again after an interruption.
+// // The jobs standby-initialize, standby-release and primary-initialize, which copy data from one site to the other.
+// Each job can run again after an interruption.
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { exists } from '../../lib/host/files/disk.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { buildDataPaths } from '../../lib/postgres/data/data-directory.ts';
 import { takeStep, takeSteps } from '../site/steps.ts';
-import { sendBackup, testBackupSpace, unpackBackup } from './failback-backup.ts';
+import { sendBackup, requireBackupSpace, unpackBackup } from './failback-backup.ts';
 import { getBackupPath, readBackup, removeBackup } from './failback-folder.ts';
-import { readControlData, copyOtherSite, removeReplacedSiteData, replaceSiteData } from './base-backup.ts';
+import { readControlData, takeOtherSiteBackup, removeReplacedSiteData, replaceSiteData } from './base-backup.ts';
 import { dropRetentionSlot } from '../wal-retention/slot.ts';
 import { lookAtSite, lookAtOwnServer } from '../site/site-facts.ts';
 import type { Decision, Facts } from '../rules/facts.ts';
 import { decidePrimaryInitialize, decideStandbyInitialize, decideStandbyRelease } from '../rules/job-rules.ts';
 import { findSituation } from '../rules/classification.ts';
-import { acquisitionSteps, decideSiteSteps } from '../rules/situations.ts';
+import { planAcquisition, decideSiteSteps } from '../rules/situations.ts';
 import { calculateNextEpoch } from '../lease/majority.ts';
 import type { Site } from '../config/site.ts';
 
@@ -23,7 +24,7 @@ async function logAndTakeSteps({ exit, log: says, steps }: Decision, site: Site)
   return exit === 0 && steps.length > 0 && takeSteps(steps, site);
 }
 
-/** Waits until `holds` returns true, at most `seconds`. Returns whether the condition came true. */
+/** Waits at most `seconds` until `holds` returns true. Returns false after a timeout. */
 export async function waitUntil(holds: () => Promise<boolean>, seconds: number): Promise<boolean> {
   for (const end = monotonicMs() + seconds * 1000; monotonicMs() < end;) {
     if (await holds()) return true;
@@ -40,7 +41,7 @@ export async function isStreaming(site: Site): Promise<boolean> {
 export async function runStandbyInitialize(site: Site): Promise<0 | 1> {
   const decision = decideStandbyInitialize(await lookAtSite(site), site.spec.database.passfile);
   if (!(await logAndTakeSteps(decision, site))) return decision.exit;
-  await copyOtherSite(site);
+  await takeOtherSiteBackup(site);
   await replaceSiteData(site);
   site.log(['INFO', 'Starting and enabling database']);
   await takeStep({ do: 'start at boot', enabled: true }, site);
@@ -49,7 +50,8 @@ export async function runStandbyInitialize(site: Site): Promise<0 | 1> {
 }
 
 /**
- * Waits until this site streams from the other one, then removes the replaced data. Exit code 1: the standby does not stream after 60 s.
+ * Waits until this site streams from the other site, then removes the replaced data. Returns the exit code: 1 if the standby does not
+ * stream after 60 s.
  */
 export async function confirmStreaming(site: Site): Promise<0 | 1> {
   const { old } = buildDataPaths(site.spec.postgres.data);
@@ -65,8 +67,8 @@ export async function confirmStreaming(site: Site): Promise<0 | 1> {
 }
 
 /**
- * Saves which epoch this standby follows, so that it may be promoted at once. Without this function the watch would save the epoch at its
- * next look.
+ * Saves the epoch of the primary from which this standby streams, so that the standby is eligible for promotion at once. The watch would
+ * save the epoch only at its next look.
  */
 async function recordFollowedEpoch(site: Site): Promise<void> {
   const facts = await lookAtSite(site);
@@ -76,8 +78,8 @@ async function recordFollowedEpoch(site: Site): Promise<void> {
 export async function runStandbyRelease(site: Site): Promise<0 | 1> {
   const facts = await lookAtSite(site);
   const decision = decideStandbyRelease(facts);
-  // Free space and connection are tested while clients can still write.
-  if (decision.exit === 0) await testBackupSpace(site);
+  // // Free space and the ssh connection to the first site are tested while clients can still write.
+  if (decision.exit === 0) await requireBackupSpace(site);
   if (!(await logAndTakeSteps(decision, site))) return decision.exit;
   // The first site gets all data, so the WAL that the slot retains is not needed. The shutdown checkpoint then removes old WAL.
   await dropRetentionSlot(site);
@@ -100,7 +102,7 @@ export async function runPrimaryInitialize(site: Site): Promise<0 | 1> {
   const decision = decidePrimaryInitialize(facts, backup === undefined ? getBackupPath(site.spec) : undefined);
   if (!(await logAndTakeSteps(decision, site)) || backup === undefined) return decision.exit;
   await unpackBackup(site, backup);
-  // PostgreSQL stops before the site gets its new epoch. If PostgreSQL still ran, the watch would open the gate to the old data.
+  // // PostgreSQL stops before the site gets its new epoch. Otherwise the watch would open the gate, and clients would reach the old data.
   if (facts.server !== 'stopped') {
     site.log(['INFO', 'Stopping database']);
     await takeStep({ do: 'stop server' }, site);
@@ -125,8 +127,8 @@ export async function runPrimaryInitialize(site: Site): Promise<0 | 1> {
   return 0;
 }
 
-/** Acquires the next epoch for this site, within 30 s. Returns whether the epoch was granted; true without witnesses. */
+/** Tries for up to 30 s to acquire the next epoch. Returns whether the epoch was granted; always true in a pair without witnesses. */
 async function acquireNextEpoch(site: Site, facts: Facts): Promise<boolean> {
   if (facts.reports === undefined) return true;
-  return waitUntil(() => takeSteps(acquisitionSteps(calculateNextEpoch(facts)), site), 30);
+  return waitUntil(() => takeSteps(planAcquisition(calculateNextEpoch(facts)), site), 30);
 }

@@ -14,15 +14,15 @@ import { findTarProblem, listingArgv } from './failback-tar-check.ts';
 import { getBackupPath, openBackup, type FailbackBackup } from './failback-folder.ts';
 import { expectSuccess } from '../../lib/postgres/client/stderr.ts';
 import { createUnfinishedCopy, markCopyComplete } from '../../lib/postgres/data/replace-data.ts';
-import { readControlData, requireFreeBytes, describeReplacement } from './base-backup.ts';
-import { makeUserFolder } from './data-folders.ts';
+import { readControlData, requireFreeBytes, buildDataReplacement } from './base-backup.ts';
+import { createUserDirectory } from './data-folders.ts';
 import { remoteCommand } from '../paths.ts';
 import type { Site } from '../config/site.ts';
 import { removeStandbyFiles } from './standby-files.ts';
 
 const daySeconds = 86_400;
 
-/** Runs `cfha sites receive-backup` on the first site, over ssh. `inputHandle`: the open backup. */
+/** Runs `cfha sites receive-backup` on the first site, over ssh. `inputHandle`: the file descriptor of the backup to send. */
 async function runReceiveBackup(site: Site, words: readonly string[], inputHandle?: number): Promise<void> {
   const target = buildSshTarget(site.spec.first.address, site.spec.ssh);
   const remote = remoteArgv(target.user, { argv: [...remoteCommand, 'receive-backup', ...words] });
@@ -37,10 +37,10 @@ async function runReceiveBackup(site: Site, words: readonly string[], inputHandl
  * Tests that both sites have space for a backup, and returns the size of the data in bytes. Throws `OperationalError` if a site lacks
  * space.
  */
-export async function testBackupSpace(site: Site): Promise<number> {
+export async function requireBackupSpace(site: Site): Promise<number> {
   const { data } = buildDataPaths(site.spec.postgres.data);
   const parent = dirname(data);
-  // du exits with an error if PostgreSQL removes a file meanwhile, but its result can still be used.
+  // // du exits with an error if PostgreSQL removes a file while du runs, but the printed size is still usable.
   const { stdout } = await site.exec({ argv: asUserArgv(site.user, ['du', '-sb', data]), timeoutMs: 600_000 });
   const bytes = Number(/^\d+/.exec(stdout)?.[0] ?? NaN);
   const { bavail, bsize } = statfsSync(parent);
@@ -53,10 +53,10 @@ export async function testBackupSpace(site: Site): Promise<number> {
 
 /** Packs this site's data and sends them to the first site. PostgreSQL must have been shut down. */
 export async function sendBackup(site: Site, systemId: string): Promise<void> {
-  const bytes = await testBackupSpace(site);
+  const bytes = await requireBackupSpace(site);
   const { data } = buildDataPaths(site.spec.postgres.data);
   const folder = `${data}.cfha-release`;
-  makeUserFolder(folder, site.user);
+  createUserDirectory(folder, site.user);
   try {
     const file = `${folder}/pgbackup.tar.gz`;
     const leaves = ['--exclude=./postmaster.pid', '--exclude=./pg_replslot/cfha_global'];
@@ -92,10 +92,13 @@ async function runWithBackup(site: Pick<Site, 'spec' | 'user'>, argv: Argv): Pro
   }
 }
 
-// Files keep the access of their group, which initdb --allow-group-access needs. Other users get none.
+// // Files keep their group permissions, which a data directory from initdb --allow-group-access needs. Other users get no permissions.
 const unpackScript = 'umask 027; exec tar -C "$1" --no-same-owner --no-same-permissions -xzf -';
 
-/** Unpacks the received backup beside the data. Throws `OperationalError` if its checksum or system identifier is not the announced one. */
+/**
+ * Unpacks the received backup next to the data directory. Throws `OperationalError` if the checksum or the system identifier differs from
+ * the value that the second site has sent.
+ */
 export async function unpackBackup(site: Site, backup: FailbackBackup): Promise<void> {
   const file = getBackupPath(site.spec);
   await expectSentChecksum(site, backup);
@@ -104,7 +107,7 @@ export async function unpackBackup(site: Site, backup: FailbackBackup): Promise<
   expectSuccess('tar', listing);
   const problem = findTarProblem(listing.stdout, backup.bytes);
   if (problem !== undefined) throw new OperationalError(`${file} is not unpacked: it contains ${problem}`);
-  const copying = createUnfinishedCopy(describeReplacement(site));
+  const copying = createUnfinishedCopy(buildDataReplacement(site));
   expectSuccess('tar', await runWithBackup(site, ['sh', '-euc', unpackScript, 'unpack', copying]));
   const control = await readControlData(site, copying);
   if (control.systemId !== backup.systemId || control.state !== 'shut down')
@@ -113,7 +116,7 @@ export async function unpackBackup(site: Site, backup: FailbackBackup): Promise<
     );
   removeStandbyFiles(site, copying);
   await runProgram(site, asUserArgv(site.user, ['sync', '-f', copying]));
-  markCopyComplete(describeReplacement(site));
+  markCopyComplete(buildDataReplacement(site));
 }
 
 async function expectSentChecksum(site: Site, { sha256 }: FailbackBackup): Promise<void> {

@@ -19,39 +19,39 @@ import { isWritableByRootOnly } from '../../lib/host/files/as-owner.ts';
 import { parseJson } from '../../lib/json.ts';
 import type { PairSpec } from '../config/schema.ts';
 
-const backupForm = z.object({
+const backupSchema = z.object({
   systemId: z.string().regex(/^\d{1,20}$/),
   bytes: z.number().int().min(0),
   sha256: z.string().regex(/^[0-9a-f]{64}$/),
 });
 /** A backup of the second site's data. `bytes`: size of the unpacked data directory. `sha256`: checksum of the tar file. */
-export type FailbackBackup = z.infer<typeof backupForm>;
+export type FailbackBackup = z.infer<typeof backupSchema>;
 export const parseBackupDescription = (text: string): FailbackBackup | undefined =>
-  backupForm.safeParse(parseJson(text)).data;
+  backupSchema.safeParse(parseJson(text)).data;
 
 /** Returns the path of the backup for a failback. The reference architecture uses the same file name. */
 export const getBackupPath = ({ failback }: Pick<PairSpec, 'failback'>): string => `${failback.folder}/pgbackup.tar.gz`;
 
-type BackupPlace = Pick<PairSpec, 'failback'>;
+type FailbackSpec = Pick<PairSpec, 'failback'>;
 const rootOnly = { uid: 0, gid: 0 };
 
 /** Returns the description of the received backup; undefined if there is no complete backup. */
-export function readBackup(spec: BackupPlace): FailbackBackup | undefined {
+export function readBackup(spec: FailbackSpec): FailbackBackup | undefined {
   const file = getBackupPath(spec);
   if (!exists(file) || !exists(`${file}.json`)) return undefined;
-  for (const one of [file, `${file}.json`]) expectFileOfRoot(one);
+  for (const one of [file, `${file}.json`]) expectRootOnlyFile(one);
   return parseBackupDescription(readText(`${file}.json`) ?? '');
 }
 
 /** Opens the received backup for reading, and returns the file descriptor. */
-export function openBackup(spec: BackupPlace): number {
+export function openBackup(spec: FailbackSpec): number {
   const file = getBackupPath(spec);
-  expectFileOfRoot(file);
+  expectRootOnlyFile(file);
   return openSync(file, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
 }
 
-/** Throws `OperationalError` if another user than root could have written the file. */
-function expectFileOfRoot(file: string): void {
+/** Throws `OperationalError` if a user other than root could have written the file. */
+function expectRootOnlyFile(file: string): void {
   const found = lstatSync(file);
   if (isWritableByRootOnly(file) && found.isFile() && found.uid === 0 && (found.mode & 0o022) === 0) return;
   throw new OperationalError(
@@ -59,14 +59,14 @@ function expectFileOfRoot(file: string): void {
   );
 }
 
-export function removeBackup(spec: BackupPlace): void {
+export function removeBackup(spec: FailbackSpec): void {
   for (const end of ['.json', '', '.part']) rmSync(`${getBackupPath(spec)}${end}`, { force: true });
 }
 
 /**
  * Tests whether a backup of this size fits into `failback.folder`. Throws `OperationalError` with the reason if the backup does not fit.
  */
-export function testBackupPlace(spec: BackupPlace, bytes: number): void {
+export function requireBackupFolder(spec: FailbackSpec, bytes: number): void {
   const { folder } = spec.failback;
   try {
     if (!isWritableByRootOnly(`${folder}/file`))
@@ -84,7 +84,7 @@ export function testBackupPlace(spec: BackupPlace, bytes: number): void {
 }
 
 /** Creates the file for an incoming backup, and opens it for writing. Removes a partial file of an interrupted transfer. */
-function createPartFile(spec: BackupPlace): number {
+function createPartFile(spec: FailbackSpec): number {
   const part = `${getBackupPath(spec)}.part`;
   rmSync(part, { force: true });
   const handle = openSync(
@@ -97,16 +97,16 @@ function createPartFile(spec: BackupPlace): number {
   return handle;
 }
 
-/** Returns the largest accepted size of the tar file, in bytes: that of the data, and 20 % and 64 MB for its headers. */
+/** Returns the largest accepted size of the tar file, in bytes: the size of the data, plus 20 % and 64 MB for tar headers. */
 const calculateTarLimit = (bytes: number): number => Math.ceil(bytes * 1.2) + 64 * 1024 * 1024;
 
-/** Writes an incoming backup to the disk. The file gets its final name only if its checksum is the announced one. */
+/** Writes an incoming backup to the disk. The file gets its final name only if its checksum equals `about.sha256`. */
 export async function receiveBackup(
-  spec: BackupPlace,
+  spec: FailbackSpec,
   about: FailbackBackup,
   input: AsyncIterable<Buffer>,
 ): Promise<void> {
-  testBackupPlace(spec, 0);
+  requireBackupFolder(spec, 0);
   const file = getBackupPath(spec);
   rmSync(`${file}.json`, { force: true });
   const handle = createPartFile(spec);

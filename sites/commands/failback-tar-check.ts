@@ -1,8 +1,8 @@
-// Checks the content of a received tar file before it is unpacked: no path or link may lead outside, and it must not be too large.
+// // Checks a received tar file before unpacking: no path or link may lead outside the target directory, and the total size is limited.
 // https://www.gnu.org/software/tar/manual/html_section/verbose.html
 import { posix } from 'node:path';
 
-/** Lists the members of a tar file from standard input, one on each line. Line feeds in names are escaped. */
+/** The command that lists the members of a tar file from standard input, one per line. Line feeds in names are escaped. */
 export const listingArgv = ['tar', '-tvzf', '-', '--numeric-owner', '--full-time', '--quoting-style=escape'] as const;
 
 type TarMember = {
@@ -32,11 +32,13 @@ const memberPattern = /^(\S)(\S{9})\S? +\d+\/\d+ +(\d+)(,\d+)? +\d{4}-\S+ \S+ (.
 
 function readMember(line: string): TarMember | undefined {
   const [, kind = '', mode = '', size = '', device, rest = ''] = memberPattern.exec(line) ?? [];
-  return kind === '' ? undefined : addLinkTarget({ kind, mode, bytes: device === undefined ? Number(size) : 0 }, rest);
+  return kind === ''
+    ? undefined
+    : splitLinkTarget({ kind, mode, bytes: device === undefined ? Number(size) : 0 }, rest);
 }
 
-/** Separates a link's name from its target. Returns undefined if a name contains " -> ", because the border between them is then unknown. */
-function addLinkTarget(found: Omit<TarMember, 'name' | 'target'>, rest: string): TarMember | undefined {
+/** Separates a link's name from its target. Returns undefined if the name or the target contains " -> ", which makes the line ambiguous. */
+function splitLinkTarget(found: Omit<TarMember, 'name' | 'target'>, rest: string): TarMember | undefined {
   const [name = '', target, ...more] = found.kind === 'l' ? rest.split(' -> ') : [rest];
   return more.length > 0 ? undefined : { ...found, name, target };
 }

@@ -1,4 +1,4 @@
-// `cfha sites install`: writes and enables the systemd units of a host, and links the jobs' script names to cfha.
+// // `cfha sites install`: writes and enables the systemd units of a host, and creates a link to cfha in /usr/sbin for each job.
 import { existsSync, lstatSync, readlinkSync, rmSync, symlinkSync } from 'node:fs';
 import { exists, makeDirectory, readText, replaceFile } from '../../lib/host/files/disk.ts';
 import type { Exec } from '../../lib/host/processes/exec.ts';
@@ -10,14 +10,14 @@ import { readWitnessAddress } from '../lease/voter-keys.ts';
 import { openFirewallPort } from '../gate/host-firewall.ts';
 import { voterFile, logFolder, findScriptName, jobsByScriptName, stateFolder } from '../paths.ts';
 import { checkPassfilePrivacy } from '../config/passfile.ts';
-import { findReferenceCalls } from '../config/reference-calls.ts';
+import { findReferenceScriptCalls } from '../config/reference-calls.ts';
 import { removeHostFiles } from './removal.ts';
 import { leaseDurationMs } from '../lease/majority.ts';
 import { listObsoleteHostFiles, listHostFiles, type HostRole, type HostFile } from '../rules/host-files.ts';
 import { findServiceUser, type PairHost } from '../config/site.ts';
-import { readAuthority } from '../config/tls.ts';
+import { readCaCertificate } from '../config/tls.ts';
 
-export type InstallRequest = PairHost & {
+export type InstallOptions = PairHost & {
   readonly cfha: string;
   readonly cron: boolean;
   readonly exec: Exec;
@@ -31,7 +31,7 @@ export function findHostRole({ spec, site }: PairHost): HostRole | undefined {
   return site ?? (spec.witnesses?.hosts.some(isOwnAddress) === true ? 'witness' : undefined);
 }
 
-export async function installOnHost(installing: InstallRequest): Promise<0 | 2> {
+export async function installOnHost(installing: InstallOptions): Promise<0 | 2> {
   const { out } = installing;
   const host = findHostRole(installing);
   const problems = await findProblems(installing, host);
@@ -46,20 +46,20 @@ export async function installOnHost(installing: InstallRequest): Promise<0 | 2> 
   return host === 'witness' ? 0 : openHostFirewall(installing);
 }
 
-function printWarnings({ spec, secret, cron, out }: InstallRequest, host: HostRole): void {
+function printWarnings({ spec, secret, cron, out }: InstallOptions, host: HostRole): void {
   if (spec.witnesses === undefined) out(`${withoutWitnessesText}\n`);
   if (host === 'witness' && secret !== undefined && readWitnessAddress(secret) === undefined)
     out(`${sharedSecretText}\n`);
   if (cron && host === 'first') out(`${cronOnFirstSiteText}\n`);
 }
 
-async function openHostFirewall({ spec, exec, out }: InstallRequest): Promise<0 | 2> {
+async function openHostFirewall({ spec, exec, out }: InstallOptions): Promise<0 | 2> {
   const said = await openFirewallPort(spec, exec);
   if (said !== undefined) out(`${said[1]}\n`);
   return said?.[0] === 'WARNING' ? 2 : 0;
 }
 
-async function findProblems(installing: InstallRequest, host: HostRole | undefined): Promise<readonly string[]> {
+async function findProblems(installing: InstallOptions, host: HostRole | undefined): Promise<readonly string[]> {
   if (host === undefined) return [describeForeignHost(installing)];
   const byCron = installing.cron && installing.spec.witnesses !== undefined;
   const seconds = '--cron is not possible with witnesses: the lease ends after seconds, and cron runs once a minute';
@@ -67,7 +67,7 @@ async function findProblems(installing: InstallRequest, host: HostRole | undefin
 }
 
 /** Writes the host's files and enables its units. Returns the files that have changed. */
-async function writeHostFiles(installing: InstallRequest, host: HostRole): Promise<readonly HostFile[]> {
+async function writeHostFiles(installing: InstallOptions, host: HostRole): Promise<readonly HostFile[]> {
   const { spec, cfha, cron, exec } = installing;
   const guarded = spec.witnesses !== undefined;
   makeDirectory(stateFolder, { ...rootOnly, mode: 0o755 });
@@ -78,7 +78,7 @@ async function writeHostFiles(installing: InstallRequest, host: HostRole): Promi
   await removeHostFiles(listObsoleteHostFiles(wanted), exec);
   for (const { path, text } of changed) replaceFile(path, text, { ...rootOnly, mode: 0o644 });
   if (host !== 'witness') linkScripts(cfha);
-  if (host === 'first') await makeArchiveLog(installing);
+  if (host === 'first') await createArchiveLog(installing);
   await enableUnits(files, exec);
   return changed;
 }
@@ -92,8 +92,11 @@ the address of this witness. Put the output into witnesses.secret.file here, the
 const cronOnFirstSiteText =
   '--cron is for the second site. This site still gets the watch: nothing else opens its gate.';
 
-/** Prints how to disable PostgreSQL's own start at boot: on the first site the job check-start decides about it. */
-async function reportDatabaseAtBoot({ spec: { postgres }, exec, out }: InstallRequest): Promise<void> {
+/**
+ * Prints how to disable PostgreSQL's unit, if the unit is enabled. On the first site, the job check-start decides whether PostgreSQL starts
+ * at boot.
+ */
+async function reportDatabaseAtBoot({ spec: { postgres }, exec, out }: InstallOptions): Promise<void> {
   const { service } = postgres;
   const { stdout } = await exec({ argv: ['systemctl', 'is-enabled', `${service}.service`], timeoutMs: 20_000 });
   if (!stdout.startsWith('enabled')) return;
@@ -105,8 +108,8 @@ async function reportDatabaseAtBoot({ spec: { postgres }, exec, out }: InstallRe
   if (exists(startConf)) out(`  Also run: echo manual > ${startConf}\n`);
 }
 
-/** Creates the log file of archive-wal, because PostgreSQL's user writes it but cannot create files in /var/log. */
-async function makeArchiveLog({ spec, exec }: InstallRequest): Promise<void> {
+/** Creates the log file of the job archive-wal. The job runs as the service user, who cannot create files in /var/log. */
+async function createArchiveLog({ spec, exec }: InstallOptions): Promise<void> {
   createLogFile(`${logFolder}/${findScriptName('archive-wal')}.log`, await findServiceUser(spec, exec));
 }
 
@@ -114,19 +117,19 @@ function describeForeignHost({ spec }: PairHost): string {
   return `this host does not belong to the pair: it has neither the address of ${spec.first.host} or ${spec.second.host}, nor that of a witness`;
 }
 
-async function findSiteProblems({ spec, exec, cfha }: InstallRequest): Promise<readonly string[]> {
+async function findSiteProblems({ spec, exec, cfha }: InstallOptions): Promise<readonly string[]> {
   const { passfile, ca } = spec.database;
   const user = await findServiceUser(spec, exec);
   const problems: string[] = [];
-  if (ca !== undefined && readAuthority(ca, user) === undefined)
+  if (ca !== undefined && readCaCertificate(ca, user) === undefined)
     problems.push(`${ca} has no certificate that ${user.name} can read (database.ca)`);
   const privacy = checkPassfilePrivacy(passfile, user);
   if (privacy === 'missing') problems.push(`${passfile} is missing (database.passfile)`);
   else if (privacy !== 'private') problems.push(`${passfile} must belong to ${user.name}, with mode 0600`);
-  return [...problems, ...listMissingPrograms(spec), ...findReferenceCalls(cfha)];
+  return [...problems, ...listMissingPrograms(spec), ...findReferenceScriptCalls(cfha)];
 }
 
-function listMissingPrograms(spec: InstallRequest['spec']): readonly string[] {
+function listMissingPrograms(spec: InstallOptions['spec']): readonly string[] {
   const problems: string[] = [];
   for (const program of ['pg_ctl', 'psql', 'pg_basebackup', 'pg_verifybackup', 'pg_rewind', 'pg_controldata'])
     if (!exists(`${spec.postgres.programs}/${program}`))
@@ -139,10 +142,10 @@ function listMissingPrograms(spec: InstallRequest['spec']): readonly string[] {
 }
 
 /**
- * Creates the voter's record at the first installation. If a later one finds no record, it only prints a warning: a voter without its record
- * could grant both sites a lease.
+ * Creates the voter's record at the first installation. If the record is missing at a later installation, only prints a warning: a voter
+ * that has lost its record could grant both sites a lease.
  */
-function prepareVoter({ out, spec }: InstallRequest): void {
+function prepareVoter({ out, spec }: InstallOptions): void {
   const mark = `${voterFile}.made`;
   if (!exists(voterFile) && !exists(mark)) createVoterRecord(voterFile, leaseDurationMs(spec.failover));
   else if (!exists(voterFile))
@@ -164,7 +167,7 @@ async function enableUnits(files: readonly HostFile[], exec: Exec): Promise<void
   const units = files.flatMap(({ enable: name }) => name ?? []);
   await runProgram({ exec }, ['systemctl', 'daemon-reload'], 60);
   await runProgram({ exec }, ['systemctl', 'enable', '--quiet', ...units], 60);
-  // The gate's unit is only started: PostgreSQL's unit requires it, so systemd would restart PostgreSQL with it.
+  // // The gate's unit is started, never restarted: PostgreSQL's unit requires that unit, so systemd would restart PostgreSQL too.
   for (const name of units.filter((unit) => unit.includes('gate')))
     await runProgram({ exec }, ['systemctl', 'start', name], 60);
   for (const name of units.filter((unit) => /keeper|watch|timer/.test(unit)))

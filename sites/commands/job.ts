@@ -23,7 +23,7 @@ const lockWaitMs = 15_000;
 export async function runJob(job: Job, rest: readonly string[], found: PairHost & JobCaller): Promise<0 | 1> {
   const say = createJobLog(job, found.out);
   if (job === 'archive-wal') {
-    // If root calls the job, it continues with the rights of PostgreSQL's user.
+    // // If root calls the job, the job drops its privileges and continues as the service user.
     if (getOwnIdentity().uid === 0) becomeUser(await findServiceUser(found.spec, found.exec));
     return archiveWalFile({ ...found, say }, rest);
   }
@@ -53,7 +53,9 @@ export async function runJob(job: Job, rest: readonly string[], found: PairHost 
   }
 }
 
-/** Takes the site's lock for a command. If another program holds the lock longer than `ms`, returns that program's name. */
+/**
+ * Takes the site's lock for a command, and waits up to `ms` for it. After a timeout, returns the name of the program that holds the lock.
+ */
 export async function waitForSiteLock(command: string, ms = lockWaitMs): Promise<LockResult> {
   for (const end = monotonicMs() + ms; ;) {
     const lock = await takeFileLock(lockFile, command);

@@ -16,42 +16,44 @@ import {
   rewindDryRunArgv,
   runRewind,
 } from '../../lib/postgres/data/rewind.ts';
-import { hasNamedWal, isSegmentName } from '../../lib/postgres/wal/wal-files.ts';
+import { matchesSegmentName, isSegmentName } from '../../lib/postgres/wal/wal-files.ts';
 import { walHeaderBytes } from '../../lib/postgres/wal/wal-header.ts';
 import { takeStep } from '../site/steps.ts';
 import {
-  copyOtherSite,
+  takeOtherSiteBackup,
   readControlData,
-  describeReplacement,
+  buildDataReplacement,
   replaceSiteData,
-  withOtherServer,
+  withOtherSiteClient,
 } from './base-backup.ts';
 import { lookAtSite } from '../site/site-facts.ts';
 import { rewindMarkFile, stateFolder } from '../paths.ts';
 import { confirmStreaming } from './data-replacement.ts';
 import { planRejoin } from '../rules/role-change.ts';
-import { makeUserFolder } from './data-folders.ts';
+import { createUserDirectory } from './data-folders.ts';
 import type { Site } from '../config/site.ts';
 import { writeStandbyFiles } from './standby-files.ts';
 
 const dayMs = 86_400_000;
 /**
- * How long a rewind waits for the new primary's first checkpoint, in ms. The checkpoint may take most of checkpoint_timeout, by default 5
- * minutes.
+ * How long a rewind waits for the new primary's first checkpoint, in ms. The checkpoint may take most of checkpoint_timeout, which is 5
+ * minutes by default.
  */
-const checkpointMs = 600_000;
+const checkpointWaitMs = 600_000;
 
 /** Whether pg_rewind was interrupted on this site. The data are then inconsistent, and only a base backup repairs them. */
 function isRewindInterrupted(site: Site): boolean {
-  // Earlier versions wrote the mark beside the data, where PostgreSQL's user could forge it: that only causes a base backup.
-  return exists(rewindMarkFile) || asServiceUser(site.user, () => exists(getFormerMarkPath(site)));
+  // // Earlier versions of cfha wrote the mark file next to the data directory. The service user could forge that file, but a forged mark
+  // only causes a base backup.
+  return exists(rewindMarkFile) || asServiceUser(site.user, () => exists(getLegacyRewindMarkPath(site)));
 }
 
-const getFormerMarkPath = (site: Site): string => `${buildDataPaths(site.spec.postgres.data).data}.cfha-rewinding`;
+const getLegacyRewindMarkPath = (site: Site): string =>
+  `${buildDataPaths(site.spec.postgres.data).data}.cfha-rewinding`;
 
 function removeRewindMarks(site: Site): void {
   deleteFile(rewindMarkFile);
-  asPathOwner(getFormerMarkPath(site), site.user, () => deleteFile(getFormerMarkPath(site)));
+  asPathOwner(getLegacyRewindMarkPath(site), site.user, () => deleteFile(getLegacyRewindMarkPath(site)));
 }
 
 export async function rejoinSite(site: Site, clone: boolean): Promise<0 | 1 | 2> {
@@ -74,20 +76,23 @@ export async function rejoinSite(site: Site, clone: boolean): Promise<0 | 1 | 2>
 
 async function replaceByClone(site: Site): Promise<void> {
   site.log(['INFO', 'Copying the other site']);
-  await copyOtherSite(site);
+  await takeOtherSiteBackup(site);
   await replaceSiteData(site);
   removeRewindMarks(site);
 }
 
-/** Rewinds this site's data to those of the other site. Returns false if that is not possible; the data are then unchanged. */
+/**
+ * Rewinds this site's data with pg_rewind, with the other site as the source. Returns false if a rewind is impossible; the data are then
+ * unchanged.
+ */
 async function rewindSite(site: Site): Promise<boolean> {
   const { data, programs } = site.spec.postgres;
   const where = { pgctl: `${programs}/pg_ctl`, data };
   await shutDownCleanly(site);
   const run = (argv: Argv): Promise<Result> => {
-    const end = monotonicMs() + checkpointMs;
+    const end = monotonicMs() + checkpointWaitMs;
     const limits = { psql: `${programs}/psql`, checkpointMs: () => end - monotonicMs(), timeoutMs: () => dayMs };
-    return withOtherServer(site, (other) => runRewind(other, argv, limits));
+    return withOtherSiteClient(site, (other) => runRewind(other, argv, limits));
   };
   const dry = await run(rewindDryRunArgv(where, 'database'));
   const found = readRewindDryRun(dry);
@@ -117,7 +122,7 @@ async function shutDownCleanly(site: Site): Promise<void> {
   }));
   if (state === 'shut down' || state === 'shut down in recovery' || isStandby) return;
   const config = /config_file=([^"\s]+)/.exec(options)?.[1] ?? `${data}/postgresql.conf`;
-  await recoverInSingleUserMode(describeReplacement(site), { data, config, timeoutMs: dayMs });
+  await recoverInSingleUserMode(buildDataReplacement(site), { data, config, timeoutMs: dayMs });
 }
 
 export type Divergence = { readonly at: Lsn; readonly timeline: number; readonly text: string };
@@ -132,19 +137,19 @@ export function readRewindDryRun({ code, stdout, stderr }: Result): Divergence |
   return at === undefined ? undefined : { at, timeline: Number(timeline), text };
 }
 
-/** Returns the WAL segments of a directory, without recycled files: these have a future segment's name, but old content. */
+/** Returns the WAL segments in a directory, except recycled files. A recycled file has the name of a future segment, but old content. */
 export function listOwnSegments(folder: string): readonly string[] {
   const beginning = (name: string) => readByteRange(join(folder, name), { from: 0, to: walHeaderBytes });
-  return listDirectory(folder).filter((name) => isSegmentName(name) && hasNamedWal(name, beginning(name)));
+  return listDirectory(folder).filter((name) => isSegmentName(name) && matchesSegmentName(name, beginning(name)));
 }
 
-/** Copies this site's WAL after the divergence into a directory beside the data. Returns the directory. */
+/** Copies the WAL that this site wrote after the divergence into a directory next to the data directory. Returns the path of the copy. */
 async function preserveWal(site: Site, { at, timeline, text }: Divergence): Promise<string> {
   const { data } = site.spec.postgres;
   const { segmentBytes } = await readControlData(site, data);
   const folder = `${buildDataPaths(data).data}.cfha-kept-${timeline}-${text.replace('/', '_')}`;
   const first = buildSegmentName(timeline, at, segmentBytes);
-  if (!asServiceUser(site.user, () => exists(folder))) makeUserFolder(folder, site.user);
+  if (!asServiceUser(site.user, () => exists(folder))) createUserDirectory(folder, site.user);
   const segments = asServiceUser(site.user, () => listOwnSegments(`${data}/pg_wal`)).filter((one) => one >= first);
   copySegments(segments, { from: join(data, 'pg_wal'), to: folder, user: site.user });
   const kept = asServiceUser(site.user, () => listDirectory(folder)).length;

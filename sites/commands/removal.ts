@@ -9,8 +9,8 @@ import { gateRecordFile } from '../gate/record.ts';
 import { retentionSlotName } from '../wal-retention/policy.ts';
 import { listPossibleHostFiles, gateUnit, type HostFile } from '../rules/host-files.ts';
 
-/** What a removal needs. `dropSlot` drops the retention slot, after the watch has stopped. */
-export type RemovalRequest = {
+/** The arguments of `removeInstallation`. `dropSlot` drops the retention slot, and is called after the watch has stopped. */
+export type RemovalOptions = {
   readonly service: string;
   readonly cfha: string;
   readonly exec: Exec;
@@ -19,12 +19,12 @@ export type RemovalRequest = {
 
 /** Removes an installation. Returns what was removed (`gone`) and what could not be removed (`left`). */
 export async function removeInstallation(
-  removing: RemovalRequest,
+  removing: RemovalOptions,
 ): Promise<{ gone: readonly string[]; left: readonly string[] }> {
   const { service, cfha, exec, dropSlot } = removing;
   const files = listPossibleHostFiles({ cfha, service });
-  // The watch stops first, because it would create the gate again. Then the gate must go at once: without renewals it would close and cut off
-  // the clients.
+  // // The watch stops first, because it would create the gate again. Then the gate must be removed at once: without lease renewals the
+  // gate would close and cut off the clients.
   const byCron = await removeHostFiles(
     files.filter(({ path }) => path.startsWith('/etc/cron.d/')),
     exec,
@@ -41,7 +41,7 @@ export async function removeInstallation(
   const gate = without.some(({ code }) => code === 0) ? ['the gate: all clients reach the port again'] : [];
   return {
     gone: [...gate, ...byCron, ...gone, ...links],
-    left: [...describeRemainingGate(without.at(-1)), ...(await describeRemainingSlot(dropSlot))],
+    left: [...describeRemainingGate(without.at(-1)), ...(await dropSlotOrDescribeFailure(dropSlot))],
   };
 }
 
@@ -67,7 +67,7 @@ function describeRemainingGate(last: Result | undefined): readonly string[] {
       ];
 }
 
-function describeRemainingSlot(dropSlot: () => Promise<void>): Promise<readonly string[]> {
+function dropSlotOrDescribeFailure(dropSlot: () => Promise<void>): Promise<readonly string[]> {
   return dropSlot().then(
     () => [],
     (error: unknown) => [
@@ -89,7 +89,7 @@ export async function removeHostFiles(files: readonly HostFile[], exec: Exec): P
     await runProgram({ exec }, ['systemctl', 'stop', unit], 60);
   for (const { path } of there) removeFile(path);
   if (units.length === 0) return there.map(({ path }) => path);
-  // PostgreSQL's unit requires the gate's unit until systemd has reloaded: before that, stopping the gate would stop PostgreSQL.
+  // // PostgreSQL's unit requires the gate's unit until systemd has reloaded. Before the reload, stopping the gate would stop PostgreSQL.
   await runProgram({ exec }, ['systemctl', 'daemon-reload'], 60);
   if (units.includes(gateUnit)) await exec({ argv: ['systemctl', 'stop', gateUnit], timeoutMs: 60_000 });
   return there.map(({ path }) => path);

@@ -9,7 +9,7 @@ import {
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { getOtherHost, type Site } from '../config/site.ts';
 import { formatConninfo } from '../../lib/postgres/client/conninfo.ts';
-import { listTlsConninfo } from '../config/tls.ts';
+import { buildTlsConninfo } from '../config/tls.ts';
 
 const standbySettingNames = [
   'primary_conninfo',
@@ -38,21 +38,24 @@ export function buildRestoreCommand({ spec, site }: Pick<Site, 'spec' | 'site'>)
   return `cp ${site === 'first' ? spec.archive.write : spec.archive.read}/%f "%p"`;
 }
 
-/** Returns the libpq option require_auth, which refuses weaker password methods; empty before PostgreSQL 16, which introduced it. */
+/**
+ * Returns the libpq option require_auth, which refuses password methods weaker than `passwords`. Returns '' before PostgreSQL 16, whose
+ * libpq introduced the option.
+ */
 function buildAuthOption(data: string, passwords: PasswordMethod): string {
   const value = authRequirements[passwords];
   const isOlder = Number(readFirstLine(`${data}/PG_VERSION`, 16) ?? 0) < requireAuthMajorVersion;
   return value === undefined || isOlder ? '' : ` require_auth=${value}`;
 }
 
-/** Makes a data directory start as a standby of the other site. `data`: the directory, which may be an unfinished copy. */
+/** Makes a data directory start as a standby of the other site. `data`: the data directory, or a base backup that will replace it. */
 export function writeStandbyFiles(site: Pick<Site, 'spec' | 'site' | 'user'>, data: string): void {
   const { database, postgres } = site.spec;
   const restore = buildRestoreCommand(site);
   const file = `${data}/postgresql.auto.conf`;
   const settings = {
     primary_conninfo:
-      `host=${getOtherHost(site).address} port=${postgres.port} user=${database.replication_user} passfile=${database.passfile} application_name=${site.spec[site.site].host} connect_timeout=5${buildAuthOption(data, database.password_auth)} ${formatConninfo(listTlsConninfo(site.spec))}`.trimEnd(),
+      `host=${getOtherHost(site).address} port=${postgres.port} user=${database.replication_user} passfile=${database.passfile} application_name=${site.spec[site.site].host} connect_timeout=5${buildAuthOption(data, database.password_auth)} ${formatConninfo(buildTlsConninfo(site.spec))}`.trimEnd(),
     ...(restore === undefined ? {} : { restore_command: restore }),
     recovery_target_timeline: 'latest',
   };

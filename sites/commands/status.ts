@@ -9,20 +9,20 @@ import type { ServerStatus } from '../../lib/postgres/server/queries.ts';
 import { query } from '../../lib/postgres/client/session.ts';
 import { findLocalTarget, findPostmaster } from '../site/local-server.ts';
 
-/** Returns a standby's replay lag: seconds since the last replayed commit, 0 if all received WAL is replayed. */
-const replayDelaySql = `select case when pg_last_wal_receive_lsn() = pg_last_wal_replay_lsn() then 0
+/** The query for a standby's replay lag: seconds since the last replayed commit, or 0 if all received WAL is replayed. */
+const replayLagSql = `select case when pg_last_wal_receive_lsn() = pg_last_wal_replay_lsn() then 0
  else extract(epoch from now() - pg_last_xact_replay_timestamp()) end::float8 as seconds`;
 
-async function queryReplayDelay(site: Site): Promise<number | undefined> {
+async function queryReplayLag(site: Site): Promise<number | undefined> {
   const target = findLocalTarget(site, findPostmaster(site));
   if (target === undefined) return undefined;
-  const [answer] = await query(target, (rows) => (rows.length === 0 ? replayDelaySql : undefined));
+  const [answer] = await query(target, (rows) => (rows.length === 0 ? replayLagSql : undefined));
   const seconds = answer !== undefined && 'rows' in answer ? answer.rows[0]?.['seconds'] : undefined;
   return typeof seconds === 'number' ? seconds : undefined;
 }
 
 /** Returns the end of WAL on this site: received by a standby, or written by a primary. */
-function findOwnPosition(says: ServerStatus | undefined): bigint | undefined {
+function findOwnWalEnd(says: ServerStatus | undefined): bigint | undefined {
   return says?.inRecovery === true ? (says.received ?? says.replayed) : says?.written;
 }
 
@@ -32,7 +32,7 @@ const formatOptionalLsn = (lsn: bigint | undefined): string | undefined =>
 export async function readPairStatus(site: Site): Promise<PairStatus> {
   const facts = await lookAtSite(site);
   const { says } = await lookAtOwnServer(site);
-  const here = findOwnPosition(says);
+  const here = findOwnWalEnd(says);
   const sent = says?.senders.find(({ applicationName }) => applicationName === getOtherHost(site).host)?.flushed;
   return summarizePairStatus(facts, {
     here: formatOptionalLsn(here),
@@ -40,6 +40,6 @@ export async function readPairStatus(site: Site): Promise<PairStatus> {
     lag: calculateLagBytes(facts, { here, sent }),
     kept: await queryRetainedWal(site).catch(() => undefined),
     outside: await probeFromWitnesses(site),
-    seconds: facts.server === 'standby' ? await queryReplayDelay(site) : undefined,
+    seconds: facts.server === 'standby' ? await queryReplayLag(site) : undefined,
   });
 }

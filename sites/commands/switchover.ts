@@ -1,5 +1,5 @@
-// `cfha sites switchover`, which runs on the standby. The primary closes its gate, stops PostgreSQL, and releases its lease. When the standby
-// has received the shutdown checkpoint, it has all WAL and is promoted. The former primary then becomes its standby.
+// // `cfha sites switchover`, which runs on the standby. The primary closes its gate, stops PostgreSQL, and releases its lease. The standby
+// is promoted after it has received all WAL up to the shutdown checkpoint. The former primary then becomes a standby.
 import { OperationalError, type Result } from '../../lib/host/processes/exec.ts';
 import { execAs } from '../../lib/host/identity.ts';
 import { localExec } from '../../lib/host/processes/local.ts';
@@ -15,7 +15,7 @@ import { waitUntil } from './data-replacement.ts';
 import { calculateLagBytes } from '../rules/pair-status.ts';
 import { findSwitchoverObstacle } from '../rules/role-change.ts';
 import type { Facts, Step } from '../rules/facts.ts';
-import { acquisitionSteps } from '../rules/situations.ts';
+import { planAcquisition } from '../rules/situations.ts';
 import { calculateNextEpoch } from '../lease/majority.ts';
 import { remoteCommand } from '../paths.ts';
 import { getOtherHost, type Site } from '../config/site.ts';
@@ -58,12 +58,12 @@ export async function switchOverToSite(site: Site): Promise<0 | 1 | 2> {
   const answer = await requestHandover(site);
   if (typeof answer === 'number') return answer;
   const checkpoint = parseLsn(/^checkpoint (\S+)$/m.exec(answer)?.[1] ?? '');
-  if (checkpoint === undefined || !(await waitUntil(() => hasReceived(site, checkpoint), 15))) {
+  if (checkpoint === undefined || !(await waitUntil(() => hasReceivedCheckpoint(site, checkpoint), 15))) {
     await resumeOtherSite(site, `The last WAL of ${getOtherHost(site).host} did not arrive`);
     return 1;
   }
   site.log(['INFO', `Everything has arrived, up to the shutdown checkpoint at ${formatLsn(checkpoint)}`]);
-  if (!(await waitUntil(() => takeOverAsPrimary(site), 30))) {
+  if (!(await waitUntil(() => acquireEpochAndPromote(site), 30))) {
     await resumeOtherSite(site, 'The next epoch was not granted to this site');
     return 1;
   }
@@ -71,12 +71,15 @@ export async function switchOverToSite(site: Site): Promise<0 | 1 | 2> {
   return 0;
 }
 
-/** Stops the primary for a switchover and returns its output. If that fails, returns an exit code: 2 nothing changed, 1 the primary was restarted. */
+/**
+ * Runs `hand-over` on the primary, and returns the command's output. After a failure, returns an exit code: 2 if nothing was changed, 1 if
+ * the primary may have stopped and `take-back` was run.
+ */
 async function requestHandover(site: Site): Promise<string | 1 | 2> {
   const result = await runOnOtherSite(site, ['hand-over'], 1000);
   if (result.code === 0) return result.stdout;
   site.log(['ERROR', describeRemoteError(site, ['hand-over'], result)]);
-  if (hasNotStarted(result)) {
+  if (isPrimaryUnchanged(result)) {
     site.log(['ERROR', `${getOtherHost(site).host} has not closed: nothing was changed`]);
     return 2;
   }
@@ -84,8 +87,11 @@ async function requestHandover(site: Site): Promise<string | 1 | 2> {
   return 1;
 }
 
-/** Whether the primary is surely unchanged: it has refused, or ssh did not reach it. After a broken connection this is unknown: false. */
-function hasNotStarted({ code, stdout, stderr }: Result): boolean {
+/**
+ * Whether the primary is certainly unchanged: `hand-over` failed before closing the gate, or ssh did not connect. Returns false after a
+ * broken connection, because the primary's state is then unknown.
+ */
+function isPrimaryUnchanged({ code, stdout, stderr }: Result): boolean {
   if (code === undefined || stdout.includes(gateClosingMarker)) return false;
   return code !== 255 || /^ssh: |Permission denied|Host key verification failed/m.test(stderr);
 }
@@ -105,10 +111,10 @@ async function resumeOtherSite(site: Site, because: string): Promise<void> {
   }
 }
 
-/** Time limit for the rejoin of the other site, in seconds: it may need a base backup. */
+/** Time limit for the rejoin of the other site, in seconds. The rejoin may need a base backup. */
 const rejoinSeconds = 24 * 3600;
 
-/** Makes the former primary a standby of this site, which is the primary now. Returns the exit code. */
+/** Makes the former primary a standby of this newly promoted site. Returns the exit code. */
 export async function rejoinOtherSite(site: Site): Promise<0 | 1> {
   try {
     await expectOnOtherSite(site, ['rejoin', '--yes'], rejoinSeconds);
@@ -124,14 +130,20 @@ export async function rejoinOtherSite(site: Site): Promise<0 | 1> {
   }
 }
 
-/** Whether this standby has received the primary's shutdown checkpoint. `checkpoint`: the LSN at which its record starts. */
-async function hasReceived(site: Site, checkpoint: Lsn): Promise<boolean> {
+/** Whether this standby has received the primary's shutdown checkpoint. `checkpoint`: the LSN at which the checkpoint record starts. */
+async function hasReceivedCheckpoint(site: Site, checkpoint: Lsn): Promise<boolean> {
   const { says } = await lookAtOwnServer(site);
   return says?.received !== undefined && says.received > checkpoint;
 }
 
-/** Acquires the next epoch and promotes this site. Returns false if the epoch was not granted, or `permits` refuses the present facts. */
-export async function takeOverAsPrimary(site: Site, permits: (facts: Facts) => boolean = () => true): Promise<boolean> {
+/**
+ * Acquires the next epoch and promotes this site. Returns false if the epoch was not granted, or if `permits` returns false for the current
+ * facts.
+ */
+export async function acquireEpochAndPromote(
+  site: Site,
+  permits: (facts: Facts) => boolean = () => true,
+): Promise<boolean> {
   const acquired = await acquireNextEpoch(site, permits);
   if (acquired === undefined) return false;
   const { epoch, server } = acquired;
@@ -141,7 +153,7 @@ export async function takeOverAsPrimary(site: Site, permits: (facts: Facts) => b
   return true;
 }
 
-/** Acquires the next epoch for this site; returns undefined if that fails. PostgreSQL is not promoted yet, so it can be tried again. */
+/** Acquires the next epoch for this site; returns undefined if that fails. PostgreSQL is not promoted yet, so the caller can try again. */
 async function acquireNextEpoch(
   site: Site,
   permits: (facts: Facts) => boolean,
@@ -151,7 +163,7 @@ async function acquireNextEpoch(
     const facts = await lookAtSite(site);
     if (!permits(facts)) return undefined;
     const epoch = calculateNextEpoch(facts);
-    const steps: readonly Step[] = facts.reports === undefined ? [{ do: 'save state', state: { epoch, requested: epoch } }] : acquisitionSteps(epoch);
+    const steps: readonly Step[] = facts.reports === undefined ? [{ do: 'save state', state: { epoch, requested: epoch } }] : planAcquisition(epoch);
     return (await takeSteps(steps, site)) ? { epoch, server: facts.server } : undefined;
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
@@ -160,7 +172,10 @@ async function acquireNextEpoch(
   }
 }
 
-/** Runs on the primary during a switchover: closes the gate and stops PostgreSQL, which sends all its WAL before it ends. */
+/**
+ * Runs on the primary during a switchover: closes the gate and stops PostgreSQL. PostgreSQL sends all its WAL to the standby before it
+ * exits.
+ */
 export async function handOverPrimary(site: Site, out: (text: string) => void): Promise<0 | 1> {
   const facts = await lookAtSite(site);
   if (facts.server !== 'primary') {
@@ -168,7 +183,7 @@ export async function handOverPrimary(site: Site, out: (text: string) => void): 
     return 1;
   }
   const target = findLocalTarget(site, findPostmaster(site));
-  // A checkpoint before the gate closes makes the shutdown checkpoint short, and so the time that clients wait.
+  // // A checkpoint before the gate closes shortens the shutdown checkpoint, so clients wait less.
   if (target !== undefined)
     await query({ ...target, timeoutMs: 300_000 }, (rows) => (rows.length === 0 ? 'checkpoint' : undefined));
   out(`${gateClosingMarker}\n`);

@@ -1,4 +1,4 @@
-// Copies WAL files into the archive of the pair (archive_command: `cfha sites archive-wal %p %f`), and removes old ones.
+// // Copies WAL files into the archive of the pair (archive_command: `cfha sites archive-wal %p %f`), and removes expired files.
 // https://www.postgresql.org/docs/current/continuous-archiving.html
 import { lstatSync, statfsSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
@@ -10,14 +10,14 @@ import type { SiteName } from '../config/site-name.ts';
 import type { Site } from '../config/site.ts';
 import type { PairSpec } from '../config/schema.ts';
 
-type ArchiveRequest = {
+type ArchiveOptions = {
   readonly spec: PairSpec;
   readonly site: SiteName | undefined;
   readonly say: (line: LogLine) => void;
 };
 
-/** Archives one WAL file. Returns the exit code for PostgreSQL: after 0 it may remove the file, after 1 it tries again. */
-export async function archiveWalFile({ spec, site, say }: ArchiveRequest, rest: readonly string[]): Promise<0 | 1> {
+/** Archives one WAL file. Returns the exit code for PostgreSQL: 0 allows PostgreSQL to remove the file, 1 makes PostgreSQL try again. */
+export async function archiveWalFile({ spec, site, say }: ArchiveOptions, rest: readonly string[]): Promise<0 | 1> {
   // Only the first site archives WAL.
   if (site !== 'first') {
     say(['INFO', `Not on ${spec.first.host}, exiting`]);
@@ -38,7 +38,7 @@ async function copyToArchive(from: string, name: string, archive: PairSpec['arch
   const { write } = archive;
   const to = join(write, name);
   if (exists(to)) {
-    // PostgreSQL may archive the same file again after a crash. A file with other content comes from another PostgreSQL.
+    // // PostgreSQL may archive the same file again after a crash. A file with the same name and other content comes from another instance.
     const same = (await fingerprintFile(to)).sha256 === (await fingerprintFile(from)).sha256;
     return same
       ? undefined
@@ -54,8 +54,8 @@ async function copyToArchive(from: string, name: string, archive: PairSpec['arch
 }
 
 /**
- * Returns the names of WAL files that are more than `days` older than the newest file. So a clock that jumps ahead removes nothing. Timeline
- * history files always stay.
+ * Returns the names of WAL files that are more than `days` older than the newest file. The age counts from the newest file, so that a clock
+ * that jumps ahead expires nothing. Timeline history files never expire.
  */
 export function selectExpiredFiles(
   files: readonly { readonly name: string; readonly mtimeMs: number }[],
@@ -70,7 +70,7 @@ export function selectExpiredFiles(
     .map(({ name }) => name);
 }
 
-/** Removes old WAL files from the pair's archive, as PostgreSQL's user. Returns how many. */
+/** Removes expired WAL files from the pair's archive, as the service user. Returns the number of removed files. */
 export function pruneArchive({ spec: { archive }, user }: Pick<Site, 'spec' | 'user'>, nowMs: number): number {
   if (archive === undefined) return 0;
   return asServiceUser(user, () => {

@@ -1,10 +1,10 @@
-// The command `cfha sites import`: prints a global.yaml for the configuration of the reference architecture's scripts.
+// // `cfha sites import`: converts the configuration of the reference architecture's scripts, and prints the result as a global.yaml.
 import { lookup } from 'node:dns/promises';
 import { formatImportedConfig, readSysconfig } from './import-sysconfig.ts';
 import { exists } from '../../lib/host/files/disk.ts';
 import { readSmallFile } from '../../lib/host/files/transfer.ts';
 import { findUser } from '../../lib/host/identity.ts';
-import { spawnExec } from '../../lib/host/processes/spawn.ts';
+import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
 import type { Terminal } from '../../lib/host/terminal.ts';
 import { listSupportedPackagings, type Packaging } from '../../lib/postgres/packagings.ts';
 
@@ -16,7 +16,10 @@ async function lookUpAddress(host: string | undefined): Promise<string | undefin
   );
 }
 
-/** Returns the paths of the installed PostgreSQL that has data, else of the newest one; `?` if none is installed. */
+/**
+ * Returns the paths of the installed PostgreSQL version that has a data directory, else of the newest version. Each value is `?` if no
+ * version is installed.
+ */
 function findInstalledServer(): Pick<Packaging, 'programs' | 'data' | 'service'> {
   const installed = listSupportedPackagings().filter(({ programs }) => exists(`${programs}/postgres`));
   const unknown = { programs: '?', data: '?', service: '?' };
@@ -25,7 +28,9 @@ function findInstalledServer(): Pick<Packaging, 'programs' | 'data' | 'service'>
   return { programs, data, service };
 }
 
-/** Prints a global.yaml to standard output, and problems of the old file to standard error. Exit code 2: the file cannot be read. */
+/**
+ * Prints a global.yaml to standard output, and the problems of the imported file to standard error. Returns 2 if that file cannot be read.
+ */
 export async function importCommand(file: string, { out, err }: Pick<Terminal, 'out' | 'err'>): Promise<number> {
   const read = readSmallFile(file);
   if ('problem' in read) {
@@ -36,7 +41,7 @@ export async function importCommand(file: string, { out, err }: Pick<Terminal, '
   for (const problem of sysconfig.problems) err(`${file}: ${problem}\n`);
   const { PRIMARY_HOST, STANDBY_HOST } = sysconfig.values;
   const [first, second] = await Promise.all([PRIMARY_HOST, STANDBY_HOST].map(lookUpAddress));
-  const user = await findUser('postgres', spawnExec());
+  const user = await findUser('postgres', createSpawnExec());
   const home = user?.home ?? '/var/lib/pgsql';
   if (sysconfig.values.PGSQL_HOME !== undefined)
     err(

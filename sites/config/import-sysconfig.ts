@@ -37,16 +37,16 @@ function readAssignment(line: string): Partial<Record<SysconfigName, string>> | 
   const [, name = '', ...ways] = assignmentPattern.exec(line) ?? [];
   const value = ways.find((way) => (way as string | undefined) !== undefined);
   if (value === undefined) return { problem: ` is no plain NAME=value: ${line.trim().slice(0, 60)}` };
-  return isName(name) ? { [name]: value } : { problem: `: ${name} has no meaning here` };
+  return isSysconfigName(name) ? { [name]: value } : { problem: `: ${name} has no meaning here` };
 }
 
 const assignmentPattern = /^\s*(?:export\s+)?([A-Z_]+)=(?:"([^"$`\\]*)"|'([^']*)'|([A-Za-z0-9_./:@%+-]*))\s*(?:#.*)?$/;
 
-function isName(name: string): name is SysconfigName {
+function isSysconfigName(name: string): name is SysconfigName {
   return (sysconfigNames as readonly string[]).includes(name);
 }
 
-/** Values of global.yaml that /etc/sysconfig/pgsql-replication lacks. These values are read from this host. */
+/** The values that global.yaml needs and /etc/sysconfig/pgsql-replication lacks. The import reads these values from this host. */
 export type HostValues = {
   readonly addresses: { readonly first: string | undefined; readonly second: string | undefined };
   readonly programs: string;

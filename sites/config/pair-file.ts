@@ -1,7 +1,7 @@
-// Parses global.yaml, the configuration of a pair of sites, and reads the secret that it names.
+// // Parses global.yaml, the configuration of a pair of sites, and reads the secret file that global.yaml names.
 import { resolveConfiguredPath, readPrivateFile } from '../../lib/host/files/transfer.ts';
 import type { Problem } from '../../lib/config-file/yaml-file.ts';
-import { parseYaml, convertIssue } from '../../lib/config-file/yaml-file.ts';
+import { parseYaml, convertIssueToProblems } from '../../lib/config-file/yaml-file.ts';
 import { pairSchema, type PairSpec } from './schema.ts';
 
 export function parsePairSpec(text: string): { spec: PairSpec } | { problems: readonly Problem[] } {
@@ -10,7 +10,7 @@ export function parsePairSpec(text: string): { spec: PairSpec } | { problems: re
   const result = pairSchema.safeParse(parsed.value);
   const problems = result.success
     ? findKeyConflicts(result.data)
-    : result.error.issues.flatMap((issue) => convertIssue(issue, parsed.value));
+    : result.error.issues.flatMap((issue) => convertIssueToProblems(issue, parsed.value));
   return result.success && problems.length === 0 ? { spec: result.data } : { problems: parsed.placed(problems) };
 }
 

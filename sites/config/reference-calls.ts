@@ -1,4 +1,5 @@
-// Finds what still runs the scripts of the reference architecture. Those scripts promote a site without the witnesses.
+// // Finds cron jobs and boot scripts that still run the reference architecture's scripts. Those scripts promote a site without the
+// witnesses.
 import { listDirectory, realPath } from '../../lib/host/files/disk.ts';
 import { readSmallFile } from '../../lib/host/files/transfer.ts';
 import { jobsByScriptName } from '../paths.ts';
@@ -14,8 +15,11 @@ const callerFolders = ['/etc/cron.d', '/etc/cron.hourly', '/etc/cron.daily'];
 
 const scriptCall = new RegExp(`^[^#]*?(/[\\w./-]*/)?(${Object.keys(jobsByScriptName).join('|')})(?![\\w.-])`);
 
-/** Returns a problem for each line of cron and rc.local that calls such a script, unless it is a link to `cfha`. `root`: a prefix of all paths. */
-export function findReferenceCalls(cfha: string, root = ''): readonly string[] {
+/**
+ * Returns a problem for each line in cron files and rc.local that calls a script of the reference architecture. A script that is a link to
+ * `cfha` is no problem. `root`: a prefix for all paths.
+ */
+export function findReferenceScriptCalls(cfha: string, root = ''): readonly string[] {
   const inFolders = callerFolders.flatMap((folder) => listDirectory(root + folder).map((name) => `${folder}/${name}`));
   // On EL, /etc/rc.local is a link to /etc/rc.d/rc.local.
   const files = new Set([...callerFiles, ...inFolders].map((file) => realPath(root + file)));

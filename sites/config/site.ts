@@ -18,7 +18,7 @@ export type Site = {
   readonly user: User;
   readonly exec: Exec;
   readonly log: (line: LogLine) => void;
-  /** Path of the lock file; undefined: the default one. Tests set it. */
+  /** Path of the lock file, which tests set; undefined selects the default path. */
   readonly lock?: string;
 };
 
@@ -29,8 +29,8 @@ export type PairHost = {
 };
 
 /**
- * Reads global.yaml and finds which site this host is, by its addresses, then by its name. Reads the voters' secret only with
- * `asksWitnesses`: PostgreSQL's user, who archives WAL, may not read it.
+ * Reads global.yaml, and finds which site this host is: first by the host's addresses, then by its name. Reads the voters' secret only if
+ * `asksWitnesses` is true, because the service user, who archives WAL, is not allowed to read the secret.
  */
 export function readHostConfig(
   file: string,

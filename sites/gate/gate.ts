@@ -3,7 +3,7 @@ import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
 import {
   closeGateRules,
   endConnectionsArgv,
-  gateText,
+  buildGateRuleset,
   listGateArgv,
   nftArgv,
   buildGateOpening,
@@ -18,7 +18,7 @@ import { getOtherHost, type Site } from '../config/site.ts';
 
 const nftTimeoutMs = 5000;
 
-/** Returns the gate's port, and the address that may always connect: the other site, for replication and checks. */
+/** Returns the gate's port, and the address that is always allowed to connect: that of the other site, for replication and checks. */
 export function buildGateRules(site: Pick<Site, 'spec' | 'site'>): GateRules {
   return { port: site.spec.postgres.port, always: [getOtherHost(site).address] };
 }
@@ -39,7 +39,7 @@ async function changeGate(
   if (now !== expected) throw new OperationalError(`the gate is ${now}, although nft should have made it ${expected}`);
 }
 
-/** Writes the gate's state to a file for `cfha serve`. Call this function after the gate has opened, and before it closes. */
+/** Writes the gate's state to a file for `cfha serve`. Record an open gate after opening it, and a closed gate before closing it. */
 function writeGateRecord(gate: GateRecord): void {
   makeDirectory(dirname(gateRecordFile), { uid: 0, gid: 0, mode: 0o755 });
   replaceFile(gateRecordFile, `${JSON.stringify(gate)}\n`, { uid: 0, gid: 0, mode: 0o644 });
@@ -47,8 +47,8 @@ function writeGateRecord(gate: GateRecord): void {
 const recordClosedGate = (): void => writeGateRecord({ open: false, untilMs: null });
 
 /** Creates the gate in closed state. An existing gate is replaced in the same nftables transaction. */
-export async function makeGate(site: Pick<Site, 'exec' | 'spec' | 'site'>): Promise<void> {
-  await changeGate(site, gateText(buildGateRules(site)), 'closed');
+export async function createGate(site: Pick<Site, 'exec' | 'spec' | 'site'>): Promise<void> {
+  await changeGate(site, buildGateRuleset(buildGateRules(site)), 'closed');
   recordClosedGate();
 }
 
@@ -57,7 +57,10 @@ export async function closeGate(site: Pick<Site, 'exec' | 'spec'>): Promise<void
   await changeGate(site, closeGateRules, 'closed');
 }
 
-/** Opens the gate, with `until` only up to that time (monotonic clock, ms). Returns whether the gate is open: false if the time is over. */
+/**
+ * Opens the gate. With `until`, the gate closes by itself at `until.untilMs` (monotonic clock, ms). Returns false if too little time is
+ * left to open the gate.
+ */
 export async function openGate(
   { exec, spec }: Pick<Site, 'exec' | 'spec'>,
   until?: { readonly untilMs: number; readonly now: () => number },
@@ -71,7 +74,8 @@ export async function openGate(
   const forMs = until.untilMs - until.now();
   if (forMs < 50) return false;
   await exec({ argv: nftArgv, input: buildGateOpening(port, forMs), timeoutMs: nftTimeoutMs });
-  // The kernel starts to count when nft runs. If the call took too long, the gate could be open beyond the lease: it is closed again.
+  // The kernel's timeout starts when nft runs. After a slow nft call the gate could stay open beyond the lease, so the gate is closed
+  // again.
   if (until.now() <= until.untilMs - forMs + forMs / 6) {
     writeGateRecord({ open: true, untilMs: until.untilMs });
     return true;

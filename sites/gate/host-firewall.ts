@@ -1,5 +1,5 @@
-// Opens PostgreSQL's port in the host's own firewall (`gate.firewall` in global.yaml). If that firewall closes the port, clients do not
-// reach an open gate.
+// // Opens PostgreSQL's port in the host's own firewall (`gate.firewall` in global.yaml). If that firewall blocks the port, clients cannot
+// connect even while the gate is open.
 import type { Exec } from '../../lib/host/processes/exec.ts';
 import { buildPortOpening } from '../../lib/host/network/firewall-openers.ts';
 import type { LogLine } from '../rules/facts.ts';

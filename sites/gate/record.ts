@@ -1,10 +1,10 @@
-// The file with the gate's state, for the health endpoint: only root can ask the kernel.
+// // The file from which the health endpoint reads the gate's state. Only root can read the nftables rules themselves.
 import { parseJson } from '../../lib/json.ts';
 
-/** The file with the gate's state. Every user can read the record, which is gone after a reboot, like the gate. */
+/** The file with the gate's state. Every user can read the file. A reboot removes both the file and the gate. */
 export const gateRecordFile = '/run/cfha-global/gate.json';
 
-/** The gate's state. `untilMs`: when it closes by itself (monotonic clock, ms); null if it stays open until it is closed. */
+/** The gate's state. `untilMs`: when the gate closes by itself (monotonic clock, ms); null if the gate has no time limit. */
 export type GateRecord = { readonly open: boolean; readonly untilMs: number | null };
 
 /** Whether the gate is open according to the text of its file. Without a readable file the gate counts as closed. */

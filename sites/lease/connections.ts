@@ -3,7 +3,7 @@ import type { Server, Socket } from 'node:net';
 
 export type ConnectionLimits = {
   readonly total: number;
-  /** Connections from one address: `ofPair` for a site, `ofOther` for any other host. */
+  /** The most connections from one address: `ofPair` if the address belongs to a site, `ofOther` for any other address. */
   readonly ofPair: number;
   readonly ofOther: number;
   /** Time after which a connection is closed, in ms. */
@@ -19,7 +19,9 @@ type OpenConnection = {
   idle: boolean;
 };
 
-/** Calls `converse` for each accepted connection. `converse` calls `busy` when it has received a request. `pair`: addresses of the sites. */
+/**
+ * Calls `converse` for each accepted connection. `converse` must call `busy` after receiving a request. `pair`: the addresses of the sites.
+ */
 export function limitConnections(
   server: Server,
   { pair, bounds = defaultConnectionLimits }: { readonly pair: readonly string[]; readonly bounds?: ConnectionLimits },

@@ -1,4 +1,5 @@
-// Acquires, renews and releases this site's lease. Each request goes to all voters at the same time: one on each site and each witness.
+// // Acquires, renews and releases this site's lease. Each site and each witness runs a voter, and a request goes to all voters in
+// parallel.
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../../lib/host/clock.ts';
@@ -8,7 +9,7 @@ import { deriveVoterKey, readWitnessAddress } from './voter-keys.ts';
 import type { LeaseRequest, FalseWitnessLimit, VoterAnswer, VoterReports } from './voter.ts';
 import { getOtherHost, type Site } from '../config/site.ts';
 import {
-  defaultFalseWitnessLimit,
+  getDefaultFalseWitnessLimit,
   holderLeaseMs,
   isAcquisitionGranted,
   isRenewalGranted,
@@ -25,7 +26,7 @@ type VoterAnswers = {
   readonly witnesses: readonly (VoterAnswer | undefined)[];
 };
 
-/** Returns the answers as soon as they are enough, or when all have arrived. An answer that has not arrived is undefined. */
+/** Returns the answers as soon as `enough` returns true for them, or when all have arrived. An answer that has not arrived is undefined. */
 export function waitForEnoughAnswers<T>(
   requests: readonly Promise<T>[],
   enough: (answers: readonly (T | undefined)[]) => boolean,
@@ -49,7 +50,7 @@ function groupByVoter([own, other, ...witnesses]: readonly (VoterAnswer | undefi
 /** The last logged problem of each voter, by host. The same problem is logged again only after the voter has answered. */
 const loggedProblems = new Map<string, string>();
 
-async function requestVoter(
+async function askVoterAndLogProblem(
   site: Site,
   { host, port }: { host: string; port: number },
   request: LeaseRequest,
@@ -69,7 +70,10 @@ async function requestVoter(
   return answer;
 }
 
-/** Sends a request to all voters. Stops waiting when `enough` accepts the votes. Returns undefined if the pair has no witnesses. */
+/**
+ * Sends a request to all voters. Stops waiting when `enough` returns true for the votes so far. Returns undefined if the pair has no
+ * witnesses.
+ */
 async function askVoters(
   site: Site,
   operation: LeaseOperation,
@@ -79,7 +83,7 @@ async function askVoters(
   if (witnesses === undefined || site.secret === undefined) return undefined;
   const leaseMs = leaseDurationMs(site.spec.failover);
   const request: LeaseRequest = { site: site.site, leaseMs, attempt: '', ...operation };
-  const ask = (host: string) => requestVoter(site, { host, port: witnesses.port }, request);
+  const ask = (host: string) => askVoterAndLogProblem(site, { host, port: witnesses.port }, request);
   const hosts = [site.spec[site.site].address, getOtherHost(site).address, ...witnesses.hosts];
   return groupByVoter(
     await waitForEnoughAnswers(hosts.map(ask), (answers) => enough(readVotes(groupByVoter(answers)))),
@@ -92,7 +96,7 @@ export async function readVoters(site: Site): Promise<VoterReports | undefined> 
 }
 
 function selectFalseWitnessLimit({ spec: { witnesses } }: Site): FalseWitnessLimit {
-  return witnesses?.lying ?? defaultFalseWitnessLimit(witnesses?.hosts.length ?? 0);
+  return witnesses?.lying ?? getDefaultFalseWitnessLimit(witnesses?.hosts.length ?? 0);
 }
 
 function readVotes({ own, other, witnesses }: VoterAnswers): Votes {
@@ -100,7 +104,7 @@ function readVotes({ own, other, witnesses }: VoterAnswers): Votes {
   return { own: isGranted(own), other: isGranted(other), witnesses: witnesses.map(isGranted) };
 }
 
-/** Renews the lease. Returns the time until which the gate may be open (monotonic clock, ms); undefined if the voters refuse. */
+/** Renews the lease. Returns the time until which the gate is allowed to be open (monotonic clock, ms); undefined if the voters refuse. */
 export async function renewLease(site: Site, epoch: number): Promise<number | undefined> {
   const askedMs = monotonicMs();
   const answers = await askVoters(site, { operation: 'renew', epoch }, isRenewalGranted);
@@ -108,7 +112,7 @@ export async function renewLease(site: Site, epoch: number): Promise<number | un
   return askedMs + holderLeaseMs(leaseDurationMs(site.spec.failover));
 }
 
-/** Requests a new epoch for this site. Returns whether enough voters have granted it; if not, cancels the grants. */
+/** Requests a new epoch for this site. Returns whether enough voters have granted the epoch. If too few have, cancels their grants. */
 export async function acquireLease(site: Site, epoch: number): Promise<boolean> {
   const attempt = randomBytes(8).toString('hex');
   const enough = (votes: Votes): boolean => isAcquisitionGranted(votes, selectFalseWitnessLimit(site));
@@ -134,6 +138,6 @@ export async function releaseLease(site: Site, epoch: number): Promise<void> {
   const askedMs = monotonicMs();
   const answers = await askVoters(site, { operation: 'release', epoch });
   if (answers === undefined || [answers.own, answers.other, ...answers.witnesses].every(Boolean)) return;
-  // A slow voter may accept the release late. The late release must not end a lease that this site renews after this function.
+  // // A slow voter may accept the release late, and so end a lease that this site renews later. Wait until no voter accepts the request.
   await sleep(askedMs + requestLifetimeMs(leaseDurationMs(site.spec.failover)) - monotonicMs());
 }

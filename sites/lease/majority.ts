@@ -1,7 +1,9 @@
-// Which voters must agree before a site renews its lease, and before it acquires a new epoch.
-// Renewal: the other site's voter, or a majority of the witnesses.
-// New epoch: the site's own voter and a majority of the witnesses; one more witness if one may give false answers.
-// So at least one honest voter takes part in both, and it refuses a new epoch while the other site's lease lasts.
+// // Decides which voters must agree before a site renews its lease, and before a site acquires a new epoch.
+// A renewal needs the vote of the other site's voter, or the votes of a majority of the witnesses.
+// A new epoch needs the votes of the site's own voter and of a majority of the witnesses. With `witnesses.lying: 1`, a new epoch needs one
+// more witness.
+// So one site's renewal and the other site's new epoch have at least one honest voter in common. That voter refuses the new epoch until the
+// renewed lease expires.
 import type { SiteName } from '../config/site-name.ts';
 import type { Facts } from '../rules/facts.ts';
 import type { FalseWitnessLimit, VoterReport, VoterReports } from './voter.ts';
@@ -28,20 +30,25 @@ export function countWitnessesNeeded(of: number, lying: FalseWitnessLimit): numb
   return Math.min(of, Math.floor(of / 2) + 1 + lying);
 }
 
-/** Returns how many witnesses may give false answers if global.yaml does not set `witnesses.lying`: one of five or more, else none. */
-export function defaultFalseWitnessLimit(of: number): FalseWitnessLimit {
+/**
+ * Returns the default of `witnesses.lying`, the number of tolerated witnesses with false answers: 1 with five or more witnesses, else 0.
+ */
+export function getDefaultFalseWitnessLimit(of: number): FalseWitnessLimit {
   return of >= 5 ? 1 : 0;
 }
 
-/** Whether enough witnesses answer, so that a site could acquire a new epoch. */
+/** Whether enough witnesses answer for a site to acquire a new epoch. */
 export function canAcquireEpoch({ witnesses, lying }: VoterReports): boolean {
   return witnesses.filter(Boolean).length >= countWitnessesNeeded(witnesses.length, lying);
 }
 
-/** The highest plausible distance between a reported epoch and the confirmed one. A voter that reports more is ignored. */
+/** A reported epoch is plausible up to this distance above the confirmed epoch. A voter that reports a higher epoch is ignored. */
 const maxEpochGap = 1000;
 
-/** Returns the highest epoch that is certain: this site has had or followed it, or a majority of the witnesses has recorded it. */
+/**
+ * Returns the highest epoch that certainly exists. An epoch is certain if this site was primary or streaming standby in that epoch, or if a
+ * majority of the witnesses has reached it.
+ */
 function findConfirmedEpoch(
   { witnesses }: Pick<VoterReports, 'witnesses'>,
   { epoch, followed }: Facts['state'],
@@ -50,7 +57,7 @@ function findConfirmedEpoch(
   return Math.max(epoch, followed, known[Math.floor(witnesses.length / 2)] ?? 0);
 }
 
-/** Removes reports with an implausibly high epoch. Such a voter counts as one that does not answer. */
+/** Removes reports with an implausibly high epoch. The voter of such a report counts as unreachable. */
 export function removeImplausibleReports(reports: VoterReports, state: Facts['state']): VoterReports {
   const highest = findConfirmedEpoch(reports, state) + maxEpochGap;
   const plausible = (report: VoterReport | undefined): VoterReport | undefined =>
@@ -59,7 +66,7 @@ export function removeImplausibleReports(reports: VoterReports, state: Facts['st
   return { own: plausible(own), other: plausible(other), witnesses: witnesses.map(plausible), lying };
 }
 
-/** Returns the number for the next epoch: one more than the highest plausible epoch that any voter or this site knows. */
+/** Returns the number of the next epoch: one more than the highest plausible epoch that a voter or this site has recorded. */
 export function calculateNextEpoch({ reports, state }: Pick<Facts, 'reports' | 'state'>): number {
   if (reports === undefined) return 1 + Math.max(state.epoch, state.requested);
   const { own, other, witnesses } = removeImplausibleReports(reports, state);
@@ -69,7 +76,7 @@ export function calculateNextEpoch({ reports, state }: Pick<Facts, 'reports' | '
 }
 
 /** Returns after how many ms enough voters would grant this site a new epoch; undefined if too few voters answer. */
-export function msUntilEpochAcquirable({ own, witnesses, lying }: VoterReports, site: SiteName): number | undefined {
+export function calculateEpochWaitMs({ own, witnesses, lying }: VoterReports, site: SiteName): number | undefined {
   const waits = witnesses
     .flatMap((report) => (report === undefined ? [] : [remainingLeaseMs(report, site)]))
     .toSorted((a, b) => a - b);
@@ -87,7 +94,9 @@ export function isEpochGranted({ own, witnesses, lying }: VoterReports, site: Si
   return isAcquisitionGranted({ own: isGranted(own), other: false, witnesses: witnesses.map(isGranted) }, lying);
 }
 
-/** Whether the other site is the primary now: a majority of the witnesses has recorded a later epoch, and its holder has renewed it. */
+/**
+ * Whether the other site is the primary now: a majority of the witnesses reports that the other site holds and has renewed a later epoch.
+ */
 export function isEpochSuperseded({ witnesses }: VoterReports, site: SiteName, epoch: number): boolean {
   const later = witnesses.filter(
     (report) => report?.renewed === true && report.epoch > epoch && report.holder !== site,
@@ -102,7 +111,7 @@ export function isRenewalBlocked({ other, witnesses }: VoterReports, site: SiteN
   return !allows(other) && !isMajority(witnesses.filter(allows).length, witnesses.length);
 }
 
-/** Returns the epoch and its holder if a majority of the witnesses reports the same; else undefined. */
+/** Returns the epoch and the holder on which a majority of the witnesses agrees; undefined if there is no such majority. */
 export function findAgreedEpoch({
   witnesses,
 }: VoterReports): { epoch: number; holder: SiteName | undefined } | undefined {
@@ -117,8 +126,8 @@ export function findAgreedEpoch({
 }
 
 /**
- * Returns the duration of a lease, in ms. Voters grant no other site an epoch during this time. The holder uses only three quarters of it
- * (`holderLeaseMs`), because its clock may run slower than those of the voters.
+ * Returns the duration of a lease, in ms. During this time the voters grant no epoch to the other site. The holder uses only three quarters
+ * of the duration (`holderLeaseMs`), because the holder's clock may run slower than the voters' clocks.
  */
 export function leaseDurationMs({ interval, failures }: { interval: number; failures: number }): number {
   return Math.min(30_000, Math.max(3000, interval * failures * 1000));
@@ -140,7 +149,9 @@ export function isStaleRequest(sinceMs: number, leaseMs: number): boolean {
   return sinceMs > requestTimeoutMs(leaseMs);
 }
 
-/** Returns the time after which no voter accepts a request any more, in ms since it was sent: the time to connect and the time to answer. */
+/**
+ * Returns how long after sending a request a voter may still accept it, in ms. The value covers the time to connect and the time to answer.
+ */
 export function requestLifetimeMs(leaseMs: number): number {
   return requestTimeoutMs(leaseMs) * 2.4;
 }

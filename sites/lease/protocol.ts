@@ -1,17 +1,18 @@
-// The protocol between a site and a voter: one JSON line in each direction, over TCP. An HMAC, the seal, covers the line and the receiver's
-// nonce, so that a message can be neither changed nor sent again, nor sent to another voter.
+// // The protocol between a site and a voter: one JSON line in each direction, over TCP. Each line is signed with an HMAC, in the field
+// `seal`. The HMAC covers the message, the receiver's nonce and the voter's address. So a message cannot be changed, replayed, or sent to
+// another voter.
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import * as z from 'zod';
 import { parseJson } from '../../lib/json.ts';
-import { deriveSealKey, protocolVersion, type MessageDirection } from './voter-keys.ts';
+import { deriveHmacKey, protocolVersion, type MessageDirection } from './voter-keys.ts';
 import { siteNames, type SiteName } from '../config/site-name.ts';
 import type { LeaseRequest, VoterAnswer, VoterRecord } from './voter.ts';
 
 /**
- * The names of the operations in protocol version 2, and their names in the code. Voters of other releases and the records on their disks
- * use the old names, also `held` for `renewed`. Only this file translates these words.
+ * Maps the names of the operations in protocol version 2 to their names in the code. Voters of other releases and the records on disk use
+ * the protocol's names, including `held` for `renewed`. Only this file translates the names.
  */
-const operationsByWireWord = {
+const operationsByWireName = {
   look: 'read',
   hold: 'renew',
   take: 'acquire',
@@ -19,46 +20,46 @@ const operationsByWireWord = {
   yield: 'release',
   try: 'probe',
 } as const satisfies Record<string, LeaseRequest['operation']>;
-type WireOperation = keyof typeof operationsByWireWord;
-const wireOperations = Object.keys(operationsByWireWord) as WireOperation[];
+type WireOperation = keyof typeof operationsByWireName;
+const wireOperations = Object.keys(operationsByWireName) as WireOperation[];
 
-const siteForm = z.enum(['first', 'second']);
-const epochForm = z.number().int().min(0).max(1e12);
-const msForm = z.number().min(0).max(3_600_000);
-const nonceForm = z.string().regex(/^[0-9a-f]{32}$/);
+const siteSchema = z.enum(['first', 'second']);
+const epochSchema = z.number().int().min(0).max(1e12);
+const msSchema = z.number().min(0).max(3_600_000);
+const nonceSchema = z.string().regex(/^[0-9a-f]{32}$/);
 
-const requestForm = z
+const requestSchema = z
   .strictObject({
     what: z.enum(wireOperations),
-    site: siteForm,
-    epoch: epochForm,
+    site: siteSchema,
+    epoch: epochSchema,
     attempt: z.string().max(64),
-    leaseMs: msForm,
+    leaseMs: msSchema,
   })
-  .transform(({ what, ...rest }) => ({ ...rest, operation: operationsByWireWord[what] }));
-const sealedRequestForm = z.strictObject({ nonce: nonceForm, request: requestForm });
-export const answerForm = z
+  .transform(({ what, ...rest }) => ({ ...rest, operation: operationsByWireName[what] }));
+const signedRequestSchema = z.strictObject({ nonce: nonceSchema, request: requestSchema });
+export const voterAnswerSchema = z
   .strictObject({
     granted: z.boolean(),
-    epoch: epochForm,
-    holder: siteForm.optional(),
+    epoch: epochSchema,
+    holder: siteSchema.optional(),
     held: z.boolean(),
-    waitMs: msForm,
+    waitMs: msSchema,
   })
   .transform(({ held, ...rest }) => ({ ...rest, renewed: held }));
-const recordForm = z
+const recordSchema = z
   .object({
-    epoch: epochForm,
-    holder: siteForm.optional(),
+    epoch: epochSchema,
+    holder: siteSchema.optional(),
     attempt: z.string(),
     held: z.boolean().default(false),
-    leaseMs: msForm,
+    leaseMs: msSchema,
   })
   .transform(({ held, holder, ...rest }) => ({ ...rest, holder, renewed: held }));
 
 /** Returns a lease request with the field names of the protocol. */
 export function toWireRequest({ operation, ...rest }: LeaseRequest): object {
-  return { what: wireOperations.find((word) => operationsByWireWord[word] === operation), ...rest };
+  return { what: wireOperations.find((word) => operationsByWireName[word] === operation), ...rest };
 }
 
 /** Returns a voter's answer with the field names of the protocol. */
@@ -73,51 +74,53 @@ export function formatVoterRecord({ epoch: number, holder, attempt, renewed, lea
 
 /** Parses the text of a voter's file. Returns undefined if the file is damaged. */
 export function parseVoterRecord(text: string): VoterRecord | undefined {
-  return recordForm.safeParse(parseJson(text)).data;
+  return recordSchema.safeParse(parseJson(text)).data;
 }
 
-const sealedLineForm = z.strictObject({ body: z.string().max(1000), seal: z.string().regex(/^[0-9a-f]{64}$/) });
+const signedLineSchema = z.strictObject({ body: z.string().max(1000), seal: z.string().regex(/^[0-9a-f]{64}$/) });
 
 export const maxLineLength = 2000;
 
-/** What a message's seal covers besides its text. `voter`: the voter's address in global.yaml. `key`: that voter's key. */
-export type SealContext = {
+/** The inputs of a message's HMAC, apart from the message text. `voter`: the voter's address in global.yaml. `key`: that voter's key. */
+export type HmacInputs = {
   readonly key: Buffer;
   readonly voter: string;
   readonly direction: MessageDirection;
   readonly site: SiteName;
-  /** The receiver's nonce; in an answer the nonces of site and voter. */
+  /** In a request, the voter's nonce. In an answer, the site's nonce followed by the voter's nonce. */
   readonly nonce: string;
 };
 
-function calculateSeal({ key, voter, direction, site: name, nonce: number }: SealContext, body: string): string {
+function calculateHmac({ key, voter, direction, site: name, nonce: number }: HmacInputs, body: string): string {
   const covered = [protocolVersion, direction, voter, name, number, body].join('\n');
-  return createHmac('sha256', deriveSealKey(key, direction, name))
+  return createHmac('sha256', deriveHmacKey(key, direction, name))
     .update(covered)
     .digest('hex');
 }
 
-/** Returns a value as one sealed line of the protocol. */
-export function sealLine(terms: SealContext, value: unknown): string {
+/** Returns a value as one signed line of the protocol. */
+export function signLine(hmacInputs: HmacInputs, value: unknown): string {
   const body = JSON.stringify(value);
-  return `${JSON.stringify({ body, seal: calculateSeal(terms, body) })}\n`;
+  return `${JSON.stringify({ body, seal: calculateHmac(hmacInputs, body) })}\n`;
 }
 
-/** Returns the value in a sealed line; undefined if the seal does not match the terms. */
-export function unsealLine(terms: SealContext, line: string): unknown {
-  const read = sealedLineForm.safeParse(parseJson(line));
+/** Returns the value in a signed line; undefined if the line is malformed or its HMAC is wrong. */
+export function verifyLine(hmacInputs: HmacInputs, line: string): unknown {
+  const read = signedLineSchema.safeParse(parseJson(line));
   if (!read.success) return undefined;
   const { body, seal: given } = read.data;
-  return timingSafeEqual(Buffer.from(given), Buffer.from(calculateSeal(terms, body))) ? parseJson(body) : undefined;
+  return timingSafeEqual(Buffer.from(given), Buffer.from(calculateHmac(hmacInputs, body)))
+    ? parseJson(body)
+    : undefined;
 }
 
-/** Returns the request in a sealed line; undefined if the site that it names has not sealed it. */
-export function unsealRequest(
-  terms: Pick<SealContext, 'key' | 'voter' | 'nonce'>,
+/** Returns the request in a signed line; undefined unless the line is signed with the key of the site that the request names. */
+export function verifyRequest(
+  hmacInputs: Pick<HmacInputs, 'key' | 'voter' | 'nonce'>,
   line: string,
-): z.infer<typeof sealedRequestForm> | undefined {
+): z.infer<typeof signedRequestSchema> | undefined {
   for (const name of siteNames) {
-    const read = sealedRequestForm.safeParse(unsealLine({ ...terms, direction: 'request', site: name }, line));
+    const read = signedRequestSchema.safeParse(verifyLine({ ...hmacInputs, direction: 'request', site: name }, line));
     if (read.success) return read.data.request.site === name ? read.data : undefined;
   }
   return undefined;
@@ -128,7 +131,9 @@ export function formatGreeting(number: string): string {
   return `cfha-pair ${protocolVersion} ${number}\n`;
 }
 
-/** Reads a voter's first line. Returns its nonce, or why this site cannot talk to it. Protocol version 1 sent the nonce alone. */
+/**
+ * Parses a voter's first line. Returns the voter's nonce, or why this site cannot use the voter. Protocol version 1 sent only the nonce.
+ */
 export function readGreeting(line: string): { readonly nonce: string } | { readonly because: string } {
   const [, version, number] = /^(?:cfha-pair (\d{1,3}) )?([0-9a-f]{32})$/.exec(line) ?? [];
   if (number === undefined) return { because: 'is no voter: another program uses its port' };

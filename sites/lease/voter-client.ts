@@ -3,13 +3,13 @@ import { randomBytes } from 'node:crypto';
 import { connect } from 'node:net';
 import type { LeaseRequest, VoterAnswer } from './voter.ts';
 import {
-  answerForm,
+  voterAnswerSchema,
   maxLineLength,
   readGreeting,
-  sealLine,
-  unsealLine,
+  signLine,
+  verifyLine,
   toWireRequest,
-  type SealContext,
+  type HmacInputs,
 } from './protocol.ts';
 
 export type VoterTarget = {
@@ -24,14 +24,14 @@ export type VoterTarget = {
 
 type VoterLine = { readonly nonce: string } | { readonly answer: VoterAnswer } | { readonly because: string };
 
-/** Sends a request to a voter. Returns undefined if the voter does not answer in time, or its answer has no valid seal. */
+/** Sends a request to a voter. Returns undefined if the voter does not answer in time, or if the answer has no valid HMAC. */
 export function askVoter(
   { host, port, key, onProblem }: VoterTarget,
   request: LeaseRequest,
   timeoutMs: number,
 ): Promise<VoterAnswer | undefined> {
   const ownNonce = randomBytes(16).toString('hex');
-  const terms = { key, voter: host, site: request.site };
+  const hmacInputs = { key, voter: host, site: request.site };
   return new Promise((resolve) => {
     const socket = connect({ host, port });
     let rest = '';
@@ -46,12 +46,12 @@ export function askVoter(
       const read: VoterLine =
         voterNonce === undefined
           ? readGreeting(line)
-          : readVoterAnswer(line, { ...terms, direction: 'answer', nonce: `${ownNonce} ${voterNonce}` }, request);
+          : readVoterAnswer(line, { ...hmacInputs, direction: 'answer', nonce: `${ownNonce} ${voterNonce}` }, request);
       if ('because' in read) onProblem?.(read.because);
       if (!('nonce' in read)) return end('answer' in read ? read.answer : undefined);
       voterNonce = read.nonce;
       const sealed = { nonce: ownNonce, request: toWireRequest(request) };
-      socket.write(sealLine({ ...terms, direction: 'request', nonce: voterNonce }, sealed));
+      socket.write(signLine({ ...hmacInputs, direction: 'request', nonce: voterNonce }, sealed));
     };
     socket.on('error', () => end(undefined)).on('close', () => end(undefined));
     socket.setEncoding('utf8').on('data', (more: string) => {
@@ -66,8 +66,8 @@ export function askVoter(
   });
 }
 
-function readVoterAnswer(line: string, terms: SealContext, request: LeaseRequest): VoterLine {
-  const answer = answerForm.safeParse(unsealLine(terms, line));
+function readVoterAnswer(line: string, hmacInputs: HmacInputs, request: LeaseRequest): VoterLine {
+  const answer = voterAnswerSchema.safeParse(verifyLine(hmacInputs, line));
   if (!answer.success)
     return { because: 'answers with a wrong seal: check that witnesses.secret.file fits on both hosts' };
   const { granted, holder, ...report } = answer.data;
@@ -76,7 +76,7 @@ function readVoterAnswer(line: string, terms: SealContext, request: LeaseRequest
   };
 }
 
-/** Whether an answer is about the requested epoch. A grant of another epoch does not count. */
+/** Whether an answer names the requested epoch and site. A grant of another epoch does not count. */
 function matchesRequest(
   { operation, epoch, site }: LeaseRequest,
   answer: Pick<VoterAnswer, 'epoch' | 'holder'>,

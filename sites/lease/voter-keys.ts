@@ -7,7 +7,7 @@ import type { SiteName } from '../config/site-name.ts';
 export const protocolVersion = 2;
 export type MessageDirection = 'request' | 'answer';
 
-/** Part of the text from which each key is derived. Hosts of a pair have the same keys only if they have the same text. */
+/** An input of each key derivation. The hosts of a pair derive the same keys only if they use the same label. */
 const keyLabel = `cfha pair ${protocolVersion}`;
 const witnessSecretPattern = /^cfha-witness (\d{1,3}(?:\.\d{1,3}){3}) ([0-9a-f]{64})$/;
 
@@ -16,12 +16,12 @@ function deriveKey(from: string | Buffer, info: string): Buffer {
   return Buffer.from(hkdfSync('sha256', from, '', `${keyLabel} ${info}`, 32));
 }
 
-/** Returns the secret for a witness: its address and its key. `secret`: the secret that both sites share. */
+/** Returns the secret for one witness, which consists of the witness's address and key. `secret`: the secret that both sites share. */
 export function createWitnessSecret(secret: string, address: string): string {
   return `cfha-witness ${address} ${deriveKey(secret, `keeper ${address}`).toString('hex')}`;
 }
 
-/** Returns the address of the witness that has this secret; undefined if it is the secret of the sites. */
+/** Returns the witness's address from a witness's secret; undefined for the secret that both sites share. */
 export function readWitnessAddress(secret: string): string | undefined {
   return witnessSecretPattern.exec(secret)?.[1];
 }
@@ -34,6 +34,6 @@ export function deriveVoterKey(secret: string, voter: string): Buffer | undefine
 }
 
 /** Returns the key that signs messages between a site and a voter, in one direction. */
-export function deriveSealKey(key: Buffer, direction: MessageDirection, site: SiteName): Buffer {
+export function deriveHmacKey(key: Buffer, direction: MessageDirection, site: SiteName): Buffer {
   return deriveKey(key, `${direction} ${site}`);
 }

@@ -22,8 +22,8 @@ import {
   maxLineLength,
   parseVoterRecord,
   formatVoterRecord,
-  sealLine,
-  unsealRequest,
+  signLine,
+  verifyRequest,
   toWireAnswer,
 } from './protocol.ts';
 
@@ -34,7 +34,7 @@ export type VoterOptions = {
   readonly port: number;
   /** On a site: the secret that both sites share. On a witness: its own secret. */
   readonly secret: string;
-  /** Address and PostgreSQL port of each site. The voter tests on request whether it can connect there. */
+  /** Address and PostgreSQL port of each site. For a `probe` request, the voter tests whether it can connect to that port. */
   readonly ports: Readonly<Record<SiteName, { readonly host: string; readonly port: number }>>;
   readonly log: (text: string) => void;
 };
@@ -45,7 +45,7 @@ type VoterService = VoterOptions & {
   /** When a rejected request was last logged, by the sender's address (monotonic clock, ms). */
   readonly rejectedAtMs: Map<string, number>;
 };
-/** The nonce that the voter has sent for one request, and when. */
+/** The nonce that the voter has sent for one request, and the time of sending (monotonic clock, ms). */
 type Challenge = { readonly nonce: string; readonly sentMs: number };
 
 /** Reads the voter's record from its file. Returns undefined if the file is missing; throws `OperationalError` if it is damaged. */
@@ -64,7 +64,10 @@ export function writeVoterRecord(file: string, record: VoterRecord): void {
   replaceFile(file, formatVoterRecord(record), { uid: 0, gid: 0, mode: 0o600 });
 }
 
-/** Creates the record of a new voter. The voter grants nothing before `leaseMs` are over: a lost predecessor may have granted a lease. */
+/**
+ * Creates the record of a new voter. The voter grants nothing during its first `leaseMs`, because a voter that it replaces may have granted
+ * a lease.
+ */
 export function createVoterRecord(file: string, leaseMs: number): void {
   writeVoterRecord(file, { ...emptyVoterRecord, leaseMs });
 }
@@ -134,19 +137,19 @@ async function answerRequestLine(
   service: VoterService,
 ): Promise<string | undefined> {
   const { key, address: voter } = service;
-  const sealed = unsealRequest({ key, voter, nonce: challenge.nonce }, line);
+  const sealed = verifyRequest({ key, voter, nonce: challenge.nonce }, line);
   if (sealed === undefined) return undefined;
   const { request } = sealed;
   if (isStaleRequest(monotonicMs() - challenge.sentMs, request.leaseMs)) return undefined;
-  const answer = grantRequest(request, service);
+  const answer = decideAndRecordRequest(request, service);
   const probe = request.operation === 'probe' ? { granted: await canReachPort(request, service) } : {};
   const nonce = `${sealed.nonce} ${challenge.nonce}`;
-  const terms = { key, voter, direction: 'answer', site: request.site, nonce } as const;
-  return sealLine(terms, toWireAnswer({ ...answer, ...probe }));
+  const hmacInputs = { key, voter, direction: 'answer', site: request.site, nonce } as const;
+  return signLine(hmacInputs, toWireAnswer({ ...answer, ...probe }));
 }
 
-/** Decides a request. Writes a changed record to the disk before it returns the answer. */
-function grantRequest(request: LeaseRequest, service: VoterService): VoterAnswer {
+/** Grants or refuses a request. Writes a changed record to the disk before returning the answer. */
+function decideAndRecordRequest(request: LeaseRequest, service: VoterService): VoterAnswer {
   const { record } = service.voter;
   const { voter, answer } = answerRequest(service.voter, request, monotonicMs());
   if (voter.record !== record && JSON.stringify(voter.record) !== JSON.stringify(record)) {
@@ -173,8 +176,8 @@ function canReachPort({ site }: LeaseRequest, { ports }: VoterOptions): Promise<
 }
 
 /**
- * Starts the voter as soon as the host has its address: at boot the network may come later. Returns undefined if the service is stopped
- * before.
+ * Starts the voter as soon as the host has the voter's address: at boot, the network may come up after this service. Returns undefined if
+ * the service is stopped while waiting.
  */
 export async function serveVoterWhenAddressExists(
   options: VoterOptions,

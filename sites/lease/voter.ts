@@ -1,14 +1,14 @@
-// Decides which lease requests one voter grants. The lease is the right to accept clients, and one site has it at a time. These functions
-// are pure. majority.ts decides how many voters must agree; docs/sites.md, "Split brain", has the argument.
+// // Decides which lease requests one voter grants. The lease is the right to accept clients, and only one site holds the lease at a time.
+// These functions are pure. majority.ts decides how many voters must agree. docs/sites.md, "Split brain", explains why this is safe.
 import type { SiteName } from '../config/site-name.ts';
 
 /** The voter's record on its disk: the last epoch that it has granted, and to which site. */
 export type VoterRecord = {
   readonly epoch: number;
   readonly holder: SiteName | undefined;
-  /** Identifies the request that acquired the epoch. Only a cancel request with the same value can undo it. */
+  /** Identifies the request that acquired the epoch. Only a cancel request with the same value can undo the acquisition. */
   readonly attempt: string;
-  /** Whether the holder has renewed its lease. A site without this mark may have requested the epoch without using it. */
+  /** Whether the holder has renewed its lease. If false, the holder may have requested the epoch and never used it. */
   readonly renewed: boolean;
   /** Duration of the last granted lease, in ms. */
   readonly leaseMs: number;
@@ -18,7 +18,10 @@ export const emptyVoterRecord: VoterRecord = { epoch: 0, holder: undefined, atte
 
 export type Voter = {
   readonly record: VoterRecord;
-  /** The record before the last epoch was granted, to which a cancel request returns; undefined if it can no longer be cancelled. */
+  /**
+   * The record from before the last epoch was granted. A cancel request restores this record. Undefined if the grant can no longer be
+   * cancelled.
+   */
   readonly previous: VoterRecord | undefined;
   /** Until this time (the voter's monotonic clock, ms) the voter grants only requests of the holder. */
   readonly leasedUntilMs: number;
@@ -53,18 +56,23 @@ export type VoterReports = {
   readonly lying: FalseWitnessLimit;
 };
 
-/** How many witnesses may give false answers while still at most one gate is open. */
+/** How many witnesses can give false answers without causing both gates to be open at the same time. */
 export type FalseWitnessLimit = 0 | 1;
 
-/** A voter refuses an epoch that is higher than its own by more than this. Honest sites request one more than the highest known epoch. */
+/**
+ * A voter refuses an epoch that exceeds its recorded epoch by more than this gap. Honest sites request the highest known epoch plus one.
+ */
 const maxEpochGap = 1_000_000;
 
-/** Whether a requested epoch is plausible. A voter without any recorded epoch accepts all. */
+/** Whether a requested epoch is plausible. A voter that has recorded no epoch accepts any epoch. */
 function isPlausibleEpoch({ epoch }: VoterRecord, requested: number): boolean {
   return epoch === 0 || requested <= epoch + maxEpochGap;
 }
 
-/** Returns the state of a voter after a restart. The voter waits for the duration of its last lease, which may still be in use. */
+/**
+ * Returns the state of a voter after a restart. The voter assumes that its last granted lease starts again now, because the holder may
+ * still use that lease.
+ */
 export function restartVoter(record: VoterRecord, nowMs: number): Voter {
   return { record, previous: undefined, leasedUntilMs: nowMs + record.leaseMs };
 }
@@ -102,7 +110,8 @@ function applyRequest(voter: Voter, request: LeaseRequest, nowMs: number): Voter
 }
 
 /**
- * Whether the voter renews the lease. The voter accepts a higher epoch than its own, which was granted while this voter was not reachable.
+ * Whether the voter renews the lease. The voter also accepts an epoch above its recorded one: the other voters may have granted that epoch
+ * while this voter was unreachable.
  */
 function canRenew({ record, leasedUntilMs }: Voter, { site, epoch }: LeaseRequest, nowMs: number): boolean {
   if (epoch === record.epoch) return record.holder === site;
@@ -123,7 +132,7 @@ function isSameAttempt({ record }: Voter, { site, epoch, attempt }: LeaseRequest
 function grantLease(voter: Voter, { operation, site, epoch, attempt, leaseMs }: LeaseRequest, nowMs: number): Voter {
   const { record, previous } = voter;
   const isRenewal = operation === 'renew';
-  // A request never shortens a lease, because the holder keeps its gate open for the time that it was granted.
+  // // A request never shortens a lease, because the holder keeps its gate open for the whole duration of an earlier grant.
   const leasedUntilMs = Math.max(nowMs + leaseMs, record.holder === site ? voter.leasedUntilMs : 0);
   if (record.epoch === epoch && record.holder === site) {
     const longest = Math.max(record.leaseMs, leaseMs);

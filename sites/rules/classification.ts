@@ -3,7 +3,7 @@ import type { SiteName } from '../config/site-name.ts';
 import type { Facts } from './facts.ts';
 import type { VoterReports } from '../lease/voter.ts';
 import { hasOtherSiteLaterEpoch, hasOtherSiteLaterTimeline } from './step-down.ts';
-import { findAgreedEpoch, isEpochGranted, msUntilEpochAcquirable } from '../lease/majority.ts';
+import { findAgreedEpoch, isEpochGranted, calculateEpochWaitMs } from '../lease/majority.ts';
 
 export type Situation =
   | 'no gate'
@@ -49,7 +49,7 @@ function findPrimarySituation(facts: Facts): Situation {
   return state.epoch === 0 && isFirstEpochFree(facts, reports) ? 'first epoch' : 'primary';
 }
 
-/** Whether no voter has recorded an epoch, except one that this site has requested itself. */
+/** Whether no voter has recorded an epoch, apart from an epoch that this site has requested itself. */
 function isFirstEpochFree({ site, state }: Facts, { own, other, witnesses }: VoterReports): boolean {
   return [own, other, ...witnesses].every(
     (report) =>
@@ -61,10 +61,10 @@ function findStandbySituation(facts: Facts): Situation {
   const { site, other, state, limit, reports } = facts;
   if (reports !== undefined && isRequestedEpochGranted(facts, reports)) return 'promotion interrupted';
   if (other.answers) return other.inRecovery ? 'two standbys' : 'standby';
-  // Failed checks promote only the second site, as in the reference architecture. Only an administrator promotes the first site.
+  // // Failed checks promote only the second site, as in the reference architecture. Only an administrator promotes the first site.
   if (site === 'first' || state.failures + 1 < limit) return 'failed check';
   if (reports === undefined) return 'limit without witnesses';
-  return findSituationAtLimit(facts, reports);
+  return findSituationAtFailureLimit(facts, reports);
 }
 
 /** Whether the voters have granted the epoch that this site requested before it was interrupted. */
@@ -72,22 +72,24 @@ function isRequestedEpochGranted({ site, state }: Facts, reports: VoterReports):
   return isEpochGranted(reports, site, state.requested);
 }
 
-/** If the other site's lease ends within this time, in ms, the site waits for it. For a longer lease, the site looks again later. */
-const shortWaitMs = 1500;
+/**
+ * If the other site's lease expires within this time (ms), this site waits and is then promoted. Otherwise this site checks again later.
+ */
+const maxLeaseWaitMs = 1500;
 
-function findSituationAtLimit(facts: Facts, reports: VoterReports): Situation {
+function findSituationAtFailureLimit(facts: Facts, reports: VoterReports): Situation {
   const agreed = findAgreedEpoch(reports);
-  const waitMs = msUntilEpochAcquirable(reports, facts.site);
-  if (agreed === undefined || waitMs === undefined || waitMs > shortWaitMs) return 'waiting for a majority';
+  const waitMs = calculateEpochWaitMs(reports, facts.site);
+  if (agreed === undefined || waitMs === undefined || waitMs > maxLeaseWaitMs) return 'waiting for a majority';
   return isSiteEligible(facts, agreed) ? 'promotion' : 'not eligible';
 }
 
-/** Whether the site may be promoted: it has followed the primary of the last epoch, so it has that primary's data. */
+/** Whether the site is eligible for promotion: the site has streamed from the primary of the last epoch, and so has that primary's data. */
 export function isSiteEligible(
   { site, state }: Facts,
   { epoch, holder }: { epoch: number; holder: SiteName | undefined },
 ): boolean {
-  // This site requested the last epoch itself and never used it, so no data were written in it.
+  // // This site requested the last epoch itself and never used it, so no data were written in that epoch.
   const isOwnAttempt = holder === site && epoch > state.epoch && epoch <= state.requested;
   return isOwnAttempt || epoch === 0 || state.followed === epoch;
 }

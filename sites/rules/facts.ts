@@ -1,8 +1,8 @@
-// The facts by which a site decides, and the steps that it can take. Both are data.
+// // The types for the facts from which a site decides, and for the steps that a site can take. Facts and steps are plain data.
 import type { SiteName } from '../config/site-name.ts';
 import type { VoterReports } from '../lease/voter.ts';
 
-/** The state of PostgreSQL on a site. `hung`: it runs, but does not answer. */
+/** The state of PostgreSQL on a site. `hung`: the postmaster runs, but does not answer. */
 export type ServerState = 'stopped' | 'starting' | 'standby' | 'primary' | 'hung';
 
 export type OtherServer =
@@ -11,18 +11,18 @@ export type OtherServer =
       readonly inRecovery: boolean;
       readonly timeline: number;
       readonly systemId: string;
-      /** The end of its WAL; undefined if unknown. */
+      /** The end of WAL on the other site; undefined if unknown. */
       readonly position: bigint | undefined;
     }
   | { readonly answers: false; readonly because: string };
 
 /** The state that a site saves on its disk. */
 export type SiteState = {
-  /** The last epoch in which this site was the primary, or is it. */
+  /** The last epoch in which this site was the primary. On the primary, this is the current epoch. */
   readonly epoch: number;
   /** The last epoch that this site has requested, whether it was granted or not. */
   readonly requested: number;
-  /** The last epoch of the other site in which this site was its streaming standby. */
+  /** The last epoch in which this site streamed from the other site as a standby. */
   readonly followed: number;
   readonly failures: number;
 };
@@ -55,7 +55,7 @@ export type Step =
   /** Opens the gate without a time limit. Only a pair without witnesses has this step. */
   | { readonly do: 'open gate' }
   | { readonly do: 'end sessions' }
-  /** Renews the lease, and opens the gate until the lease ends. */
+  /** Renews the lease, and opens the gate until the lease expires. */
   | { readonly do: 'renew lease'; readonly epoch: number }
   /** Requests a new epoch from the voters. If the voters refuse, the following steps are not taken. */
   | { readonly do: 'acquire lease'; readonly epoch: number }

@@ -12,7 +12,10 @@ export type HostFileOptions = {
   /** Name of PostgreSQL's systemd service, without .service. */
   readonly service: string;
   readonly guarded: boolean;
-  /** Whether cron runs `check-promote` on the second site, instead of the watch. The first site always has the watch, which opens its gate. */
+  /**
+   * Whether the second site runs `check-promote` from cron instead of running the watch. The first site always runs the watch, because only
+   * the watch opens that site's gate.
+   */
   readonly cron: boolean;
 };
 
@@ -72,12 +75,12 @@ const createVoterUnit = ({ cfha }: HostFileOptions): HostFile =>
     formatServiceUnit({
       what: 'A witness of the pair of sites',
       command: `${cfha} global keeper`,
-      // The voter writes its record there.
+      // // The voter writes its record into `stateFolder`.
       sandbox: buildUnprivilegedSandbox({ writes: [stateFolder], readsHome: true, isAlone: true }),
     }),
   );
 
-/** Lines of the watch's unit. The watch reports to systemd every 15 s that it works. */
+/** The watchdog settings of the watch's unit. The watch notifies the systemd watchdog every 15 s. */
 const watchdogLines = `# systemd restarts a watch that hangs, or that is stopped by a signal.
 WatchdogSec=60
 NotifyAccess=all
@@ -146,7 +149,7 @@ const createCronFile = ({ cfha }: HostFileOptions): HostFile => ({
 
 const isPromotedByCron = ({ host, cron: wanted }: HostFileOptions): boolean => wanted && host === 'second';
 
-/** Returns files of earlier installations that this host no longer needs, because its role or the option --cron has changed. */
+/** Returns the files that an earlier installation may have written, and that this host does not need with its current role and options. */
 export function listObsoleteHostFiles(wanted: HostFileOptions): readonly HostFile[] {
   const now = new Set(listHostFiles(wanted).map(({ path }) => path));
   return listPossibleHostFiles(wanted).filter(({ path }) => !now.has(path));
@@ -157,7 +160,7 @@ export function listPossibleHostFiles({
   cfha,
   service,
 }: Pick<HostFileOptions, 'cfha' | 'service'>): readonly HostFile[] {
-  // Each file of a witness is also one of a site, so the two sites are enough.
+  // // A witness has no file that a site lacks, so the files of the two sites are the complete list.
   const files = (['first', 'second'] as const).flatMap((host) =>
     listHostFiles({ host, cfha, service, guarded: true, cron: true }),
   );

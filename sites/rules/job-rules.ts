@@ -1,5 +1,5 @@
-// Decides what each job does, with the exit codes and log lines of the reference architecture's scripts. Additional rules prevent two open
-// gates.
+// // Decides what each job does, with the exit codes and log lines of the reference architecture's scripts. Additional rules ensure that
+// the gates of both sites are not open at the same time.
 import { findOtherSite } from '../config/site-name.ts';
 import { createDecision, createRefusal, type Decision, type Facts } from './facts.ts';
 import { decideSiteSteps } from './situations.ts';
@@ -8,7 +8,7 @@ import { isEpochSuperseded } from '../lease/majority.ts';
 const getOwnHostName = ({ hosts, site }: Facts): string => hosts[site];
 const getOtherHostName = ({ hosts, site }: Facts): string => hosts[findOtherSite(site)];
 
-/** Refuses a job if the password file is missing or readable by other users: psql would ignore it, and every check would fail. */
+/** Refuses a job if the password file is missing or readable by other users. libpq ignores a readable file, so every check would fail. */
 function requirePassfile(facts: Facts, passfile: string, rule: (facts: Facts) => Decision): Decision {
   if (facts.passfile === 'missing') return createRefusal(['ERROR', `Please create ${passfile}`]);
   if (facts.passfile === 'open to others')
@@ -29,7 +29,7 @@ export function decideCheckStart(facts: Facts, passfile: string): Decision {
         'ERROR',
         'There is no database here. If the other site is the primary, run cfha sites rejoin --clone',
       ]);
-    // A standby may always start, because it accepts no writes.
+    // // A standby is always allowed to start, because it accepts no writes.
     return facts.startsAs === 'standby'
       ? createDecision(['INFO', 'Starting local database as a standby'], startServerStep)
       : decidePrimaryStart(facts);
@@ -39,7 +39,8 @@ export function decideCheckStart(facts: Facts, passfile: string): Decision {
 function decidePrimaryStart(facts: Facts): Decision {
   const { other, reports, site, state } = facts;
   const runs = other.answers && !other.inRecovery;
-  // With witnesses, the other PostgreSQL's answer alone does not prevent the start: it could be forged, and the gate stays closed anyway.
+  // // With witnesses, an answer of the other site's PostgreSQL alone does not prevent the start. That answer could be forged, and this
+  // site's gate stays closed without a lease.
   if (reports === undefined && runs)
     return createDecision(['INFO', `${getOtherHostName(facts)} is running as primary, not starting local database`]);
   if (reports !== undefined && isEpochSuperseded(reports, site, state.epoch))
@@ -72,7 +73,7 @@ export function decideCheckAccess(facts: Facts): Decision {
   return decideSiteSteps(facts);
 }
 
-/** Decides `check-promote`, which cron runs every minute on the second site: whether it is promoted. */
+/** Decides `check-promote`, which cron runs every minute on the second site: whether the second site is promoted. */
 export function decideCheckPromote(facts: Facts, passfile: string): Decision {
   if (facts.site !== 'second') return createDecision(['INFO', `Not on ${facts.hosts.second}, exiting`]);
   return requirePassfile(facts, passfile, () =>
@@ -110,7 +111,7 @@ export function decideStandbyRelease(facts: Facts): Decision {
   const { other, startsAs } = facts;
   if (other.answers && !other.inRecovery)
     return createRefusal(['ERROR', `${getOtherHostName(facts)} is the primary: there is nothing to release`]);
-  // An interrupted call may have stopped PostgreSQL already.
+  // // An earlier, interrupted run of this job may have stopped PostgreSQL already.
   if (facts.server === 'stopped' && startsAs === 'primary')
     return createDecision(['INFO', 'Blocking incoming connections'], { do: 'close gate' });
   if (facts.server !== 'primary')
@@ -121,12 +122,12 @@ export function decideStandbyRelease(facts: Facts): Decision {
   return createDecision(['INFO', 'Blocking incoming connections'], { do: 'close gate' }, { do: 'end sessions' });
 }
 
-/** Decides `primary-initialize`, the second part of a failback: whether the first site replaces its data by the received backup. */
-export function decidePrimaryInitialize(facts: Facts, backup: string | undefined): Decision {
+/** Decides `primary-initialize`, the second part of a failback: whether the first site replaces its data with the received backup. */
+export function decidePrimaryInitialize(facts: Facts, missingBackupPath: string | undefined): Decision {
   if (facts.site !== 'first') return createRefusal(['ERROR', `Not on ${facts.hosts.first}, exiting`]);
-  if (backup !== undefined)
+  if (missingBackupPath !== undefined)
     return createRefusal(
-      ['ERROR', `Cannot find database backup ${backup}`],
+      ['ERROR', `Cannot find database backup ${missingBackupPath}`],
       ['ERROR', `Run pgsql-standby-release on ${facts.hosts.second} first`],
     );
   return facts.other.answers

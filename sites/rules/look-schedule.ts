@@ -1,25 +1,29 @@
-// Decides when the watch looks again, and whether a failed check counts.
+// // Decides when the watch starts its next look at both sites, and whether a failed check counts toward `failover.failures`.
 import type { Facts, Step } from './facts.ts';
 import { leaseDurationMs } from '../lease/majority.ts';
 
-/** The facts that a look has collected, and the steps that followed. */
+/** The facts that one look has collected, and the steps that the rules decided from those facts. */
 export type LookResult = { readonly facts: Facts; readonly steps: readonly Step[] };
 
 type FailoverTiming = { readonly interval: number; readonly failures: number };
 
-/** When the last look started, and when the last look started that counted failures (monotonic clock, ms). */
+/**
+ * Start times (monotonic clock, ms). `beganMs`: of the latest look. `countedMs`: of the latest look in which a failed check would have
+ * counted.
+ */
 export type LookTimes = { readonly beganMs: number; readonly countedMs: number };
 
 /**
- * Whether a failed check of this look is counted. A failure is counted once in `failover.interval`, although the watch may look more often.
+ * Whether a failed check in this look counts toward `failover.failures`. The watch may look more often than `failover.interval`, but counts
+ * only one failure per interval.
  */
-export function isLookCounted({ interval }: FailoverTiming, { beganMs, countedMs }: LookTimes): boolean {
+export function countsFailures({ interval }: FailoverTiming, { beganMs, countedMs }: LookTimes): boolean {
   return beganMs - countedMs >= interval * 900;
 }
 
 /**
- * Returns when the next look starts (monotonic clock, ms). A standby looks once in each `failover.interval`. A site that may hold the lease
- * looks more often, so that it renews the lease in time even if one request is lost.
+ * Returns when the next look starts (monotonic clock, ms). A standby looks once per `failover.interval`. A site that might hold the lease
+ * looks more often, so that the lease is renewed in time even if one request is lost.
  */
 export function calculateNextLookMs(
   failover: FailoverTiming,

@@ -39,7 +39,7 @@ export type PairStatus = {
   readonly outside?: PortReachability;
   /** The WAL that this site retains so that the other site can be rewound. */
   readonly kept?: RetentionStatus;
-  /** Where clients can write: on this site, on the other one, or nowhere. */
+  /** Where clients can write: on this site, on the other site, or nowhere. */
   readonly writable: 'here' | 'there, if its gate is open' | 'nowhere';
   readonly todo: string;
   readonly code: 0 | 3 | 4;
@@ -87,7 +87,7 @@ export function summarizePairStatus(facts: Facts, seen: Measurements): PairStatu
     ...(seen.kept === undefined ? {} : { kept: summarizeRetention(seen.kept) }),
     writable,
     todo: selectHint(facts, seen),
-    code: selectExitCode(writable, seen.lag !== undefined && canOtherSiteTakeOver(facts)),
+    code: selectExitCode(writable, seen.lag !== undefined && hasWitnessesForFailover(facts)),
   };
 }
 
@@ -106,7 +106,7 @@ function selectExitCode(writable: PairStatus['writable'], canFailOver: boolean):
   return canFailOver ? 0 : 3;
 }
 
-function canOtherSiteTakeOver({ reports }: Facts): boolean {
+function hasWitnessesForFailover({ reports }: Facts): boolean {
   return reports === undefined || canAcquireEpoch(reports);
 }
 
@@ -137,7 +137,7 @@ function isPortUnreachable({ gate }: Facts, outside: PortReachability | undefine
 function selectActionWithoutPrimary(facts: Facts): string {
   const { hosts, site } = facts;
   const there = hosts[findOtherSite(site)];
-  if (canOtherSiteTakeOver(facts) && !hasFollowedLastPrimary(facts))
+  if (hasWitnessesForFailover(facts) && !hasFollowedLastPrimary(facts))
     return `bring ${there} back: this site was not seen to follow it, and is not promoted (cfha sites failover --accept-loss, if it is lost)`;
   return site === 'second'
     ? `wait for the promotion here, or bring ${there} back`
@@ -192,7 +192,7 @@ function selectHint(facts: Facts, { lag, outside }: Measurements): string {
       `cfha sites switchover on ${there}: it has acquired a later epoch without being promoted, so this site cannot renew its lease`,
     ],
     [isPortUnreachable(facts, outside), 'the gate is open, but no witness reaches the port: check the other firewalls'],
-    [!canOtherSiteTakeOver(facts), 'find out why the witnesses do not answer: without witnesses no site takes over'],
+    [!hasWitnessesForFailover(facts), 'find out why the witnesses do not answer: without witnesses no site takes over'],
     [
       server === 'primary' && gate !== 'open',
       'the gate of the primary is closed: journalctl -u cfha-global-watch has the reason',

@@ -1,11 +1,11 @@
-// Decides whether a site may rejoin, switch over or fail over, and returns the obstacle if it may not.
+// // Decides whether a site is allowed to rejoin, switch over or fail over. Returns the reason for a refusal.
 import { findOtherSite } from '../config/site-name.ts';
 import type { Facts } from './facts.ts';
 import { isHolder, isRogue } from './step-down.ts';
 import { isSiteEligible } from './classification.ts';
-import { findAgreedEpoch, msUntilEpochAcquirable } from '../lease/majority.ts';
+import { findAgreedEpoch, calculateEpochWaitMs } from '../lease/majority.ts';
 
-/** How a site becomes a standby again. `nothing`: it streams from the other site already. */
+/** How a site becomes a standby again. `nothing`: the site already streams from the other site. */
 export type RejoinMethod = 'nothing' | 'rewind' | 'clone';
 export type RejoinPlan = { readonly refused: string } | { readonly way: RejoinMethod; readonly stopFirst: boolean };
 
@@ -58,7 +58,9 @@ function listRejoinObstacles(facts: Facts): readonly Obstacle[] {
   ];
 }
 
-/** Returns why `cfha sites switchover` must not promote this standby; undefined if it may. `lag`: bytes of WAL that are missing here. */
+/**
+ * Returns why `cfha sites switchover` must not promote this standby; undefined if nothing forbids it. `lag`: bytes of WAL not yet received.
+ */
 export function findSwitchoverObstacle(facts: Facts, lag: bigint | undefined): string | undefined {
   const { other, server, streams, hosts, site, reports } = facts;
   const [here, there] = [hosts[site], hosts[findOtherSite(site)]];
@@ -73,7 +75,7 @@ export function findSwitchoverObstacle(facts: Facts, lag: bigint | undefined): s
       (lag ?? maxLagBytes + 1n) > maxLagBytes,
       `${here} is ${lag ?? 'an unknown number of'} bytes behind, and clients would wait until it has them: wait until cfha sites status shows less than ${maxLagBytes}`,
     ],
-    [reports !== undefined && msUntilEpochAcquirable(reports, site) === undefined, noMajorityText],
+    [reports !== undefined && calculateEpochWaitMs(reports, site) === undefined, noMajorityText],
   ]);
 }
 
@@ -86,7 +88,7 @@ type FailoverOptions = {
   readonly acceptLoss: boolean;
 };
 
-/** Returns why `cfha sites failover` must not promote this standby; undefined if it may. */
+/** Returns why `cfha sites failover` must not promote this standby; undefined if nothing forbids the promotion. */
 export function findFailoverObstacle(facts: Facts, options: FailoverOptions): string | undefined {
   return findPermanentObstacle(facts, options) ?? findTemporaryObstacle(facts, options);
 }
@@ -111,11 +113,11 @@ export function findPermanentObstacle(
     ],
     [isOtherTimelineLater(facts), `${there} is on a later timeline than ${here}: run cfha sites failover there`],
     [
-      compareOtherWal(facts, received) === 'surely',
+      detectMissingWal(facts, received) === 'surely',
       `${there} has WAL that ${here} lacks: run cfha sites failover there`,
     ],
     [
-      !acceptLoss && compareOtherWal(facts, received) === 'perhaps',
+      !acceptLoss && detectMissingWal(facts, received) === 'perhaps',
       `${there} may have WAL that ${here} lacks, on an older timeline: compare both databases. --accept-loss promotes ${here} without this WAL`,
     ],
   ]);
@@ -126,7 +128,7 @@ function findTemporaryObstacle(facts: Facts, { acceptLoss }: FailoverOptions): s
   const { hosts, site, reports } = facts;
   const [here, there] = [hosts[site], hosts[findOtherSite(site)]];
   return findFirstObstacle([
-    [reports !== undefined && msUntilEpochAcquirable(reports, site) === undefined, noMajorityText],
+    [reports !== undefined && calculateEpochWaitMs(reports, site) === undefined, noMajorityText],
     [
       !acceptLoss && !hasFollowedLastPrimary(facts),
       `${here} may lack changes: it has not followed the last primary, or the witnesses do not agree which site that was. Start ${there} again; if it is lost for good, use --accept-loss`,
@@ -134,18 +136,21 @@ function findTemporaryObstacle(facts: Facts, { acceptLoss }: FailoverOptions): s
   ]);
 }
 
-/** Whether the other site's PostgreSQL is on a later timeline: it was promoted last, so its data count. */
+/** Whether the other site's PostgreSQL is on a later timeline. The other site was then promoted last, and has the valid data. */
 function isOtherTimelineLater({ other, timeline }: Facts): boolean {
   return other.answers && timeline !== undefined && other.timeline > timeline;
 }
 
-/** Returns whether the other site has WAL that this one lacks: `surely` on the same timeline, `perhaps` if only its LSN is higher. */
-function compareOtherWal({ other, timeline }: Facts, received: bigint): 'surely' | 'perhaps' | undefined {
+/**
+ * Returns whether the other site has WAL that this site lacks. `surely`: the other site has a higher LSN on the same timeline. `perhaps`:
+ * the other site has a higher LSN on another timeline. Otherwise undefined.
+ */
+function detectMissingWal({ other, timeline }: Facts, received: bigint): 'surely' | 'perhaps' | undefined {
   if (!other.answers || (other.position ?? 0n) <= received) return undefined;
   return other.timeline === timeline ? 'surely' : 'perhaps';
 }
 
-/** Whether this site has followed the last primary, according to the witnesses. Without witnesses the result is true. */
+/** Whether this site has streamed from the last primary that the witnesses report. Always true in a pair without witnesses. */
 export function hasFollowedLastPrimary(facts: Facts): boolean {
   const agreed = facts.reports === undefined ? undefined : findAgreedEpoch(facts.reports);
   return facts.reports === undefined || (agreed !== undefined && isSiteEligible(facts, agreed));

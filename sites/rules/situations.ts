@@ -1,9 +1,10 @@
-// Decides the steps for each situation of a site. After an interruption between two steps the site is safe, and the next look continues.
+// // Decides the steps for each situation of a site. An interruption between two steps leaves a safe state, from which the next look
+// continues.
 import { findOtherSite } from '../config/site-name.ts';
 import { createDecision, type Decision, type Facts, type Step } from './facts.ts';
 import { findSituation, type Situation } from './classification.ts';
-import { isOtherSiteRogue, otherRogueText, stopForLaterEpoch, stopForLaterTimeline } from './step-down.ts';
-import { msUntilEpochAcquirable, calculateNextEpoch } from '../lease/majority.ts';
+import { isOtherSiteRogue, formatOtherRogueWarning, stopForLaterEpoch, stopForLaterTimeline } from './step-down.ts';
+import { calculateEpochWaitMs, calculateNextEpoch } from '../lease/majority.ts';
 
 type SituationRule = (facts: Facts) => Decision;
 
@@ -26,10 +27,10 @@ export const rulesBySituation: Readonly<Record<Situation, SituationRule>> = {
   'limit without witnesses':   promoteWithoutWitnesses,
   'not eligible':              waitForAdministrator,
   'waiting for a majority':    waitForMajority,
-  promotion:                   promoteAtLimit,
+  promotion:                   promoteAtFailureLimit,
 };
 
-/** Situations that result from failed checks. The rules for these situations apply only if the look counts failures. */
+/** Situations that result from failed checks. The rules for these situations apply only in a look for which `countsFailures` is true. */
 const failureSituations: readonly Situation[] = [
   'failed check',
   'limit without witnesses',
@@ -45,8 +46,8 @@ export function decideSiteSteps(facts: Facts, counted = true): Decision {
     : createDecision(['DEBUG', `${getOtherHostName(facts)} is down; this look does not count failures`]);
 }
 
-/** Returns the steps that acquire a new epoch. The number is saved first, so that the site recognises the epoch after an interruption. */
-export function acquisitionSteps(epoch: number): readonly Step[] {
+/** Returns the steps that acquire a new epoch. The requested epoch is saved first, so that the site recognises it after an interruption. */
+export function planAcquisition(epoch: number): readonly Step[] {
   return [
     { do: 'save state', state: { requested: epoch } },
     { do: 'acquire lease', epoch },
@@ -54,12 +55,12 @@ export function acquisitionSteps(epoch: number): readonly Step[] {
   ];
 }
 
-function promotionSteps({ reports }: Facts, epoch: number): readonly Step[] {
+function planPromotion({ reports }: Facts, epoch: number): readonly Step[] {
   const open: Step = reports === undefined ? { do: 'open gate' } : { do: 'renew lease', epoch };
   return [{ do: 'promote' }, { do: 'save state', state: { failures: 0 } }, open];
 }
 
-function closingSteps({ gate }: Facts): readonly Step[] {
+function planGateClosing({ gate }: Facts): readonly Step[] {
   return gate === 'open' ? [{ do: 'close gate' }, { do: 'end sessions' }] : [];
 }
 
@@ -72,10 +73,10 @@ function createMissingGate(): Decision {
 }
 
 function closeGateOfStoppedServer(facts: Facts): Decision {
-  return createDecision(['DEBUG', 'PostgreSQL is not running locally.'], ...closingSteps(facts));
+  return createDecision(['DEBUG', 'PostgreSQL is not running locally.'], ...planGateClosing(facts));
 }
 
-/** Decides for a PostgreSQL that does not answer: the site does not renew its lease, so the gate closes when the lease ends. */
+/** The rule for a PostgreSQL that does not answer: the site does not renew its lease, so the gate closes when the lease expires. */
 function skipLeaseRenewal({ reports }: Facts): Decision {
   const renewal = reports === undefined ? '.' : ': its lease is not renewed.';
   return createDecision(['WARNING', `The local database does not answer${renewal}`]);
@@ -83,7 +84,7 @@ function skipLeaseRenewal({ reports }: Facts): Decision {
 
 function acquireFirstEpoch(facts: Facts): Decision {
   const epoch = calculateNextEpoch(facts);
-  const steps: readonly Step[] = [...acquisitionSteps(epoch), { do: 'renew lease', epoch }];
+  const steps: readonly Step[] = [...planAcquisition(epoch), { do: 'renew lease', epoch }];
   return createDecision(['INFO', `Beginning the first epoch, ${epoch}`], ...steps);
 }
 
@@ -98,7 +99,7 @@ function useGrantedEpoch({ state: { requested: epoch } }: Facts): Decision {
 function renewLeaseOfPrimary(facts: Facts): Decision {
   const renewal: Step = { do: 'renew lease', epoch: facts.state.epoch };
   return isOtherSiteRogue(facts)
-    ? createDecision(['ERROR', otherRogueText(facts)], renewal)
+    ? createDecision(['ERROR', formatOtherRogueWarning(facts)], renewal)
     : createDecision(['INFO', "I'm already the primary, nothing to do."], renewal);
 }
 
@@ -110,14 +111,14 @@ function openGateWithoutWitnesses({ gate }: Facts): Decision {
 
 function continuePromotion(facts: Facts): Decision {
   const epoch = facts.state.requested;
-  const steps: readonly Step[] = [{ do: 'save state', state: { epoch } }, ...promotionSteps(facts, epoch)];
+  const steps: readonly Step[] = [{ do: 'save state', state: { epoch } }, ...planPromotion(facts, epoch)];
   return createDecision(['INFO', 'Continuing the promotion that was started'], ...steps);
 }
 
 function followPrimary(facts: Facts): Decision {
   const epoch = findFollowedEpoch(facts);
   const { failures, followed } = facts.state;
-  const steps: Step[] = [...closingSteps(facts)];
+  const steps: Step[] = [...planGateClosing(facts)];
   if (failures > 0) steps.push({ do: 'save state', state: { failures: 0 } });
   if (epoch !== undefined && epoch !== followed) steps.push({ do: 'save state', state: { followed: epoch } });
   return failures > 0
@@ -125,7 +126,7 @@ function followPrimary(facts: Facts): Decision {
     : createDecision(['DEBUG', `Primary ${getOtherHostName(facts)} is up, nothing to do.`], ...steps);
 }
 
-/** Returns the other site's epoch, as its own voter reports it, while this site streams from it; else undefined. */
+/** Returns the other site's epoch, as the other site's voter reports it. Returns undefined unless this site streams from the other site. */
 function findFollowedEpoch({ streams, reports, site }: Facts): number | undefined {
   const report = reports?.other;
   return streams && report?.holder === findOtherSite(site) ? report.epoch : undefined;
@@ -137,7 +138,7 @@ function reportTwoStandbys(facts: Facts): Decision {
       'WARNING',
       `${getOtherHostName(facts)} answers, but it is a standby as well. No site is the primary: run cfha sites failover on one of the two`,
     ],
-    ...closingSteps(facts),
+    ...planGateClosing(facts),
   );
 }
 
@@ -150,7 +151,7 @@ function createFailureDecision(facts: Facts, text: string, ...steps: readonly St
   return { exit: 0, steps, log };
 }
 
-function countFailureStep({ state }: Facts): Step {
+function planFailureCount({ state }: Facts): Step {
   return { do: 'save state', state: { failures: state.failures + 1 } };
 }
 
@@ -160,13 +161,13 @@ function countFailure(facts: Facts): Decision {
     site === 'first'
       ? 'Only an administrator promotes the first site: run cfha sites failover'
       : `Current failure count ${state.failures + 1} less than threshold ${limit}, waiting`;
-  return createFailureDecision(facts, text, countFailureStep(facts));
+  return createFailureDecision(facts, text, planFailureCount(facts));
 }
 
 function promoteWithoutWitnesses(facts: Facts): Decision {
   const text = `${facts.limit} failures reached, promoting myself to primary`;
   const epoch = facts.state.epoch + 1;
-  return createFailureDecision(facts, text, { do: 'save state', state: { epoch } }, ...promotionSteps(facts, epoch));
+  return createFailureDecision(facts, text, { do: 'save state', state: { epoch } }, ...planPromotion(facts, epoch));
 }
 
 function waitForAdministrator(facts: Facts): Decision {
@@ -178,25 +179,25 @@ function waitForAdministrator(facts: Facts): Decision {
 
 function waitForMajority(facts: Facts): Decision {
   const { reports, site, limit } = facts;
-  const waitMs = reports && msUntilEpochAcquirable(reports, site);
+  const waitMs = reports && calculateEpochWaitMs(reports, site);
   const reason =
     waitMs === undefined
       ? 'but too few witnesses answer, or the own voter does not: not promoting myself'
       : `waiting ${waitMs} ms until its lease has ended`;
-  return createFailureDecision(facts, `${limit} failures reached, ${reason}`, countFailureStep(facts));
+  return createFailureDecision(facts, `${limit} failures reached, ${reason}`, planFailureCount(facts));
 }
 
-function promoteAtLimit(facts: Facts): Decision {
+function promoteAtFailureLimit(facts: Facts): Decision {
   const epoch = calculateNextEpoch(facts);
-  const steps = [...waitForLeaseEndSteps(facts), ...acquisitionSteps(epoch), ...promotionSteps(facts, epoch)];
+  const steps = [...planLeaseWait(facts), ...planAcquisition(epoch), ...planPromotion(facts, epoch)];
   return createFailureDecision(facts, `${facts.limit} failures reached, promoting myself to primary`, ...steps);
 }
 
 /**
- * Returns the step that waits until the other site's lease has ended. The step waits 5 % longer, because the clocks may run at different
+ * Returns the step that waits until the other site's lease has expired. The step waits 5 % longer, because the clocks may run at different
  * speeds.
  */
-function waitForLeaseEndSteps({ reports, site }: Facts): readonly Step[] {
-  const waitMs = reports && msUntilEpochAcquirable(reports, site);
+function planLeaseWait({ reports, site }: Facts): readonly Step[] {
+  const waitMs = reports && calculateEpochWaitMs(reports, site);
   return waitMs === undefined || waitMs === 0 ? [] : [{ do: 'wait', ms: Math.ceil(waitMs * 1.05) + 20 }];
 }

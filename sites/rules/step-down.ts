@@ -1,5 +1,5 @@
-// Decides when a primary stops because the other site has replaced it. With witnesses, the voters' reports decide, and the answer of the
-// other site's PostgreSQL only confirms them.
+// // Decides when a primary stops because the other site was promoted. With witnesses, the voters' reports decide. The answer of the other
+// site's PostgreSQL only confirms those reports.
 import { findOtherSite } from '../config/site-name.ts';
 import { createDecision, type Decision, type Facts, type Step } from './facts.ts';
 import { findAgreedEpoch, isEpochSuperseded } from '../lease/majority.ts';
@@ -11,8 +11,8 @@ function isOtherPrimary({ other, systemId }: Facts): boolean {
 }
 
 /**
- * For a pair without witnesses: whether the other site is a primary that was promoted after this one. If both have the same timeline, the
- * second site counts as replaced.
+ * For a pair without witnesses: whether the other site is a primary that was promoted after this site. If both primaries have the same
+ * timeline, the second site steps down.
  */
 export function hasOtherSiteLaterTimeline(facts: Facts): boolean {
   const { other, timeline = 0, site, reports } = facts;
@@ -20,7 +20,7 @@ export function hasOtherSiteLaterTimeline(facts: Facts): boolean {
   return other.timeline > timeline || (other.timeline === timeline && site === 'second');
 }
 
-/** Whether the other site has replaced this primary: the witnesses have recorded its later epoch, and its PostgreSQL is a primary. */
+/** Whether the other site has replaced this primary: the witnesses report a later epoch of that site, and that site runs as a primary. */
 export function hasOtherSiteLaterEpoch(facts: Facts): boolean {
   const { reports, site, state } = facts;
   return reports !== undefined && isEpochSuperseded(reports, site, state.epoch) && isOtherPrimary(facts);
@@ -60,16 +60,16 @@ export const stopForLaterEpoch = (facts: Facts): Decision =>
     [
       'ERROR',
       isRogue(facts)
-        ? ownRogueText(facts)
+        ? formatOwnRogueWarning(facts)
         : `${getOtherHostName(facts)} is the primary now. Stopping the local database; run cfha sites rejoin here.`,
     ],
     ...stopPrimarySteps,
     { do: 'start at boot', enabled: false },
   );
 
-const ownRogueText = (facts: Facts): string =>
+const formatOwnRogueWarning = (facts: Facts): string =>
   `The local database was promoted without an epoch (pg_promote, pg_ctl promote), and ${getOtherHostName(facts)} is the primary. Stopping the local database; run cfha sites rejoin here.`;
 
 /** Returns the log line that warns about a rogue on the other site. */
-export const otherRogueText = (facts: Facts): string =>
+export const formatOtherRogueWarning = (facts: Facts): string =>
   `${getOtherHostName(facts)} runs as a primary too, but epoch ${facts.state.epoch} is this site's: it was promoted without an epoch, and its gate stays closed. This site stays the primary. Run cfha sites rejoin there.`;

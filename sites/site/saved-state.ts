@@ -1,4 +1,4 @@
-// The file in which a site saves its state across a reboot: its epoch, the epoch that it has followed, and the number of failed checks.
+// // The file in which a site saves its state across a reboot: the site's epochs (`SiteState`) and the number of failed checks.
 import { statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { makeDirectory, readText, replaceFile } from '../../lib/host/files/disk.ts';
@@ -11,18 +11,20 @@ import type { SiteState } from '../rules/facts.ts';
 const wholeNumber = z.number().int().min(0);
 /** The key of `requested` in the state file. Older releases of cfha read this key, so it keeps its former name. */
 const requestedKey = 'begun';
-const stateForm = z.object({
+const stateSchema = z.object({
   epoch: wholeNumber,
   [requestedKey]: wholeNumber,
   followed: wholeNumber,
   failures: wholeNumber,
 });
 
-/** Reads a site's saved state. Throws `OperationalError` if the file is damaged: without its epoch, a site could act as a wrong primary. */
+/**
+ * Reads a site's saved state. Throws `OperationalError` if the file is damaged: without its epoch, a site could wrongly act as the primary.
+ */
 export function readState(file = stateFile): SiteState {
   const text = readText(file);
   if (text === undefined) return { epoch: 0, requested: 0, followed: 0, failures: 0 };
-  const read = stateForm.safeParse(parseJson(text));
+  const read = stateSchema.safeParse(parseJson(text));
   if (read.success) {
     const { [requestedKey]: requested, ...state } = read.data;
     return { ...state, requested };
@@ -34,12 +36,14 @@ export function readState(file = stateFile): SiteState {
 
 const readModifiedMs = (file: string): number => statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0;
 
-/** Returns when the state was last saved (time of the file, ms). */
+/** Returns when the state was last saved: the file's modification time, in ms. */
 export const readStateChangedMs = (): number => readModifiedMs(stateFile);
-/** Returns when a job last called `wakeWatch` (time of the file, ms). */
+/** Returns when a job last called `wakeWatch`: the modification time of the wake file, in ms. */
 export const readWakeRequestedMs = (): number => readModifiedMs(wakeFile);
 
-/** Makes the watch look at once. Jobs call this function when they end, because the site may now have to renew a lease. */
+/**
+ * Makes the watch start its next look at once. Jobs call this function when they finish, because the site may now have to renew a lease.
+ */
 export function wakeWatch(): void {
   makeDirectory(dirname(wakeFile), { uid: 0, gid: 0, mode: 0o755 });
   replaceFile(wakeFile, '', { uid: 0, gid: 0, mode: 0o644 });

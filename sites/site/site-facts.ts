@@ -1,4 +1,4 @@
-// Collects the facts by which a site decides: its own PostgreSQL, that of the other site, the voters' reports and the gate.
+// // Collects the facts from which a site decides: the state of PostgreSQL on both sites, the voters' reports, and the state of the gate.
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { exists, readText } from '../../lib/host/files/disk.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
@@ -25,11 +25,11 @@ export async function lookAtOwnServer(site: Site): Promise<OwnServer> {
   if (target === undefined || file.status === 'starting' || file.status === 'stopping') return { server: 'starting' };
   const answer = await queryInstance(target);
   if ('says' in answer) return { server: answer.says.inRecovery ? 'standby' : 'primary', says: answer.says };
-  return { server: classifySilentServer(answer.kind, file.status) };
+  return { server: classifyConnectionFailure(answer.kind, file.status) };
 }
 
-function classifySilentServer(kind: string, status: PidFile['status']): ServerState {
-  // PostgreSQL refuses the connection because all are in use, so it works.
+function classifyConnectionFailure(kind: string, status: PidFile['status']): ServerState {
+  // // PostgreSQL refused the connection because max_connections is reached. That refusal shows that PostgreSQL works.
   if (kind === 'full') return status === 'standby' ? 'standby' : 'primary';
   return kind === 'starting' ? 'starting' : 'hung';
 }
@@ -52,8 +52,8 @@ function readQueryResult(answer: QueryResult | undefined): { says: ServerStatus 
 }
 
 /**
- * Returns the end of a standby's WAL: the received or the replayed LSN, whichever is higher. Without a primary, the received position may
- * be too low.
+ * Returns the end of a standby's WAL: the received or the replayed LSN, whichever is higher. While no primary is connected, the received
+ * LSN alone may be too low.
  */
 export function findStandbyWalEnd({
   received,
@@ -63,7 +63,7 @@ export function findStandbyWalEnd({
   return received > replayed ? received : replayed;
 }
 
-/** Connects to the other site's PostgreSQL as `database.user`, and returns its role and WAL position, or why it does not answer. */
+/** Connects to the other site's PostgreSQL as `database.user`. Returns that instance's role and WAL position, or why the check failed. */
 export async function lookAtOtherServer(site: Site): Promise<OtherServer> {
   const { database, postgres } = site.spec;
   const { address: host, host: name } = getOtherHost(site);

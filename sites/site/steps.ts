@@ -1,10 +1,11 @@
-// Takes the steps that the rules of a site have decided. A failed step ends the list, and the next look decides again.
+// // Takes the steps that a site's rules have decided. After a failed step the remaining steps are skipped, and the next look decides
+// again.
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { OperationalError, type Argv } from '../../lib/host/processes/exec.ts';
 import { asUserArgv } from '../../lib/host/identity.ts';
 import { promoteServerArgv } from '../../lib/postgres/server/ctl.ts';
 import { query } from '../../lib/postgres/client/session.ts';
-import { closeGate, resetConnections, makeGate, openGate } from '../gate/gate.ts';
+import { closeGate, resetConnections, createGate, openGate } from '../gate/gate.ts';
 import { renewLease, acquireLease, releaseLease } from '../lease/lease.ts';
 import { findLocalTarget, findPostmaster } from './local-server.ts';
 import type { LogLine, Step } from '../rules/facts.ts';
@@ -14,11 +15,11 @@ import { saveState } from './saved-state.ts';
 /** Time limit for a start or a stop of PostgreSQL, in seconds. A start may replay much WAL, and a stop may write many pages. */
 const serverTimeoutSeconds = 600;
 
-/** Takes one step. Returns whether the next step may follow. */
+/** Takes one step. Returns false if the remaining steps must be skipped. */
 export async function takeStep(step: Step, site: Site): Promise<boolean> {
   switch (step.do) {
     case 'make gate':
-      await makeGate(site);
+      await createGate(site);
       return true;
     case 'close gate':
       await closeGate(site);
@@ -99,7 +100,7 @@ async function promoteServer(site: Site): Promise<void> {
 const endSessionsSql = `select count(pg_terminate_backend(pid)) from pg_stat_activity
  where backend_type = 'client backend' and pid <> pg_backend_pid() and client_addr is not null`;
 
-/** Resets all client connections, and ends their queries, which would otherwise continue in PostgreSQL. */
+/** Resets all client connections and terminates their backends. Otherwise running queries would continue in PostgreSQL. */
 async function endSessions(site: Site): Promise<void> {
   await resetConnections(site);
   const target = findLocalTarget(site, findPostmaster(site));
@@ -107,7 +108,7 @@ async function endSessions(site: Site): Promise<void> {
   await query(target, (rows) => (rows.length === 0 ? endSessionsSql : undefined));
 }
 
-/** Takes steps in their order. Returns false if a step failed, so that the later ones were not taken. */
+/** Takes the steps in order. If a step fails, skips the remaining steps and returns false. */
 export async function takeSteps(steps: readonly Step[], site: Site): Promise<boolean> {
   for (const step of steps) if (!(await takeStep(step, site))) return false;
   return true;

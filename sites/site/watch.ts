@@ -10,12 +10,12 @@ import { probeFromWitnesses } from '../lease/lease.ts';
 import { lookAtSite } from './site-facts.ts';
 import { lockFile } from '../paths.ts';
 import type { Facts, LogLine } from '../rules/facts.ts';
-import { isLookCounted, calculateNextLookMs, type LookResult } from '../rules/look-schedule.ts';
+import { countsFailures, calculateNextLookMs, type LookResult } from '../rules/look-schedule.ts';
 import { decideSiteSteps } from '../rules/situations.ts';
 import type { Site } from '../config/site.ts';
 import { readStateChangedMs, readWakeRequestedMs } from './saved-state.ts';
 
-/** Collects the facts once, and takes the steps that follow. Returns undefined if another program holds the site's lock. */
+/** Collects the facts once, decides, and takes the steps. Returns undefined if another program holds the site's lock. */
 export async function lookOnce(site: Site, counted: boolean): Promise<LookResult | undefined> {
   const lock = await takeFileLock(site.lock ?? lockFile, 'cfha sites watch');
   if ('holder' in lock) {
@@ -38,14 +38,14 @@ export async function lookOnce(site: Site, counted: boolean): Promise<LookResult
  * watch.
  */
 const maxLookMs = 700_000;
-const aliveIntervalMs = 15_000;
+const watchdogIntervalMs = 15_000;
 
 export async function watchSite(site: Site, stopping: () => boolean): Promise<number> {
   const quiet: Site = { ...site, log: skipRepeatedLines(site.log) };
   const last = { began: monotonicMs() };
   const beat = (): void => void (monotonicMs() - last.began < maxLookMs && notifyWatchdog(site.exec));
   beat();
-  const beating = setInterval(beat, aliveIntervalMs);
+  const beating = setInterval(beat, watchdogIntervalMs);
   try {
     await runWatchLoop(quiet, last, stopping);
   } finally {
@@ -57,13 +57,13 @@ export async function watchSite(site: Site, stopping: () => boolean): Promise<nu
 async function runWatchLoop(site: Site, last: { began: number }, stopping: () => boolean): Promise<void> {
   let wasOpen = false;
   let countedMs = -Infinity;
-  const retainWal = createWalRetention(site);
+  const retainWal = createRetentionUpdater(site);
   const { failover, witnesses } = site.spec;
   while (!stopping()) {
     const beganMs = monotonicMs();
     last.began = beganMs;
     const woken = readWakeRequestedMs();
-    const counted = isLookCounted(failover, { beganMs, countedMs });
+    const counted = countsFailures(failover, { beganMs, countedMs });
     const looked = await lookAndLogErrors(site, counted);
     if (looked !== undefined) wasOpen = await handleGateChange(looked.facts, { site, wasOpen });
     if (counted && looked !== undefined) countedMs = beganMs;
@@ -71,7 +71,7 @@ async function runWatchLoop(site: Site, last: { began: number }, stopping: () =>
     if (looked?.facts.gate === 'absent') continue;
     const next = calculateNextLookMs(failover, looked, { beganMs, countedMs, guarded: witnesses !== undefined });
     // A pause of at least 50 ms lets Node.js handle timers and signals.
-    await sleepUntilWoken(Math.max(50, next - monotonicMs()), createWakeTest(woken, stopping));
+    await sleepUntilWoken(Math.max(50, next - monotonicMs()), createWakeCondition(woken, stopping));
   }
 }
 
@@ -85,7 +85,7 @@ async function handleGateChange(
   return gate === 'open';
 }
 
-/** Logs a warning if no witness can connect although the gate is open: another firewall may block the port. The watch does not wait for it. */
+/** Logs a warning if the gate is open but no witness can connect: another firewall may block the port. The probe runs in the background. */
 function reportUnreachablePort(site: Site): void {
   probeFromWitnesses(site).then(
     (seen) => {
@@ -102,15 +102,15 @@ function reportUnreachablePort(site: Site): void {
 const retentionIntervalMs = 10_000;
 
 /**
- * Returns a function that updates the retention slot every 10 s. The watch calls this function after each look and does not wait for it.
+ * Returns a function that updates the retention slot in the background, at most every 10 s. The watch calls that function after each look.
  */
-function createWalRetention(site: Site): () => void {
+function createRetentionUpdater(site: Site): () => void {
   const log = skipRepeatedLines(site.log);
   let next = 0;
-  let atWork = false;
+  let isRunning = false;
   return () => {
-    if (atWork || monotonicMs() < next) return;
-    atWork = true;
+    if (isRunning || monotonicMs() < next) return;
+    isRunning = true;
     next = monotonicMs() + retentionIntervalMs;
     updateRetentionSlot(site)
       .then(
@@ -118,11 +118,11 @@ function createWalRetention(site: Site): () => void {
         (error: unknown) =>
           log(['WARNING', `WAL for the other site: ${error instanceof Error ? error.message : String(error)}`]),
       )
-      .finally(() => (atWork = false));
+      .finally(() => (isRunning = false));
   };
 }
 
-/** Looks once, and logs an error instead of throwing it. The next look tries again. */
+/** Runs `lookOnce`, and logs an `OperationalError` instead of throwing it. The next look tries again. */
 async function lookAndLogErrors(site: Site, counted: boolean): Promise<LookResult | undefined> {
   try {
     return await lookOnce(site, counted);
@@ -133,8 +133,11 @@ async function lookAndLogErrors(site: Site, counted: boolean): Promise<LookResul
   }
 }
 
-/** Returns a test that ends the watch's pause early: the service stops, a job has ended, or the saved state has changed. */
-function createWakeTest(woken: number, stopping: () => boolean): () => boolean {
+/**
+ * Returns a function that returns true when the watch must stop sleeping: the service stops, a job has finished, or the saved state has
+ * changed.
+ */
+function createWakeCondition(woken: number, stopping: () => boolean): () => boolean {
   const known = readStateChangedMs();
   return () => stopping() || readWakeRequestedMs() !== woken || readStateChangedMs() !== known;
 }

@@ -1,5 +1,5 @@
-// Decides how much WAL a site retains for pg_rewind on the other site. A physical replication slot retains this WAL. No standby uses this
-// slot: the watch advances it. A standby has the slot too, because it may be promoted.
+// // Decides how much WAL a site retains for pg_rewind on the other site. A physical replication slot retains this WAL. No standby uses the
+// slot: the watch advances it. The standby site has such a slot too, because that site may be promoted.
 import {
   requireRow,
   readBoolean,
@@ -16,7 +16,7 @@ export const retentionSlotName = 'cfha_global';
 export type RetainedWal = {
   /** max_slot_wal_keep_size in bytes; undefined if it has no limit. */
   readonly limit: bigint | undefined;
-  /** max_wal_size in bytes: about the most WAL between two checkpoints. */
+  /** max_wal_size in bytes: roughly the largest amount of WAL between two checkpoints. */
   readonly most: bigint;
   readonly slot:
     | {
@@ -39,25 +39,30 @@ export type RetainedWal = {
 export type SlotStep =
   { readonly do: 'make slot' } | { readonly do: 'drop slot' } | { readonly do: 'move slot'; readonly to: Lsn };
 
-/** Returns how the retention slot must be changed; undefined if it can stay as it is. */
-export function nextSlotStep(wal: RetainedWal): SlotStep | undefined {
+/** Returns the next change to the retention slot; undefined if the slot needs no change. */
+export function decideSlotStep(wal: RetainedWal): SlotStep | undefined {
   const { limit, slot } = wal;
   if (slot === undefined) return limit === undefined ? undefined : { do: 'make slot' };
   if (slot.foreign) return undefined;
   // Without max_slot_wal_keep_size, the slot would fill the primary's disk while the other site is down.
-  return limit === undefined ? { do: 'drop slot' } : advanceStep(slot, findFirstNeededLsn(wal));
+  return limit === undefined ? { do: 'drop slot' } : decideSlotAdvance(slot, findFirstNeededLsn(wal));
 }
 
-function advanceStep({ from, lost }: NonNullable<RetainedWal['slot']>, to: Lsn | undefined): SlotStep | undefined {
+function decideSlotAdvance(
+  { from, lost }: NonNullable<RetainedWal['slot']>,
+  to: Lsn | undefined,
+): SlotStep | undefined {
   if (to === undefined) return undefined;
-  // `cfha sites status` reports an invalidated slot until the other site streams again. A slot without needed WAL is dropped and created
-  // again.
+  // // An invalidated slot stays until the other site streams again, so that `cfha sites status` reports the loss. Then the slot is dropped
+  // here, and the next update creates a new slot.
   if (lost) return { do: 'drop slot' };
   return from !== undefined && from < to ? { do: 'move slot', to } : undefined;
 }
 
-/** Returns a log line if no WAL is retained for the other site or the limit is too small; undefined if all is well. */
-export function retentionLogLine(wal: RetainedWal, step: SlotStep | undefined): LogLine | undefined {
+/**
+ * Returns a log line if no WAL is retained for the other site, the limit is too small, or the slot was just created; otherwise undefined.
+ */
+export function createRetentionLogLine(wal: RetainedWal, step: SlotStep | undefined): LogLine | undefined {
   const { limit, slot } = wal;
   const obstacle = findRetentionObstacle(summarizeRetention(wal));
   if (obstacle !== undefined) return ['WARNING', `WAL for the other site: ${obstacle}`];
@@ -77,14 +82,17 @@ function isLimitTooSmall({ limit, most }: Pick<RetainedWal, 'limit' | 'most'>): 
 }
 
 /**
- * Returns the first LSN that pg_rewind could need; undefined if it is unknown. pg_rewind starts at the last checkpoint that both sites
- * have, so the other site must have received the record of the last checkpoint.
+ * Returns the first LSN that pg_rewind could need; undefined if that LSN is unknown. pg_rewind starts at the last checkpoint that both
+ * sites have. So a primary returns its redo LSN only after the other site has flushed the last checkpoint record.
  */
 function findFirstNeededLsn({ inRecovery, redo, checkpoint, flushed }: RetainedWal): Lsn | undefined {
   return inRecovery || (flushed !== undefined && flushed > checkpoint) ? redo : undefined;
 }
 
-/** The retained WAL as `cfha sites status --json` prints it. Sizes in bytes. `from`: first retained LSN, null if none. `limit`: null if unlimited. */
+/**
+ * The retained WAL as `cfha sites status --json` prints it. Sizes are in bytes. `from`: the first retained LSN; null if no WAL is retained.
+ * `limit`: null if unlimited.
+ */
 export type RetentionStatus = {
   readonly from: string | null;
   readonly bytes: string;
@@ -149,7 +157,7 @@ export function formatSlotSql(step: SlotStep): string {
   return `select pg_replication_slot_advance('${retentionSlotName}', '${formatLsn(step.to)}')`;
 }
 
-/** Reads the answer to `retentionSql`. Throws `OperationalError` if a column is invalid. */
+/** Parses the result row of `retentionSql`. Throws `OperationalError` if a column is invalid. */
 export function readRetainedWal(answer: Row | undefined): RetainedWal {
   const row = requireRow(answer);
   return {

@@ -4,8 +4,8 @@ import { query, type QueryResult, type Row } from '../../lib/postgres/client/ses
 import { findLocalTarget, findPostmaster } from '../site/local-server.ts';
 import type { LogLine } from '../rules/facts.ts';
 import {
-  nextSlotStep,
-  retentionLogLine,
+  decideSlotStep,
+  createRetentionLogLine,
   retentionSql,
   readRetainedWal,
   formatSlotSql,
@@ -25,12 +25,12 @@ export async function queryRetainedWal(site: SlotSite): Promise<RetainedWal | un
 export async function updateRetentionSlot(site: SlotSite): Promise<LogLine | undefined> {
   const kept = await queryRetainedWal(site);
   if (kept === undefined) return undefined;
-  const step = nextSlotStep(kept);
+  const step = decideSlotStep(kept);
   if (step !== undefined) await queryRow(site, formatSlotSql(step));
-  return retentionLogLine(kept, step);
+  return createRetentionLogLine(kept, step);
 }
 
-/** Drops the retention slot. Without the watch, nothing would advance it, and WAL would accumulate. */
+/** Drops the retention slot. Without the watch, nothing would advance the slot, and WAL would accumulate. */
 export async function dropRetentionSlot(site: SlotSite): Promise<void> {
   const kept = await queryRetainedWal(site);
   if (kept?.slot?.foreign === false) await queryRow(site, formatSlotSql({ do: 'drop slot' }));

@@ -8,9 +8,9 @@ import type { Facts } from '../../bootstrap/look/facts.ts';
 import { formatLookScript } from '../../bootstrap/look/look-script.ts';
 import { readFacts } from '../../bootstrap/look/facts-reader.ts';
 import type { Command, Goal } from '../../bootstrap/plan/goal.ts';
-import { accessWritten } from '../../bootstrap/plan/goals/access.ts';
-import { databasesPresent } from '../../bootstrap/plan/goals/data/databases.ts';
-import { instanceInitialised } from '../../bootstrap/plan/goals/data/first-instance.ts';
+import { buildAccessWrittenGoal } from '../../bootstrap/plan/goals/access.ts';
+import { buildDatabasesPresentGoal } from '../../bootstrap/plan/goals/data/databases.ts';
+import { buildInstanceInitialisedGoal } from '../../bootstrap/plan/goals/data/first-instance.ts';
 import { startServerArgv } from '../../bootstrap/plan/goals/data/standby-data.ts';
 import { addApplicationKeys } from '../../bootstrap/region-file/application-keys.ts';
 import { regionFileSchema } from '../../bootstrap/region-file/schema.ts';
@@ -69,7 +69,7 @@ export async function look({ spec, layout }: RegionContext): Promise<Facts> {
 
 type Goals = readonly Goal[];
 const goalsOf = (context: RegionContext): Goals =>
-  [instanceInitialised, accessWritten, databasesPresent].map((goal) => goal(context));
+  [buildInstanceInitialisedGoal, buildAccessWrittenGoal, buildDatabasesPresentGoal].map((goal) => goal(context));
 
 /** Returns what these goals lack. */
 export async function drift(context: RegionContext, goals: Goals = goalsOf(context)): Promise<readonly string[]> {

@@ -4,20 +4,24 @@ import { createConnection } from 'node:net';
 import { join } from 'node:path';
 import { issueCertificates } from '../../bootstrap/certificates/authority.ts';
 import { buildRegionContext, type RegionContext } from '../../bootstrap/context.ts';
-import { desiredConfiguration } from '../../bootstrap/plan/cib/desired-configuration.ts';
+import { buildDesiredConfiguration } from '../../bootstrap/plan/cib/desired-configuration.ts';
 import type { Goal } from '../../bootstrap/plan/goal.ts';
-import { accessWritten } from '../../bootstrap/plan/goals/access.ts';
-import { certificatesInstalled } from '../../bootstrap/plan/goals/nodes.ts';
-import { instanceInitialised } from '../../bootstrap/plan/goals/data/first-instance.ts';
-import { runAsServiceUser, standbysCloned, startServerArgv } from '../../bootstrap/plan/goals/data/standby-data.ts';
-import { settingsWritten } from '../../bootstrap/plan/goals/server.ts';
+import { buildAccessWrittenGoal } from '../../bootstrap/plan/goals/access.ts';
+import { buildCertificatesInstalledGoals } from '../../bootstrap/plan/goals/nodes.ts';
+import { buildInstanceInitialisedGoal } from '../../bootstrap/plan/goals/data/first-instance.ts';
+import {
+  runAsServiceUser,
+  buildStandbysClonedGoal,
+  startServerArgv,
+} from '../../bootstrap/plan/goals/data/standby-data.ts';
+import { buildSettingsWrittenGoal } from '../../bootstrap/plan/goals/server.ts';
 import { probeSession } from '../../lib/postgres/server/ssl-probe.ts';
 import { waitForSocketEvent, upgradeToTls } from '../../lib/postgres/client/tls-upgrade.ts';
 import { openDrillSession } from '../../verify/client/session.ts';
 import type { Case } from '../suite/case.ts';
 import { localReplicationSql } from '../../operate/status/local-server.ts';
 import { asSuperuser, contextOf, drift, look, must, reach, type Server } from './server.ts';
-import { clearTextFindings } from '../../bootstrap/preflight/findings/access.ts';
+import { listClearTextFindings } from '../../bootstrap/preflight/findings/access.ts';
 
 function expectEqual(found: unknown, wanted: unknown, what: string): void {
   const [a, b] = [JSON.stringify(found), JSON.stringify(wanted)];
@@ -38,8 +42,10 @@ async function encrypted(server: Server, renew = false): Promise<RegionContext> 
 }
 
 const goalsOf = (context: RegionContext): readonly Goal[] => [
-  ...certificatesInstalled(context).map(here),
-  ...[instanceInitialised, settingsWritten, accessWritten].map((goal) => here(goal(context))),
+  ...buildCertificatesInstalledGoals(context).map(here),
+  ...[buildInstanceInitialisedGoal, buildSettingsWrittenGoal, buildAccessWrittenGoal].map((goal) =>
+    here(goal(context)),
+  ),
 ];
 
 /** The second node has no server here. */
@@ -73,14 +79,14 @@ const refusal = (session: Promise<unknown>): Promise<string> => session.then(() 
 
 async function admitsEncrypted(server: Server): Promise<void> {
   const context = await create(server);
-  const database = desiredConfiguration(context.spec, context.layout).resources.find(({ id }) => id === 'postgresql');
+  const database = buildDesiredConfiguration(context.spec, context.layout).resources.find(({ id }) => id === 'postgresql');
   const options = database?.attributes['primary_conninfo_opt'] ?? '';
   const plain = await refusal(replicate(context, 'host=127.0.0.100 sslmode=disable'));
   expectEqual(/no pg_hba.conf entry for replication .*(no encryption|SSL off)/.test(plain), true, `clear text: ${plain}`);
   expectEqual((await replicate(context, `host=127.0.0.100 ${options}`)).includes('|1|'), true, 'a standby');
   const other = await refusal(replicate(context, `host=127.0.0.13 ${options}`));
   expectEqual(/does not match host name "127.0.0.13"/.test(other), true, `another address: ${other}`);
-  const copy = standbysCloned(context).commands(await look(context)).filter(({ run }) => /prepare|pg_basebackup/.test(run.join(' '))); // prettier-ignore
+  const copy = buildStandbysClonedGoal(context).commands(await look(context)).filter(({ run }) => /prepare|pg_basebackup/.test(run.join(' '))); // prettier-ignore
   expectEqual(copy.length, 2, 'commands of a base backup');
   for (const { run } of copy) await must(run);
   expectEqual(statSync(join(context.layout.building, 'PG_VERSION')).isFile(), true, 'a base backup');
@@ -93,7 +99,7 @@ async function admitsEncrypted(server: Server): Promise<void> {
   expectEqual((await refusal(openDrillSession({ ...client, host: '127.0.0.13', ca }))).includes('IP: 127.0.0.13'), true, 'another server');
   const added = ['host all all 10.0.0.0/8', 'host all all 127.0.0.1/32', 'hostssl all all 10.0.0.0/8', 'host reports all 10.0.0.0/8'];
   appendFileSync(context.accessFile.path, added.map((line) => `${line} scram-sha-256\n`).join(''));
-  const reported = clearTextFindings(context, await look(context)).map((one) => 'rule' in one && one.rule);
+  const reported = listClearTextFindings(context, await look(context)).map((one) => 'rule' in one && one.rule);
   expectEqual(reported, ['host all all 10.0.0.0/8 scram-sha-256'], 'lines that bypass TLS');
 } // prettier-ignore
 

@@ -5,7 +5,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { formatProbeScript, readProbe } from '../../bootstrap/look/probe.ts';
 import type { Command } from '../../bootstrap/plan/goal.ts';
-import { instanceInitialised } from '../../bootstrap/plan/goals/data/first-instance.ts';
+import { buildInstanceInitialisedGoal } from '../../bootstrap/plan/goals/data/first-instance.ts';
 import { startServerArgv } from '../../bootstrap/plan/goals/data/standby-data.ts';
 import { localExec } from '../../lib/host/processes/local.ts';
 import { contextOf, drift, must, reach } from '../access/server.ts';
@@ -40,12 +40,12 @@ const upgraded = (move: Move): Source => ({ upgrade: { data: oldData(move), prog
 /** Creates the region's first instance from the source. `interfere` may take over some commands. */
 async function bring({ to }: Move, source: Source, interfere?: (command: Command) => Promise<unknown>): Promise<void> {
   const context = contextOf(to, { source });
-  await reach(context, [instanceInitialised(context)], interfere);
+  await reach(context, [buildInstanceInitialisedGoal(context)], interfere);
 }
 
 async function startRegion({ to }: Move, source: Source): Promise<void> {
   const context = contextOf(to, { source });
-  expectEqual(await drift(context, [instanceInitialised(context)]), [], 'a second run');
+  expectEqual(await drift(context, [buildInstanceInitialisedGoal(context)]), [], 'a second run');
   await must(startServerArgv(context, context.layout.data, [`unix_socket_directories=${to.root}`]));
 }
 

@@ -1,6 +1,6 @@
 // All endings: planned changes, failures, divergence, the standby's data and full disks.
 import { median } from '../bench/figures.ts';
-import { losslessProof } from '../../operate/switchover/switchover.ts';
+import { losslessMessage } from '../../operate/switchover/switchover.ts';
 import { primaryOf } from '../scenarios/seen.ts';
 import type { Stage } from '../scenarios/stage.ts';
 import { untilMoreRows } from '../scenarios/survived.ts';
@@ -22,7 +22,7 @@ async function switchOver(stage: Stage): Promise<number> {
   const said = await stage.must(to, ['cfha', 'switchover', '--yes']);
   const seconds = (performance.now() - start) / 1000;
   stage.say(`${from} → ${to}: the former primary streams after ${seconds.toFixed(1)} s`);
-  expect(said.includes(losslessProof), `no proof:\n${said}`);
+  expect(said.includes(losslessMessage), `no proof:\n${said}`);
   const senders = await sql(stage, from, 'select count(*) from pg_stat_replication');
   expect(senders === '0', `${from} has streamed from itself, and still has ${senders} WAL senders`);
   await untilMoreRows(stage, to, 50);

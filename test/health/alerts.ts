@@ -3,7 +3,7 @@
 import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { HealthFinding } from '../../health/answer.ts';
+import type { HealthCheckResult } from '../../health/answer.ts';
 import { alerts } from '../../health/metrics/alerts.ts';
 import { formatMetrics } from '../../health/metrics/text.ts';
 import type { RegionRecord } from '../../lib/pacemaker/status-record.ts';
@@ -15,7 +15,7 @@ import type { Site } from './site.ts';
 const rules = join(import.meta.dirname, '../../docs/monitoring/cfha.rules.yaml');
 
 /** What the endpoints of db1 and db2 have found; undefined if one does not answer. */
-type Findings = readonly [db1: HealthFinding | undefined, db2: HealthFinding | undefined];
+type Findings = readonly [db1: HealthCheckResult | undefined, db2: HealthCheckResult | undefined];
 
 const inRegion = (more: Partial<RegionRecord> = {}) => ({ record: { at: 0, region: { ...regionRecord, ...more } } });
 const db1 = findingWith(primaryState, inRegion());

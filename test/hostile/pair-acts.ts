@@ -1,17 +1,17 @@
 // What a site of the pair does to data, as root, by itself: the jobs' own functions, without systemd and witnesses around them.
 //   node test/hostile/pair-acts.ts ACT SPEC    ACT: look, copy, settle; SPEC: JSON
-import { copyOtherSite, removeReplacedSiteData, replaceSiteData } from '../../sites/commands/base-backup.ts';
+import { takeOtherSiteBackup, removeReplacedSiteData, replaceSiteData } from '../../sites/commands/base-backup.ts';
 import { lookAtOwnServer } from '../../sites/site/site-facts.ts';
 import type { Site } from '../../sites/config/site.ts';
 import type { PairSpec } from '../../sites/config/schema.ts';
 import { writeStandbyFiles } from '../../sites/commands/standby-files.ts';
 import { findUser } from '../../lib/host/identity.ts';
-import { spawnExec } from '../../lib/host/processes/spawn.ts';
+import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
 
 const acts: Readonly<Record<string, (site: Site) => unknown>> = {
   look: (site) => lookAtOwnServer(site),
   copy: async (site) => {
-    await copyOtherSite(site);
+    await takeOtherSiteBackup(site);
     await replaceSiteData(site);
   },
   settle: (site) => {
@@ -21,7 +21,7 @@ const acts: Readonly<Record<string, (site: Site) => unknown>> = {
 };
 
 const [name = '', text = ''] = process.argv.slice(2);
-const exec = spawnExec(() => ({ PATH: process.env['PATH'] ?? '' }));
+const exec = createSpawnExec(() => ({ PATH: process.env['PATH'] ?? '' }));
 const user = await findUser('postgres', exec);
 const act = acts[name];
 if (act === undefined || user === undefined) throw new Error(`no act ${name}, or no user postgres`);

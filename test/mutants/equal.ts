@@ -78,7 +78,7 @@ export const equal: readonly Equal[] = [
   },
   {
     file: 'sites/lease/protocol.ts',
-    code: 'const sealedLineForm = z.strictObject({ body: z.string().max(1000), seal: z.string().regex(/^[0-9a-f]{64}$/) });',
+    code: 'const signedLineSchema = z.strictObject({ body: z.string().max(1000), seal: z.string().regex(/^[0-9a-f]{64}$/) });',
     change: '1000 -> 1001',
     why: 'every valid message is far shorter than either limit',
   },

@@ -4,10 +4,10 @@ import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { findCibDifferences, listEditCommands } from '../../bootstrap/plan/cib/configuration-differences.ts';
-import { desiredConfiguration } from '../../bootstrap/plan/cib/desired-configuration.ts';
+import { buildDesiredConfiguration } from '../../bootstrap/plan/cib/desired-configuration.ts';
 import { findNodeLayout } from '../../bootstrap/inventory/node-layout.ts';
 import { regionFileSchema } from '../../bootstrap/region-file/schema.ts';
-import { readSurvey, surveyScript } from '../../bootstrap/inventory/survey.ts';
+import { readSurvey, formatSurveyScript } from '../../bootstrap/inventory/survey.ts';
 import { readConfiguration } from '../../lib/pacemaker/cib/configuration.ts';
 import { selectDialect } from '../../lib/pacemaker/dialect.ts';
 import { createCibEditor } from '../../lib/pacemaker/pcs.ts';
@@ -49,10 +49,10 @@ async function record(suite: Suite): Promise<void> {
   const root = await openRoot(suite);
   try {
     const chroot = (argv: readonly string[]) => run({ file: 'chroot', args: [root.dir, ...argv] });
-    const asked = await run({ file: 'chroot', args: [root.dir, 'sh', '-c', surveyScript([])] });
+    const asked = await run({ file: 'chroot', args: [root.dir, 'sh', '-c', formatSurveyScript([])] });
     const survey = readSurvey({ ...asked, code: asked.code });
     const spec = regionFileSchema.parse(recordedRegion);
-    const wanted = desiredConfiguration(
+    const wanted = buildDesiredConfiguration(
       spec,
       findNodeLayout(spec, { ...survey, servers: { 15: '/usr/lib/postgresql/15/bin' } }, 15),
     );

@@ -3,10 +3,10 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { gatherDivergenceEvidence, readLocalHistory } from '../../agent/look/divergence.ts';
 import { readAgentCall, readParameters } from '../../agent/invocation.ts';
-import type { PrimaryAccess } from '../../agent/look/primary-connection.ts';
+import type { PrimaryConnectionContext } from '../../agent/look/primary-connection.ts';
 import type { DivergenceEvidence } from '../../agent/rules/rejoin/divergence.ts';
 import { monotonicMs } from '../../lib/host/clock.ts';
-import { spawnExec } from '../../lib/host/processes/spawn.ts';
+import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
 import { parseLsn } from '../../lib/postgres/wal/lsn.ts';
 import { must, postgres, spare, sql, type Instance } from './instance.ts';
 import { firstDifference, timelinesOf } from './wal.ts';
@@ -16,7 +16,7 @@ export function whereOf(
   local: Instance,
   primary: Instance,
   more: Readonly<Record<string, string>> = {},
-): PrimaryAccess {
+): PrimaryConnectionContext {
   const { rig } = local;
   const given: Record<string, string> = {
     pgctl: join(rig.programs, 'pg_ctl'),
@@ -33,7 +33,7 @@ export function whereOf(
   const env = Object.fromEntries(Object.entries(given).map(([name, value]) => [`OCF_RESKEY_${name}`, value]));
   const call = { ...readAgentCall(env, readParameters(env).parameters, 60_000), node: 'a' };
   const user = { name: 'postgres', home: '/var/lib/postgresql', ...rig.owner };
-  return { call, user, exec: spawnExec(), deadline: monotonicMs() + 30_000 };
+  return { call, user, exec: createSpawnExec(), deadline: monotonicMs() + 30_000 };
 }
 
 type Others = {

@@ -4,8 +4,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
 import { listFenceDevices } from '../../bootstrap/inventory/fence-devices.ts';
-import { deviceFindings } from '../../bootstrap/preflight/findings/fencing.ts';
-import { consistencyProblems } from '../../bootstrap/region-file/consistency.ts';
+import { listDeviceFindings } from '../../bootstrap/preflight/findings/fencing.ts';
+import { findConsistencyProblems } from '../../bootstrap/region-file/consistency.ts';
 import { regionFileSchema } from '../../bootstrap/region-file/schema.ts';
 import { readFenceMetadata, type FenceMetadata } from '../../lib/pacemaker/fence-metadata.ts';
 import { root } from '../packaging/packages.ts';
@@ -33,7 +33,7 @@ function judgeExample(yaml: string): readonly string[] {
       unless(fenceAgents[agent]?.options.some(({ name }) => name === option) === true, `${agent} lacks ${option}`),
     );
   });
-  const findings = [...consistencyProblems(file), ...deviceFindings(spec, [{ ...aSurvey, fenceAgents }])];
+  const findings = [...findConsistencyProblems(file), ...listDeviceFindings(spec, [{ ...aSurvey, fenceAgents }])];
   return [...lacking, ...findings.map((one) => JSON.stringify(one))];
 }
 

@@ -1,5 +1,5 @@
 // Every shell program that runs on a node: scripts that a shell reads, and those in the arguments of bootstrap's commands.
-import { firewallPrograms, firewallScript } from '../../bootstrap/files/firewall.ts';
+import { firewallPrograms, formatFirewallScript } from '../../bootstrap/files/firewall.ts';
 import type { Command } from '../../bootstrap/plan/goal.ts';
 import { holdLockScript } from '../../bootstrap/hosts/nodes-lock.ts';
 import { formatLookScript } from '../../bootstrap/look/look-script.ts';
@@ -8,9 +8,9 @@ import { installScripts } from '../../bootstrap/inventory/packages.ts';
 import { authorityPrograms } from '../../bootstrap/certificates/authority.ts';
 import { listGoals } from '../../bootstrap/plan/plan.ts';
 import { formatProbeScript } from '../../bootstrap/look/probe.ts';
-import { describeStorage, createStorageScript } from '../../bootstrap/files/storage.ts';
+import { describeStorage, formatStorageScript } from '../../bootstrap/files/storage.ts';
 import { reachGoals } from '../../bootstrap/apply/goal-loop.ts';
-import { surveyScript } from '../../bootstrap/inventory/survey.ts';
+import { formatSurveyScript } from '../../bootstrap/inventory/survey.ts';
 import { pairSchema } from '../../sites/config/schema.ts';
 import { buildHistoryScript } from '../../operate/history/node-script.ts';
 import { createBundleScript } from '../../verify/bundle/node-script.ts';
@@ -51,7 +51,7 @@ function scriptsOf(spec: (typeof specs)[number], index: number): Programs {
     [`look-${index}`]: formatLookScript(spec, context.layout, { name: 'db1' }),
     [`probe-${index}`]: formatProbeScript(context),
     [`settings-${index}`]: formatSettingTest(context),
-    ...(storage === undefined ? {} : { storage: createStorageScript(storage) }),
+    ...(storage === undefined ? {} : { storage: formatStorageScript(storage) }),
   };
 }
 
@@ -108,13 +108,13 @@ export async function shellPrograms(): Promise<Programs> {
   const commands = (await Promise.all(specs.map(commandsOf))).flat();
   const firewall = aSpec({ firewall: { program: 'nftables' }, vip: { ...aFile.vip, more: [inIpv6.vip] } });
   const programs = Object.keys(firewallPrograms) as (keyof typeof firewallPrograms)[];
-  const fire = programs.map((program) => [`firewall-${program}`, firewallScript(firewall, program)]);
+  const fire = programs.map((program) => [`firewall-${program}`, formatFirewallScript(firewall, program)]);
   const all: readonly Programs[] = [
     ...specs.map(scriptsOf),
     ...commands.map(within),
     Object.fromEntries(fire) as Programs,
     {
-      survey: surveyScript(['sh', 'pcs'], ['fence_vmware_soap']),
+      survey: formatSurveyScript(['sh', 'pcs'], ['fence_vmware_soap']),
       lock: holdLockScript,
       publish: publishScript,
       ...installScripts,

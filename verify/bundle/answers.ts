@@ -1,11 +1,12 @@
-// The answers of status, history, diagnose and verify in a report: `cfha report` saves them, and each command prints its own from the archive.
+// `cfha report` saves the output of `cfha status`, `history`, `diagnose` and `verify` in its archive. Each of these commands can later
+// print its saved output from that archive.
 import { resolve } from 'node:path';
 import * as z from 'zod';
-import { spawnExec } from '../../lib/host/processes/spawn.ts';
+import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import { parseJson } from '../../lib/json.ts';
 import type { HistoryEntry } from '../../operate/history/entries.ts';
-import { describeEntry, formatHistory } from '../../operate/history/report.ts';
+import { buildEntryJson, formatHistory } from '../../operate/history/report.ts';
 import { parseStatusJson } from '../../operate/observation/status-object.ts';
 import type { Diagnosis } from '../diagnosis/diagnosis.ts';
 import { formatDiagnosis } from '../diagnosis/text.ts';
@@ -14,9 +15,9 @@ import type { JudgedCheck } from '../static/check.ts';
 import { isFailedCheck } from '../static/checks.ts';
 import type { BundleFile } from './tar.ts';
 
-export const answersName = 'answers.json';
+export const answersFileName = 'answers.json';
 
-/** The exit code of a command, and its output in both forms. The history has a part for each event. */
+/** The exit code of a command, and its output as text and as JSON. The output of `cfha history` has one part for each event. */
 const answerSchema = z.object({
   code: z.int().min(0).max(4),
   parts: z.array(z.object({ text: z.string(), json: z.unknown() })),
@@ -32,7 +33,7 @@ const answersSchema = z.object({
 type Answers = z.infer<typeof answersSchema>;
 export type ReportedCommand = Exclude<keyof Answers, 'at'>;
 
-type Findings = {
+type ReportInputs = {
   readonly now: Date;
   readonly files: readonly BundleFile[];
   readonly entries: readonly HistoryEntry[];
@@ -40,22 +41,25 @@ type Findings = {
   readonly checks: readonly JudgedCheck[];
 };
 
-const noCluster = [{ text: 'no node has a running cluster\n', json: null }];
+const noClusterOutput = [{ text: 'no node has a running cluster\n', json: null }];
 
-export function collectAnswers({ now, files, entries, diagnosis, checks }: Findings): Answers {
+export function collectCommandOutputs({ now, files, entries, diagnosis, checks }: ReportInputs): Answers {
   const verified = {
     code: checks.some(isFailedCheck) ? 1 : 0,
     parts: [{ text: formatChecks(checks, false), json: { checks } }],
   };
   return {
     at: now.toISOString(),
-    status: selectWorstStatus(files) ?? { code: 1, parts: noCluster },
-    history: { code: 0, parts: entries.map((entry) => ({ text: formatHistory([entry]), json: describeEntry(entry) })) },
+    status: selectWorstStatus(files) ?? { code: 1, parts: noClusterOutput },
+    history: {
+      code: 0,
+      parts: entries.map((entry) => ({ text: formatHistory([entry]), json: buildEntryJson(entry) })),
+    },
     diagnose: {
       code: diagnosis.first === undefined ? 0 : 1,
       parts: [{ text: formatDiagnosis(diagnosis), json: diagnosis }],
     },
-    verify: checks.length === 0 ? { code: 2, parts: noCluster } : verified,
+    verify: checks.length === 0 ? { code: 2, parts: noClusterOutput } : verified,
   };
 }
 
@@ -68,16 +72,19 @@ function selectWorstStatus(files: readonly BundleFile[]): Answers['status'] | un
   return all.toSorted((a, b) => b.code - a.code)[0];
 }
 
-export type ReadingOptions = { readonly file: string; readonly json: boolean; readonly last?: boolean };
+export type SavedOutputOptions = { readonly file: string; readonly json: boolean; readonly last?: boolean };
 
-/** Prints a command's answer from a report, and returns its exit code; 2 if the file is no report. Nothing is unpacked to the disk. */
-export async function printReportedAnswer(
+/**
+ * Prints a command's saved output from a report archive, and returns the saved exit code. Returns 2 if the file is not a report. Nothing is
+ * unpacked to the disk.
+ */
+export async function printSavedOutput(
   command: ReportedCommand,
-  { file, json, last }: ReadingOptions,
+  { file, json, last }: SavedOutputOptions,
   { out, err }: Output,
 ): Promise<number> {
-  const argv = ['tar', '--force-local', '-xzOf', resolve(file), '--wildcards', `*/${answersName}`] as const;
-  const { stdout, stderr } = await spawnExec()({ argv, timeoutMs: 60_000, maxOutputChars: 16_000_000 });
+  const argv = ['tar', '--force-local', '-xzOf', resolve(file), '--wildcards', `*/${answersFileName}`] as const;
+  const { stdout, stderr } = await createSpawnExec()({ argv, timeoutMs: 60_000, maxOutputChars: 16_000_000 });
   const answers = answersSchema.safeParse(parseJson(stdout)).data;
   if (answers === undefined) {
     err(

@@ -9,7 +9,7 @@ import { formatSize } from '../../lib/host/size-text.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import { programVersion } from '../../meta/program-version.ts';
 import { readRegionHistory } from '../../operate/history/command.ts';
-import { findDiagnosis } from '../diagnosis/command.ts';
+import { collectDiagnosis } from '../diagnosis/command.ts';
 import { runScript, type ReachableHosts } from '../hosts.ts';
 import { writeNewReport } from '../report-files.ts';
 import { readCibFacts } from '../static/cib-facts.ts';
@@ -17,20 +17,20 @@ import { formatFirstPage, selectLogSpans } from './contents.ts';
 import { createBundleScript } from './node-script.ts';
 import { listConfiguredSecrets, readSecretFile, redactSecrets } from './secrets.ts';
 import { formatTar, type BundleFile } from './tar.ts';
-import { answersName, collectAnswers } from './answers.ts';
+import { answersFileName, collectCommandOutputs } from './answers.ts';
 
 export type ReportOptions = {
-  /** The path of the region file; undefined: only this node was opened. */
+  /** The path of the region file; undefined if only the local node is examined. */
   readonly file: string | undefined;
   readonly region: string;
   readonly resource: string | undefined;
-  /** The path of the archive; undefined: a new file in the present directory. */
+  /** The path of the archive; undefined: a new file in the current directory. */
   readonly output: string | undefined;
 };
 
-const historyMs = 14 * 86_400_000;
+const historyPeriodMs = 14 * 86_400_000;
 
-/** Returns the exit code. 0: written; 1: no node answers, or the file cannot be written. */
+/** Returns the exit code. 0: the archive was written; 1: no node answers, or the file cannot be written. */
 export async function reportCommand(
   { file, region, resource, output }: ReportOptions,
   hosts: ReachableHosts,
@@ -38,7 +38,7 @@ export async function reportCommand(
 ): Promise<0 | 1> {
   const now = new Date(timeOfDayMs());
   err('cfha: reading the records of the nodes\n');
-  const history = await readRegionHistory({ resource, sinceMs: now.getTime() - historyMs }, hosts);
+  const history = await readRegionHistory({ resource, sinceMs: now.getTime() - historyPeriodMs }, hosts);
   if (history.cib === undefined) {
     err(history.missing.map(({ node, problem }) => `cfha: ${node} does not answer: ${problem}\n`).join(''));
     return 1;
@@ -50,20 +50,20 @@ export async function reportCommand(
   );
   err('cfha: examining the region, and collecting its logs\n');
   const [{ diagnosis, checks }, ...parts] = await Promise.all([
-    findDiagnosis(reached, file, resource),
+    collectDiagnosis(reached, file, resource),
     ...reached.names.map((node) => collectNodeFiles(reached, node, script)),
   ]);
   const secrets = [...listConfiguredSecrets(history.cib), ...parts.flatMap((part) => part.secrets)];
   const files = parts.flatMap((part) => part.files);
-  const answers = collectAnswers({ ...history, now, files, diagnosis, checks });
+  const answers = collectCommandOutputs({ ...history, now, files, diagnosis, checks });
   const status = answers.status.parts[0]?.text;
   const page = formatFirstPage({ ...history, region, now, version: programVersion, diagnosis, status });
   const redact = (text: string): string => cleanLines(redactSecrets(text, secrets));
   const all = [
     ...[{ name: 'README.txt', text: page }, ...files].map(({ name, text }) => ({ name, text: redact(text) })),
-    // Each text is redacted alone, so that the file remains JSON.
+    // Each string is redacted separately, so that the file remains valid JSON.
     {
-      name: answersName,
+      name: answersFileName,
       text: JSON.stringify(answers, (_, value: unknown) => (typeof value === 'string' ? redact(value) : value)),
     },
   ];
@@ -81,10 +81,10 @@ export async function reportCommand(
   return 0;
 }
 
-type NodePart = { readonly files: readonly BundleFile[]; readonly secrets: readonly string[] };
+type CollectedNodeFiles = { readonly files: readonly BundleFile[]; readonly secrets: readonly string[] };
 
-/** Returns the files of a node, with the secrets that must be removed from all files. */
-async function collectNodeFiles(hosts: ReachableHosts, node: string, text: string): Promise<NodePart> {
+/** Returns the files collected on a node, and the secrets found there. The caller must remove these secrets from all files. */
+async function collectNodeFiles(hosts: ReachableHosts, node: string, text: string): Promise<CollectedNodeFiles> {
   try {
     const answer = readScriptOutput(await runScript(hosts, node, { text }));
     return {

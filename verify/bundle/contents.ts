@@ -1,4 +1,4 @@
-// The contents of a report: which time its logs cover, and its first page. Pure.
+// Selects the time ranges that the logs in a report cover, and formats the report's first page. Pure.
 import type { HistoryEntry } from '../../operate/history/entries.ts';
 import { formatHistory } from '../../operate/history/report.ts';
 import type { Diagnosis } from '../diagnosis/diagnosis.ts';
@@ -8,7 +8,7 @@ import type { LogSpans } from './node-script.ts';
 const minuteMs = 60_000;
 const failureKinds: readonly HistoryEntry['kind'][] = ['failover', 'restart', 'fencing', 'refusal'];
 
-/** Returns the time around the last failure, and the last half hour; two hours without a failure. */
+/** Returns two time ranges: around the last failure, and the last half hour. If there was no failure, returns the last two hours. */
 export function selectLogSpans(entries: readonly HistoryEntry[], nowMs: number): LogSpans {
   const failure = entries.findLast(({ kind }) => failureKinds.includes(kind));
   if (failure === undefined) return { now: { sinceMs: nowMs - 120 * minuteMs, untilMs: nowMs } };
@@ -23,10 +23,10 @@ export type ReportFacts = {
   readonly now: Date;
   readonly version: string;
   readonly diagnosis: Diagnosis;
-  /** The output of `cfha status` on the first node that answers. */
+  /** The output of `cfha status` from the node that reports the worst status. */
   readonly status: string | undefined;
   readonly entries: readonly HistoryEntry[];
-  /** The nodes without records, and why. */
+  /** The nodes whose history could not be read, each with the reason. */
   readonly missing: readonly { readonly node: string; readonly problem: string }[];
 };
 

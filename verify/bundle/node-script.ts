@@ -1,5 +1,5 @@
-// The script that prints what a node contributes to a report. The script changes nothing. The secrets in the output serve only
-// to remove them from the texts.
+// The script that prints what a node contributes to a report. The script changes nothing. The script also prints the node's secrets, but
+// only so that cfha can mask them in the collected files.
 import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
 import { formatAssignments } from '../../lib/host/processes/shell.ts';
 import { parameters } from '../../meta/parameters.ts';
@@ -9,17 +9,17 @@ import { createScriptVariables } from '../static/node-script.ts';
 /** A span of time, in ms since 1970. */
 export type TimeSpan = { readonly sinceMs: number; readonly untilMs: number };
 
-/** The spans of the logs: around the last failure, and the latest time. */
+/** The time ranges for which logs are collected. `failure` is the time around the last failure, and `now` is the most recent time. */
 export type LogSpans = Readonly<Partial<Record<'failure' | 'now', TimeSpan>>>;
 
-/** Selects lines of pacemaker.log by their time, such as `Dec 24 13:00:09.123`. The log has no year. */
-const selectLines = `{
+/** Selects lines of pacemaker.log by their time, such as `Dec 24 13:00:09.123`. These timestamps have no year. */
+const selectLogLinesAwk = `{
   key = sprintf("%02d%02d%s", (index("JanFebMarAprMayJunJulAugSepOctNovDec", $1) + 2) / 3, $2, $3)
   if (since <= until ? key >= since && key <= until : key >= since || key <= until) print
 }`;
 
-/** Runs as the service user, who owns the server's files. */
-const lastServerLog = `for file in "$1" "$2"/log/* /var/log/postgresql/*.log; do [ -f "$file" ] && echo "$file"; done |
+/** Prints the last 1 MB of PostgreSQL's newest log file. The script runs as the service user, who owns these files. */
+const tailServerLogScript = `for file in "$1" "$2"/log/* /var/log/postgresql/*.log; do [ -f "$file" ] && echo "$file"; done |
   xargs -r -d '\\n' ls -t | head -n 1 | xargs -r -d '\\n' tail -c 1000000`;
 
 const bundleScript = `
@@ -83,8 +83,8 @@ export function createBundleScript(cib: CibFacts, spans: LogSpans): string {
   const seconds = (ms: number) => Math.floor(ms / 1000);
   return `${formatAssignments({
     ...{ bindir, user, pgdata, config, conninfo, logfile },
-    select: selectLines,
-    log: lastServerLog,
+    select: selectLogLinesAwk,
+    log: tailServerLogScript,
     units: units.map((unit) => `--unit=${unit}`).join(' '),
     spans: Object.entries(spans)
       .map(([name, { sinceMs, untilMs }]) => `${name}:${seconds(sinceMs)}:${seconds(untilMs)}`)

@@ -1,17 +1,17 @@
-// Removes secrets from the texts of a report: those whose values are known, and whatever has the form of one. Pure.
+// Removes secrets from the texts of a report: the known secret values, and any text that looks like a secret. Pure.
 import { maskSecrets, secretName } from '../../lib/host/log.ts';
 import { decodeEntities } from '../../lib/pacemaker/cib/xml-parser.ts';
 
 const mask = '***';
 
-/** A timeout in corosync.conf, such as `token: 3000`. */
+/** Matches a timeout in corosync.conf, such as `token: 3000`, which is not a secret. */
 const corosyncToken = String.raw`token\w{0,40}: \d{1,6}\b`;
 
-/** A value in quotes, or up to the next blank. */
+/** Matches a quoted value, or an unquoted value up to the next blank. */
 const value = String.raw`(?:''[^']+''|"(?:[^"\\]|\\.)*"|'(?:[^'\\]|''|\\.)*'|[^\s'"<>]+)`;
 
-/** Each form of a secret, and what remains of it. */
-const secretForms: readonly (readonly [form: RegExp, rest: string])[] = [
+/** The patterns that match a secret, each with its replacement text. */
+const secretPatterns: readonly (readonly [form: RegExp, rest: string])[] = [
   [/(-----BEGIN [A-Z ]*PRIVATE KEY-----)[^]*?(-----END [A-Z ]*PRIVATE KEY-----|$)/g, `$1${mask}$2`],
   [/\bSCRAM-SHA-256\$[\w$:+/=]+/g, mask],
   [/\bmd5[0-9a-f]{32}\b/g, mask],
@@ -23,7 +23,7 @@ const secretForms: readonly (readonly [form: RegExp, rest: string])[] = [
   [new RegExp(String.raw`(\[@id='[^']{0,200}-${secretName}'\]:\s+@value=).*`, 'gi'), `$1${mask}`],
   // password = …, "password": "…", --password=…
   [new RegExp(`(\\b(?!${corosyncToken})${secretName}["']?\\s*[=:]\\s*)${value}`, 'gi'), `$1${mask}`],
-  // ALTER ROLE … PASSWORD '…', E'…' or $tag$…$tag$; inside another text ''…''
+  // ALTER ROLE … PASSWORD '…', E'…' or $tag$…$tag$; also ''…'' inside another SQL string
   [
     /(\bpassword\s+)(?:E?'{2,8}[^'][^\n]{0,1000}|E'(?:[^'\\]|''|\\.)*'|'(?:[^']|'')*'|(\$\w*\$)[^]{0,1000}?\2)/gi,
     `$1${mask}`,
@@ -32,12 +32,12 @@ const secretForms: readonly (readonly [form: RegExp, rest: string])[] = [
   [new RegExp(String.raw`(--${secretName}\s+)(?:'[^']*'|\S+)`, 'gi'), `$1${mask}`],
 ];
 
-/** Returns the text without secrets. `known`: the values of the region's secrets, which are removed in every form. */
+/** Returns the text without secrets. `known` lists the region's secret values, which are masked wherever they occur. */
 export function redactSecrets(text: string, known: readonly string[]): string {
-  return secretForms.reduce((rest, [form, kept]) => rest.replace(form, kept), maskSecrets(text, known));
+  return secretPatterns.reduce((rest, [form, kept]) => rest.replace(form, kept), maskSecrets(text, known));
 }
 
-/** Returns the secrets in a file of passwords: its lines, and the last field of each line in a passfile of PostgreSQL. */
+/** Returns the secrets in a password file: the password field of each line in .pgpass format, and every other line as a whole. */
 export function readSecretFile(text: string): readonly string[] {
   return text
     .split('\n')

@@ -4,7 +4,7 @@ export type BundleFile = { readonly name: string; readonly text: string };
 
 const blockBytes = 512;
 
-/** Returns the archive. Names have at most 100 bytes. `time`: the time of all files. */
+/** Returns the archive. Throws if a name is longer than 100 bytes. `time` becomes the modification time of every file. */
 export function formatTar(files: readonly BundleFile[], time: Date): Buffer {
   const blocks = files.flatMap(({ name, text }) => {
     const content = Buffer.from(text);
@@ -24,7 +24,7 @@ function formatHeader(name: string, size: number, time: Date): Buffer {
   write(octal(0, 7), 116);
   write(octal(size, 11), 124);
   write(octal(Math.floor(time.getTime() / 1000), 11), 136);
-  write(' '.repeat(8), 148); // the checksum counts as blanks
+  write(' '.repeat(8), 148); // the checksum is computed with blanks in its own field
   write('0', 156);
   write('ustar\0' + '00', 257);
   write(

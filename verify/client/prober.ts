@@ -1,4 +1,4 @@
-// Tests each server at its own address four times a second for whether it accepts writes, so that a second primary is found.
+// Tests four times a second whether each server accepts writes at its own address. This detects two primaries.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import type { ProbeAnswer } from '../measure/writable-spans.ts';
@@ -12,8 +12,8 @@ const probeSql = 'select txid_current()';
 const readOnlyErrors = /^(25006|55000|57P03)$/;
 
 /**
- * Starts to test each server for writes. The returned function ends the test and returns all answers. `hasGates`: a server that does not
- * answer is behind a closed gate and accepts no writes; without gates its state is unknown.
+ * Starts to test each server for writes. The returned function ends the test and returns all answers. With `hasGates`, a server that does
+ * not answer counts as not writable, because it is behind a closed gate. Without gates, no result is recorded for such a server.
  */
 export function startWriteProber(
   targets: Readonly<Record<string, DatabaseTarget>>,

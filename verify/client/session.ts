@@ -12,9 +12,9 @@ export type DatabaseTarget = Readonly<{
   password?: string;
   /** The weakest authentication method that the client accepts; undefined: SCRAM. */
   passwords?: PasswordMethod;
-  /** The certificate of the CA: the session is encrypted, and the server must prove its address. Without a certificate there is no TLS. */
+  /** The CA certificate. If it is set, the session uses TLS and verifies that the server's certificate matches its address. */
   ca?: string;
-  /** Without `ca`: the session tries TLS first, with any certificate. */
+  /** Applies only without `ca`. If true, the session tries TLS first and accepts any certificate; otherwise it uses no TLS. */
   prefersTls?: boolean;
 }>;
 

@@ -1,4 +1,5 @@
-// The client of a drill: writes 50 rows a second, records the acknowledgements, and reads the rows back. Also the clients that only cause load.
+// The client of a drill: writes 50 rows a second, records the acknowledgements, and reads the rows back. This file also has the clients
+// that only generate load.
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
@@ -26,7 +27,7 @@ export type Writer = {
 /** Where a client writes: at the virtual IP, or at the first of several addresses that accepts writes. */
 export type WriteTargets = DatabaseTarget | readonly DatabaseTarget[];
 
-/** Reconnects after an error: to the next address, if there are several. */
+/** Returns a session that reconnects after an error. With several addresses, each reconnection tries the next address. */
 function createReconnectingSession(targets: WriteTargets) {
   const all = [targets].flat();
   let at = 0;
@@ -53,7 +54,7 @@ function createReconnectingSession(targets: WriteTargets) {
 
 type ReconnectingSession = ReturnType<typeof createReconnectingSession>;
 
-/** Creates the schema of the drills. Returns the error, if there is one. */
+/** Creates the schema of the drills. Returns the error message if that fails; otherwise undefined. */
 export async function createDrillSchema(targets: WriteTargets): Promise<string | undefined> {
   const own = createReconnectingSession(targets);
   try {
@@ -67,7 +68,7 @@ export async function createDrillSchema(targets: WriteTargets): Promise<string |
   }
 }
 
-/** Drops the schema of the drills. False: no server accepted the query within a minute. */
+/** Drops the schema of the drills. Returns false if no server accepted the query within a minute. */
 export async function dropDrillSchema(targets: WriteTargets): Promise<boolean> {
   const own = createReconnectingSession(targets);
   for (const end = performance.now() + readBackLimitMs; performance.now() < end; await sleep(reconnectPauseMs)) {

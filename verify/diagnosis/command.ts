@@ -3,7 +3,7 @@ import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import type { ReachableHosts } from '../hosts.ts';
 import { collectFacts } from '../static/facts-collection.ts';
-import { diagnoseRegion, type Diagnosis, type Observation } from './diagnosis.ts';
+import { diagnoseRegion, type Diagnosis, type DiagnosedProblem } from './diagnosis.ts';
 import { formatDiagnosis } from './text.ts';
 import { predictNodeLosses } from './node-loss.ts';
 import { parseStatusJson } from '../../operate/observation/status-object.ts';
@@ -11,25 +11,25 @@ import type { JudgedCheck } from '../static/check.ts';
 import { judgeStaticChecks } from '../static/checks.ts';
 
 export type DiagnoseOptions = {
-  /** The path of the region file; undefined: only this node was opened. */
+  /** The path of the region file; undefined if only the local node is examined. */
   readonly file: string | undefined;
   readonly resource: string | undefined;
   readonly json: boolean;
 };
 
-/** Returns the exit code. 0: no step found a problem; 1: at least one did, or no node has a running cluster. */
+/** Returns the exit code. 0: no step found a problem; 1: a step found a problem, or no node has a running cluster. */
 export async function diagnoseCommand(
   { file, resource, json }: DiagnoseOptions,
   hosts: ReachableHosts,
   { out }: Pick<Output, 'out'>,
 ): Promise<0 | 1> {
-  const { diagnosis } = await findDiagnosis(hosts, file, resource);
+  const { diagnosis } = await collectDiagnosis(hosts, file, resource);
   out(json ? `${JSON.stringify(diagnosis)}\n` : formatDiagnosis(diagnosis));
   return diagnosis.first === undefined ? 0 : 1;
 }
 
-/** Examines a region. Without a running cluster, the diagnosis has one step, which reports that. */
-export async function findDiagnosis(
+/** Examines a region. If no node has a running cluster, the diagnosis consists of one failed step with that reason. */
+export async function collectDiagnosis(
   hosts: ReachableHosts,
   file: string | undefined,
   resource: string | undefined,
@@ -51,8 +51,8 @@ export async function findDiagnosis(
   }
 }
 
-/** Returns the problems and warnings of `cfha status` on all nodes. Some of them only the node itself finds. */
-async function readNodeStatus({ names, run }: ReachableHosts, resource: string): Promise<readonly Observation[]> {
+/** Returns the problems and warnings of `cfha status` on all nodes. Some problems are visible only on the affected node. */
+async function readNodeStatus({ names, run }: ReachableHosts, resource: string): Promise<readonly DiagnosedProblem[]> {
   const results = await Promise.all(
     names.map((name) => run(name, { argv: ['cfha', 'status', '--json', resource], timeoutMs: 20_000 })),
   );
@@ -67,7 +67,7 @@ async function readNodeStatus({ names, run }: ReachableHosts, resource: string):
     }));
 }
 
-/** Without a configuration of the cluster, no other step can be judged. */
+/** Returns a diagnosis with a single failed step. Without a CIB, no other step can be evaluated. */
 function describeStoppedCluster(because: string): Diagnosis {
   const command = 'pcs cluster start --all, on a node; if that fails: journalctl -u corosync -u pacemaker';
   const found = [{ code: 'NODES_ANSWER', says: because, node: undefined, command }];

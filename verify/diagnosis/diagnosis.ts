@@ -6,7 +6,7 @@ import type { VerifyFacts } from '../static/facts.ts';
 import { diagnosisSteps, stepForOtherCodes, type DiagnosisStep } from './steps.ts';
 
 /** One reason why a step fails. `command`: the exact remedy, if `cfha status` has one. */
-export type Observation = {
+export type DiagnosedProblem = {
   readonly code: string;
   readonly says: string;
   readonly node: string | undefined;
@@ -14,33 +14,33 @@ export type Observation = {
 };
 
 export type JudgedStep = Pick<DiagnosisStep, 'section' | 'says'> & {
-  /** `unknown`: no check of the step could be judged. */
+  /** `unknown`: none of the step's checks could be evaluated. */
   readonly verdict: 'held' | 'broken' | 'unknown';
-  readonly found: readonly Observation[];
-  /** What to run; undefined unless the step is broken. */
+  readonly found: readonly DiagnosedProblem[];
+  /** The command that an administrator should run; undefined unless the step has failed. */
   readonly command: string | undefined;
 };
 
 /** Pacemaker's reaction to the loss of a node. */
 export type NodeLoss = { readonly node: string; readonly says: string };
 
-/** `reported`: what `cfha status` finds on the nodes themselves. */
-export type DiagnosisFacts = VerifyFacts & { readonly reported?: readonly Observation[] };
+/** The facts of `cfha verify`. `reported` adds the problems that `cfha status` reports on each node. */
+export type DiagnosisFacts = VerifyFacts & { readonly reported?: readonly DiagnosedProblem[] };
 
 export type Diagnosis = {
   readonly losses?: readonly NodeLoss[];
   readonly steps: readonly JudgedStep[];
-  /** The command to begin with; undefined if nothing is wrong. */
+  /** The command that an administrator should run first; undefined if nothing is wrong. */
   readonly first: string | undefined;
 };
 
-/** `file`: the path of the region file; undefined without one. */
+/** Returns the verdict of every diagnosis step. `file` is the path of the region file, if there is one; the suggested commands use it. */
 export function diagnoseRegion(facts: DiagnosisFacts, file: string | undefined, now: Date): Diagnosis {
   const checks = judgeStaticChecks(facts);
   const status = judgeStatus(facts, now);
   const names = facts.cib.view.nodes.map(({ name }) => name);
   const observations = [
-    ...listStatusObservations(status, facts.reported),
+    ...listStatusProblems(status, facts.reported),
     ...checks
       .filter(isFailedCheck)
       .flatMap(({ code, evidence }) =>
@@ -58,7 +58,7 @@ export function diagnoseRegion(facts: DiagnosisFacts, file: string | undefined, 
       return {
         ...{ section, says, found },
         verdict: found.length > 0 ? 'broken' : isJudged ? 'held' : 'unknown',
-        command: found.length === 0 ? undefined : (findExactCommand(found) ?? insertNames(command, placeholders)),
+        command: found.length === 0 ? undefined : (findExactCommand(found) ?? fillPlaceholders(command, placeholders)),
       };
     },
   );
@@ -66,7 +66,7 @@ export function diagnoseRegion(facts: DiagnosisFacts, file: string | undefined, 
   return { steps, first: worst ?? steps.find(({ command }) => command !== undefined)?.command };
 }
 
-/** Judges the region as `cfha status` does. A server that does not answer its own node is silent. */
+/** Judges the region as `cfha status` does. A server that has a role but did not answer the query on its node counts as not responding. */
 function judgeStatus({ cib: { view }, nodes }: VerifyFacts, now: Date): RegionStatus {
   const silent = nodes.filter(
     ({ node, server }) => server === undefined && view.nodes.some(({ name, role }) => role && isSameNode(name, node)),
@@ -75,10 +75,10 @@ function judgeStatus({ cib: { view }, nodes }: VerifyFacts, now: Date): RegionSt
   return judgeRegion(view, { local: undefined, fencing: undefined, silent: because, now });
 }
 
-function listStatusObservations(
+function listStatusProblems(
   { notWritable, write, problems }: RegionStatus,
-  reported: readonly Observation[] = [],
-): readonly Observation[] {
+  reported: readonly DiagnosedProblem[] = [],
+): readonly DiagnosedProblem[] {
   const isReported = notWritable === undefined || problems.some(({ code }) => code === notWritable);
   return [
     ...(isReported ? [] : [{ code: notWritable, says: write, node: undefined, command: undefined }]),
@@ -90,17 +90,17 @@ function listStatusObservations(
   ].map((one) => ({ ...one, says: one.says.replace(/^(no|not yet|unsure): /, '') }));
 }
 
-/** Returns the node that a line such as `db2: …`, `db2 has …` or `db1 → db2: …` is about: the one that is not reached. */
+/** Returns the node that a line such as `db2: …`, `db2 has …` or `db1 → db2: …` is about. In all three examples that node is db2. */
 function findNodeInEvidence(line: string, names: readonly string[]): string | undefined {
   const [, node] = /^(?:\S+ → )?([^\s:]+)[: ]/.exec(line) ?? [];
   return names.find((name) => node !== undefined && isSameNode(name, node));
 }
 
-function findExactCommand(found: readonly Observation[]): string | undefined {
+function findExactCommand(found: readonly DiagnosedProblem[]): string | undefined {
   return found.find(({ command }) => command !== undefined)?.command;
 }
 
-/** Replaces the words for which a name is known. */
-function insertNames(command: string, names: Readonly<Record<string, string | undefined>>): string {
+/** Replaces the placeholders REGION, CLONE and NODE in a command. A placeholder whose value is unknown stays. */
+function fillPlaceholders(command: string, names: Readonly<Record<string, string | undefined>>): string {
   return command.replaceAll(/\b[A-Z]{4,}\b/g, (word) => names[word] ?? word);
 }

@@ -1,9 +1,9 @@
-// What Pacemaker would do if a node were lost now. crm_simulate(8) runs the scheduler on a copy of the CIB, and changes nothing.
+// Predicts what Pacemaker would do if a node were lost now. crm_simulate(8) runs the scheduler on a copy of the CIB, and changes nothing.
 import { primaryOf, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import type { ReachableHosts } from '../hosts.ts';
 import type { NodeLoss } from './diagnosis.ts';
 
-/** Returns the reaction to the loss of each online node; nothing for a node about which no host answers. */
+/** Returns Pacemaker's reaction to the loss of each online node. A node is left out if its simulation fails on every host. */
 export async function predictNodeLosses({ names, run }: ReachableHosts, view: View): Promise<readonly NodeLoss[]> {
   const predict = async (node: string): Promise<readonly NodeLoss[]> => {
     for (const host of names) {
@@ -25,7 +25,7 @@ function describeReaction(output: string, view: View, lost: string): string {
   if (primary !== lost) return `${fencing}; ${primary} stays the primary`;
   const heir = findPromotedNode(summary, view);
   if (heir !== undefined) return `${fencing}; ${heir} is promoted`;
-  // Of several standbys none has a promotion score before their election.
+  // With several standbys, none has a promotion score until they have held an election, so the simulation shows no promotion.
   return `${fencing}; ${view.nodes.length > 2 ? 'a promotion depends on the election of the standbys' : 'NO node is promoted'}`;
 }
 

@@ -1,5 +1,5 @@
-// The steps of `cfha diagnose`, as data, in the order of the reference architecture's Appendix C. Each step collects observations that
-// `cfha status` and `cfha verify` report by their codes.
+// The steps of `cfha diagnose`, as data, in the order of the reference architecture's Appendix C. Each step lists the codes of `cfha
+// status` and `cfha verify` that make it fail.
 
 export type DiagnosisStep = {
   /** The section of Appendix C. */
@@ -8,7 +8,7 @@ export type DiagnosisStep = {
   readonly says: string;
   /** Codes of `cfha verify` and `cfha status` that show that the condition does not hold. */
   readonly codes: readonly string[];
-  /** What to run if `cfha status` has no exact command. NODE, CLONE and REGION stand for the names at hand. */
+  /** The command to suggest if `cfha status` has no exact one. NODE, CLONE and REGION are placeholders for the actual names. */
   readonly command: string;
 };
 
@@ -112,7 +112,7 @@ export const diagnosisSteps: readonly DiagnosisStep[] = [
   },
 ];
 
-/** The step for all other codes. */
+/** The last step, which collects all codes that no step of `diagnosisSteps` lists. */
 export const stepForOtherCodes: Omit<DiagnosisStep, 'codes'> = {
   section: '-',
   says: 'all other checks of cfha verify hold',

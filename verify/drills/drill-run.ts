@@ -1,4 +1,4 @@
-// One run of a drill: its progress, and how it observes the system.
+// The state of a running drill, and the functions that poll the system under test.
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Writer } from '../client/writer.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
@@ -16,12 +16,12 @@ export type DrillRun<Situation extends DrillSituation, State> = {
   readonly situation: Situation;
   readonly system: DrillSystem<Situation, State>;
   readonly writer: Writer;
-  /** The states when the drill started, or after its last step `healthy`. */
+  /** The hosts' states at the start of the drill. Each step `healthy` replaces them with the current states. */
   before: HostStates<State>;
   readonly steps: PerformedStep[];
   /** The time of each failure that a step caused. */
   readonly breaksMs: number[];
-  /** An administrator interrupted the drill. The failures are still undone. */
+  /** True if an administrator has interrupted the drill. The failures are still undone. */
   interrupted: boolean;
   stopLoad: (() => Promise<void>) | undefined;
 };

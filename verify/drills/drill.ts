@@ -1,7 +1,7 @@
-// A drill, as data: the failure that it causes, the script that undoes it, and what must hold during and after it.
-// player.ts plays drills on any system: a region, or a pair of sites.
+// A drill, as data: the failure that it causes, the script that undoes it, and what must hold during and after it. player.ts runs drills on
+// a region or on a pair of sites. Both are called the system.
 
-/** The healthy system before a drill: the part that a region and a pair of sites have in common. */
+/** The roles and the replication mode before a drill. `RegionSituation` and `PairSituation` have these fields and more. */
 export type DrillSituation = {
   readonly primary: string;
   readonly standby: string;
@@ -14,7 +14,7 @@ export type HostStates<State> = Readonly<Record<string, State | undefined>>;
 /** One reading of all hosts and of the client while a drill runs. */
 export type DrillObservation<State> = {
   readonly states: HostStates<State>;
-  /** The states when the drill started, or after its last step `healthy`. */
+  /** The hosts' states at the start of the drill. Each step `healthy` replaces them with the current states. */
   readonly before: HostStates<State>;
   /** Milliseconds since the server last acknowledged a write. */
   readonly sinceAcknowledgedMs: number;
@@ -29,7 +29,7 @@ export type DrillStep<State> =
       /** What the script's output must match; undefined: its exit code must be 0. */
       readonly expects?: RegExp;
       readonly seconds?: number;
-      /** This step causes a failure. The phases of the failover are measured from here. */
+      /** This step causes a failure. The phases of the failover are measured from the start of this step. */
       readonly breaks?: true;
       /** The script's result is ignored: the node may lose its power while the script runs. */
       readonly mayFail?: true;
@@ -48,7 +48,7 @@ export type DrillStep<State> =
       readonly says: string;
       readonly seconds: number;
       readonly until: (observation: DrillObservation<State>) => boolean;
-      /** The step fails if this node, after 30 s, still answers and has not rebooted. */
+      /** A node that must go down. The step fails if that node still answers after 30 s and has not rebooted. */
       readonly leaves?: string;
     }
   /** The condition must hold in every observation for `seconds`. */
@@ -59,7 +59,7 @@ export type DrillStep<State> =
       readonly while: (observation: DrillObservation<State>) => boolean;
     }
   | { readonly do: 'undo'; readonly says: string }
-  /** Waits until the system is healthy again: for drills with several failures. */
+  /** Waits until the system is healthy again. Drills use this step between two failures. */
   | { readonly do: 'healthy' }
   | { readonly do: 'load'; readonly turn: 'on' | 'off' };
 
@@ -68,11 +68,13 @@ export type UndoScript = { readonly on: string; readonly script: string };
 
 export type ExpectedOutcome<Situation> = {
   readonly primary: 'stays' | 'moves' | 'either';
-  /** The nodes that must reboot during the drill; no other node may. `any`: reboots are not judged. */
+  /** The nodes that must reboot during the drill; any other reboot fails the drill. With `any`, reboots are not checked. */
   readonly rebooted: (situation: Situation) => readonly string[] | 'any';
-  /** `async`: asynchronous replication may lose the last acknowledged writes. Synchronous replication never may. */
+  /**
+   * `async` allows the loss of the last acknowledged writes with asynchronous replication. With synchronous replication no loss is allowed.
+   */
   readonly loss: 'never' | 'async';
-  /** The longest time that clients may be without an acknowledged write. */
+  /** The longest allowed time without an acknowledged write. */
   readonly gapSeconds: number;
 };
 
@@ -80,17 +82,17 @@ export type Drill<Situation, State> = {
   readonly name: string;
   readonly says: string;
   readonly breaks: string;
-  /** How long clients wait during the drill, in words. */
+  /** A text for the administrator that describes how long clients wait during the drill. */
   readonly clients: string;
   readonly undone: string;
   readonly source: string;
-  /** Returns why the drill cannot be played in this situation. */
+  /** Returns why the drill cannot run in this situation; undefined if it can. */
   readonly refuse?: (situation: Situation) => string | undefined;
-  /** The administrator has named this drill, so its refusal fails the run. */
+  /** True if the administrator has selected this drill by name. If the drill is then refused, the whole verification fails. */
   readonly isRequired?: boolean;
   readonly steps: (situation: Situation) => readonly DrillStep<State>[];
   readonly undo: (situation: Situation) => readonly UndoScript[];
   readonly expected: ExpectedOutcome<Situation>;
-  /** Seconds within which the system must be healthy after the drill; undefined: the system's usual limit. */
+  /** Seconds within which the system must be healthy after the drill; undefined: `SystemLimits.healthySeconds` applies. */
   readonly seconds?: number;
 };

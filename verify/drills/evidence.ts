@@ -1,4 +1,4 @@
-// Reads the evidence of a drill: the hosts' journals on this machine's clock, and the client's writes.
+// Reads the evidence of a drill: the hosts' journals and the client's writes. Journal times are converted to the local clock.
 import { runScript, type ReachableHosts } from '../hosts.ts';
 import { findFailoverPhases, parseJournal, type LogLine } from '../measure/phases.ts';
 import { summarizeWrites, countAcknowledgedPerSecond, type WriteRecord } from '../measure/writes.ts';
@@ -38,11 +38,14 @@ type DrillEvidence = {
   readonly lines: readonly LogLine[];
   readonly breaksMs: readonly number[];
   readonly journal: JournalSource;
-  /** Gaps that begin later are not an effect of the drill. */
+  /** The start of the failback, in ms since 1970. Gaps that start later are ignored when the phases are determined. */
   readonly untilMs: number | undefined;
 };
 
-/** Summarizes the client's writes, and finds the phases of the longest gap, from the last failure before its end. */
+/**
+ * Summarizes the client's writes, and finds the failover phases of the longest gap. The phases start at the last failure before the end of
+ * that gap.
+ */
 export function measureDrill(
   written: WriteRecord,
   { lines, breaksMs, journal: { signs, vip }, untilMs = Infinity }: DrillEvidence,

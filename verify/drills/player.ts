@@ -1,4 +1,4 @@
-// Plays one drill while a client writes: records the undo scripts, causes the failure, undoes it, and waits until the system is healthy.
+// Runs one drill while a client writes: records the undo scripts, causes the failure, undoes it, and waits until the system is healthy.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { startWriteProber } from '../client/prober.ts';
 import { startWriter } from '../client/writer.ts';
@@ -20,7 +20,7 @@ import { loadClientCount, performDrillStep } from './steps.ts';
 import type { DrillContext, DrillSystem } from './system.ts';
 import { recordUndoScripts, runRecordedUndo, joinUndoScripts } from './undo.ts';
 
-export async function playDrill<S extends DrillSituation, State>(
+export async function runDrill<S extends DrillSituation, State>(
   drill: Drill<S, State>,
   situation: S,
   system: DrillSystem<S, State>,
@@ -37,7 +37,7 @@ export async function playDrill<S extends DrillSituation, State>(
   };
   await performDrillSteps(run);
   await run.stopLoad?.();
-  // The failback that follows also makes clients wait, so the drill's own effect is measured only until here.
+  // The failback also makes clients wait. So the time and the primary are recorded now, before the failback starts.
   const failedOver = failback && { untilMs: timeOfDayMs(), primary: system.primaryIn(await system.observe()) };
   const { healthyMs, lacks, states } = await recoverSystem(run);
   const written = await writer.stop();
@@ -107,7 +107,7 @@ async function waitForFirstWrites<S extends DrillSituation, State>(run: DrillRun
     if (monotonicMs() > end) throw new StepFailed('the server acknowledged too few writes within 30 s');
 }
 
-/** Undoes the failure, and waits until the system is healthy. `lacks`: why the system is not healthy. */
+/** Undoes the failure, and waits until the system is healthy. `lacks` in the result lists the problems that remain after the time limit. */
 async function recoverSystem<S extends DrillSituation, State>(run: DrillRun<S, State>) {
   const { drill, situation, system } = run;
   const open = new Set(joinUndoScripts(drill.undo(situation)).keys());

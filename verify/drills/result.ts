@@ -6,14 +6,14 @@ import type { DrillSituation, Drill } from './drill.ts';
 
 export type PerformedStep = { readonly says: string; readonly atMs: number; readonly failed: string | undefined };
 
-/** All that was measured during a drill, without a verdict. */
+/** Everything that was measured during a drill, without a verdict. */
 export type DrillMeasurements = {
   readonly beganMs: number;
   readonly steps: readonly PerformedStep[];
   /** When a step caused the first failure; undefined: no step caused one. */
   readonly brokenMs: number | undefined;
   readonly healthyMs: number | undefined;
-  /** Why the system was not healthy at the end of its time. */
+  /** Why the system was not healthy when the time limit for recovery expired; empty if it recovered. */
   readonly lacks: readonly string[];
   readonly primaryAfter: string | undefined;
   readonly rebooted: readonly string[];
@@ -27,26 +27,26 @@ export type DrillMeasurements = {
   readonly interrupted: boolean;
 };
 
-/** Limits of the administrator (`--max-gap`, `--no-loss`), which replace those of the drills. */
+/** The limits that an administrator sets with `--max-gap` and `--no-loss`. These limits override each drill's own limits. */
 export type ClientLimits = { readonly maxGapSeconds: number | undefined; readonly noLoss: boolean };
 
 export type DrillResult = {
   readonly name: string;
   readonly says: string;
   readonly verdict: 'held' | 'broken' | 'refused' | 'not played';
-  /** The reasons for any verdict but `held`. */
+  /** The reasons for the verdict; empty if the drill has passed (`held`). */
   readonly because: readonly string[];
-  /** What the administrator should read although the drill held. */
+  /** Remarks for the administrator that do not make the drill fail. */
   readonly notes: readonly string[];
   readonly primaryBefore: string;
   readonly played: DrillMeasurements | undefined;
 };
 
-type JudgedDrill<Situation> = Pick<Drill<Situation, never>, 'name' | 'says' | 'expected'>;
+type DrillToJudge<Situation> = Pick<Drill<Situation, never>, 'name' | 'says' | 'expected'>;
 type DrillConditions<Situation> = { readonly situation: Situation; readonly limits: ClientLimits };
 
 export function judgeDrill<S extends DrillSituation>(
-  drill: JudgedDrill<S>,
+  drill: DrillToJudge<S>,
   played: DrillMeasurements,
   conditions: DrillConditions<S>,
 ): DrillResult {
@@ -64,7 +64,7 @@ export function judgeDrill<S extends DrillSituation>(
 }
 
 function mayLoseCommits<S extends DrillSituation>(
-  { expected }: JudgedDrill<S>,
+  { expected }: DrillToJudge<S>,
   { situation, limits }: DrillConditions<S>,
 ): boolean {
   return expected.loss === 'async' && situation.mode === 'async' && !limits.noLoss;
@@ -73,7 +73,7 @@ function mayLoseCommits<S extends DrillSituation>(
 const listTextIf = (is: boolean, text: string): readonly string[] => (is ? [text] : []);
 
 function findDataProblems<S extends DrillSituation>(
-  drill: JudgedDrill<S>,
+  drill: DrillToJudge<S>,
   { measure, overlap }: DrillMeasurements,
   conditions: DrillConditions<S>,
 ): readonly string[] {
@@ -95,7 +95,7 @@ function findDataProblems<S extends DrillSituation>(
 }
 
 function findRecoveryProblems<S extends DrillSituation>(
-  { expected }: JudgedDrill<S>,
+  { expected }: DrillToJudge<S>,
   { primaryAfter, rebooted, lacks }: DrillMeasurements,
   situation: S,
 ): readonly string[] {
@@ -125,8 +125,8 @@ function listDrillNotes({ measure: { lost = 0, uncertain, uncertainKept } }: Dri
   ];
 }
 
-export function reportUnplayedDrill(
-  { name, says }: Pick<JudgedDrill<DrillSituation>, 'name' | 'says'>,
+export function buildSkippedDrillResult(
+  { name, says }: Pick<DrillToJudge<DrillSituation>, 'name' | 'says'>,
   verdict: 'refused' | 'not played',
   { because, primary }: { readonly because: string; readonly primary: string },
 ): DrillResult {

@@ -1,7 +1,7 @@
-// Plays drills one after the other, each on a healthy system only.
+// Runs drills one after the other. Each drill starts only if the system is healthy.
 import type { DrillSituation, Drill } from './drill.ts';
-import { playDrill } from './player.ts';
-import { reportUnplayedDrill, judgeDrill, type ClientLimits, type DrillResult } from './result.ts';
+import { runDrill } from './player.ts';
+import { buildSkippedDrillResult, judgeDrill, type ClientLimits, type DrillResult } from './result.ts';
 import type { DrillSystem } from './system.ts';
 
 type DrillSeries<Situation> = {
@@ -11,7 +11,7 @@ type DrillSeries<Situation> = {
   readonly progress: (result: DrillResult) => void;
 };
 
-export async function playDrills<S extends DrillSituation, State>(
+export async function runDrills<S extends DrillSituation, State>(
   drills: readonly Drill<S, State>[],
   system: DrillSystem<S, State>,
   series: DrillSeries<S>,
@@ -21,15 +21,15 @@ export async function playDrills<S extends DrillSituation, State>(
     const obstacle = findObstacleToNextDrill(results, system);
     const result =
       obstacle === undefined
-        ? await playIfHealthy(drill, system, series)
-        : reportUnplayedDrill(drill, 'not played', { because: obstacle, primary: series.first.primary });
+        ? await runIfHealthy(drill, system, series)
+        : buildSkippedDrillResult(drill, 'not played', { because: obstacle, primary: series.first.primary });
     results.push(result);
     series.progress(result);
   }
   return results;
 }
 
-/** Returns why no further drill may be played. */
+/** Returns why the remaining drills must be skipped; undefined if the next drill can run. */
 function findObstacleToNextDrill<S extends DrillSituation, State>(
   results: readonly DrillResult[],
   { subject, context }: DrillSystem<S, State>,
@@ -40,28 +40,31 @@ function findObstacleToNextDrill<S extends DrillSituation, State>(
   return context.isInterrupted() ? 'interrupted' : undefined;
 }
 
-/** True if the system did not recover after this drill, or if the drill `fence` failed: further drills rely on both. */
+/**
+ * Returns true if the system did not recover, had two writable servers, or the drill was interrupted. Also returns true if the drill
+ * `fence` failed, because later drills rely on fencing.
+ */
 function forbidsFurtherDrills({ verdict, played, name }: DrillResult): boolean {
   const isDamaged =
     played !== undefined && (played.lacks.length > 0 || played.overlap !== undefined || played.interrupted);
   return isDamaged || (name === 'fence' && verdict === 'broken');
 }
 
-async function playIfHealthy<S extends DrillSituation, State>(
+async function runIfHealthy<S extends DrillSituation, State>(
   drill: Drill<S, State>,
   system: DrillSystem<S, State>,
   { first, limits }: DrillSeries<S>,
 ): Promise<DrillResult> {
   const situation = await system.waitUntilHealthy();
   if (typeof situation === 'string')
-    return reportUnplayedDrill(drill, 'not played', { because: situation, primary: first.primary });
+    return buildSkippedDrillResult(drill, 'not played', { because: situation, primary: first.primary });
   const refusal = drill.refuse?.(situation);
   if (refusal !== undefined)
-    return reportUnplayedDrill(drill, drill.isRequired === true ? 'not played' : 'refused', {
+    return buildSkippedDrillResult(drill, drill.isRequired === true ? 'not played' : 'refused', {
       because: refusal,
       primary: situation.primary,
     });
   system.context.log(`-- ${drill.name}: ${drill.says}`);
-  const result = judgeDrill(drill, await playDrill(drill, situation, system), { situation, limits });
+  const result = judgeDrill(drill, await runDrill(drill, situation, system), { situation, limits });
   return { ...result, notes: [...result.notes, ...(system.failback?.notes(result, situation) ?? [])] };
 }

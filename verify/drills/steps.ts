@@ -24,7 +24,7 @@ export async function performDrillStep<S extends DrillSituation, State>(
     case 'wait':
       return waitForCondition(step, run);
     case 'stays':
-      return checkLastingCondition(step, run);
+      return checkConditionStaysTrue(step, run);
     case 'undo':
       await Promise.all(hosts.names.map((host) => runRecordedUndo(hosts, host)));
       return;
@@ -94,7 +94,7 @@ async function waitForCondition<S extends DrillSituation, State>(
   }
 }
 
-async function checkLastingCondition<S extends DrillSituation, State>(
+async function checkConditionStaysTrue<S extends DrillSituation, State>(
   step: StepOfKind<State, 'stays'>,
   run: DrillRun<S, State>,
 ): Promise<void> {

@@ -1,4 +1,4 @@
-// The system that a drill is played on: a region, or a pair of sites. The functions and values are those that differ between the two.
+// The interface to the system on which a drill runs. A region and a pair of sites each implement this interface.
 import type { WriteTargets } from '../client/writer.ts';
 import type { DatabaseTarget } from '../client/session.ts';
 import type { ReachableHosts } from '../hosts.ts';
@@ -6,7 +6,7 @@ import type { PhaseLogPatterns } from '../measure/phases.ts';
 import type { DrillSituation, DrillObservation, HostStates } from './drill.ts';
 import type { DrillResult } from './result.ts';
 
-/** How a drill reaches the hosts, the database and the terminal. */
+/** A drill's access to the hosts, the database and the terminal. */
 export type DrillContext = {
   readonly hosts: ReachableHosts;
   /** Where the client writes: the virtual IP, or both sites. */
@@ -21,7 +21,7 @@ export type DrillSystem<Situation extends DrillSituation, State> = {
   readonly subject: 'region' | 'pair';
   readonly context: DrillContext;
   readonly observe: () => Promise<HostStates<State>>;
-  /** Why the system is not healthy; empty: it is healthy. */
+  /** Returns the reasons why the system is not healthy; an empty list if it is healthy. */
   readonly problems: (states: HostStates<State>, situation: Situation) => readonly string[];
   readonly primaryIn: (states: HostStates<State>) => string | undefined;
   readonly rebooted: (now: HostStates<State>, before: HostStates<State>) => readonly string[];
@@ -29,7 +29,7 @@ export type DrillSystem<Situation extends DrillSituation, State> = {
   readonly describe: (observation: DrillObservation<State>) => string;
   /** Waits until the system is healthy. Returns the situation, or a text with the reason why it is not healthy. */
   readonly waitUntilHealthy: () => Promise<Situation | string>;
-  /** The commands after a failover that make the first site the primary again. A region needs none. */
+  /** Makes the first site the primary again after a failover. Undefined for a region, which needs no failback. */
   readonly failback?: {
     /** Runs the next command of the failback, if one is due. */
     readonly proceed: (states: HostStates<State>, situation: Situation) => Promise<void>;
@@ -41,7 +41,7 @@ export type DrillSystem<Situation extends DrillSituation, State> = {
   readonly limits: SystemLimits;
 };
 
-/** Which log lines show the phases of a failover. */
+/** Selects the log lines that show the phases of a failover. */
 export type JournalSource = {
   /** A regular expression for the names of the services whose logs are read. */
   readonly services: string;
@@ -53,7 +53,7 @@ export type JournalSource = {
 export type SystemLimits = {
   /** The number of acknowledged writes before a drill causes its first failure. */
   readonly firstWrites: number;
-  /** The time limit of a script whose step has none of its own. */
+  /** The time limit of a script whose step does not set `seconds`. */
   readonly scriptSeconds: number;
   /** The time within which the system must be healthy after a drill. */
   readonly healthySeconds: number;

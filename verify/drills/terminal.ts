@@ -1,10 +1,10 @@
-// Output and questions of the drills, for a region and for a pair of sites.
+// Prints the progress of drills and asks for confirmation, for a region and for a pair of sites.
 import type { Output, Terminal } from '../../lib/host/terminal.ts';
 import type { ReachableHosts } from '../hosts.ts';
 import type { Drill } from './drill.ts';
 import { runRecordedUndo } from './undo.ts';
 
-/** `line` asks for a line of text; undefined without a terminal. */
+/** `line` prompts the administrator and returns the typed line. `line` is undefined if there is no terminal. */
 export type DrillTerminal = Terminal & { readonly line: ((question: string) => Promise<string>) | undefined };
 
 /** Returns a function that prints a line with the time (UTC). */
@@ -33,7 +33,7 @@ export async function confirmDrills(
   return line !== undefined && (await line(prompt)).trim() === name;
 }
 
-/** Runs the recorded undo script on every host. False: at least one failed. */
+/** Runs the recorded undo script on every host. Returns false if the script failed on any host. */
 export async function undoOnHosts(hosts: ReachableHosts, { out, err }: Output): Promise<boolean> {
   const results = await Promise.all(
     hosts.names.map(async (host) => ({ host, ...(await runRecordedUndo(hosts, host)) })),

@@ -1,4 +1,5 @@
-// Records the undo scripts of a drill on the hosts before any failure is caused, and runs them. A timer on each host also runs them, if cfha does not.
+// Records the undo scripts of a drill on the hosts before any failure is caused, and runs them. If cfha does not run the scripts within 20
+// minutes, a timer on each host does.
 import type { Result } from '../../lib/host/processes/exec.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
 import { runScript, type ReachableHosts } from '../hosts.ts';
@@ -9,9 +10,12 @@ const undoFile = `${undoFolder}/undo.sh`;
 const undoUnit = 'cfha-verify-undo';
 const undoTimerMinutes = 20;
 
-/** Returns a script that stores `text` as the undo script, and starts a timer that runs it after 20 minutes if cfha has not. */
+/**
+ * Returns a script that stores `text` as the undo script, and starts a timer. The timer runs the undo script after 20 minutes, unless cfha
+ * already has.
+ */
 function buildRecordingScript(text: string): string {
-  // Readable for root only: the scripts may have a fence device's password.
+  // Only root can read the file, because the scripts may contain a fence device's password.
   return `umask 077; mkdir -p ${undoFolder} && printf '%s\\n' ${quoted(text)} >${undoFile}.new && sync && mv ${undoFile}.new ${undoFile}
 systemctl --quiet stop ${undoUnit}.timer 2>/dev/null
 systemd-run --quiet --unit=${undoUnit} --on-active=${String(undoTimerMinutes)}min sh -c 'sh ${undoFile} && rm -f ${undoFile}' >/dev/null 2>&1 || true
@@ -32,7 +36,7 @@ export function joinUndoScripts(undos: readonly UndoScript[]): ReadonlyMap<strin
   return scripts;
 }
 
-/** Stores the undo script on each host. Returns why that failed; the drill must then cause no failure. */
+/** Stores the undo script on each host. Returns an error message if that fails. In that case the drill must not cause any failure. */
 export async function recordUndoScripts(
   hosts: ReachableHosts,
   undos: readonly UndoScript[],

@@ -42,7 +42,7 @@ type FailoverEvidence = {
   readonly signs?: PhaseLogPatterns;
 };
 
-/** Returns the phases of a failover in order of time: the first log line of each between the failure and the first write. */
+/** Returns the phases of a failover in order of time. Each phase is dated by its first log line between the failure and the first write. */
 export function findFailoverPhases({
   lines,
   brokenMs,

@@ -5,8 +5,8 @@ export type ProbeAnswer = { readonly node: string; readonly atMs: number; readon
 export type WriteOverlap = { readonly nodes: readonly [string, string]; readonly atMs: number };
 
 /**
- * Returns two servers that accepted writes at the same time: one accepted a write before and after the other one did, and refused none
- * in between. Undefined if there are none.
+ * Returns two servers that accepted writes at the same time; undefined if there are none. Servers A and B overlap if A accepted writes
+ * before and after a write on B, and refused none in between.
  */
 export function findWriteOverlap(answers: readonly ProbeAnswer[]): WriteOverlap | undefined {
   const sorted = answers.toSorted((a, b) => a.atMs - b.atMs);
@@ -27,7 +27,7 @@ export function findWriteOverlap(answers: readonly ProbeAnswer[]): WriteOverlap 
 
 export type WritableSpan = { readonly node: string; readonly fromMs: number; readonly toMs: number };
 
-/** Returns the times in which each node accepted writes. Two seconds without an accepted write end a span. */
+/** Returns the times in which each node accepted writes. A span ends when the node has accepted no write for two seconds. */
 export function listWritableSpans(answers: readonly ProbeAnswer[]): readonly WritableSpan[] {
   const spans: { node: string; fromMs: number; toMs: number }[] = [];
   for (const { node, atMs } of answers.filter(({ writable }) => writable).toSorted((a, b) => a.atMs - b.atMs)) {

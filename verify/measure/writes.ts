@@ -13,7 +13,7 @@ export type Write = {
 
 export type WriteRecord = {
   readonly writes: readonly Write[];
-  /** How often each number is in the table; undefined: the table could not be read. */
+  /** For each write's number `n`, how many rows of the table have it; undefined: the table could not be read. */
   readonly present: ReadonlyMap<number, number> | undefined;
   readonly beganMs: number;
   readonly endedMs: number;
@@ -56,8 +56,8 @@ export function summarizeWrites({ writes, present, beganMs, endedMs }: WriteReco
 const rollbackCodes = /^(?!08|57P|58|XX)[0-9A-Z]{5}$/;
 
 /**
- * Returns `failed` for an SQLSTATE that means a rollback. Errors of a server that shuts down are uncertain (57P01: a commit that waits
- * for a standby is then already on the disk), and so are errors of the connection.
+ * Returns `failed` for an SQLSTATE that means a rollback. Returns `uncertain` for connection errors and for errors of a server that shuts
+ * down. For example, after 57P01 a commit that was waiting for a standby is already on the disk.
  */
 export function classifyWriteError(code: unknown): WriteOutcome {
   return typeof code === 'string' && rollbackCodes.test(code) && !/^E[A-Z]+$/.test(code) ? 'failed' : 'uncertain';

@@ -1,4 +1,4 @@
-// cfha verify for a region: plays the drills, lists them, and undoes those of an interrupted run.
+// cfha verify for a region: runs the drills, lists them, or undoes the failures that an interrupted run has left.
 import { findDrift } from '../../bootstrap/apply/drift.ts';
 import { connectHosts, type Hosts } from '../../bootstrap/hosts/connections.ts';
 import type { RegionFile } from '../../bootstrap/region-file/region-file.ts';
@@ -41,7 +41,7 @@ export function listDrillsCommand({ out }: Pick<Output, 'out'>): VerifyExitCode 
   return 0;
 }
 
-export async function playDrillsCommand(options: DrillOptions, terminal: DrillTerminal): Promise<VerifyExitCode> {
+export async function runDrillsCommand(options: DrillOptions, terminal: DrillTerminal): Promise<VerifyExitCode> {
   const selected = selectRegionDrills(options.only);
   if ('unknown' in selected) {
     terminal.err(`cfha: there is no drill ${selected.unknown}: run cfha verify --list\n`);
@@ -65,18 +65,18 @@ export async function playDrillsCommand(options: DrillOptions, terminal: DrillTe
   }
 }
 
-type SelectedDrills = RegionFileContent & { readonly drills: readonly RegionDrill[]; readonly hosts: ReachableHosts };
+type RegionWithDrills = RegionFileContent & { readonly drills: readonly RegionDrill[]; readonly hosts: ReachableHosts };
 
 async function verifyWithDrills(
   options: DrillOptions,
-  region: SelectedDrills,
+  region: RegionWithDrills,
   terminal: DrillTerminal,
 ): Promise<VerifyExitCode> {
   const { spec, drills: selected, hosts } = region;
   const findings = await verifyRegion({
     ...{ drills: selected, resource: options.resource, database: spec.postgres.database.name },
     drift: await readDrift(region),
-    context: makeDrillContext(region, hosts, terminal),
+    context: createDrillContext(region, hosts, terminal),
     limits: selectClientLimits(options, spec),
     onNode: findOwnNode(spec),
     confirm: ({ primary }) => {
@@ -116,7 +116,7 @@ async function readDrift({
   }
 }
 
-function databaseTargetAt({ spec, passwords, certificates }: RegionFileContent, host: string): DatabaseTarget {
+function buildDatabaseTarget({ spec, passwords, certificates }: RegionFileContent, host: string): DatabaseTarget {
   const { port, database } = spec.postgres;
   const weakest =
     passwordMethods.find((method) => method === listAgentParameters(spec)['password_auth']) ?? 'scram-sha-256';
@@ -127,12 +127,12 @@ function databaseTargetAt({ spec, passwords, certificates }: RegionFileContent, 
   };
 }
 
-function makeDrillContext(region: RegionFileContent, hosts: ReachableHosts, terminal: Terminal): DrillContext {
+function createDrillContext(region: RegionFileContent, hosts: ReachableHosts, terminal: Terminal): DrillContext {
   return {
     ...{ hosts, isInterrupted: terminal.stopping, log: createTimedLog(terminal) },
-    writeTargets: databaseTargetAt(region, region.spec.vip.address),
+    writeTargets: buildDatabaseTarget(region, region.spec.vip.address),
     ownTargets: Object.fromEntries(
-      region.spec.nodes.map(({ name, address }) => [name, databaseTargetAt(region, address)]),
+      region.spec.nodes.map(({ name, address }) => [name, buildDatabaseTarget(region, address)]),
     ),
   };
 }
@@ -149,7 +149,7 @@ export async function undoDrillsCommand(file: string | undefined, output: Output
   const hosts = connectHosts(region.spec, region.folder, 'impatient');
   try {
     const isUndone = await undoOnHosts(selectRegionHosts(region.spec, hosts), output);
-    const isDropped = await dropDrillSchema(databaseTargetAt(region, region.spec.vip.address));
+    const isDropped = await dropDrillSchema(buildDatabaseTarget(region, region.spec.vip.address));
     if (!isDropped)
       output.err(
         'cfha: the schema cfha_verify was not dropped: no server accepts writes. Run the same command again when cfha status shows a primary\n',

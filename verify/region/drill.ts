@@ -1,4 +1,4 @@
-// The types of a region's drills: those of verify/drills/drill.ts, for nodes of a Pacemaker cluster.
+// Specialises the drill types of verify/drills/drill.ts for a region, whose hosts are nodes of a Pacemaker cluster.
 import type { View } from '../../lib/pacemaker/cib/region-view.ts';
 import type { Drill, DrillObservation, HostStates, DrillStep } from '../drills/drill.ts';
 import type { CibFacts } from '../static/facts.ts';
@@ -25,7 +25,7 @@ export type RegionSituation = {
   readonly onNode: string | undefined;
 };
 
-/** What a node reports during a drill. `view`: from its own copy of the CIB. `boot`: the kernel's boot id. */
+/** What a node reports during a drill. `view` comes from the node's own copy of the CIB. `boot` is the kernel's boot id. */
 export type NodeState = { readonly view: View | undefined; readonly boot: string };
 
 export type RegionObservation = DrillObservation<NodeState>;
@@ -35,6 +35,6 @@ export type RegionStep = DrillStep<NodeState>;
 export type RegionDrill = Drill<RegionSituation, NodeState> & {
   /** The faults that this drill causes, by their numbers in docs/faults.md. */
   readonly faults: readonly number[];
-  /** A node loses its power or its network, so the drill is refused if cfha runs on a node. */
+  /** True if a node can lose its power or its network in this drill. Such a drill is refused if cfha runs on a node of the region. */
   readonly losesNode?: true;
 };

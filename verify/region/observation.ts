@@ -1,4 +1,4 @@
-// Reads the states of a region's nodes: the primary, reboots, and why the region is not healthy.
+// Evaluates the states of a region's nodes: which node is the primary, which nodes have rebooted, and whether the region is healthy.
 import { primaryOf, isStreaming, valueOf, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { isSynchronousStatus } from '../../meta/attributes.ts';
 import type { RegionObservation, RegionStates } from './drill.ts';
@@ -11,8 +11,8 @@ export function findAgreedPrimary(states: RegionStates): string | undefined {
   return new Set(primaries).size === 1 ? primaries[0] : undefined;
 }
 
-/** True if at least one node's CIB has this node as the primary. In a partitioned cluster the copies of the CIB differ. */
-export function isPrimaryOnAnyNode({ states }: Pick<RegionObservation, 'states'>, name: string): boolean {
+/** True if at least one node's CIB shows the node `name` as the primary. In a partitioned cluster the copies of the CIB differ. */
+export function isPrimaryInAnyCib({ states }: Pick<RegionObservation, 'states'>, name: string): boolean {
   return Object.values(states).some((node) => node?.view !== undefined && primaryOf(node.view)?.name === name);
 }
 
@@ -22,7 +22,9 @@ export function hasRebooted({ states, before }: Pick<RegionObservation, 'states'
   return boot !== undefined && boot !== '' && boot !== before[node]?.boot;
 }
 
-/** Returns why the region is not healthy. In a healthy one all nodes answer, report the same primary, and stream from it. */
+/**
+ * Returns why the region is not healthy. In a healthy region all nodes answer and report the same primary, and all standbys stream from it.
+ */
 export function findRegionProblems(states: RegionStates, names: readonly string[]): readonly string[] {
   const silent = names.filter((name) => states[name]?.view === undefined).map((name) => `${name} does not answer`);
   const views = names.flatMap((name) => states[name]?.view ?? []);
@@ -38,7 +40,8 @@ function findViewProblems(view: View): readonly string[] {
   const primary = primaryOf(view);
   if (primary === undefined) return ['there is no primary'];
   const others = view.nodes.filter((node) => node !== primary && !isStreaming(view, node));
-  // Without a synchronous standby the primary may have acknowledged commits that no other node has, and no standby may be promoted.
+  // Without a synchronous standby the primary may have acknowledged commits that no other node has. No standby is then eligible for
+  // promotion.
   const needsSynchronous = view.parameters['rep_mode'] === 'sync';
   const hasSynchronous = view.nodes.some((node) => isSynchronousStatus(valueOf(view, node, 'dataStatus')));
   return [

@@ -14,7 +14,7 @@ type SituationFacts = {
 };
 
 /** Returns the nodes, roles and settings that the drills use; undefined if there is no primary or no standby. */
-export function describeSituation({ cib, nodes, database, onNode }: SituationFacts): RegionSituation | undefined {
+export function buildRegionSituation({ cib, nodes, database, onNode }: SituationFacts): RegionSituation | undefined {
   const names = cib.view.nodes.map(({ name }) => name);
   const primary = primaryOf(cib.view)?.name;
   const standbys = names.filter((name) => name !== primary);

@@ -6,10 +6,10 @@ import { hidePassword } from '../../lib/host/log.ts';
 import type { CibFacts } from '../static/facts.ts';
 
 /**
- * Returns a script that prints one line for each item on a node that a drill may have changed. Of the IPv6 routes, it prints those that a
- * drill adds: routes that a router advertises change by themselves.
+ * Returns a script that prints one line for each item on a node that a drill may have changed. The only IPv6 routes printed are the
+ * `unreachable` ones that a drill adds, because routes from router advertisements change by themselves.
  */
-function listNodeStateScript(pgdata: string, tmpdir: string): string {
+function buildNodeStateScript(pgdata: string, tmpdir: string): string {
   return `sha256sum ${quoted(pgdata)}/*.conf /etc/corosync/corosync.conf /etc/cfha/* /etc/hosts 2>/dev/null | sed 's/^/file /'
 nft list ruleset 2>/dev/null | sed 's/^/nft /'
 ip route show | sed 's/^/route /'
@@ -44,7 +44,7 @@ export async function readRegionState(hosts: ReachableHosts, cib: CibFacts): Pro
   const { pgdata = '', tmpdir = '' } = cib.postgres.attributes;
   const { 'last-lrm-refresh': _, ...properties } = cib.properties;
   const readNode = async (name: string) => {
-    const { stdout } = await runScript(hosts, name, { text: listNodeStateScript(pgdata, tmpdir), seconds: 30 });
+    const { stdout } = await runScript(hosts, name, { text: buildNodeStateScript(pgdata, tmpdir), seconds: 30 });
     const lines = stdout.split('\n').filter(Boolean);
     return lines.map((line) => `${name}: ${line}`);
   };

@@ -9,7 +9,7 @@ import type { CibFacts } from '../static/facts.ts';
 import type { NodeState, RegionSituation } from './drill.ts';
 import { findAgreedPrimary, describeRegion, hasRebooted, findRegionProblems } from './observation.ts';
 import { observeRegion } from './node-states.ts';
-import { describeSituation } from './situation.ts';
+import { buildRegionSituation } from './situation.ts';
 
 export type RegionSystem = DrillSystem<RegionSituation, NodeState>;
 
@@ -66,7 +66,7 @@ async function readSituation({
   const states = await observeRegion(context.hosts, view.resource);
   const names = view.nodes.map(({ name }) => name);
   const problems = findRegionProblems(states, names);
-  const situation = describeSituation({ ...facts, database, onNode });
+  const situation = buildRegionSituation({ ...facts, database, onNode });
   return situation === undefined || problems.length > 0
     ? `the region is not healthy: ${problems.join(', ')}`
     : situation;

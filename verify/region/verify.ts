@@ -1,7 +1,7 @@
 // Verifies a region: static checks, then the drills, then a comparison with the state before them.
 import { createDrillSchema, dropDrillSchema } from '../client/writer.ts';
 import type { ClientLimits, DrillResult } from '../drills/result.ts';
-import { playDrills } from '../drills/series.ts';
+import { runDrills } from '../drills/series.ts';
 import { listStateDifferences } from '../drills/state-differences.ts';
 import type { DrillContext } from '../drills/system.ts';
 import { describeCriticalProblem, type VerificationResult } from '../verification-result.ts';
@@ -11,8 +11,8 @@ import { judgeStaticChecks } from '../static/checks.ts';
 import { collectFacts } from '../static/facts-collection.ts';
 import type { VerifyFacts } from '../static/facts.ts';
 import type { RegionDrill, RegionSituation } from './drill.ts';
-import { switchoverStep } from './drills/planned.ts';
-import { describeSituation } from './situation.ts';
+import { buildSwitchoverStep } from './drills/planned.ts';
+import { buildRegionSituation } from './situation.ts';
 import { readRegionState } from './state.ts';
 import { createRegionSystem, type RegionSystem } from './system.ts';
 
@@ -24,7 +24,7 @@ export type RegionVerification = {
   readonly onNode: string | undefined;
   readonly resource: string | undefined;
   readonly drift: VerifyFacts['drift'];
-  /** Asks the administrator after the checks have passed. False: no drill is played. */
+  /** Asks the administrator after the checks have passed. If the result is false, no drill runs. */
   readonly confirm: (situation: RegionSituation) => Promise<boolean>;
   readonly progress: (result: DrillResult) => void;
 };
@@ -36,13 +36,13 @@ export async function verifyRegion(verification: RegionVerification): Promise<Re
   const { context, resource, drift } = verification;
   const facts = await collectFacts(context.hosts, resource);
   const checked = { subject: 'region', checks: judgeStaticChecks({ ...facts, drift }), facts, beganMs } as const;
-  const situation = describeSituation({ ...facts, ...verification });
-  const refusal = describeCriticalProblem(checked) ?? (await findDrillRefusal(verification, situation));
+  const situation = buildRegionSituation({ ...facts, ...verification });
+  const refusal = describeCriticalProblem(checked) ?? (await confirmAndPrepareDrills(verification, situation));
   if (refusal !== undefined || situation === undefined)
     return { ...checked, refused: refusal, drills: [], changed: undefined, endedMs: timeOfDayMs() };
   const system = createRegionSystem(verification, facts.cib);
   const before = await readRegionState(context.hosts, facts.cib);
-  const drills = await playDrills(verification.drills.map(refuseOnOwnNode), system, {
+  const drills = await runDrills(verification.drills.map(refuseOnOwnNode), system, {
     ...verification,
     first: situation,
   });
@@ -50,8 +50,8 @@ export async function verifyRegion(verification: RegionVerification): Promise<Re
   return { ...checked, drills, changed, refused: undefined, endedMs: timeOfDayMs() };
 }
 
-/** Returns why no drill is played; undefined if the administrator agrees and the client's schema is created. */
-async function findDrillRefusal(
+/** Asks for confirmation and creates the client's schema. Returns why the drills cannot start; undefined if they can. */
+async function confirmAndPrepareDrills(
   { confirm, context }: RegionVerification,
   situation: RegionSituation | undefined,
 ): Promise<string | undefined> {
@@ -61,7 +61,7 @@ async function findDrillRefusal(
   return problem === undefined ? undefined : `the client cannot write at the virtual IP: ${problem}`;
 }
 
-/** Returns the drill with one more reason to refuse it: it can cut the power of the node on which cfha runs. */
+/** Returns a copy of the drill that is also refused if it could power off the node on which cfha runs. */
 function refuseOnOwnNode(drill: RegionDrill): RegionDrill {
   return {
     ...drill,
@@ -72,7 +72,7 @@ function refuseOnOwnNode(drill: RegionDrill): RegionDrill {
   };
 }
 
-/** Moves the primary back to its node, drops the schema, and returns what differs from the state before. */
+/** Switches back to the original primary and drops the client's schema. Returns the differences from the state before the drills. */
 async function restoreRegion(
   { context, waitUntilHealthy }: RegionSystem,
   first: RegionSituation,
@@ -81,7 +81,7 @@ async function restoreRegion(
   context.log('-- restoring the state before the drills');
   const now = await waitUntilHealthy();
   if (typeof now !== 'string' && now.primary !== first.primary) {
-    const step = switchoverStep(first.primary);
+    const step = buildSwitchoverStep(first.primary);
     if (step.do === 'run') await runScript(context.hosts, first.primary, { text: `${step.script}\n`, seconds: 240 });
   }
   const isDropped = await dropDrillSchema(context.writeTargets);

@@ -40,7 +40,7 @@ function formatMeasurements(
   { measure, primaryAfter, healthyMs, brokenMs, phases }: DrillMeasurements,
   before: string,
 ): string {
-  const two =
+  const recovery =
     healthyMs === undefined || brokenMs === undefined
       ? 'not in time'
       : `after ${((healthyMs - brokenMs) / 1000).toFixed(0)} s`;
@@ -54,7 +54,7 @@ function formatMeasurements(
       `${String(measure.acknowledged)} acknowledged, ${String(measure.failed)} failed, ${String(measure.uncertain)} uncertain (${String(measure.uncertainKept)} of them are in the table), <b>${measure.lost === undefined ? 'unknown' : String(measure.lost)} lost</b>, ${String(measure.duplicated)} duplicated`,
     ],
     ['primary', escapeMarkup(`${before} → ${primaryAfter ?? 'none'}`)],
-    ['healthy without an administrator', two],
+    ['healthy without an administrator', recovery],
   ]);
 }
 

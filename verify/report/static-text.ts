@@ -19,7 +19,7 @@ function formatCheck({ verdict, code, says, evidence }: JudgedCheck): string {
   return `${verdictMarks[verdict]} ${code}: ${says}${why}`;
 }
 
-/** Returns the failed checks and a summary. `all`: the passed checks come first, so that the failed ones are next to the prompt. */
+/** Returns the failed checks and a summary. With `all`, the other checks are listed first, so that the failed ones stay on the screen. */
 export function formatChecks(judged: readonly JudgedCheck[], all: boolean): string {
   const bad = judged.filter(({ verdict }) => verdict === 'broken');
   const rest = all ? judged.filter(({ verdict }) => verdict !== 'broken') : [];

@@ -17,13 +17,13 @@ export function formatDrillResult(result: DrillResult): string {
   if (played === undefined) return `${verdictMarks[verdict]} ${name}: ${verdict}: ${because.join('; ')}\n`;
   const { measure, primaryAfter, healthyMs, brokenMs } = played;
   const lost = measure.lost === undefined ? 'unknown' : String(measure.lost);
-  const two =
+  const recovery =
     healthyMs === undefined || brokenMs === undefined
       ? ''
       : `, healthy after ${((healthyMs - brokenMs) / 1000).toFixed(0)} s`;
   return [
     `${verdictMarks[verdict]} ${name}: longest gap ${measure.longestGap.toFixed(1)} s; acknowledged ${String(measure.acknowledged)}, failed ${String(measure.failed)}, uncertain ${String(measure.uncertain)}, lost ${lost}, duplicated ${String(measure.duplicated)}`,
-    `     primary ${primaryBefore} → ${primaryAfter ?? 'none'}${two}${played.phases.length === 0 ? '' : `; ${formatPhases(played.phases)}`}`,
+    `     primary ${primaryBefore} → ${primaryAfter ?? 'none'}${recovery}${played.phases.length === 0 ? '' : `; ${formatPhases(played.phases)}`}`,
     ...because.map((line) => `     failed: ${line}`),
     ...notes.map((line) => `     ${line}`),
     '',

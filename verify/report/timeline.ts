@@ -20,7 +20,7 @@ function roundToTenth(value: number): number {
   return Math.round(value * 10) / 10;
 }
 
-/** Draws one bar for each second: its height is the number of acknowledged writes. A second without any is a red area. */
+/** Draws one bar for each second: its height is the number of acknowledged writes. A second without writes is drawn as a red area. */
 function drawWriteBars({ perSecond, beganMs }: DrillMeasurements, x: TimeScale): readonly string[] {
   const most = Math.max(1, ...perSecond);
   const wide = Math.max(0.5, x(beganMs + 1000) - x(beganMs) - 0.5);

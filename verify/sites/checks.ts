@@ -1,4 +1,4 @@
-// The checks of a pair of sites: conditions for a failover, as data, each with a pure function that judges the facts.
+// The checks of a pair of sites: the conditions that a failover needs. Each check has a pure function that evaluates the collected facts.
 import { formatRetention } from '../../sites/wal-retention/policy.ts';
 import type { JudgedCheck, Judgement, Severity } from '../static/check.ts';
 import {
@@ -24,8 +24,8 @@ type AnsweringSite = { readonly host: string } & SiteFacts;
 const listAnsweringSites = ({ first, second }: PairFacts): readonly AnsweringSite[] =>
   [first, second].flatMap((site: SiteAnswer) => ('silent' in site ? [] : [site]));
 
-/** Returns a check of both sites. The verdict is `unknown` if a site does not answer. */
-const judgeBoth =
+/** Returns a `judge` function that needs the facts of both sites. The verdict is `unknown` if a site does not answer. */
+const judgeBothSites =
   (judge: (first: AnsweringSite, second: AnsweringSite, facts: PairFacts) => Judgement) => (facts: PairFacts) => {
     const [first, second] = listAnsweringSites(facts);
     return first === undefined || second === undefined
@@ -33,16 +33,16 @@ const judgeBoth =
       : judge(first, second, facts);
   };
 
-const compareAnswers = (key: string, name: string) =>
-  judgeBoth((first, second) =>
+const judgeSameOnBothSites = (key: string, name: string) =>
+  judgeBothSites((first, second) =>
     passIfEqual(
       name,
       [first, second].map(({ host, answers }) => [host, answers[key] ?? '']),
     ),
   );
 
-/** Judges each site alone: a text from `problem` makes the check fail. */
-const judgeEach = (
+/** Evaluates each site separately. The check fails if `problem` returns a text for any site. */
+const judgeEachSite = (
   sites: readonly AnsweringSite[],
   problem: (site: AnsweringSite) => string | undefined,
   held: string,
@@ -76,76 +76,76 @@ export const pairChecks: readonly PairCheck[] = [
   {
     code: 'SITES_SYSTEM', severity: 'critical', says: 'both sites have the same database system identifier', source: 'a standby cannot follow a primary with other data',
     remedy: 'decide which data are valid; on the other site stop the server, move its data directory away, and run cfha sites standby-initialize (second site) or cfha sites rejoin --clone',
-    judge: compareAnswers('system', 'system identifier'),
+    judge: judgeSameOnBothSites('system', 'system identifier'),
   },
   {
     code: 'SITES_VERSION', severity: 'critical', says: 'both sites have the same version of PostgreSQL', source: 'PostgreSQL, Log-Shipping Standby Servers: Planning',
     remedy: 'install the same version on both sites',
-    judge: compareAnswers('server', 'server'),
+    judge: judgeSameOnBothSites('server', 'server'),
   },
   {
     code: 'SITES_CFHA', severity: 'warning', says: 'both sites have the same version of cfha', source: 'cfha sites verify', remedy: 'install the same version on both sites',
-    judge: compareAnswers('cfha', 'cfha'),
+    judge: judgeSameOnBothSites('cfha', 'cfha'),
   },
   {
     code: 'ROLES', severity: 'critical', says: 'the first site is the primary with an open gate, and the second is its standby with a closed gate', source: 'reference, 5.1',
     remedy: 'run the command that `cfha sites status` names: rejoin, or switchover on the first site',
-    judge: judgeBoth((a, b) => failIfProblems([
+    judge: judgeBothSites((a, b) => failIfProblems([
       ...(acceptsWrites(a.status) ? [] : [describeRole(a)]),
       ...(b.status.here.server === 'standby' && b.status.here.gate === 'closed' ? [] : [describeRole(b)]),
     ], 'both sites have their roles')),
   },
   {
     code: 'STREAMS', severity: 'critical', says: 'the standby streams from the primary', source: 'reference, 5.1.3.1', remedy: 'read the standby’s log: the connection, the password, or removed WAL',
-    judge: judgeBoth((_, b) => passIf(isStreaming(b.status), b.status.todo)),
+    judge: judgeBothSites((_, b) => passIf(isStreaming(b.status), b.status.todo)),
   },
   {
     code: 'LAG', severity: 'warning', says: `the standby’s lag is less than ${String(lagLimitMegabytes)} MB`, source: 'the loss when a site is lost', remedy: 'check the line between the sites, and the standby’s disk',
-    judge: judgeBoth((_, b) => b.status.lag?.bytes === undefined ? createUnknownJudgement('no standby streams') : passIf(Number(b.status.lag.bytes) < lagLimitMegabytes * 2 ** 20, `${b.status.lag.bytes} bytes`)),
+    judge: judgeBothSites((_, b) => b.status.lag?.bytes === undefined ? createUnknownJudgement('no standby streams') : passIf(Number(b.status.lag.bytes) < lagLimitMegabytes * 2 ** 20, `${b.status.lag.bytes} bytes`)),
   },
   {
     code: 'WITNESSES', severity: 'warning', says: 'the pair has witnesses, and all of them answer', source: 'docs/sites.md, Split brain', remedy: 'run cfha sites install on each witness; open witnesses.port (5480) there and on both sites; without witnesses two primaries are possible',
-    judge: judgeBoth((a, b, { hasWitnesses }) => hasWitnesses ? judgeEach([a, b], ({ status: { witnesses } }) => witnesses === undefined || witnesses.answer < witnesses.of ? `${String(witnesses?.answer ?? 0)} of ${String(witnesses?.of ?? 0)} answer` : undefined, 'all answer both sites') : passIf(false, 'no witnesses: after a partition both sites can be primaries')),
+    judge: judgeBothSites((a, b, { hasWitnesses }) => hasWitnesses ? judgeEachSite([a, b], ({ status: { witnesses } }) => witnesses === undefined || witnesses.answer < witnesses.of ? `${String(witnesses?.answer ?? 0)} of ${String(witnesses?.of ?? 0)} answer` : undefined, 'all answer both sites') : passIf(false, 'no witnesses: after a partition both sites can be primaries')),
   },
   {
     code: 'EPOCHS', severity: 'warning', says: 'the witnesses have the primary’s epoch', source: 'docs/sites.md, Split brain', remedy: 'run cfha sites status; if the witnesses have a higher epoch, run cfha sites switchover',
-    judge: judgeBoth((a, _, { hasWitnesses }) => hasWitnesses ? passIf(a.status.witnesses?.epoch === a.status.here.epoch, `the primary has epoch ${String(a.status.here.epoch)}, the witnesses ${String(a.status.witnesses?.epoch ?? 0)}`) : createInapplicableJudgement('no witnesses')),
+    judge: judgeBothSites((a, _, { hasWitnesses }) => hasWitnesses ? passIf(a.status.witnesses?.epoch === a.status.here.epoch, `the primary has epoch ${String(a.status.here.epoch)}, the witnesses ${String(a.status.witnesses?.epoch ?? 0)}`) : createInapplicableJudgement('no witnesses')),
   },
   {
     code: 'OUTSIDE', severity: 'warning', says: 'the witnesses reach the primary’s port', source: 'reference, 5.1: the traffic manager’s check', remedy: 'look for another firewall between the witnesses and the primary',
-    judge: judgeBoth((a) => a.status.outside === undefined ? createInapplicableJudgement('no witness can test the port') : passIf(a.status.outside.reached === a.status.outside.tried, `${String(a.status.outside.reached)} of ${String(a.status.outside.tried)} witnesses reach it`)),
+    judge: judgeBothSites((a) => a.status.outside === undefined ? createInapplicableJudgement('no witness can test the port') : passIf(a.status.outside.reached === a.status.outside.tried, `${String(a.status.outside.reached)} of ${String(a.status.outside.tried)} witnesses reach it`)),
   },
   {
     code: 'WATCH', severity: 'critical', says: 'the service cfha-global-watch runs on each site, and starts at boot', source: 'reference, 5.1.3 (cron)', remedy: 'run cfha sites install',
-    judge: judgeBoth((a, b) => judgeEach([a, b], ({ answers }) => answers['cron'] === 'yes' || answers['watch'] === 'active enabled' ? undefined : `cfha-global-watch is ${answers['watch'] ?? ''}`, 'the watch runs on both sites')),
+    judge: judgeBothSites((a, b) => judgeEachSite([a, b], ({ answers }) => answers['cron'] === 'yes' || answers['watch'] === 'active enabled' ? undefined : `cfha-global-watch is ${answers['watch'] ?? ''}`, 'the watch runs on both sites')),
   },
   {
     code: 'BOOT', severity: 'critical', says: 'the first site’s PostgreSQL does not start at boot: check-start decides that', source: 'reference, Appendix E', remedy: 'run systemctl disable for the service; on Debian also: echo manual > /etc/postgresql/VERSION/CLUSTER/start.conf',
-    judge: judgeBoth(({ answers }) => passIf(!(answers['boot'] ?? '').startsWith('enabled'), `the service is ${answers['boot'] ?? ''}`)),
+    judge: judgeBothSites(({ answers }) => passIf(!(answers['boot'] ?? '').startsWith('enabled'), `the service is ${answers['boot'] ?? ''}`)),
   },
   {
     code: 'PASSFILE', severity: 'critical', says: 'the password file exists, and only PostgreSQL’s user can read it', source: 'libpq, The Password File', remedy: 'chmod 600, and chown to PostgreSQL’s user',
-    judge: judgeBoth((a, b) => judgeEach([a, b], ({ answers }) => /^600 (?!root)/.test(answers['passfile'] ?? '') ? undefined : answers['passfile'] === '' ? 'the password file does not exist' : `mode and owner are ${answers['passfile'] ?? ''}`, 'mode and owner are right on both sites')),
+    judge: judgeBothSites((a, b) => judgeEachSite([a, b], ({ answers }) => /^600 (?!root)/.test(answers['passfile'] ?? '') ? undefined : answers['passfile'] === '' ? 'the password file does not exist' : `mode and owner are ${answers['passfile'] ?? ''}`, 'mode and owner are right on both sites')),
   },
   {
     code: 'ARCHIVE', severity: 'warning', says: 'the primary has archived its last complete WAL segment', source: 'reference, Appendix E', remedy: 'check the free space of archive.write, and /var/log/pgsql-primary-archive-wal.log',
-    judge: judgeBoth(({ answers }, _, { hasArchive }) => hasArchive ? passIf(splitFields(answers['archived'])[1] === 'true', `archived: ${answers['archived'] ?? ''}`) : createInapplicableJudgement('no archive')),
+    judge: judgeBothSites(({ answers }, _, { hasArchive }) => hasArchive ? passIf(splitFields(answers['archived'])[1] === 'true', `archived: ${answers['archived'] ?? ''}`) : createInapplicableJudgement('no archive')),
   },
   {
     code: 'ARCHIVE_READ', severity: 'warning', says: 'each site can read the first site’s WAL archive', source: 'reference, Appendix E', remedy: 'first site: archive.write; second site: mount it at archive.read; both readable for PostgreSQL’s user',
-    judge: judgeBoth((a, b, { hasArchive }) => hasArchive ? judgeEach([a, b], ({ answers }) => answers['readable'] === 'yes' ? undefined : 'the archive directory cannot be read', 'both sites can read the archive') : createInapplicableJudgement('no archive')),
+    judge: judgeBothSites((a, b, { hasArchive }) => hasArchive ? judgeEachSite([a, b], ({ answers }) => answers['readable'] === 'yes' ? undefined : 'the archive directory cannot be read', 'both sites can read the archive') : createInapplicableJudgement('no archive')),
   },
   {
     code: 'KEPT', severity: 'warning', says: 'each site retains WAL for the other site’s return, up to a limit', source: 'failback without a base backup', remedy: "set max_slot_wal_keep_size, for instance to '4GB' (less than the free space, and at least max_wal_size), and reload; the site’s watch does the rest, or logs in its journal why it cannot",
-    judge: judgeBoth((a, b) => judgeEach([a, b], ({ answers, status: { kept } }) => answers['cron'] === 'yes' || retainsWal(kept) ? undefined : kept === undefined ? 'the site does not report its retained WAL' : formatRetention(kept), 'both sites retain WAL')),
+    judge: judgeBothSites((a, b) => judgeEachSite([a, b], ({ answers, status: { kept } }) => answers['cron'] === 'yes' || retainsWal(kept) ? undefined : kept === undefined ? 'the site does not report its retained WAL' : formatRetention(kept), 'both sites retain WAL')),
   },
   {
     code: 'SPACE', severity: 'warning', says: 'the volume of the data has room for a base backup', source: 'failback by a base backup', remedy: 'enlarge the volume',
-    judge: judgeBoth((a, b) => judgeEach([a, b], ({ answers }) => { const [used = '', free = ''] = splitFields(answers['bytes']); return Number(free) > Number(used) ? undefined : `${free} kB are free, and the database has ${used} kB`; }, 'both sites have room')),
+    judge: judgeBothSites((a, b) => judgeEachSite([a, b], ({ answers }) => { const [used = '', free = ''] = splitFields(answers['bytes']); return Number(free) > Number(used) ? undefined : `${free} kB are free, and the database has ${used} kB`; }, 'both sites have room')),
   },
   {
     code: 'CLOCKS', severity: 'advice', says: `the sites’ clocks differ by less than ${String(clockLimitSeconds)} s`, source: 'the logs of both are compared', remedy: 'run chrony or systemd-timesyncd',
-    judge: judgeBoth((a, b) => passIf(Math.abs(a.clockSeconds - b.clockSeconds) < clockLimitSeconds, `by ${Math.abs(a.clockSeconds - b.clockSeconds).toFixed(1)} s`)),
+    judge: judgeBothSites((a, b) => passIf(Math.abs(a.clockSeconds - b.clockSeconds) < clockLimitSeconds, `by ${Math.abs(a.clockSeconds - b.clockSeconds).toFixed(1)} s`)),
   },
 ];
 

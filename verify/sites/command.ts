@@ -1,4 +1,4 @@
-// cfha sites verify: runs on a third host, because the gates always admit the two sites.
+// cfha sites verify. The command must run on a third host: the gates always admit the two sites, so a site cannot test them as a client.
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { readHostConfig } from '../../sites/config/site.ts';
@@ -77,7 +77,7 @@ async function runVerification(
   const { host } = spec.first;
   const heading = `The primary is ${host}. These drills will be played, one after the other, and ${host} is the primary again after each:`;
   const findings = await verifyPair({
-    ...{ spec, drills, context: makeDrillContext(hosts, targets, terminal) },
+    ...{ spec, drills, context: createDrillContext(hosts, targets, terminal) },
     limits: { maxGapSeconds: options.maxGapSeconds, noLoss: options.noLoss },
     confirm: () =>
       confirmDrills(drills, { heading, prompt: `Type ${host} to start: `, name: host, yes: options.yes }, terminal),
@@ -115,7 +115,10 @@ function connectSites(
   };
 }
 
-/** Finds the check user's password in --passfile, or else in the pair's own file or this user's ~/.pgpass. */
+/**
+ * Returns the connection parameters for both sites. The password of `database.user` comes from --passfile. Without that option it comes
+ * from `database.passfile`, or else from the caller's ~/.pgpass.
+ */
 function findDatabaseTargets(
   spec: PairSpec,
   passfile: string | undefined,
@@ -144,7 +147,7 @@ function findDatabaseTargets(
   return { targets };
 }
 
-function makeDrillContext(hosts: ReachableHosts, targets: DatabaseTargets, terminal: Terminal): DrillContext {
+function createDrillContext(hosts: ReachableHosts, targets: DatabaseTargets, terminal: Terminal): DrillContext {
   return {
     ...{ hosts, writeTargets: Object.values(targets), ownTargets: targets },
     ...{ isInterrupted: terminal.stopping, log: createTimedLog(terminal) },
@@ -165,7 +168,10 @@ function printReport(
   return options.static ? Number(findings.checks.some(isFailedCheck)) : judgeVerification(findings).code;
 }
 
-/** Runs the recorded undo scripts. The scripts do not revert a failover, so the next command from each site's status is printed. */
+/**
+ * Runs the recorded undo scripts. The scripts do not revert a failover, so this function also prints the command that each site's status
+ * recommends.
+ */
 async function undoDrills(hosts: ReachableHosts, targets: DatabaseTargets, { out, err }: Terminal): Promise<0 | 1> {
   const isUndone = await undoOnHosts(hosts, { out, err });
   for (const [host, status] of Object.entries(await readSiteStatuses(hosts)))

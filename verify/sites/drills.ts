@@ -1,5 +1,5 @@
-// The drills of a pair of sites, as data. No drill cuts the power or all network lines of a site, because cfha could not
-// restore them from a third host. docs/sites.md has the results of both failures on the testbed.
+// The drills of a pair of sites, as data. No drill cuts the power or all network lines of a site, because cfha could not undo that from a
+// third host. docs/sites.md has the testbed's results for these two failures.
 import { remoteCommand } from '../../sites/paths.ts';
 import type { Drill, DrillStep } from '../drills/drill.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
@@ -45,13 +45,13 @@ const expectPrimaryWritable = ({ primary }: PairSituation, seconds: number): Pai
 const firewallTable = 'cfha_verify';
 
 /** Returns a command that drops all packets between the sites, except those of ssh. Both sites still reach the witnesses. */
-const cutLineCommand = (address: string): string => `nft -f - <<'E'
+const buildCutLinkCommand = (address: string): string => `nft -f - <<'E'
 table ip ${firewallTable} {
   chain in { type filter hook input priority -100; ip saddr ${address} tcp dport != 22 tcp sport != 22 drop; }
   chain out { type filter hook output priority -100; ip daddr ${address} tcp dport != 22 tcp sport != 22 drop; }
 }
 E`;
-const restoreLineCommand = `nft delete table ip ${firewallTable} 2>/dev/null || true`;
+const restoreLinkCommand = `nft delete table ip ${firewallTable} 2>/dev/null || true`;
 
 // prettier-ignore
 export const pairDrills: readonly PairDrill[] = [
@@ -133,13 +133,13 @@ export const pairDrills: readonly PairDrill[] = [
     undone: 'the table is deleted; after twenty minutes by the site itself',
     source: 'docs/sites.md, Split brain',
     refuse: ({ hasWitnesses }) => (hasWitnesses ? undefined : 'without witnesses the drill makes two primaries'),
-    steps: (s) => [{ do: 'run', on: s.standby, says: `${s.standby} and ${s.primary} do not reach each other`, breaks: true, script: cutLineCommand(s.addresses[s.primary] ?? '') }, expectPrimaryWritable(s, Math.max(10, 2 * s.failoverSeconds))],
-    undo: (s) => [{ on: s.standby, script: restoreLineCommand }],
+    steps: (s) => [{ do: 'run', on: s.standby, says: `${s.standby} and ${s.primary} do not reach each other`, breaks: true, script: buildCutLinkCommand(s.addresses[s.primary] ?? '') }, expectPrimaryWritable(s, Math.max(10, 2 * s.failoverSeconds))],
+    undo: (s) => [{ on: s.standby, script: restoreLinkCommand }],
     expected: { ...expectedNoRoleChange, gapSeconds: 10 },
   },
 ];
 
-/** Returns the drills with these names, in the order in which they are played; all drills if there are no names. */
+/** Returns the drills with these names, in the order in which they run; all drills if there are no names. */
 export function selectPairDrills(names: readonly string[]): readonly PairDrill[] | { readonly unknown: string } {
   const unknown = names.find((name) => !pairDrills.some((drill) => drill.name === name));
   if (unknown !== undefined) return { unknown };

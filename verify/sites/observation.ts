@@ -1,4 +1,4 @@
-// Reads the states of a pair of sites as a third host sees them.
+// Evaluates the states of both sites, which a third host has collected.
 import type { DrillObservation, HostStates } from '../drills/drill.ts';
 import type { PairStatus } from '../../sites/rules/pair-status.ts';
 
@@ -10,7 +10,7 @@ export type SiteFacts = {
   readonly clockSeconds: number;
 };
 
-/** The facts of one site. `silent`: why the site does not answer. */
+/** The facts of one site. If the site does not answer, `silent` has the reason instead. */
 export type SiteAnswer = { readonly host: string } & (SiteFacts | { readonly silent: string });
 
 export type PairFacts = {

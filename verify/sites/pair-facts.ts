@@ -38,7 +38,7 @@ function readSiteStatus(answer: ScriptOutput): PairStatus {
   return status;
 }
 
-/** Parses the output of `cfha sites status --json`; undefined: it is not a status. */
+/** Parses the output of `cfha sites status --json`; returns undefined if the text is not such a status. */
 export function parseStatus(text: string): PairStatus | undefined {
   try {
     const value = JSON.parse(text) as PairStatus | null;

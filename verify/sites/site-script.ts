@@ -8,7 +8,7 @@ import { buildPgOptions } from '../../lib/postgres/client/session-settings.ts';
 const archiverQuery = `SELECT archived_count || ' ' || (last_failed_time IS NULL OR coalesce(last_archived_time > last_failed_time, false))
  FROM pg_stat_archiver`;
 
-/** Returns the script that prints a site's facts. Each line is `key value`, the last one `end`. */
+/** Returns the script that prints a site's facts. Each line is `key value`, and the last line is `end`. */
 export function createSiteScript({ postgres, database, archive }: PairSpec, site: SiteName): string {
   const { programs, data, service, user, port } = postgres;
   const psql = `server env ${quoted(buildPgOptions())} ${quoted(`${programs}/psql`)} -XAtq -p ${String(port)} -d postgres -c ${quoted(archiverQuery)}`;

@@ -1,7 +1,7 @@
 // Verifies a pair of sites from a third host: checks, then the drills, then a comparison with the state before them.
 import { createDrillSchema, dropDrillSchema } from '../client/writer.ts';
 import type { ClientLimits, DrillResult } from '../drills/result.ts';
-import { playDrills } from '../drills/series.ts';
+import { runDrills } from '../drills/series.ts';
 import { listStateDifferences } from '../drills/state-differences.ts';
 import type { DrillContext } from '../drills/system.ts';
 import { describeCriticalProblem, type VerificationResult } from '../verification-result.ts';
@@ -20,14 +20,14 @@ export type PairVerification = {
   readonly context: DrillContext;
   readonly drills: readonly PairDrill[];
   readonly limits: ClientLimits;
-  /** Asks the administrator after the checks have passed. False: no drill is played. */
+  /** Asks the administrator after the checks have passed. If the result is false, no drill runs. */
   readonly confirm: () => Promise<boolean>;
   readonly progress: (result: DrillResult) => void;
 };
 
 export type PairFindings = VerificationResult & { readonly facts: PairFacts };
 
-/** Runs the checks alone, which change nothing. */
+/** Runs only the read-only checks, without drills. */
 export async function checkPair(hosts: ReachableHosts, spec: PairSpec): Promise<PairFindings> {
   const beganMs = timeOfDayMs();
   const facts = await readPairFacts(hosts, spec);
@@ -48,11 +48,11 @@ export async function verifyPair(verification: PairVerification): Promise<PairFi
   const { context, spec, drills } = verification;
   const { hosts, writeTargets, log } = context;
   const checked = await checkPair(hosts, spec);
-  const refused = describeCriticalProblem(checked) ?? (await findDrillRefusal(verification));
+  const refused = describeCriticalProblem(checked) ?? (await confirmAndPrepareDrills(verification));
   if (refused !== undefined) return { ...checked, refused, endedMs: timeOfDayMs() };
   const before = await readPairState(hosts);
-  const first = readPairSituation(spec);
-  const results = await playDrills(drills, createPairSystem(context, first), { ...verification, first });
+  const first = buildPairSituation(spec);
+  const results = await runDrills(drills, createPairSystem(context, first), { ...verification, first });
   log('-- restoring the state before the drills');
   const isDropped = await dropDrillSchema(writeTargets);
   const changed = [
@@ -62,14 +62,14 @@ export async function verifyPair(verification: PairVerification): Promise<PairFi
   return { ...checked, drills: results, changed, endedMs: timeOfDayMs() };
 }
 
-/** Returns why no drill is played; undefined if the administrator agrees and the client's schema is created. */
-async function findDrillRefusal({ confirm, context, spec }: PairVerification): Promise<string | undefined> {
+/** Asks for confirmation and creates the client's schema. Returns why the drills cannot start; undefined if they can. */
+async function confirmAndPrepareDrills({ confirm, context, spec }: PairVerification): Promise<string | undefined> {
   if (!(await confirm())) return 'not confirmed';
   const problem = await createDrillSchema(context.writeTargets);
   return problem === undefined ? undefined : `the client cannot write at ${spec.first.host}: ${problem}`;
 }
 
-function readPairSituation({ first, second, witnesses, postgres, failover }: PairSpec): PairSituation {
+function buildPairSituation({ first, second, witnesses, postgres, failover }: PairSpec): PairSituation {
   return {
     ...{ primary: first.host, standby: second.host, hasWitnesses: witnesses !== undefined, mode: 'async' },
     ...{ service: postgres.service, user: postgres.user, data: postgres.data },

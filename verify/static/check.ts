@@ -1,10 +1,13 @@
-// The types of a static check and of its verdict, as data. docs/verify.md is generated from them.
+// The types of a static check and of its verdict. The table of checks in docs/verify.md is generated from values of type `Check`.
 import type { VerifyFacts } from './facts.ts';
 
 /** How serious a failed check is. `advice` does not change the exit code. */
 export type Severity = 'critical' | 'warning' | 'advice';
 
-/** The facts that a check needs. `configuration`: a saved CIB is enough; `region`: it also needs the region file. */
+/**
+ * The facts that a check needs. `configuration`: a saved CIB. `status`: a CIB with its status section. `nodes`: access to the nodes.
+ * `region`: the region file.
+ */
 export type RequiredFacts = 'configuration' | 'status' | 'nodes' | 'region';
 
 export type Judgement =
@@ -18,7 +21,7 @@ export type Check = {
   readonly asks: RequiredFacts;
   /** The condition that must hold. */
   readonly says: string;
-  /** The reason, or the document that requires it. */
+  /** Why the condition matters, or which document requires it. */
   readonly source: string;
   readonly judge: (facts: VerifyFacts) => Judgement;
   readonly remedy: string;

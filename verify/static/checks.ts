@@ -1,4 +1,4 @@
-// All static checks, and the function that judges the facts by them.
+// All static checks, and the function that evaluates them against the collected facts.
 import { accessChecks } from './checks/access.ts';
 import { constraintChecks } from './checks/constraints.ts';
 import { corosyncChecks } from './checks/corosync.ts';
@@ -29,7 +29,7 @@ export const staticChecks: readonly Check[] = [
   ...replicationChecks,
 ];
 
-/** Returns which facts are missing for a check; undefined if there are enough. */
+/** Returns which facts are missing for a check; undefined if no fact is missing. */
 function describeMissingFacts(asks: RequiredFacts, { cib, nodes, silent, drift }: VerifyFacts): string | undefined {
   switch (asks) {
     case 'configuration':

@@ -1,11 +1,14 @@
-// Reads the parts of a CIB that the static checks judge, including groups and the former `master` element.
+// Reads the parts of a CIB that the static checks judge, including groups and the legacy `master` element.
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { children, readNvpairs, type Element, type Values } from '../../lib/pacemaker/cib/element.ts';
 import { buildRegionView } from '../../lib/pacemaker/cib/region-view.ts';
 import { parseCib, readPrimitive } from '../../lib/pacemaker/cib/sections.ts';
 import type { CibFacts, Primitive } from './facts.ts';
 
-/** Reads a CIB. Throws `OperationalError` if the text is not a CIB, has no nodes, or has no such PostgreSQL resource. `now`: milliseconds since 1970, for rules with dates. */
+/**
+ * Reads a CIB. Throws `OperationalError` if the text is not a CIB, has no nodes, or has no such PostgreSQL resource. `now` (ms since 1970)
+ * is the time at which the CIB's date rules are evaluated.
+ */
 export function readCibFacts(text: string, resource: string | undefined, now = 0): CibFacts {
   const cib = parseCib(text);
   if (cib.nodes === undefined) throw new OperationalError('the CIB has no nodes');
@@ -23,7 +26,7 @@ export function readCibFacts(text: string, resource: string | undefined, now = 0
   };
 }
 
-/** Returns the meta attributes of a clone. The former element `master` is a promotable clone. */
+/** Returns the meta attributes of a clone. The legacy element `master` counts as a promotable clone. */
 function readCloneMeta(clone: Element | undefined): Values {
   const promotable = clone?.name === 'master' ? { promotable: 'true' } : {};
   return { ...promotable, ...readNvpairs(children(clone, 'meta_attributes')) };

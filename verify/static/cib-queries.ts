@@ -31,7 +31,7 @@ export function findMasterIp({ primitives, view }: CibFacts): Primitive | undefi
   return primitives.filter(isVirtualIp).find(({ attributes }) => isSameAddress(attributes['ip'] ?? '', masterIp));
 }
 
-/** Returns the ids by which a constraint can refer to a resource: its own, and its group's. */
-export function listConstraintNames({ id, group }: Primitive): readonly string[] {
+/** Returns the ids by which a constraint can refer to a resource: the resource's id and the id of its group. */
+export function listConstraintTargetIds({ id, group }: Primitive): readonly string[] {
   return group === undefined ? [id] : [id, group];
 }

@@ -1,4 +1,4 @@
-// cfha verify --static: runs the checks of a region, which change nothing.
+// cfha verify --static: runs the read-only checks of a region.
 import { findDrift } from '../../bootstrap/apply/drift.ts';
 import { dirname, resolve } from 'node:path';
 import { connectHosts } from '../../bootstrap/hosts/connections.ts';

@@ -1,4 +1,4 @@
-// Collects the facts that the static checks judge, from all nodes, and changes nothing.
+// Collects the facts for the static checks from all nodes. Nothing is changed on the nodes.
 import { findConnectionError } from '../../bootstrap/hosts/connections.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
@@ -43,7 +43,10 @@ async function readNodeFacts(hosts: ReachableHosts, name: string, cib: CibFacts)
   }
 }
 
-/** Restores the last archived segment on each standby, with its own restore_command. */
+/**
+ * Restores the last archived segment on each standby, into a temporary directory, with that standby's restore_command. Returns the nodes'
+ * facts with the result.
+ */
 async function testRestoreCommand(
   hosts: ReachableHosts,
   cib: CibFacts,
@@ -63,8 +66,8 @@ async function testRestoreCommand(
   );
 }
 
-/** Reads the state of the primary's tablespace directories on every node. */
-async function checkTablespaces(
+/** Returns the nodes' facts, extended by the state that the primary's tablespace directories have on each node. */
+async function addTablespaceFacts(
   hosts: ReachableHosts,
   cib: CibFacts,
   nodes: readonly NodeFacts[],
@@ -81,7 +84,7 @@ async function checkTablespaces(
   );
 }
 
-/** Returns the facts of the CIB and of all nodes. The differences from the region file are collected elsewhere. */
+/** Returns the facts of the CIB and of all nodes. The differences from the region file come from `findDrift`. */
 export async function collectFacts(
   hosts: ReachableHosts,
   resource: string | undefined,
@@ -91,5 +94,5 @@ export async function collectFacts(
   const nodes = asked.flatMap((one) => ('node' in one ? [one.node] : []));
   const silent = Object.fromEntries(asked.flatMap((one) => ('silent' in one ? [[one.name, one.silent] as const] : [])));
   const restored = await testRestoreCommand(hosts, cib, nodes);
-  return { cib, silent, nodes: await checkTablespaces(hosts, cib, restored) };
+  return { cib, silent, nodes: await addTablespaceFacts(hosts, cib, restored) };
 }

@@ -31,7 +31,7 @@ export type CibFacts = {
 };
 
 export type ConnectionTest = { readonly to: string; readonly ok: boolean; readonly says: string };
-/** A replication slot. `synced`: the standby synchronises it with the primary’s (PostgreSQL 17). */
+/** A replication slot. `synced` is true if the standby synchronises the slot from the primary (PostgreSQL 17). */
 export type ReplicationSlotFacts = {
   readonly name: string;
   readonly active: boolean;
@@ -64,14 +64,14 @@ export type ServerFacts = {
   readonly slots: readonly ReplicationSlotFacts[];
   /** Absolute paths of the tablespace directories. */
   readonly tablespaces: readonly string[];
-  /** Methods and hashes that are weaker than SCRAM; the first 100 of each. */
+  /** The roles and pg_hba.conf lines that are weaker than SCRAM; at most 100 of each. */
   readonly passwords: WeakPasswords;
   readonly archiver: { readonly last: string; readonly failed: number; readonly failing: boolean };
 };
 
 export type NodeFacts = {
   readonly node: string;
-  /** SHA-256 of the resource agent, together with the executable that it starts. */
+  /** One SHA-256 hash over the resource agent's script and the executable that the script starts. */
   readonly agent: string;
   readonly versions: Values;
   readonly corosyncConf: { readonly hash: string; readonly text: string };
@@ -98,8 +98,8 @@ export type NodeFacts = {
   /** Why a base backup cannot replace the data directory; undefined: it can. */
   readonly copyObstacle: string | undefined;
   /**
-   * Whether systemd removes shared memory. `uid`: the service user's. `removed`: logind's RemoveIPC. Undefined: logind does not report
-   * RemoveIPC.
+   * The values that decide whether systemd removes PostgreSQL's shared memory. `uid` is the service user's UID, and `removed` is logind's
+   * RemoveIPC. Undefined if logind does not report RemoveIPC.
    */
   readonly ipc: { readonly uid: number; readonly systemUidMax: number; readonly removed: boolean } | undefined;
   /** Environment files that only Debian's pg_ctlcluster reads. */
@@ -110,7 +110,7 @@ export type NodeFacts = {
   readonly restored: ConnectionTest | undefined;
   /** The kind of container; undefined: the node has its own kernel. */
   readonly container: string | undefined;
-  /** The user of the unit of cfha serve; undefined: there is no such unit. */
+  /** The user that runs cfha-serve.service; undefined if that unit is not enabled. */
   readonly healthUser: string | undefined;
   readonly platform: Platform;
 };

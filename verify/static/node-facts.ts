@@ -4,7 +4,7 @@ import { OperationalError, type Result } from '../../lib/host/processes/exec.ts'
 import type { NodeFacts, ServerFacts, ReplicationSlotFacts, ConnectionTest } from './facts.ts';
 import { parsePlatform } from './platform-facts.ts';
 
-/** A query of a node's clock: this machine's time before and after it, and the node's own. In milliseconds. */
+/** One reading of a node's clock, in ms since 1970. `askedMs` and `answeredMs` are local times, and `saysMs` is the node's time. */
 export type ClockQuery = { readonly askedMs: number; readonly answeredMs: number; readonly saysMs: number };
 
 export function parseClock(result: Result, times: Pick<ClockQuery, 'askedMs' | 'answeredMs'>): ClockQuery {

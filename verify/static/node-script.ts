@@ -12,7 +12,7 @@ import { listFenceDevices } from './cib-queries.ts';
 import { weakPasswordsQuery } from './passwords-query.ts';
 import { collationQuery, collationScript, platformScript, tablespaceStateScript } from './platform-script.ts';
 import { buildPgOptions } from '../../lib/postgres/client/session-settings.ts';
-import { findNodeInDevice, formatFenceOptions } from '../../lib/pacemaker/fence-device.ts';
+import { findFirstPlug, formatFenceOptions } from '../../lib/pacemaker/fence-device.ts';
 
 const distributionUnits = [...new Set(listSupportedPackagings().map(({ unit }) => unit))];
 
@@ -43,7 +43,7 @@ const certificateQuery = `SELECT CASE WHEN setting LIKE '/%' THEN setting ELSE c
   FROM pg_settings WHERE name = 'ssl_cert_file' AND current_setting('ssl') = 'on';
 `;
 
-// Finds environment files that only pg_ctlcluster reads. The function runs as the service user, who owns these files.
+// Finds environment files that only pg_ctlcluster reads. The script runs as the service user, who owns these files.
 const environmentScript = `for file in "\${1%/*}/environment" /etc/postgresql/*/*/environment; do
   [ -f "$file" ] || continue
   [ "\${file%/*}" = "\${1%/*}" ] || grep -D skip -qs "^[[:space:]]*data_directory[^/]*'$2'" "\${file%/*}/postgresql.conf" || continue
@@ -130,7 +130,7 @@ esac
 echo end
 `;
 
-const restoreAsServiceUser = `place=$(mktemp -d) && cd "$place" || exit 1
+const serviceUserRestoreScript = `place=$(mktemp -d) && cd "$place" || exit 1
 sh -c "$1"
 if [ -s "$place/restored" ]; then said=restored; else said=; fi
 cd / && rm -rf -- "$place"
@@ -152,7 +152,7 @@ export function createScriptVariables(cib: CibFacts): Readonly<Record<string, st
     socket: socketdir ?? '',
     nodes: cib.view.nodes.map(({ name }) => name).join(' '),
     conninfo: `user=${quoteConninfoValue(given('repuser'))} port=${given('pgport')} ${given('primary_conninfo_opt')}`,
-    options: buildPgOptions({ default_transaction_read_only: undefined }), // unchanged, because the query reads this setting
+    options: buildPgOptions({ default_transaction_read_only: undefined }), // not overridden: the query reads this setting
     certificate: certificateQuery,
     environment: environmentScript,
     ...starterVariables,
@@ -165,7 +165,7 @@ export function createScriptVariables(cib: CibFacts): Readonly<Record<string, st
 export function createNodeScript(cib: CibFacts): string {
   const statusQueries = listFenceDevices(cib).flatMap((device) =>
     cib.view.nodes.flatMap(({ name }) => {
-      const plug = findNodeInDevice(device, name);
+      const plug = findFirstPlug(device, name);
       return plug === undefined
         ? []
         : [
@@ -183,7 +183,7 @@ export function createRestoreScript(cib: CibFacts, restore: string, wal: string)
     .replaceAll('%p', 'restored')
     .replaceAll('%r', wal)
     .replaceAll('%%', '%');
-  return `${formatAssignments({ user: createScriptVariables(cib)['user'] ?? '', restore: command, restoring: restoreAsServiceUser, wal })}${ownerShellFunctions}${restoreScript}`;
+  return `${formatAssignments({ user: createScriptVariables(cib)['user'] ?? '', restore: command, restoring: serviceUserRestoreScript, wal })}${ownerShellFunctions}${restoreScript}`;
 }
 
 /** Returns the script that reads the state of the tablespace directories. */
@@ -192,5 +192,5 @@ export function createTablespacesScript(cib: CibFacts, directories: readonly str
   return `${formatAssignments({ user, pgdata, directories: directories.join('\n') })}${tablespaceStateScript}`;
 }
 
-/** Prints only the node's time: a short script has a short round trip, and so a small error. */
+/** Prints only the node's time: a short script has a short round trip, which keeps the measurement error small. */
 export const clockScript = 'echo "clock $(date +%s%N)"\necho end\n';

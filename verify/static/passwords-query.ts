@@ -1,9 +1,9 @@
 // A query for passwords and lines of pg_hba.conf that are weaker than SCRAM.
 
 /**
- * Returns one JSON value, a `WeakPasswords`: at most 100 roles and 100 lines, because the output has a limit. The view shows
- * the file, not the rules that the postmaster has loaded. https://www.postgresql.org/docs/current/view-pg-hba-file-rules.html
- * Excluded: lines for this host alone, and `trust` for clients that need a certificate.
+ * Returns one JSON value, a `WeakPasswords`: at most 100 roles and 100 lines, because the output has a limit. The view pg_hba_file_rules
+ * shows the file, not the rules that the postmaster has loaded. https://www.postgresql.org/docs/current/view-pg-hba-file-rules.html The
+ * query skips lines for local connections, and `trust` lines that require a client certificate.
  */
 export const weakPasswordsQuery = `SELECT json_build_object(
     'roles', (SELECT coalesce(json_agg(rolname), '[]') FROM (SELECT rolname FROM pg_authid WHERE rolcanlogin AND rolpassword LIKE 'md5%' ORDER BY rolname LIMIT 100) r),

@@ -4,7 +4,7 @@ import { readStarters, type PostgresStarter } from '../../bootstrap/look/postgre
 import type { Values } from '../../lib/pacemaker/cib/element.ts';
 import { readAutomaticUpdates, type AutomaticUpdates } from '../../bootstrap/look/automatic-updates.ts';
 
-/** A collation whose version differs. `recorded`: the version with which the indexes were built; `actual`: that of this node's library. */
+/** A collation whose version has changed. The indexes were built with the version `recorded`, and this node's library has `actual`. */
 export type CollationDifference = {
   readonly database: string;
   /** The name of the collation; undefined: the default collation of the database. */

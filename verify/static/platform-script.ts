@@ -22,8 +22,8 @@ SELECT json_agg(json_build_object('database', datname, 'recorded', datcollversio
 `;
 
 /**
- * Queries each database, because collations are rows of its own catalogue. The database's name is passed in the environment, where
- * libpq does not parse it as a connection string.
+ * Runs `collationQuery` in each database, because every database has its own catalogue of collations. The database's name is passed in the
+ * environment, where libpq does not parse it as a connection string.
  */
 export const collationScript = `
   postgres timeout 10 env "$options" "$bindir/psql" -XAtq \${socket:+-h "$socket"} -p "$port" -d postgres -c 'SELECT datname FROM pg_database WHERE datallowconn ORDER BY 1 LIMIT 50' 2>/dev/null |

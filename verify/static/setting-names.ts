@@ -2,7 +2,7 @@
 
 /** Settings that must be the same on all nodes: after a failover each node may be the primary. */
 // prettier-ignore
-export const commonSettings = [
+export const settingsEqualOnAllNodes = [
   'max_connections', 'max_prepared_transactions', 'max_locks_per_transaction', 'max_wal_senders', 'max_worker_processes', 'wal_level', 'hot_standby', 'wal_log_hints',
   'port', 'shared_buffers', 'max_replication_slots', 'wal_keep_size', 'max_slot_wal_keep_size', 'archive_mode', 'archive_command', 'synchronous_commit', 'fsync', 'full_page_writes', 'ssl',
 ] as const;
@@ -10,7 +10,7 @@ export const commonSettings = [
 /** The settings that the checks read from the server. */
 // prettier-ignore
 export const checkedSettings: readonly string[] = [
-  ...commonSettings,
+  ...settingsEqualOnAllNodes,
   ...['restore_command', 'max_wal_size', 'wal_segment_size', 'wal_sender_timeout', 'restart_after_crash', 'recovery_min_apply_delay', 'default_transaction_read_only'],
   ...['synchronous_standby_names', 'primary_slot_name', 'ssl_cert_file', 'data_checksums', 'listen_addresses', 'wal_receiver_timeout', 'archive_timeout'],
 ];

@@ -2,7 +2,7 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { readTextWithin } from '../../lib/host/files/bounded-read.ts';
+import { readTextIfSmall } from '../../lib/host/files/bounded-read.ts';
 import { isMissing } from '../../lib/host/files/disk.ts';
 import { parseJson } from '../../lib/json.ts';
 import { formatLsn, parseLsn } from '../../lib/postgres/wal/lsn.ts';
@@ -13,10 +13,10 @@ const idPattern = /^\d{8}T\d{6}Z$/;
 export const lsnSchema = z.string().transform(parseLsn).pipe(z.bigint());
 
 const descriptionSchema = z.object({
-  /** The full backup on which an incremental one builds. */
+  /** The ID of the full backup on which an incremental backup is based. */
   parent: z.string().regex(idPattern).optional(),
   endedMs: z.number().min(0).max(1e14),
-  /** The timeline and the LSN from which on the restored data are consistent. */
+  /** The timeline and the LSN at which the restored data become consistent. */
   timeline: z.number().int().positive(),
   end: lsnSchema,
   /** The size of the restored data. */
@@ -28,14 +28,14 @@ export type Backup = Readonly<z.infer<typeof descriptionSchema> & { id: string }
 /** `backups`: the oldest first. `unreadable`: the directories of backups without a valid description. */
 export type BackupCatalog = { readonly backups: readonly Backup[]; readonly unreadable: readonly string[] };
 
-export const locateBackups = (archive: string): string => join(archive, 'backups');
+export const buildBackupsPath = (archive: string): string => join(archive, 'backups');
 
 export function readBackupCatalog(archive: string): BackupCatalog {
-  const folder = locateBackups(archive);
+  const folder = buildBackupsPath(archive);
   const ids = (isMissing(folder) ? [] : readdirSync(folder)).filter((name) => idPattern.test(name)).sort();
   const found = ids.map((id) => ({
     id,
-    read: descriptionSchema.safeParse(parseJson(readTextWithin(join(folder, id, 'backup.json'), 4096))).data,
+    read: descriptionSchema.safeParse(parseJson(readTextIfSmall(join(folder, id, 'backup.json'), 4096))).data,
   }));
   return {
     backups: found.flatMap(({ id, read }) => (read === undefined ? [] : { ...read, id })),

@@ -1,11 +1,12 @@
-// Decides which timeline histories a standby may restore from the archive. PostgreSQL requests the history of each number after its own
-// until one is missing. PostgreSQL takes the last one for the newest timeline, and does not start if its data cannot follow that timeline.
+// Decides which timeline histories a standby may restore from the archive. PostgreSQL requests the history file of each timeline after its
+// own, until a file is missing. PostgreSQL treats the last file as the newest timeline, and does not start if recovery cannot lead from its
+// data to that timeline.
 import { join } from 'node:path';
 import {
-  findPassedTimeline,
-  findForeignTimeline,
+  describeBypassedTimeline,
+  describeForeignTimeline,
   parseTimelineHistory,
-  findTimelineMisfit,
+  findTimelineMismatch,
   type HistoryFile,
 } from '../../lib/postgres/wal/timeline-fit.ts';
 import { buildHistoryName, parseHistoryFile, type TimelineHistory } from '../../lib/postgres/wal/timeline-history.ts';
@@ -16,11 +17,13 @@ import { getErrorCode } from '../outcome.ts';
 
 /** The PostgreSQL server that requests a file from the archive. */
 export type RequestingServer = {
-  /** The timeline and LSN of its data; undefined if unknown. A server in a point-in-time recovery gets every file. */
+  /**
+   * The timeline and LSN of the server's data, from pg_control; undefined if unknown. A server in a point-in-time recovery gets every file.
+   */
   readonly standing: ControlPositions | undefined;
   /**
-   * True if the server has started. PostgreSQL then itself ignores what it cannot follow, and a promotion must find every timeline number
-   * in use.
+   * True if the server has finished starting. PostgreSQL then itself ignores a timeline that it cannot switch to. Also, a promotion must
+   * find every timeline number that is in use.
    */
   readonly serves: boolean;
   /** The primary's timeline history when this server started. */
@@ -40,7 +43,7 @@ export function readRequestingServer(disk: FileSystem, line: string | undefined)
   };
 }
 
-/** The limit for the number of timelines that are checked in a row. */
+/** The maximum number of consecutive timelines that one call checks. */
 const maxCheckedTimelines = 1000;
 
 type ArchiveAccess = { readonly disk: FileSystem; readonly directory: string };
@@ -51,33 +54,30 @@ export function findReasonToWithhold(
   requester: RequestingServer,
   archive: ArchiveAccess,
 ): string | undefined {
-  const objection = findTimelineObjection(timeline, requester, archive);
-  // If the standby can follow a later timeline, PostgreSQL must get all histories up to that one.
+  const objection = findTimelineProblem(timeline, requester, archive);
+  // If the standby can switch to a later timeline, PostgreSQL must get all history files up to that timeline.
   for (let next = timeline + 1; objection !== undefined && next < timeline + maxCheckedTimelines; next++) {
     if (readHistoryText(next, archive) === undefined) break;
-    if (findTimelineObjection(next, requester, archive) === undefined) return undefined;
+    if (findTimelineProblem(next, requester, archive) === undefined) return undefined;
   }
   return objection;
 }
 
-function findTimelineObjection(
+function findTimelineProblem(
   timeline: number,
   requester: RequestingServer,
   archive: ArchiveAccess,
 ): string | undefined {
   const history = readTimelineHistory(timeline, readHistoryText(timeline, archive) ?? '');
   if (history === undefined) return requester.serves ? undefined : 'it is no timeline history';
-  return findHistoryObjection(history, requester);
+  return findHistoryProblem(history, requester);
 }
 
-function findHistoryObjection(
-  history: HistoryFile,
-  { standing, serves, primary }: RequestingServer,
-): string | undefined {
+function findHistoryProblem(history: HistoryFile, { standing, serves, primary }: RequestingServer): string | undefined {
   if (standing === undefined) return undefined;
-  const misfit = findTimelineMisfit(history, standing);
-  if (serves) return misfit === undefined ? primary && findPassedTimeline(primary, history) : undefined;
-  return misfit ?? (primary && findForeignTimeline(primary, history));
+  const misfit = findTimelineMismatch(history, standing);
+  if (serves) return misfit === undefined ? primary && describeBypassedTimeline(primary, history) : undefined;
+  return misfit ?? (primary && describeForeignTimeline(primary, history));
 }
 
 function readTimelineHistory(timeline: number, text: string): HistoryFile | undefined {

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { parseWalName, type WalName } from '../../lib/postgres/wal/wal-names.ts';
 import { unfinishedSuffix } from '../disk.ts';
 import { getErrorCode } from '../outcome.ts';
-import { readTextWithin } from '../../lib/host/files/bounded-read.ts';
-import { discardedLabel } from '../../lib/postgres/data/base-backup.ts';
+import { readTextIfSmall } from '../../lib/host/files/bounded-read.ts';
+import { discardedBackupLabel } from '../../lib/postgres/data/base-backup.ts';
 
 export type WalFile = {
   readonly name: string;
@@ -35,9 +35,12 @@ export function listArchive(directory: string): ArchiveListing {
   return { files: files.sort(compareWalPositions), parts: found.filter(({ wal }) => wal === undefined) };
 }
 
-/** Pruning would take such a backup for the last one, and remove the WAL of a real one. */
+/**
+ * Returns true for the NAME.backup file of a base backup that `cfha scan` has discarded. Pruning would treat that backup as the newest one,
+ * and remove the WAL of a real backup.
+ */
 function isDiscardedBackup(path: string, { kind }: WalName): boolean {
-  return kind === 'backup' && readTextWithin(path, 4096)?.includes(`\nLABEL: ${discardedLabel}\n`) === true;
+  return kind === 'backup' && readTextIfSmall(path, 4096)?.includes(`\nLABEL: ${discardedBackupLabel}\n`) === true;
 }
 
 function isUnfinishedCopy(name: string): boolean {

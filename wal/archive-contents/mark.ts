@@ -1,5 +1,5 @@
-// Reads and writes the mark of a WAL archive: a file in its directory with the system identifier of its WAL. Without the mark no file is
-// archived or restored, because an unmounted directory is empty and looks like an empty archive.
+// Reads and writes the mark of a WAL archive: the file cfha-archive.json, which has the system identifier of the archived WAL. Without the
+// mark, no file is archived or restored, because an unmounted directory is empty and looks like an empty archive.
 import { join } from 'node:path';
 import { replaceTextFile, type FileSystem } from '../disk.ts';
 import { getErrorCode, ExpectedError } from '../outcome.ts';
@@ -7,7 +7,7 @@ import { getErrorCode, ExpectedError } from '../outcome.ts';
 export type ArchiveMark = {
   /** PostgreSQL's system identifier. */
   readonly systemId: string;
-  /** A random ID of the directory. Two nodes that read the same one use the same directory. */
+  /** A random ID of the directory. Two nodes that read the same ID use the same directory. */
   readonly id: string;
 };
 

@@ -1,5 +1,6 @@
-// Reads and writes the notes of standbys in a WAL archive. On each run of its timer, a standby writes the LSN from which it would need WAL
-// after a restart. If a standby is absent and has no slot, the primary knows its LSN only by this note.
+// Reads and writes the note files that standbys leave in a WAL archive. On each run of its timer, a standby writes the LSN from which it
+// would need WAL after a restart. If a standby is disconnected and has no replication slot, the primary can get that LSN only from the
+// note.
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { formatLsn, parseLsn, type Lsn } from '../../lib/postgres/wal/lsn.ts';

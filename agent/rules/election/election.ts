@@ -1,5 +1,6 @@
-// The election of a node without a primary. Each standby publishes its end of WAL. When several rounds have found the same positions, the
-// node with the latest one gets the score 1000. Rounds and files are those of pgsql, so that nodes with either agent can take part.
+// Elects a node while the cluster has no primary. Each standby publishes its end of WAL. When several rounds have found the same positions,
+// the node with the highest position gets the score 1000. The rounds and their files are the same as in the pgsql agent, so that nodes with
+// either agent can take part.
 import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import { listPeers, type AgentCall } from '../../invocation.ts';
 import { exit, exitAfter, type RuleArguments, type Decision } from '../../decision.ts';
@@ -19,12 +20,12 @@ import { electThisNode } from '../promotion-score.ts';
 export function holdElection(answer: ServerStatus, snapshot: Snapshot, call: AgentCall): Decision {
   const position = formatWalEnd(answer);
   const compare = publishHistory({ snapshot, call });
-  const against = findIneligibility(answer, { snapshot, call });
-  if (against !== undefined)
-    return exitAfter('success', compare, describeElectionLosses({ snapshot, call }) ?? against);
-  const living = findPossiblePrimary({ snapshot, call });
-  if (living !== undefined)
-    return exitAfter('success', deletePublishedPosition(snapshot, call), { code: 'UNPROVEN', ...living });
+  const ineligibility = findIneligibility(answer, { snapshot, call });
+  if (ineligibility !== undefined)
+    return exitAfter('success', compare, describeElectionLosses({ snapshot, call }) ?? ineligibility);
+  const possiblePrimary = findPossiblePrimary({ snapshot, call });
+  if (possiblePrimary !== undefined)
+    return exitAfter('success', deletePublishedPosition(snapshot, call), { code: 'UNPROVEN', ...possiblePrimary });
   if (position === undefined) return exit('generic', { code: 'NO_LSN' });
   const publish = [
     ...setOwnAttribute(snapshot, call, { key: 'xlogLoc', value: position }),
@@ -42,7 +43,7 @@ function describeElectionLosses(context: RuleArguments): Reason | undefined {
   return lost === undefined ? undefined : { code: 'INCOMPLETE', losses: lost.join('; ') };
 }
 
-/** This node as a candidate in the election. `isFinal`: it receives no more WAL. */
+/** This node as a candidate in the election. `isFinal`: this node receives no more WAL. */
 type Candidate = { readonly position: string; readonly history: string; readonly isFinal: boolean };
 
 function countElectionRound(
@@ -112,8 +113,8 @@ function decideElection(
 }
 
 /**
- * Returns the latest end of WAL of all nodes. A higher timeline counts first, if every node has published its timeline. pgsql ignores
- * timelines.
+ * Returns the latest end of WAL of all nodes. If every node has published its timeline, a higher timeline wins over a higher LSN. The pgsql
+ * agent ignores timelines.
  */
 function findBestPosition(candidate: Candidate, { snapshot, call }: RuleArguments): string {
   const rivals = listPeers(call).flatMap((node) => {

@@ -1,5 +1,5 @@
-// Decides whether this node may be promoted: are its data complete, by record or by comparison? No other file decides that. Whether another
-// node may be promoted at the same time is decided in sync/record-proof.ts.
+// Decides whether this node is eligible for promotion: either the records or a comparison of WAL must show that its data are complete.
+// Whether another node may be promoted at the same time is decided in sync/record-proof.ts.
 import { formatLsnDigits } from '../../../lib/postgres/wal/lsn.ts';
 import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import { isSynchronousStatus } from '../../../meta/attributes.ts';
@@ -15,18 +15,18 @@ import { findHistoryMismatch } from './timeline-record.ts';
 import { hasAllMemberWal } from './wal-completeness.ts';
 
 /**
- * Returns why this node may not be promoted, whatever its score; undefined if it may. `findMissingHandover` checks the WAL of a demoted
- * primary.
+ * Returns why this node may not be promoted, whatever its score; undefined if the node is eligible. `findMissingHandover` checks separately
+ * that this node has all WAL of a demoted primary.
  */
 export function findPromotionRefusal(answer: ServerStatus, context: RuleArguments): Reason | undefined {
   return findIneligibility(answer, context) ?? findMissingVoters(context);
 }
 
-/** Returns why this node takes no part in an election, whatever its end of WAL; undefined if it does. */
+/** Returns why this node takes no part in an election, whatever its end of WAL; undefined if the node takes part. */
 export function findIneligibility(answer: ServerStatus, { snapshot, call }: RuleArguments): Reason | undefined {
   if (hasAllMemberWal({ snapshot, call })) return undefined;
   const mismatch = findHistoryMismatch(answer, { snapshot, call });
-  // The administrator's consent is stronger than every record, but it cannot make the data of another system part of this cluster.
+  // The administrator's consent overrides every record, but cannot make the data of another system part of this cluster.
   if (readAcceptedLoss(snapshot, call) === Infinity) return mismatch?.code === 'FOREIGN_SYSTEM' ? mismatch : undefined;
   const dataStatus = readAttribute(snapshot, call, { node: call.node, key: 'dataStatus' });
   if (!isEligibleRecord(dataStatus, call)) return { code: 'OUT_OF_DATE', dataStatus: dataStatus ?? '' };
@@ -35,7 +35,7 @@ export function findIneligibility(answer: ServerStatus, { snapshot, call }: Rule
 
 /**
  * Returns the nodes for which an election has to wait; undefined if none. With `synchronous_standbys`, a commit is only on some standbys.
- * So an election needs enough of them to include one that has every acknowledged commit.
+ * So an election needs enough standbys that at least one of them has every acknowledged commit.
  */
 export function findMissingVoters(context: RuleArguments): Reason | undefined {
   const { snapshot, call } = context;
@@ -65,8 +65,8 @@ function listMissingVoters(context: RuleArguments): readonly string[] {
 export type Handover = { readonly node: string; readonly at: string };
 
 /**
- * Returns the end of WAL of a demoted primary if this standby does not have all of that WAL. Undefined if it has, or if an administrator
- * has accepted the loss.
+ * Returns the end of WAL of a demoted primary if this standby does not have all of that WAL. Returns undefined if the standby has that WAL,
+ * or if an administrator has accepted the loss.
  */
 export function findMissingHandover(answer: ServerStatus, context: RuleArguments): Handover | undefined {
   const last = findLastHandover(context);
@@ -75,7 +75,7 @@ export function findMissingHandover(answer: ServerStatus, context: RuleArguments
     : last;
 }
 
-/** Returns the latest end of WAL that a demoted primary has published, of all online peers. */
+/** Returns the highest end of WAL that any online peer has published after its demotion. */
 function findLastHandover({ snapshot, call }: RuleArguments): Handover | undefined {
   const ends = listPeers(call).flatMap((node): readonly Handover[] => {
     const at = readAttribute(snapshot, call, { node, key: 'handover' });
@@ -96,7 +96,7 @@ const walPageBytes = 8192n;
 /**
  * Returns true if this standby has the complete last record of the primary's WAL, which starts at `at`. The record is complete if the
  * standby has replayed the record, or has received more than its start. PostgreSQL sends WAL up to the end of a record or, within a long
- * one, up to the end of a page.
+ * record, up to the end of a page.
  */
 function hasLastRecord({ received, replayed }: ServerStatus, at: string): boolean {
   if (replayed !== undefined && formatLsnDigits(replayed) > at) return true;

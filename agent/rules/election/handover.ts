@@ -15,7 +15,7 @@ import { banThisNode, electPeer } from '../promotion-score.ts';
  */
 const maxWalWaitMs = 5000;
 const pollMs = 50;
-/** The time that the agent needs to record a refused promotion. */
+/** The time that the agent needs, in ms, to record a refused promotion. */
 const minRefusalMs = 3000;
 
 /** Returns the step that publishes the end of WAL of a primary after its clean shutdown. After a crash, the step deletes an old value. */

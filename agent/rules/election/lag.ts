@@ -1,5 +1,5 @@
-// Limits what a failover with asynchronous replication may lose: compares maximum_lag_on_failover with the last end of WAL that the primary
-// has recorded.
+// Limits the loss of a failover with asynchronous replication. The standby's lag behind the last end of WAL that the primary has recorded
+// must not exceed maximum_lag_on_failover.
 import { selectLaterLsn, formatLsnDigits } from '../../../lib/postgres/wal/lsn.ts';
 import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import { listPeers, type AgentCall } from '../../invocation.ts';
@@ -33,7 +33,7 @@ function calculatePossibleLoss(answer: ServerStatus, snapshot: Snapshot, call: A
   return Math.max(0, Number(BigInt(`0x${reported}`) - own));
 }
 
-/** Returns why the lag forbids a promotion without an administrator's consent; undefined if it permits one. */
+/** Returns why the lag forbids a promotion without an administrator's consent; undefined if the lag permits a promotion. */
 export function findExcessiveLag(answer: ServerStatus, snapshot: Snapshot, call: AgentCall): Reason | undefined {
   if (!isLagLimited(call)) return undefined;
   const bytes = calculatePossibleLoss(answer, snapshot, call);
@@ -44,7 +44,7 @@ export function findExcessiveLag(answer: ServerStatus, snapshot: Snapshot, call:
 }
 
 /**
- * Returns how many bytes of WAL may be lost with an administrator's consent if this node is promoted: Infinity for `all`, -1 without
+ * Returns the loss, in bytes of WAL, that an administrator has accepted for a promotion of this node: Infinity for `all`, -1 without
  * consent.
  */
 export function readAcceptedLoss(snapshot: Snapshot, call: AgentCall): number {

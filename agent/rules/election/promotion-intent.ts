@@ -1,5 +1,5 @@
 // Restores the attributes that a failed promotion has changed. Before a promotion, the agent records the other nodes as out of date, and
-// first saves their old records. If the data are then still on the old timeline, the promotion did not happen. docs/decisions/0013.
+// first saves their old records. If the data are still on the old timeline afterwards, the promotion did not happen. docs/decisions/0013.
 import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import { listPeers } from '../../invocation.ts';
 import type { RuleArguments } from '../../decision.ts';
@@ -17,12 +17,12 @@ import {
 } from './timeline-record.ts';
 import { isEligibleRecord } from '../sync/standby-record.ts';
 
-/** A promotion that has started: the timeline on which it started, and the earlier `dataStatus` of each node, if it had one. */
+/** A promotion that has started: the timeline on which it started, and the earlier `dataStatus` of each node, if the node had one. */
 type PromotionIntent = { readonly history: string; readonly before: ReadonlyMap<string, string | undefined> };
 
 /**
- * Returns the promotion that has started on this node; undefined if there is none, or if an older version has recorded it without the
- * earlier records (as `yes`).
+ * Returns the promotion that has started on this node; undefined if there is none. Also returns undefined for the value `yes`, which lacks
+ * the earlier records. Older versions write that value, and so does a probe that adopts a running primary.
  */
 export function readPromotionIntent({ snapshot, call }: RuleArguments): PromotionIntent | undefined {
   const [history = '', ...pairs] = (readAttribute(snapshot, call, { node: call.node, key: 'promoting' }) ?? '').split(
@@ -37,8 +37,8 @@ export function readPromotionIntent({ snapshot, call }: RuleArguments): Promotio
 }
 
 /**
- * Returns the step that records the start of a promotion. A record for the same timeline remains, because it has the values from before the
- * first attempt.
+ * Returns the step that records the start of a promotion. An existing record for the same timeline is not overwritten, because that record
+ * has the values from before the first attempt.
  */
 export function recordPromotionIntent(answer: ServerStatus, context: RuleArguments): readonly Step[] {
   const { snapshot, call } = context;
@@ -51,8 +51,8 @@ export function recordPromotionIntent(answer: ServerStatus, context: RuleArgumen
 }
 
 /**
- * Returns true if the agent must read the timeline from pg_wal: before a start, and before the end of a server that may have been promoted
- * without a record, by an administrator or in a promotion that failed.
+ * Returns true if the agent must read the timeline from pg_wal. The agent does so before a start. The agent also does so in a stop or
+ * demotion, if an administrator or a failed promotion may have promoted the server without a record.
  */
 export function needsWalTimeline(action: string, context: RuleArguments): boolean {
   const { postmaster, standbySignal } = context.snapshot;
@@ -64,7 +64,7 @@ export type PromotionConclusion = { readonly steps: readonly Step[]; readonly be
 
 /**
  * Returns the steps that end a promotion whose result is not recorded. The promotion has succeeded if the server was ordered to promote and
- * its data are on the next timeline. On any other timeline the promotion has failed, and with the server stopped it cannot succeed later.
+ * its data are on the next timeline. On any other timeline the promotion has failed, and cannot succeed later once the server is stopped.
  * After a failed promotion the other nodes get their earlier records back, unless another node has been promoted since.
  */
 export function concludePromotion(context: RuleArguments): PromotionConclusion {
@@ -73,11 +73,14 @@ export function concludePromotion(context: RuleArguments): PromotionConclusion {
   const now = findCurrentTimeline(intent, snapshot);
   if (intent === undefined || now === undefined) return { steps: [] };
   const end = setOwnAttribute(snapshot, call, { key: 'promoting', value: undefined });
-  // A node that is out of date by now records its timeline too, so that no other node starts the same timeline a second time.
+  // A node that has meanwhile been recorded as out of date records its timeline too, so that no other node starts the same timeline a
+  // second time.
   if (now > intent.history && isPromotionOrdered(snapshot))
     return { steps: [...recordOwnTimeline(now, context), ...end] };
   if (isIntentSuperseded(intent, context)) return { steps: end };
-  return snapshot.postmaster === undefined ? revokePromotion(intent, now > intent.history, context) : { steps: [] };
+  return snapshot.postmaster === undefined
+    ? undoPromotionRecords(intent, now > intent.history, context)
+    : { steps: [] };
 }
 
 /** Returns the timeline and system of the data in pg_wal; undefined if pg_wal or the CIB could not be read. */
@@ -104,7 +107,7 @@ function isIntentSuperseded({ history, before }: PromotionIntent, context: RuleA
  * Restores the earlier records of the other nodes. With restart_on_promote the function changes nothing, because the timeline does not show
  * whether the promotion happened.
  */
-function revokePromotion(
+function undoPromotionRecords(
   { before }: PromotionIntent,
   isRogue: boolean,
   { snapshot, call }: RuleArguments,

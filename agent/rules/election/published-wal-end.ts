@@ -1,4 +1,4 @@
-// Publishes the end of WAL of each standby while there is no primary, and reads those of the other nodes.
+// Publishes the end of WAL of each standby while there is no primary, and reads the values that the other nodes have published.
 import { formatLsnDigits, selectLaterLsn } from '../../../lib/postgres/wal/lsn.ts';
 import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import type { AgentCall } from '../../invocation.ts';
@@ -19,8 +19,8 @@ export function formatWalEnd(answer: ServerStatus): string | undefined {
 
 /**
  * Returns the end of WAL that another node has published in this election; undefined if it has not. Two kinds of old values are ignored.
- * First, those of an offline node, which Pacemaker 3.0.2 and later does not delete when the node is lost. Second, those from before the
- * last promotion, if the node's instance has not started since.
+ * The first kind is a value of an offline node: Pacemaker 3.0.2 and later does not delete it when the node is lost. The second kind is a
+ * value from before the last promotion, if the node's instance has not started since.
  */
 export function readPublishedPosition(node: string, context: RuleArguments): string | undefined {
   const { snapshot, call } = context;

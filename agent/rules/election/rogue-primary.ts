@@ -1,5 +1,5 @@
-// Decides whether a server that runs as a primary is the region's primary. A server is one only if the cluster has recorded its promotion.
-// docs/decisions/0013.
+// Decides whether a server that runs as a primary is the region's primary. A server is the region's primary only if the cluster has
+// recorded its promotion. docs/decisions/0013.
 import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import { listPeers } from '../../invocation.ts';
 import type { RuleArguments } from '../../decision.ts';
@@ -21,7 +21,7 @@ function findRogueCause(answer: ServerStatus, context: RuleArguments): string | 
   return findNode(snapshot, call.node)?.role === 'Promoted' ? undefined : findMissingPromotionRecord(answer, context);
 }
 
-/** Returns what contradicts a running primary that Pacemaker has not promoted; undefined if a record supports it. */
+/** For a running primary that Pacemaker has not promoted, returns why it is a rogue; undefined if a record shows that it is the primary. */
 function findMissingPromotionRecord(answer: ServerStatus, context: RuleArguments): string | undefined {
   const promoted = findPromotedPeer(context);
   const isLatest = readDataStatus(context.call.node, context) === 'LATEST';
@@ -54,11 +54,13 @@ function isPromotionUnfinished({ snapshot, call }: RuleArguments): boolean {
 export function findRogueReasonByRecord(context: RuleArguments): Reason | undefined {
   const promoted = findPromotedPeer(context);
   const { snapshot, call } = context;
-  const speaksFor =
+  const isRecordedPrimary =
     findNode(snapshot, call.node)?.role === 'Promoted' || readDataStatus(call.node, context) === 'LATEST';
-  const isOut = call.probe && readDataStatus(call.node, context) !== undefined;
-  if (isOut && !speaksFor) return { code: 'ROGUE_PRIMARY', why: 'no promotion of it is recorded' };
-  return promoted === undefined || speaksFor ? undefined : { code: 'ROGUE_PRIMARY', why: `${promoted} is the primary` };
+  const isProbeWithRecord = call.probe && readDataStatus(call.node, context) !== undefined;
+  if (isProbeWithRecord && !isRecordedPrimary) return { code: 'ROGUE_PRIMARY', why: 'no promotion of it is recorded' };
+  return promoted === undefined || isRecordedPrimary
+    ? undefined
+    : { code: 'ROGUE_PRIMARY', why: `${promoted} is the primary` };
 }
 
 /** Returns the name of the other node that Pacemaker has promoted, if any. */
@@ -70,7 +72,7 @@ function readDataStatus(node: string, { snapshot, call }: RuleArguments): string
   return readAttribute(snapshot, call, { node, key: 'dataStatus' });
 }
 
-/** Returns true if no promotion has ever been recorded. The agent then adopts a running primary, as pgsql does. */
+/** Returns true if no promotion has ever been recorded. The agent then adopts a running primary, as the pgsql agent does. */
 function isFirstPrimary(answer: ServerStatus, context: RuleArguments): boolean {
   const { snapshot, call } = context;
   if (readDataStatus(call.node, context) !== undefined) return false;

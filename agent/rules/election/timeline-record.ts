@@ -7,8 +7,8 @@ import type { Step } from '../../steps.ts';
 import { setAttribute, setOwnAttribute, readAttribute } from '../attributes.ts';
 
 /**
- * Returns the timeline as 8 hexadecimal digits, a hyphen, and the system identifier. With a fixed width, a later timeline is also the
- * greater text.
+ * Returns the timeline as 8 hexadecimal digits, a hyphen, and the system identifier. With a fixed width, a later timeline also sorts later
+ * as text.
  */
 export function formatTimelineId({
   timeline,
@@ -33,7 +33,7 @@ export function isPromotionOrdered({ lock, rogueLock: isRogue }: Pick<Snapshot, 
   return lock && isRogue !== true;
 }
 
-/** Returns true if a promotion of this node has started, because it may have changed the timeline of the data. */
+/** Returns true if a promotion of this node has started. Such a promotion may have changed the timeline of the data. */
 export function hasPromotionStarted({ snapshot, call }: RuleArguments): boolean {
   return (
     isPromotionOrdered(snapshot) || readAttribute(snapshot, call, { node: call.node, key: 'promoting' }) !== undefined
@@ -70,7 +70,7 @@ export function findPromotionLaterThanServer(answer: ServerStatus, context: Rule
   return findLaterPromotion(formatTimelineId(answer), context);
 }
 
-/** Returns why the timeline or system of this node contradicts the recorded promotions; undefined if it does not. */
+/** Returns why the timeline or system of this node contradicts the recorded promotions; undefined if nothing contradicts them. */
 export function findHistoryMismatch(answer: ServerStatus, context: RuleArguments): Reason | undefined {
   const mine = parseTimelineId(formatTimelineId(answer));
   if (mine === undefined) return undefined;
@@ -89,7 +89,7 @@ export function findHistoryMismatch(answer: ServerStatus, context: RuleArguments
 function findRogueTimeline(mine: TimelineId, context: RuleArguments): Reason | undefined {
   const { snapshot, call } = context;
   const highest = findHighestTimeline(listRecordedPromotions(context));
-  // The last primary may be on such a timeline, because pgsql does not record the timelines of its promotions.
+  // The last primary may be on such a timeline, because the pgsql agent does not record the timelines of its promotions.
   const isLatest = readAttribute(snapshot, call, { node: call.node, key: 'dataStatus' }) === 'LATEST';
   return highest === undefined || highest >= mine.timeline || isLatest || hasPromotionStarted(context)
     ? undefined
@@ -97,7 +97,7 @@ function findRogueTimeline(mine: TimelineId, context: RuleArguments): Reason | u
 }
 
 /**
- * Returns true if the data of this node may have changes of a rogue primary. The server may be stopped. The result is true if the node was
+ * Returns true if the data of this node may have changes of a rogue primary. The server need not run. The result is true if the node was
  * found to be a rogue before, if it ran as a primary without a record, or if its timeline is higher than every recorded one.
  */
 export function hasRogueData(context: RuleArguments): boolean {
@@ -112,7 +112,7 @@ export function hasRogueData(context: RuleArguments): boolean {
 }
 
 /**
- * Returns the step that records the timeline of a stopped server, if the cluster has started the promotion to it and no record shows it.
+ * Returns the step that records the timeline of a stopped server, if the cluster has started the promotion and no record has that timeline.
  */
 export function recordStartedTimeline(context: RuleArguments): readonly Step[] {
   const { walTimeline: timeline } = context.snapshot;
@@ -131,8 +131,8 @@ function wasPrimary({ standbySignal, freshBackup }: Snapshot): boolean {
 }
 
 /**
- * Returns the step that locks the data of a rogue primary, so that the next start compares them with the primary's. None if they are not a
- * rogue's, or if a lock exists.
+ * Returns the step that locks the data of a rogue primary, so that the next start compares them with the primary's. Returns no step if the
+ * data are not a rogue's, or if a lock exists.
  */
 export function lockRogueData(context: RuleArguments): readonly Step[] {
   return hasRogueData(context) ? lockRoguePrimary(context.snapshot) : [];
@@ -150,7 +150,10 @@ function findHighestTimeline(recorded: readonly RecordedPromotion[]): string | u
     .at(-1);
 }
 
-/** Returns the step that records the timeline of a promotion of this node; none if another record is as late. */
+/**
+ * Returns the step that records the timeline of a promotion of this node. Returns no step if any node has a record of the same or a later
+ * timeline, or of another system.
+ */
 export function recordOwnTimeline(history: string, context: RuleArguments): readonly Step[] {
   const mine = parseTimelineId(history);
   const isEarlier = ({ system, timeline }: RecordedPromotion) => system === mine?.system && timeline < mine.timeline;
@@ -160,8 +163,8 @@ export function recordOwnTimeline(history: string, context: RuleArguments): read
 }
 
 /**
- * Returns the steps that delete the records of later promotions. Call this function when the WAL of these nodes is given up, or proven to
- * be on this node.
+ * Returns the steps that delete the records of later promotions. Call this function only when an administrator has accepted the loss of
+ * those nodes' WAL, or this node provably has that WAL.
  */
 export function deleteLaterPromotions(answer: ServerStatus, context: RuleArguments): readonly Step[] {
   return listLaterPromotions(formatTimelineId(answer), context).flatMap(({ node }) =>
@@ -170,8 +173,8 @@ export function deleteLaterPromotions(answer: ServerStatus, context: RuleArgumen
 }
 
 /**
- * Returns the step that records the timeline of the promoted node, which has no record if it runs pgsql. This standby streams from it, so
- * both have the same timeline.
+ * Returns the step that records the timeline of the promoted node, because the pgsql agent writes no such record. This standby streams from
+ * that node, so both have the same timeline.
  */
 export function recordPrimaryTimeline(
   answer: ServerStatus,
@@ -188,15 +191,15 @@ export function recordPrimaryTimeline(
 }
 
 /**
- * Returns the step that records a promotion which only the data of this node show: the agent was ended before it wrote the record, or the
- * record is lost. Every standby without a primary does this, even one that is out of date, because a node on an earlier timeline must not
- * be promoted.
+ * Returns the step that records a promotion that only the data of this node show. The record is missing because the agent was killed before
+ * writing it, or because it was lost. Every standby without a primary writes this record, even an out-of-date standby, because a node on an
+ * earlier timeline must not be promoted.
  */
 export function recordMissingPromotion(answer: ServerStatus, context: RuleArguments): readonly Step[] {
   const mine = parseTimelineId(formatTimelineId(answer));
   const recorded = listRecordedPromotions(context);
-  const isLater = ({ system, timeline }: RecordedPromotion) => system === mine?.system && timeline < mine.timeline;
-  return recorded.length > 0 && recorded.every(isLater) && hasPromotionStarted(context)
+  const isEarlier = ({ system, timeline }: RecordedPromotion) => system === mine?.system && timeline < mine.timeline;
+  return recorded.length > 0 && recorded.every(isEarlier) && hasPromotionStarted(context)
     ? setOwnAttribute(context.snapshot, context.call, { key: 'timeline', value: formatTimelineId(answer) })
     : [];
 }

@@ -1,29 +1,24 @@
 // Compares the WAL of all nodes if the records allow no promotion. When all members run as standbys, one of them may have the WAL of all
-// others, byte for byte. A promotion of that node loses no commit, whatever its record is. docs/decisions/0013.
-import { compareLineages, type EarlierTimeline } from '../../../lib/postgres/wal/timeline-history.ts';
+// others, byte for byte. A promotion of that node loses no commit, whatever its data status is. docs/decisions/0013.
+import { compareTimelineHistories, type EarlierTimeline } from '../../../lib/postgres/wal/timeline-history.ts';
 import { formatLsn, formatLsnDigits } from '../../../lib/postgres/wal/lsn.ts';
 import { listPeers } from '../../invocation.ts';
 import type { RuleArguments } from '../../decision.ts';
 import { getServerStatus, type HistoryComparison, type PublishedHistory } from '../../snapshot.ts';
 import type { Step } from '../../steps.ts';
 import { findNode, setOwnAttribute, readAttribute } from '../attributes.ts';
-import {
-  formatTimelineId,
-  parseTimelineId as readTimeline,
-  findHistoryMismatch,
-  type TimelineId,
-} from './timeline-record.ts';
+import { formatTimelineId, parseTimelineId, findHistoryMismatch, type TimelineId } from './timeline-record.ts';
 import { isEligibleRecord } from '../sync/standby-record.ts';
 
 /**
- * Returns true if the WAL of all members must be compared: all are standbys without a primary, and a record forbids the promotion of at
- * least one.
+ * Returns true if the WAL of all members must be compared. That is so if all members are standbys without a primary, and a record forbids
+ * the promotion of at least one member.
  */
 export function needsWalComparison(action: string, context: RuleArguments): boolean {
   const { call } = context;
-  const isWatched = (action === 'monitor' && !call.probe) || action === 'promote';
+  const isRelevantAction = (action === 'monitor' && !call.probe) || action === 'promote';
   return (
-    isWatched &&
+    isRelevantAction &&
     isWithoutPrimary(context) &&
     listPeers(call).every((peer) => isPeerStandby(peer, context)) &&
     hasDisqualifyingRecord(context)
@@ -45,12 +40,13 @@ function isPeerStandby(peer: string, { snapshot }: RuleArguments): boolean {
 function hasDisqualifyingRecord(context: RuleArguments): boolean {
   const { snapshot, call } = context;
   const answer = getServerStatus(snapshot);
-  const isOut = (node: string): boolean =>
+  const isOutOfDate = (node: string): boolean =>
     !isEligibleRecord(readAttribute(snapshot, call, { node, key: 'dataStatus' }), call);
-  const hasAsked = (node: string): boolean => readAttribute(snapshot, call, { node, key: 'lineage' }) !== undefined;
+  const hasPublishedHistory = (node: string): boolean =>
+    readAttribute(snapshot, call, { node, key: 'lineage' }) !== undefined;
   return (
-    call.members.some(isOut) ||
-    listPeers(call).some(hasAsked) ||
+    call.members.some(isOutOfDate) ||
+    listPeers(call).some(hasPublishedHistory) ||
     (answer !== undefined && findHistoryMismatch(answer, context) !== undefined)
   );
 }
@@ -70,7 +66,7 @@ type AncestorTimelineParts = Readonly<Record<'timeline' | 'until', string>>;
 /** Returns the content of the attribute `lineage`; undefined if it is missing or invalid. */
 export function parsePublishedHistory(text: string | undefined): PublishedHistory | undefined {
   const parts = publishedHistoryPattern.exec(text ?? '')?.groups as PublishedHistoryParts | undefined;
-  const history = readTimeline(parts?.id);
+  const history = parseTimelineId(parts?.id);
   return parts === undefined || history === undefined ? undefined : buildPublishedHistory(parts, history);
 }
 
@@ -79,12 +75,12 @@ function buildPublishedHistory(
   { timeline: id, system: systemId }: TimelineId,
 ): PublishedHistory | undefined {
   const ancestors = earlier === '-' ? [] : earlier.split(',').map(parseAncestorTimeline);
-  if (!isAncestryComplete(ancestors)) return undefined;
+  if (!areAllAncestorsValid(ancestors)) return undefined;
   const lineage = { systemId, timeline: parseInt(id, 16), end: BigInt(`0x${end}`), ancestors };
   return { lineage, sum: sum === '-' ? undefined : sum };
 }
 
-function isAncestryComplete(
+function areAllAncestorsValid(
   branches: readonly (EarlierTimeline | undefined)[],
 ): branches is readonly EarlierTimeline[] {
   return !branches.includes(undefined);
@@ -135,7 +131,7 @@ function describeLossOfNode(
   comparison: HistoryComparison,
 ): string | undefined {
   const own = comparison.lineage;
-  const found = compareLineages(other, own);
+  const found = compareTimelineHistories(other, own);
   const bytesAfter = (from: bigint): string => `${other.end - from} bytes of ${node} after ${formatLsn(from)}`;
   switch (found.relation) {
     case 'unrelated':

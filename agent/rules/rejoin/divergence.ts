@@ -1,6 +1,6 @@
 // Decides whether the data of this node are part of the primary's, by a comparison of both timeline histories. Pure. docs/decisions/0007.
 import {
-  compareLineages,
+  compareTimelineHistories,
   buildSegmentName,
   findSharedSpan,
   listSpansAfter,
@@ -25,9 +25,9 @@ export type DivergenceEvidence =
   | {
       readonly verdict: 'diverged';
       readonly timeline: number;
-      /** The last LSN that both servers have in common. For an unknown LSN: the earliest possible one. */
+      /** The last LSN that both servers have in common. If that LSN is unknown: the earliest possible value. */
       readonly fork: string;
-      /** Why the last common LSN is unknown, if it is. */
+      /** Set if the last common LSN is unknown: the reason. */
       readonly forkUnknown?: string;
       readonly end: string;
       /** The number of bytes from `fork` to `end`. */
@@ -59,8 +59,8 @@ export function removeEmptyTimelines(lineage: TimelineHistory): TimelineHistory 
 }
 
 /**
- * Returns the range of the primary's WAL that equals the local WAL if both servers have the same timeline. `written`: the end of the WAL in
- * pg_wal. After a rewind or a base backup the data need later WAL than that.
+ * Returns the range of the primary's WAL to compare with the local WAL. The bytes are equal if both servers really share the timeline.
+ * `written`: the end of the WAL in pg_wal. After a rewind or a base backup the data need later WAL than that.
  */
 export function findRangeToCompare(
   { local, other }: ComparisonSides,
@@ -78,19 +78,19 @@ export function findRangeToCompare(
 export type WalRange = { readonly file: string; readonly begin: Lsn; readonly from: Lsn; readonly to: Lsn };
 
 /**
- * Returns whether the data of this node have diverged from the primary's. `restarts`: primaries are promoted by a restart, which keeps the
- * timeline, so timelines prove nothing.
+ * Returns whether the data of this node have diverged from the primary's. `restartOnPromote`: restart_on_promote is set. Such a promotion
+ * keeps the timeline, so timelines prove nothing.
  */
 export function judgeDivergence(
   { local, other }: ComparisonSides,
   bytes: ByteComparison,
-  restarts: boolean,
+  restartOnPromote: boolean,
 ): DivergenceEvidence {
   if ('silent' in other) return { verdict: 'no primary', because: other.silent };
   if (other.inRecovery) return { verdict: 'no primary', because: 'the server at master_ip is a standby' };
   const primary = other.answers;
   const both = findSharedSpan(local, primary);
-  if (both !== undefined) return judgeSharedTimeline({ local, primary }, both, { bytes, restarts });
+  if (both !== undefined) return judgeSharedTimeline({ local, primary }, both, { bytes, restartOnPromote });
   return local.systemId === primary.systemId
     ? { verdict: 'unknown', because: 'the two have no timeline in common' }
     : { verdict: 'foreign system', local: local.systemId, primary: primary.systemId };
@@ -101,26 +101,26 @@ type SharedTimeline = NonNullable<ReturnType<typeof findSharedSpan>>;
 function judgeSharedTimeline(
   pair: HistoryPair,
   both: SharedTimeline,
-  { bytes, restarts }: { bytes: ByteComparison; restarts: boolean },
+  { bytes, restartOnPromote }: { bytes: ByteComparison; restartOnPromote: boolean },
 ): DivergenceEvidence {
-  const { relation } = compareLineages(pair.local, pair.primary);
-  const isUnproven = bytes === 'not there' && restarts && relation !== 'within';
-  // Two servers have written the same timeline. The first difference may be at its start.
+  const { relation } = compareTimelineHistories(pair.local, pair.primary);
+  const isUnproven = bytes === 'not there' && restartOnPromote && relation !== 'within';
+  // Two servers have written the same timeline. The first difference may be at the start of that timeline.
   if (bytes === 'other' || isUnproven)
     return buildDivergedEvidence(pair, {
       fork: both.from,
-      forkUnknown: describeUnknownFork(both.timeline, restarts),
+      forkUnknown: describeUnknownFork(both.timeline, restartOnPromote),
       rewindable: false,
     });
   // pg_rewind assumes that equal timeline numbers mean the same timeline, so it would find nothing to do.
   const rewindable = relation === 'diverged' && pair.local.timeline !== pair.primary.timeline;
   return relation === 'within'
-    ? buildSameHistoryEvidence(pair, bytes, restarts)
+    ? buildSameHistoryEvidence(pair, bytes, restartOnPromote)
     : buildDivergedEvidence(pair, { fork: both.to, rewindable });
 }
 
-function describeUnknownFork(timeline: number, restarts: boolean): string {
-  return restarts
+function describeUnknownFork(timeline: number, restartOnPromote: boolean): string {
+  return restartOnPromote
     ? `restart_on_promote=true starts no new timeline`
     : `two servers have written a timeline ${timeline}`;
 }
@@ -130,9 +130,9 @@ type HistoryPair = { readonly local: TimelineHistory; readonly primary: Timeline
 function buildSameHistoryEvidence(
   { local, primary }: HistoryPair,
   bytes: ByteComparison,
-  restarts: boolean,
+  restartOnPromote: boolean,
 ): DivergenceEvidence {
-  if (bytes !== 'same' && restarts)
+  if (bytes !== 'same' && restartOnPromote)
     return {
       verdict: 'unknown',
       because: 'restart_on_promote keeps the timeline, and the primary no longer has the WAL to compare with',
@@ -163,7 +163,7 @@ function buildDivergedEvidence({ local, primary }: HistoryPair, { fork, ...parte
   };
 }
 
-/** Returns the name of the folder for preserved WAL. Each divergence has its own. */
+/** Returns the name of the folder for preserved WAL. Each divergence has its own folder. */
 export function buildPreservedWalName({
   timeline,
   fork,
@@ -175,7 +175,7 @@ export function buildPreservedWalName({
 }
 
 /** The last word of the attribute `evidence` if the last common LSN is unknown. The number of bytes is then an upper limit. */
-export const unknownForkWord = 'fork-unknown';
+export const unknownForkSuffix = 'fork-unknown';
 
 /** Describes the WAL that only this node has. */
 export function describeLocalWal({ bytes, timeline, fork, end, forkUnknown }: DivergedEvidence): string {
@@ -186,11 +186,11 @@ export function describeLocalWal({ bytes, timeline, fork, end, forkUnknown }: Di
 
 type DivergedEvidence = Extract<DivergenceEvidence, { verdict: 'diverged' }>;
 
-/** Returns the value of the attribute `evidence`, for programs; undefined if no decision of an administrator is needed. */
+/** Returns the value of the attribute `evidence`, for programs; undefined if an administrator has nothing to decide. */
 export function formatEvidenceAttribute(evidence: DivergenceEvidence): string | undefined {
   switch (evidence.verdict) {
     case 'diverged':
-      return `diverged ${evidence.bytes} ${evidence.timeline} ${evidence.fork} ${evidence.end}${evidence.forkUnknown === undefined ? '' : ` ${unknownForkWord}`}`;
+      return `diverged ${evidence.bytes} ${evidence.timeline} ${evidence.fork} ${evidence.end}${evidence.forkUnknown === undefined ? '' : ` ${unknownForkSuffix}`}`;
     case 'foreign system':
       return `foreign ${evidence.local} ${evidence.primary}`;
     case 'unknown':
@@ -202,13 +202,13 @@ export function formatEvidenceAttribute(evidence: DivergenceEvidence): string | 
 }
 
 /** The beginning of the evidence if a comparison found that the primary has all WAL of this node. `cfha history` looks for this text. */
-export const sameHistoryStart = 'the WAL here ends at ';
+export const sameHistoryPrefix = 'the WAL here ends at ';
 
 /** Returns the result of the comparison as one sentence, for the log. */
 export function describeEvidence(evidence: DivergenceEvidence): string {
   switch (evidence.verdict) {
     case 'same history':
-      return `${sameHistoryStart}${evidence.end} on timeline ${evidence.timeline}, and the primary (${evidence.primary}) has all of it${evidence.bytes ? ', byte for byte' : ''}`;
+      return `${sameHistoryPrefix}${evidence.end} on timeline ${evidence.timeline}, and the primary (${evidence.primary}) has all of it${evidence.bytes ? ', byte for byte' : ''}`;
     case 'diverged':
       return `${describeLocalWal(evidence)}; the primary is on ${evidence.primary}`;
     case 'foreign system':

@@ -1,5 +1,5 @@
-// Decides whether a running standby can never follow the primary again. If so, and a rejoin is allowed, the agent restarts it: the start
-// makes it a standby again (rejoin.ts).
+// Decides whether a running standby can never follow the primary again. If so, and if a rejoin is allowed, the agent restarts the standby.
+// The start then rewinds or clones the data (rejoin.ts).
 import { isReplicated, type AgentCall } from '../../invocation.ts';
 import type { Reason } from '../../reasons.ts';
 import { getServerStatus, hasPromotedNode, type Snapshot } from '../../snapshot.ts';
@@ -14,12 +14,16 @@ import {
 } from './rejoin.ts';
 
 /**
- * Returns true if this node must compare its data with the primary's, which takes a second or two: the primary has missed this standby for
- * a while, and a rejoin is allowed.
+ * Returns true if this node must compare its data with the primary's: this standby has been disconnected for a while, and a rejoin is
+ * allowed. The comparison takes a second or two.
  */
 export function needsFollowCheck(action: string, snapshot: Snapshot, call: AgentCall): boolean {
-  const isAsked = action === 'monitor' && !call.probe && isReplicated(call);
-  return isAsked && isLongDisconnected(snapshot, call) && readAllowedMethods({ snapshot, call }).ways.length > 0;
+  const isRecurringMonitor = action === 'monitor' && !call.probe && isReplicated(call);
+  return (
+    isRecurringMonitor &&
+    isLongDisconnected(snapshot, call) &&
+    readAllowedMethods({ snapshot, call }).methods.length > 0
+  );
 }
 
 /**
@@ -28,20 +32,20 @@ export function needsFollowCheck(action: string, snapshot: Snapshot, call: Agent
 function isLongDisconnected(snapshot: Snapshot, call: AgentCall): boolean {
   const own = (key: 'dataStatus' | 'status') => readAttribute(snapshot, call, { node: call.node, key });
   const answer = getServerStatus(snapshot);
-  const isSilent = answer?.inRecovery === true && !answer.walReceiver && hasPromotedNode(snapshot);
-  return isSilent && own('dataStatus') === 'DISCONNECT' && own('status') === 'HS:alone';
+  const isNotStreaming = answer?.inRecovery === true && !answer.walReceiver && hasPromotedNode(snapshot);
+  return isNotStreaming && own('dataStatus') === 'DISCONNECT' && own('status') === 'HS:alone';
 }
 
 export type FollowFailure = { readonly restart: boolean; readonly because: Reason };
 
 /**
- * Returns the reason why this standby can never follow the primary; undefined if none is known. `restart`: a restart makes it a standby
- * again.
+ * Returns the reason why this standby can never follow the primary; undefined if none is known. `restart`: true if a restart would rejoin
+ * the standby.
  */
 export function findFollowFailure(snapshot: Snapshot, call: AgentCall): FollowFailure | undefined {
   const { evidence } = snapshot;
-  const { ways } = readAllowedMethods({ snapshot, call });
-  if (evidence?.verdict === 'diverged' && chooseRejoinMethod(evidence, ways, snapshot) !== undefined)
+  const { methods } = readAllowedMethods({ snapshot, call });
+  if (evidence?.verdict === 'diverged' && chooseRejoinMethod(evidence, methods, snapshot) !== undefined)
     return { restart: true, because: { code: 'CANNOT_FOLLOW', why: describeEvidence(evidence) } };
   const message = findMissingWal(snapshot, call);
   if (message === undefined) return undefined;

@@ -1,5 +1,5 @@
-// Decides how a former primary starts, which has the file PGSQL.lock: a comparison of its data with the primary's decides.
-// docs/decisions/0007. Diverged data and those of another system are decided before, in rejoin.ts.
+// Decides how a former primary starts, that is, a node with the file PGSQL.lock. The decision depends on a comparison of its data with the
+// primary's. docs/decisions/0007. rejoin.ts has already handled diverged data and the data of another system.
 import type { AgentCall } from '../../invocation.ts';
 import { exitAfter, lookAgainAfter, waitOrFail, type Decision } from '../../decision.ts';
 import type { Reason } from '../../reasons.ts';
@@ -33,8 +33,9 @@ export function startFormerPrimary(
           ...lookAgainAfter(...before, ...isolateStart(start)),
           because: { code: 'ISOLATED' },
         };
-      // If a node is promoted, its address may follow soon. If none is, this node becomes a candidate. A node that was promoted later
-      // forbids that: it has a higher timeline, or has recorded this one as disconnected (timeline-record.ts, eligibility.ts).
+      // If a node is promoted, the virtual IP may move there soon, so the start waits. If no node is promoted, this node starts and takes
+      // part in the election. A node that was promoted later prevents this node's promotion. That node has a higher timeline, or has
+      // recorded this node as disconnected (timeline-record.ts, eligibility.ts).
       return hasPromotedNode(snapshot) ? waitOrFail(() => buildLockReason(evidence, call))(snapshot, call) : unlocked;
     default:
       // The primary may answer at the next attempt.
@@ -45,8 +46,8 @@ export function startFormerPrimary(
 }
 
 /**
- * Changes the start of the server so that the standby follows no primary. A standby that streams from a later primary at once could mix
- * histories, because a timeline that was started twice has one number.
+ * Changes the start of the server so that the standby follows no primary. A standby that streamed from a later primary without a comparison
+ * could mix two histories, because two different timelines can have the same number.
  */
 function isolateStart(start: readonly Step[]): readonly Step[] {
   return start.map((step) => (step.do === 'start server' ? { ...step, isolated: true } : step));

@@ -1,4 +1,5 @@
-// Decides what Pacemaker's actions do while a background job rejoins this node, which may take longer than a start. docs/decisions/0010.
+// Decides what Pacemaker's actions do while a background job rejoins this node, because a rejoin may take longer than the timeout of a
+// start. docs/decisions/0010.
 import { calculateMarginMs, type AgentCall } from '../../invocation.ts';
 import { exit, exitAfter, lookAgainAfter, type Decision, type Rule } from '../../decision.ts';
 import type { Snapshot } from '../../snapshot.ts';
@@ -16,10 +17,13 @@ function isJobRunning({ job }: Snapshot): boolean {
   return job?.state === 'runs';
 }
 
-/** Leaves the steps of a decision to a background job, which has no time limit. `marks`: the steps that write attributes before it. */
+/**
+ * Leaves the steps of a decision to a background job, which has no time limit. `attributeSteps`: the steps that write attributes before the
+ * job starts.
+ */
 export function moveToBackgroundJob(
   work: Decision,
-  marks: readonly Step[],
+  attributeSteps: readonly Step[],
   { snapshot, call }: RuleArguments,
 ): Decision {
   if (snapshot.background !== true || !hasChangingSteps(work)) return work;
@@ -27,7 +31,10 @@ export function moveToBackgroundJob(
   if (job?.state === 'failed' && job.atMs >= calculateActionStartMs(snapshot, call))
     return exit('generic', job.because);
   const { because } = work;
-  return { ...lookAgainAfter(...marks, { do: 'start rejoin' }), ...(because === undefined ? {} : { because }) };
+  return {
+    ...lookAgainAfter(...attributeSteps, { do: 'start rejoin' }),
+    ...(because === undefined ? {} : { because }),
+  };
 }
 
 type RuleArguments = { readonly snapshot: Snapshot; readonly call: AgentCall };
@@ -42,24 +49,24 @@ function calculateActionStartMs({ nowMs, remainingMs }: Snapshot, call: AgentCal
 }
 
 /**
- * The rule for a start while the background job runs: it waits for a while, and then succeeds. The instance is active on this node, and
- * banned from promotion.
+ * The rule for a start while the background job runs. The start waits for at most `maxJobWaitMs`, and then succeeds. Pacemaker then counts
+ * the instance as active, and the node is banned from promotion.
  */
 function awaitRejoinJob(snapshot: Snapshot, call: AgentCall): Decision {
-  const patience = Math.min(maxJobWaitMs, call.timeoutMs / 3);
-  return snapshot.nowMs - calculateActionStartMs(snapshot, call) < patience
+  const waitMs = Math.min(maxJobWaitMs, call.timeoutMs / 3);
+  return snapshot.nowMs - calculateActionStartMs(snapshot, call) < waitMs
     ? lookAgainAfter({ do: 'wait', ms: pollMs })
     : exitAfter('success', banThisNode({ snapshot, call }), { code: 'REJOINING' });
 }
 
-/** Returns a rule for start: that of the background job while one runs, `rule` otherwise. */
+/** Returns a rule for start: `awaitRejoinJob` while the background job runs, `rule` otherwise. */
 export function startUnlessRejoining(rule: Rule): Rule {
   return withRuleName(rule, (snapshot, call) => (isJobRunning(snapshot) ? awaitRejoinJob : rule)(snapshot, call));
 }
 
 /**
- * Returns a rule for monitor, which succeeds while the background job runs. If the job has failed, the monitor fails, so that Pacemaker
- * stops and starts the instance. A probe only reports whether a server runs.
+ * Returns a rule for monitor. The monitor succeeds while the background job runs. If the job has failed, the monitor fails, so that
+ * Pacemaker stops and starts the instance. A probe only reports whether a server runs.
  */
 export function monitorUnlessRejoining(rule: Rule): Rule {
   return withRuleName(rule, (snapshot, call) => {
@@ -69,14 +76,14 @@ export function monitorUnlessRejoining(rule: Rule): Rule {
   });
 }
 
-/** Returns a rule for stop, which ends the background job first, because it may be starting the server. */
+/** Returns a rule for stop. The stop ends the background job first, because the job may be starting the server. */
 export function stopAfterRejoinJob(rule: Rule): Rule {
   return withRuleName(rule, (snapshot, call) =>
     snapshot.job === undefined ? rule(snapshot, call) : lookAgainAfter({ do: 'end rejoin' }),
   );
 }
 
-/** Gives a wrapped rule the function name of the original, which docs/behaviour.md shows. */
+/** Gives a wrapped rule the function name of the original rule, because docs/behaviour.md shows these names. */
 function withRuleName(rule: Rule, wrapped: Rule): Rule {
   return Object.defineProperty(wrapped, 'name', { value: rule.name });
 }

@@ -20,10 +20,10 @@ type DivergedEvidence = Extract<DivergenceEvidence, { verdict: 'diverged' }>;
 
 /**
  * The methods by which this node may rejoin: by an administrator's consent for this node (`byConsent`), or by the parameter rejoin.
- * `accept`: the loss in bytes to which the consent is limited.
+ * `accept`: the exact loss, in bytes, that the consent covers.
  */
 type AllowedRejoinMethods = {
-  readonly ways: readonly RejoinMethod[];
+  readonly methods: readonly RejoinMethod[];
   readonly byConsent: boolean;
   readonly accept: string | undefined;
 };
@@ -31,22 +31,22 @@ type AllowedRejoinMethods = {
 export function readAllowedMethods({ snapshot, call }: RuleArguments): AllowedRejoinMethods {
   const consent = readAttribute(snapshot, call, { node: call.node, key: 'rejoinConsent' });
   const [, list = '', accept] = /^([a-z,]+)(?: accept (\d+))?$/.exec(consent ?? '') ?? [];
-  const ways = list.split(',').filter((one): one is RejoinMethod => one === 'rewind' || one === 'clone');
-  return ways.length > 0
-    ? { ways, byConsent: true, accept }
-    : { ways: call.parameters.rejoin, byConsent: false, accept: undefined };
+  const methods = list.split(',').filter((one): one is RejoinMethod => one === 'rewind' || one === 'clone');
+  return methods.length > 0
+    ? { methods, byConsent: true, accept }
+    : { methods: call.parameters.rejoin, byConsent: false, accept: undefined };
 }
 
 /**
- * Returns true if the data must be compared with the primary's before a start, which takes a second or two. Without PGSQL.lock, that is
- * useful only if there is a primary.
+ * Returns true if the data must be compared with the primary's before a start. The comparison takes a second or two. Without PGSQL.lock or
+ * data of a rogue, a comparison is useful only if there is a primary.
  */
 export function needsDivergenceEvidence(action: string, snapshot: Snapshot, call: AgentCall): boolean {
   if (action !== 'start' || snapshot.postmaster !== undefined || isDataIncomplete(snapshot)) return false;
   return (
     snapshot.lock ||
     hasRogueData({ snapshot, call }) ||
-    (readAllowedMethods({ snapshot, call }).ways.length > 0 && hasPromotedNode(snapshot))
+    (readAllowedMethods({ snapshot, call }).methods.length > 0 && hasPromotedNode(snapshot))
   );
 }
 
@@ -57,8 +57,8 @@ function isDataIncomplete({ rewinding, missing, copy }: Snapshot): boolean {
 
 /** Returns true if a base backup may be needed. The agent then queries the size of the primary's data. */
 export function needsBackupSource(snapshot: Snapshot, call: AgentCall): boolean {
-  const { ways, byConsent } = readAllowedMethods({ snapshot, call });
-  if (!ways.includes('clone') || snapshot.copy?.whole === true) return false;
+  const { methods, byConsent } = readAllowedMethods({ snapshot, call });
+  if (!methods.includes('clone') || snapshot.copy?.whole === true) return false;
   return (
     byConsent || isDataIncomplete(snapshot) || snapshot.evidence?.verdict === 'diverged' || isWalMissing(snapshot, call)
   );
@@ -69,23 +69,24 @@ function isWalMissing(snapshot: Snapshot, call: AgentCall): boolean {
 }
 
 /**
- * Returns the primary's error message if it has removed WAL that this standby needs, and there is no restore_command; undefined otherwise.
+ * Returns the primary's error message if the primary has removed WAL that this standby needs, and there is no restore_command; undefined
+ * otherwise.
  */
 export function findMissingWal({ evidence }: Snapshot, call: AgentCall): string | undefined {
   if (evidence?.verdict !== 'same history' || call.parameters.restore_command.trim() !== '') return undefined;
   return evidence.walGone;
 }
 
-/** Returns the decision that rewinds or clones this node, or refuses the start; undefined if its data are ready for a start. */
+/** Returns the decision that rewinds or clones this node, or refuses the start; undefined if the data are ready for a start. */
 export function prepareDataForStart(snapshot: Snapshot, call: AgentCall): Decision | undefined {
   if (snapshot.copy?.whole === true) return lookAgainAfter(...replaceDataSteps);
   if (snapshot.missing !== undefined) return fillDataDirectory(snapshot.missing, { snapshot, call });
   return snapshot.rewinding === undefined
-    ? prepareByEvidence(snapshot.evidence, { snapshot, call })
+    ? prepareDataByEvidence(snapshot.evidence, { snapshot, call })
     : resumeRewind(snapshot.rewinding, { snapshot, call });
 }
 
-function prepareByEvidence(evidence: DivergenceEvidence | undefined, context: RuleArguments): Decision | undefined {
+function prepareDataByEvidence(evidence: DivergenceEvidence | undefined, context: RuleArguments): Decision | undefined {
   switch (evidence?.verdict) {
     case 'foreign system':
       return refuseStart(evidence, { code: 'FOREIGN_DATA', local: evidence.local, primary: evidence.primary }, context);
@@ -94,7 +95,7 @@ function prepareByEvidence(evidence: DivergenceEvidence | undefined, context: Ru
     case 'same history':
       return cloneIfRequired(context);
     case 'unknown':
-      return evidence.sameSystem === true && isCloneDemanded(context)
+      return evidence.sameSystem === true && isOnlyCloneRequested(context)
         ? cloneNode([], evidence.because, context)
         : undefined;
     default:
@@ -103,9 +104,9 @@ function prepareByEvidence(evidence: DivergenceEvidence | undefined, context: Ru
 }
 
 /** Returns true if an administrator has requested a base backup and no other method. */
-function isCloneDemanded(context: RuleArguments): boolean {
-  const { ways, byConsent } = readAllowedMethods(context);
-  return byConsent && ways.every((way) => way === 'clone');
+function isOnlyCloneRequested(context: RuleArguments): boolean {
+  const { methods, byConsent } = readAllowedMethods(context);
+  return byConsent && methods.every((method) => method === 'clone');
 }
 
 function refuseStart(evidence: DivergenceEvidence, because: Reason, { snapshot, call }: RuleArguments): Decision {
@@ -114,23 +115,24 @@ function refuseStart(evidence: DivergenceEvidence, because: Reason, { snapshot, 
 }
 
 function fillDataDirectory(missing: 'empty' | 'incomplete', { snapshot, call }: RuleArguments): Decision | undefined {
-  return readAllowedMethods({ snapshot, call }).ways.includes('clone')
+  return readAllowedMethods({ snapshot, call }).methods.includes('clone')
     ? cloneNode([], `${call.parameters.pgdata} is ${missing}`, { snapshot, call })
     : exit('installed', { code: 'DATA_MISSING', directory: call.parameters.pgdata, what: missing });
 }
 
 function cloneIfRequired({ snapshot, call }: RuleArguments): Decision | undefined {
-  if (isCloneDemanded({ snapshot, call })) return cloneNode([], 'an administrator requested it', { snapshot, call });
+  if (isOnlyCloneRequested({ snapshot, call }))
+    return cloneNode([], 'an administrator requested it', { snapshot, call });
   const gone = findMissingWal(snapshot, call);
-  if (gone === undefined || !readAllowedMethods({ snapshot, call }).ways.includes('clone')) return undefined;
+  if (gone === undefined || !readAllowedMethods({ snapshot, call }).methods.includes('clone')) return undefined;
   return cloneNode([], gone, { snapshot, call });
 }
 
 /** Decides how diverged data are replaced. The WAL that only this node has is always preserved first. */
 function resolveDivergence(evidence: DivergedEvidence, { snapshot, call }: RuleArguments): Decision {
-  const { ways, accept } = readAllowedMethods({ snapshot, call });
+  const { methods, accept } = readAllowedMethods({ snapshot, call });
   const next =
-    accept === undefined || accept === evidence.bytes ? chooseRejoinMethod(evidence, ways, snapshot) : undefined;
+    accept === undefined || accept === evidence.bytes ? chooseRejoinMethod(evidence, methods, snapshot) : undefined;
   if (next === 'rewind') return startRewind(evidence, { snapshot, call });
   if (next === undefined) {
     const { bytes, fork, end, primary } = evidence;
@@ -140,18 +142,19 @@ function resolveDivergence(evidence: DivergedEvidence, { snapshot, call }: RuleA
       { snapshot, call },
     );
   }
-  const keep: readonly Step[] = snapshot.preservedWal?.complete === true ? [] : [buildPreserveStep(evidence, 'clone')];
-  return cloneNode(keep, describeEvidence(evidence), { snapshot, call });
+  const preserveSteps: readonly Step[] =
+    snapshot.preservedWal?.complete === true ? [] : [buildPreserveStep(evidence, 'clone')];
+  return cloneNode(preserveSteps, describeEvidence(evidence), { snapshot, call });
 }
 
 /** Returns the method by which this node rejoins now. A failed rewind is repeated only if no other method is allowed. */
 export function chooseRejoinMethod(
   { rewindable }: DivergedEvidence,
-  ways: readonly RejoinMethod[],
+  methods: readonly RejoinMethod[],
   { preservedWal }: Snapshot,
 ): RejoinMethod | undefined {
-  const useless = preservedWal?.noRewind !== undefined && ways.includes('clone');
-  return ways.find((way) => way === 'clone' || (rewindable && !useless));
+  const skipRewind = preservedWal?.noRewind !== undefined && methods.includes('clone');
+  return methods.find((method) => method === 'clone' || (rewindable && !skipRewind));
 }
 
 function buildPreserveStep(evidence: DivergedEvidence, before: RejoinMethod): Step {
@@ -159,7 +162,7 @@ function buildPreserveStep(evidence: DivergedEvidence, before: RejoinMethod): St
   return { do: 'preserve diverged WAL', folder: buildPreservedWalName(evidence), before, timeline, fork, end };
 }
 
-/** Prepares a rewind. From the time when the file `rejoin` is written, the data directory can be half old and half new. */
+/** Prepares a rewind. Once the file `rejoin` is written, the data directory can be half old and half new. */
 function startRewind(evidence: DivergedEvidence, { snapshot, call }: RuleArguments): Decision {
   const { preservedWal } = snapshot;
   const name = buildPreservedWalName(evidence);
@@ -183,9 +186,9 @@ function startRewind(evidence: DivergedEvidence, { snapshot, call }: RuleArgumen
  */
 function prepareRewind(evidence: DivergedEvidence, { snapshot, call }: RuleArguments): readonly Step[] {
   if (evidence.crashed !== true) return [buildPreserveStep(evidence, 'rewind')];
-  const { ways, accept } = readAllowedMethods({ snapshot, call });
+  const { methods, accept } = readAllowedMethods({ snapshot, call });
   const consent =
-    accept === undefined ? [] : setOwnAttribute(snapshot, call, { key: 'rejoinConsent', value: ways.join(',') });
+    accept === undefined ? [] : setOwnAttribute(snapshot, call, { key: 'rejoinConsent', value: methods.join(',') });
   return [...consent, { do: 'recover server' }];
 }
 
@@ -195,12 +198,12 @@ function buildRewindFailure(message = 'nothing has changed'): NonNullable<Decisi
 
 /** The rule for a start after an unfinished rewind. Data that are half old and half new must not start. */
 function resumeRewind(folder: string, { snapshot, call }: RuleArguments): Decision {
-  const { ways } = readAllowedMethods({ snapshot, call });
+  const { methods } = readAllowedMethods({ snapshot, call });
   const { rewound, noRewind } = snapshot.preservedWal ?? {};
   if (rewound === true) return lookAgainAfter({ do: 'remove file', file: 'rejoin' });
-  if (ways.includes('rewind') && (noRewind === undefined || !ways.includes('clone')))
+  if (methods.includes('rewind') && (noRewind === undefined || !methods.includes('clone')))
     return { ...lookAgainAfter({ do: 'rewind', folder }), otherwise: buildRewindFailure(noRewind) };
-  if (ways.includes('clone'))
+  if (methods.includes('clone'))
     return cloneNode(
       [],
       `a rewind was started and did not finish: ${noRewind ?? 'the parameter rejoin no longer allows it'}`,
@@ -213,8 +216,8 @@ function resumeRewind(folder: string, { snapshot, call }: RuleArguments): Decisi
 }
 
 /**
- * The steps that replace the data by a complete base backup. The file `rejoin` is removed first, so that the new data are not rewound
- * with the preserved WAL of the old ones.
+ * The steps that replace the data by a complete base backup. The file `rejoin` is removed first, so that the new data are not rewound with
+ * the preserved WAL of the old data.
  */
 const replaceDataSteps: readonly Step[] = [
   { do: 'remove file', file: 'rejoin' },
@@ -222,10 +225,16 @@ const replaceDataSteps: readonly Step[] = [
   { do: 'remove file', file: 'PGSQL.lock' },
 ];
 
-/** The agent takes no further base backup after two equal failures: a damaged page fails each time, after everything before it is copied. */
+/**
+ * The agent takes no further base backup after two failures with the same error. A damaged page makes every attempt fail, but only after
+ * all data before that page are copied.
+ */
 const maxSameFailures = 2;
 
-/** Refuses another base backup after two equal failures with the same primary. Each consent of an administrator allows one more. */
+/**
+ * Refuses another base backup after two failures with the same error and the same primary. Each consent of an administrator allows one more
+ * attempt.
+ */
 function refuseRepeatedBackup({ snapshot, call }: RuleArguments): Decision | undefined {
   const { failedCopy: failed } = snapshot;
   if (failed === undefined || failed.count < maxSameFailures || failed.primary !== findPromotedNode(snapshot))
@@ -237,7 +246,7 @@ function refuseRepeatedBackup({ snapshot, call }: RuleArguments): Decision | und
   return exitAfter('generic', steps, { code: 'COPY_FAILS', primary, node: call.node, count, words });
 }
 
-function cloneNode(keep: readonly Step[], why: string, { snapshot, call }: RuleArguments): Decision {
+function cloneNode(preserveSteps: readonly Step[], why: string, { snapshot, call }: RuleArguments): Decision {
   const again = refuseRepeatedBackup({ snapshot, call });
   if (again !== undefined) return again;
   const source = selectBackupSource(snapshot);
@@ -248,7 +257,7 @@ function cloneNode(keep: readonly Step[], why: string, { snapshot, call }: RuleA
   return {
     // The consent is deleted, because it was for this base backup only.
     ...lookAgainAfter(
-      ...keep,
+      ...preserveSteps,
       buildBaseBackupStep(source.bytes, { snapshot, call }),
       ...replaceDataSteps,
       ...setOwnAttribute(snapshot, call, { key: 'rejoinConsent', value: undefined }),

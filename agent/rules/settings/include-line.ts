@@ -1,8 +1,8 @@
 // Adds or removes the line in postgresql.conf that includes a file of the agent.
 
 /**
- * Returns the text of the configuration file with or without the include line. pgsql searches for exactly this line, where the file is
- * pgsql's too. Without logical_wait.conf the server must start, because a base backup brings the line to a node that lacks the file.
+ * Returns the text of the configuration file with or without the include line. The line has exactly the form that the pgsql agent searches
+ * for. logical_wait.conf is included only if it exists, because a base backup can bring the line to a node that lacks the file.
  */
 export function changeIncludeLine(text: string, file: string, included: boolean): string {
   const directive = file.endsWith('/logical_wait.conf') ? 'include_if_exists' : 'include';

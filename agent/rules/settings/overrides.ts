@@ -1,5 +1,6 @@
 // Finds settings that override the agent's: a later line, postgresql.auto.conf or start_opt. A start then passes the agent's values on the
-// command line, which overrides them all, or it fails and reports the place. docs/decisions/0016.
+// command line, where they override all others. If that is impossible, the start fails and reports where the setting is.
+// docs/decisions/0016.
 import type { SettingSource } from '../../../lib/postgres/settings/config-files.ts';
 import { parseConninfo } from '../../../lib/postgres/client/conninfo.ts';
 import { limitDefaults, limitNames, readInteger } from '../../../lib/postgres/settings/standby-limits.ts';
@@ -27,7 +28,7 @@ const recoveryTargetNames = [
 function buildRequiredSettings(call: AgentCall): readonly RequiredSetting[] {
   const slot = buildOwnSlotName(call);
   return [
-    // Each of these would end recovery without the agent: PostgreSQL would promote the standby or shut it down.
+    // Each of these settings would end recovery without the agent: PostgreSQL would promote the standby or shut it down.
     ...recoveryTargetNames.map((name) => ({ name, value: '' })),
     { name: 'promote_trigger_file', value: '' }, // until PostgreSQL 15
     { name: 'recovery_target_timeline', value: 'latest' },
@@ -38,7 +39,7 @@ function buildRequiredSettings(call: AgentCall): readonly RequiredSetting[] {
       fits: (found) => found === formatPrimaryConninfo(call),
     },
     { name: 'restore_command', value: call.parameters.restore_command },
-    // If the agent makes no slots, a slot that an administrator has configured remains.
+    // If the agent manages no slots, a slot that an administrator has configured remains.
     ...(slot === '' ? [] : [{ name: 'primary_slot_name', value: slot }]),
     { name: 'recovery_min_apply_delay', value: '0', fits: (found) => /^\s*0+\s*[a-z]*\s*$/.test(found) },
     { name: 'hot_standby', value: 'on', fits: (found) => !/^(of|off|f|fa|fal|fals|false|n|no|0)$/i.test(found) },
@@ -75,7 +76,7 @@ export function formatSettingPlace({ file, line }: SettingSource): string {
 }
 
 /** Returns the configured settings that override the agent's, with the agent's values. */
-export function findOutrankingSettings(known: KnownSettings, call: AgentCall): readonly SettingOverride[] {
+export function findOverridingSettings(known: KnownSettings, call: AgentCall): readonly SettingOverride[] {
   return buildRequiredSettings(call).flatMap(({ name, value, fits }) => {
     const found = known.settings[name];
     return found === undefined || found.value === value || fits?.(found.value) === true
@@ -109,7 +110,7 @@ export function buildSettingOverrides({ snapshot, call }: RuleArguments): {
 } {
   const known = getKnownSettings(snapshot);
   if (known === undefined) return {};
-  const overrides = [...findOutrankingSettings(known, call), ...findLowLimits(known)];
+  const overrides = [...findOverridingSettings(known, call), ...findLowLimits(known)];
   return overrides.length === 0 ? {} : { overrides };
 }
 
@@ -172,9 +173,9 @@ function refuseDataDirectory(
       };
 }
 
-/** Refuses a start that would need a password on the command line, which every user can read. */
+/** Refuses a start that would need a password on the command line, because every user can read command lines. */
 function refuseVisiblePassword(known: KnownSettings, call: AgentCall): StartRefusal | undefined {
-  const found = findOutrankingSettings(known, call).find(({ name }) => name === 'primary_conninfo');
+  const found = findOverridingSettings(known, call).find(({ name }) => name === 'primary_conninfo');
   return found === undefined || !hasPassword(found.value)
     ? undefined
     : { exit: 'installed', because: { code: 'CONNINFO_OUTRANKED', place: found.instead } };

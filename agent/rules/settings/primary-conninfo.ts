@@ -31,8 +31,8 @@ export function formatPrimaryConninfo(call: AgentCall): string {
 }
 
 /**
- * Returns the option require_auth, if libpq has it; the server's major version shows that. A value in primary_conninfo_opt is the
- * administrator's, and remains.
+ * Returns the option require_auth if libpq supports it, judging by the server's major version. Returns an empty text if an administrator
+ * has set the option in primary_conninfo_opt.
  */
 function formatRequireAuth({ parameters: p, serverMajor }: AgentCall): string {
   const value = authRequirements[p.password_auth];
@@ -49,7 +49,7 @@ export function buildPrimaryConnection(call: AgentCall): Conninfo {
   return { connect_timeout: '5', ...parseConninfo(formatPrimaryConninfo(call)), application_name: 'cfpgsql' };
 }
 
-/** Returns the name of the replication slot for a node, as pgsql builds it. */
+/** Returns the name of the replication slot for a node, as the pgsql agent builds it. */
 export function buildSlotName(node: string, call: AgentCall): string {
   return `${call.parameters.replication_slot_name}_${node.toLowerCase().replace(/[.-]/g, '_')}`;
 }

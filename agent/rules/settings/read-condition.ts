@@ -3,7 +3,7 @@
 import { isReplicated, type AgentCall } from '../../invocation.ts';
 import { getServerStatus, hasPromotedNode, type Snapshot } from '../../snapshot.ts';
 import { readAttribute } from '../attributes.ts';
-import { isArchiveSilent } from './recovery-archive.ts';
+import { isArchiveUnresponsive } from './recovery-archive.ts';
 import { hasUnloadedAwaitedSlots } from '../sync/logical-wait.ts';
 import { hasUnloadedSyncNames } from '../sync/sync-names.ts';
 
@@ -11,7 +11,7 @@ type ReadCondition = (snapshot: Snapshot, call: AgentCall) => boolean;
 
 const readConditions: Readonly<Record<string, ReadCondition>> = {
   start: (snapshot, call) =>
-    (isServerStopped(snapshot) || isArchiveSilent('start', snapshot, call)) &&
+    (isServerStopped(snapshot) || isArchiveUnresponsive('start', snapshot, call)) &&
     call.parameters.rep_mode !== 'none' &&
     snapshot.job?.state !== 'runs',
   demote: (snapshot, call) =>
@@ -21,7 +21,7 @@ const readConditions: Readonly<Record<string, ReadCondition>> = {
     (call.parameters.restart_on_promote ||
       isServerStopped(snapshot) ||
       isReplayPaused(snapshot) ||
-      isArchiveSilent('promote', snapshot, call)),
+      isArchiveUnresponsive('promote', snapshot, call)),
   monitor: (snapshot, call) => isReplicated(call) && !call.probe && hasReplicationProblem(snapshot, call),
 };
 
@@ -41,14 +41,14 @@ function hasReplicationProblem(snapshot: Snapshot, call: AgentCall): boolean {
   const answer = getServerStatus(snapshot);
   if (answer === undefined) return false;
   return answer.inRecovery
-    ? isReplayPaused(snapshot) || isUnseenByPrimary(snapshot, call)
+    ? isReplayPaused(snapshot) || isRecordedDisconnected(snapshot, call)
     : hasUnloadedSyncNames(answer, snapshot, call) || hasUnloadedAwaitedSlots(answer, snapshot);
 }
 
 /**
  * Returns true if the primary has recorded this standby as disconnected, and this node has recorded itself as alone at an earlier monitor.
  */
-export function isUnseenByPrimary(snapshot: Snapshot, call: AgentCall): boolean {
+export function isRecordedDisconnected(snapshot: Snapshot, call: AgentCall): boolean {
   const own = (key: 'dataStatus' | 'status') => readAttribute(snapshot, call, { node: call.node, key });
   return hasPromotedNode(snapshot) && own('dataStatus') === 'DISCONNECT' && own('status') === 'HS:alone';
 }

@@ -8,16 +8,16 @@ import { buildSettingOverrides } from './overrides.ts';
 type RestoreWait = Pick<Snapshot, 'restoringMs' | 'remainingMs'>;
 
 /**
- * How long restore_command may take for one file; usually it takes a second or two. Clients wait for a promotion, so it has the lower
- * limit. A start may need WAL that only the archive has.
+ * How long restore_command may take for one file; usually it takes a second or two. Clients wait for a promotion, so a promotion has the
+ * lower limit. A start may need WAL that only the archive has.
  */
 const maxRestoreMs = { promote: 5000, start: 10_000 } as const;
 
 /**
- * Returns true if restore_command has been running for too long with one file. In a start, it may take half of the time limit; the other
+ * Returns true if restore_command has been running for too long with one file. A start waits for at least half of its time limit; the other
  * half remains for a start without the archive.
  */
-export function isArchiveSilent(
+export function isArchiveUnresponsive(
   action: 'promote' | 'start',
   { restoringMs, remainingMs }: RestoreWait,
   call: AgentCall,
@@ -29,8 +29,8 @@ export function isArchiveSilent(
 }
 
 /**
- * Returns the decision to restart the server without restore_command: it then has the WAL in pg_wal, and what a primary sends. Recovery
- * cannot end a running restore_command, but it ends with the server. Undefined if the archive answers.
+ * Returns the decision to restart the server without restore_command; undefined if the archive answers. The server then has only the WAL in
+ * pg_wal and the WAL that a primary sends. Recovery cannot cancel a running restore_command, but the command ends when the server stops.
  */
 export function restartWithoutArchive(
   action: 'promote' | 'start',
@@ -39,7 +39,7 @@ export function restartWithoutArchive(
 ): Decision | undefined {
   // Without standby.signal the running command is recovery_end_command.
   const { restoringMs, standbySignal } = snapshot;
-  if (restoringMs === undefined || !standbySignal || !isArchiveSilent(action, snapshot, call)) return undefined;
+  if (restoringMs === undefined || !standbySignal || !isArchiveUnresponsive(action, snapshot, call)) return undefined;
   const fastSeconds = Math.min(call.parameters.stop_escalate_in_slave, call.timeoutMs / 4000);
   const seconds = Math.round(restoringMs / 1000);
   return {

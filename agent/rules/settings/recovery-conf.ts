@@ -1,4 +1,4 @@
-// Builds recovery.conf, the file with the standby's settings, in the order and form of pgsql.
+// Builds recovery.conf, the file with the standby's settings, in the order and form that the pgsql agent uses.
 import { quoteConfigValue } from '../../../lib/postgres/settings/config-text.ts';
 import type { AgentCall } from '../../invocation.ts';
 import { formatReceiverConninfo, buildSlotName } from './primary-conninfo.ts';
@@ -9,8 +9,8 @@ export function buildOwnSlotName(call: AgentCall): string {
 }
 
 /**
- * Returns the text of recovery.conf. `isolated`: the server follows no primary and no WAL archive, whatever else starts it, and whatever other
- * files have.
+ * Returns the text of recovery.conf. With `isolated`, the file names no primary and no WAL archive. So the server stays isolated even if a
+ * program other than the agent starts it.
  */
 export function formatRecoveryConf(
   call: AgentCall,

@@ -8,14 +8,14 @@ import { getServerStatus, type Snapshot } from '../../snapshot.ts';
 import type { Step } from '../../steps.ts';
 import { setOwnAttribute, readAttribute } from '../attributes.ts';
 import { readAllowedMethods } from '../rejoin/rejoin.ts';
-import { isUnseenByPrimary } from './read-condition.ts';
-import { getKnownSettings, findOutrankingSettings, buildSettingOverrides, findStartRefusal } from './overrides.ts';
+import { isRecordedDisconnected } from './read-condition.ts';
+import { getKnownSettings, findOverridingSettings, buildSettingOverrides, findStartRefusal } from './overrides.ts';
 
 /** Returns the reason why a running standby cannot be promoted as it is; undefined if none is known. */
 export function findStandbyObstacle({ snapshot, call }: RuleArguments): Reason | undefined {
   const paused = getServerStatus(snapshot)?.pausedWith;
   return paused === undefined
-    ? findOutrankedSetting({ snapshot, call })
+    ? findOverrideObstacle({ snapshot, call })
     : describePausedReplay(paused, getKnownSettings(snapshot)?.limits);
 }
 
@@ -28,10 +28,10 @@ function describePausedReplay(here: StandbyLimits, primary: StandbyLimits | unde
   return below.length === 0 ? { code: 'REPLAY_PAUSED' } : { code: 'LIMITS_BELOW', settings: below.join('; ') };
 }
 
-function findOutrankedSetting({ snapshot, call }: RuleArguments): Reason | undefined {
+function findOverrideObstacle({ snapshot, call }: RuleArguments): Reason | undefined {
   const known = getKnownSettings(snapshot);
-  if (known === undefined || !isUnseenByPrimary(snapshot, call)) return undefined;
-  const inForce = findOutrankingSettings(known, call).filter(({ name }) => known.given?.includes(name) !== true);
+  if (known === undefined || !isRecordedDisconnected(snapshot, call)) return undefined;
+  const inForce = findOverridingSettings(known, call).filter(({ name }) => known.given?.includes(name) !== true);
   const settings = inForce.map(({ name, instead }) => `${name} in ${instead}`).join(', ');
   return inForce.length === 0 ? undefined : { code: 'SETTING_OUTRANKS', settings };
 }
@@ -49,7 +49,7 @@ export function recordStandbyObstacle(context: RuleArguments): readonly Step[] {
   });
 }
 
-/** Returns the step that deletes this record, for a node that is the primary. */
+/** Returns the step that deletes the attribute `obstacle`, for a node that is the primary. */
 export function deleteStandbyObstacle(snapshot: Snapshot, call: AgentCall): readonly Step[] {
   return setOwnAttribute(snapshot, call, { key: 'obstacle', value: undefined });
 }
@@ -66,8 +66,8 @@ export function buildRestartSteps({ snapshot, call }: RuleArguments): readonly S
 const minRestartMs = 8000;
 
 /**
- * Restarts a standby if only a restart removes the obstacle. A failing monitor would do so too, but Pacemaker would then not start it again
- * before failure-timeout. The agent restarts the standby once per obstacle, and only where it may rejoin standbys.
+ * Restarts a standby if only a restart removes the obstacle. A failed monitor would restart the standby too, but Pacemaker would delay the
+ * start until failure-timeout has passed. The agent restarts the standby once per obstacle, and only if a rejoin is allowed.
  */
 export function restartToRemoveObstacle(first: readonly Step[], context: RuleArguments): Decision | undefined {
   const { snapshot, call } = context;
@@ -80,6 +80,6 @@ export function restartToRemoveObstacle(first: readonly Step[], context: RuleArg
 
 function canRestartStandby(context: RuleArguments): boolean {
   const { snapshot, call } = context;
-  const time = !call.probe && snapshot.remainingMs >= minRestartMs;
-  return time && readAllowedMethods(context).ways.length > 0 && findStartRefusal(context) === undefined;
+  const hasTime = !call.probe && snapshot.remainingMs >= minRestartMs;
+  return hasTime && readAllowedMethods(context).methods.length > 0 && findStartRefusal(context) === undefined;
 }

@@ -1,5 +1,6 @@
-// Decides which standbys logical replication waits for: all that a record allows to be promoted, so that no subscriber has rows that the
-// next primary lacks. A standby that is lost leaves with the proof that it cannot be promoted. docs/decisions/0024 has the orders.
+// Decides which standbys logical replication waits for: every standby whose record allows a promotion. So no subscriber has rows that the
+// next primary lacks. The wait for a lost standby ends only with the proof that this standby cannot be promoted. docs/decisions/0024 has
+// the order of the steps.
 import type { ServerStatus, StandbySender } from '../../../lib/postgres/server/queries.ts';
 import { listPeers } from '../../invocation.ts';
 import type { RuleArguments } from '../../decision.ts';
@@ -13,7 +14,7 @@ import {
   getAwaitedSlots,
   hasUnloadedAwaitedSlots,
   listAbsentAwaitedPeers,
-  loadAwaitedSlots,
+  reloadAwaitedSlotsSteps,
 } from './logical-wait.ts';
 import { findPromotionObstacle, listStreamingPeers } from './record-proof.ts';
 import { isEligibleRecord } from './standby-record.ts';
@@ -23,8 +24,8 @@ type PrimaryContext = RuleArguments & { readonly answer: ServerStatus };
 type AdmissionResult = { readonly steps: readonly Step[]; readonly again: 'at once' | 'settling' };
 
 /**
- * Returns what must happen before a streaming standby is recorded as promotable: logical replication waits for it, and it has all WAL from
- * before. Undefined if nothing must, also for a standby without an active slot.
+ * Returns the steps that are needed before a streaming standby is recorded as promotable. Logical replication must wait for the standby,
+ * and the standby must have all WAL from before that wait. Returns undefined if both are true, or if the standby has no active slot.
  */
 export function admitToLogicalWait(
   peer: string,
@@ -40,8 +41,8 @@ export function admitToLogicalWait(
 }
 
 /**
- * Returns true if logical replication can wait for this standby. If the agent cannot change the setting, the standby becomes promotable all
- * the same, because a failover matters more than a subscriber.
+ * Returns true if logical replication can wait for this standby. If the agent cannot change the setting, the standby still becomes
+ * promotable, because a failover matters more than a subscriber.
  */
 function canAwaitStandby(peer: string, { snapshot, call, answer }: PrimaryContext): boolean {
   return (
@@ -55,16 +56,19 @@ function isRecordedPromotable(peer: string, { snapshot, call }: RuleArguments): 
   return dataStatus !== undefined && isEligibleRecord(dataStatus, call);
 }
 
-/** Returns how to wait until the standby has all WAL that a subscriber may have received without it; undefined if it has. */
+/**
+ * Returns the steps that wait until the standby has all WAL that subscribers may have received before the wait started. Returns undefined
+ * if the standby has that WAL.
+ */
 function awaitEarlierWal(peer: string, { flushed }: StandbySender, seen: PrimaryContext): AdmissionResult | undefined {
-  if (hasUnloadedAwaitedSlots(seen.answer, seen.snapshot)) return { steps: loadAwaitedSlots, again: 'settling' };
+  if (hasUnloadedAwaitedSlots(seen.answer, seen.snapshot)) return { steps: reloadAwaitedSlotsSteps, again: 'settling' };
   // In synchronous mode the standby has yet to become synchronous, and gets a later sync-point then.
   if (seen.call.parameters.rep_mode === 'sync') return undefined;
   const caughtUp = checkSyncPoint(peer, { flushed: [flushed], needed: 1 }, seen);
   return caughtUp === true ? undefined : { steps: caughtUp, again: 'settling' };
 }
 
-/** The steps that end the wait for lost standbys, and the reason if the wait for one must continue. */
+/** The steps that end the wait for lost standbys, and the reason if the wait for a standby must continue. */
 type ReleaseResult = { readonly steps: readonly Step[]; readonly because?: Reason };
 
 /** Returns the steps after which logical replication no longer waits for standbys that do not stream and cannot be promoted. */
@@ -85,5 +89,5 @@ export function releaseLogicalWait({ answer, ...context }: PrimaryContext): Rele
   const because: Pick<ReleaseResult, 'because'> =
     held === undefined ? {} : { because: { code: 'LOGICAL_WAIT', ...held } };
   if (rest.length < slots.length) return { steps: changeAwaitedSlots(rest), ...because };
-  return { steps: hasUnloadedAwaitedSlots(answer, snapshot) ? loadAwaitedSlots : [], ...because };
+  return { steps: hasUnloadedAwaitedSlots(answer, snapshot) ? reloadAwaitedSlotsSteps : [], ...because };
 }

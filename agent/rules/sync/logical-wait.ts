@@ -1,5 +1,5 @@
-// The standbys that logical replication waits for: their slots are in synchronized_standby_slots, a setting of PostgreSQL 17. The setting
-// is in logical_wait.conf, which the configuration file includes. docs/decisions/0024.
+// Reads and writes the list of standbys that logical replication waits for. The slots of these standbys are in synchronized_standby_slots,
+// a setting of PostgreSQL 17. The setting is in logical_wait.conf, which the configuration file includes. docs/decisions/0024.
 // https://www.postgresql.org/docs/17/runtime-config-replication.html#GUC-SYNCHRONIZED-STANDBY-SLOTS
 import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import { listPeers, type AgentCall } from '../../invocation.ts';
@@ -30,16 +30,22 @@ export function getAwaitedSlots({ logicalWait }: Pick<Snapshot, 'logicalWait'>):
 
 /** Returns the steps that make logical replication wait for the standbys with these slots, and for no other. */
 export function changeAwaitedSlots(slots: readonly string[]): readonly Step[] {
-  return [{ do: 'write file', file: 'logical_wait.conf', content: formatLogicalWaitConf(slots) }, ...loadAwaitedSlots];
+  return [
+    { do: 'write file', file: 'logical_wait.conf', content: formatLogicalWaitConf(slots) },
+    ...reloadAwaitedSlotsSteps,
+  ];
 }
 
-/** The steps that make the server read logical_wait.conf. The configuration lacks its line if the parameter was set while the server ran. */
-export const loadAwaitedSlots: readonly Step[] = [
+/**
+ * The steps that make the server read logical_wait.conf. The include line is missing if the parameter logical_slots was set while the
+ * server ran.
+ */
+export const reloadAwaitedSlotsSteps: readonly Step[] = [
   { do: 'include in configuration', file: 'logical_wait.conf' },
   { do: 'reload server' },
 ];
 
-/** Returns true if the server waits for other slots than logical_wait.conf has, because it has not read the file. */
+/** Returns true if the server waits for other slots than logical_wait.conf has, because the server has not read the file. */
 export function hasUnloadedAwaitedSlots(answer: ServerStatus, snapshot: Snapshot): boolean {
   return (
     answer.logicalSlots !== undefined &&

@@ -16,8 +16,8 @@ export function needsRecordProof(call: AgentCall): boolean {
 }
 
 /**
- * Returns true if a promotion needs the proof. Without fencing no proof is possible; asynchronous mode then promotes without it, as pgsql
- * does.
+ * Returns true if a promotion needs the proof. Without fencing no proof is possible; asynchronous mode then promotes without a proof, as
+ * the pgsql agent does.
  */
 export function needsPromotionProof({ snapshot, call }: RuleArguments): boolean {
   const { rep_mode, go_alone } = call.parameters;
@@ -25,30 +25,31 @@ export function needsPromotionProof({ snapshot, call }: RuleArguments): boolean 
 }
 
 /** Returns why commits must still wait for the standby on `peer`; undefined if they need not. */
-export function findDismissalObstacle(peer: string, { snapshot, call }: RuleArguments): string | undefined {
+export function findGoAloneObstacle(peer: string, { snapshot, call }: RuleArguments): string | undefined {
   if (!needsRecordProof(call)) return undefined;
-  return findRecordObstacle(peer, snapshot) ?? findUnconfirmedRecord(peer, { snapshot, call });
+  return findProofObstacle(peer, snapshot) ?? findUnconfirmedRecord(peer, { snapshot, call });
 }
 
 /**
- * Returns why `peer` could be promoted at the same time; undefined if it cannot. Without quorum Pacemaker promotes only if it is configured
- * to, after it has fenced the others. But an action that Pacemaker ordered with quorum may start after the quorum is lost.
+ * Returns why `peer` could be promoted at the same time as this node; undefined if `peer` cannot be promoted. Without quorum Pacemaker
+ * promotes only if it is configured to do so, and only after it has fenced the other nodes. But an action that Pacemaker ordered with
+ * quorum may start after the quorum is lost.
  */
 export function findPromotionObstacle(peer: string, context: RuleArguments): string | undefined {
   if (!needsPromotionProof(context)) return undefined;
-  return findPromotionRecordObstacle(peer, context) ?? findUnconfirmedRecord(peer, context);
+  return findPromotionProofObstacle(peer, context) ?? findUnconfirmedRecord(peer, context);
 }
 
-function findPromotionRecordObstacle(peer: string, { snapshot, call }: RuleArguments): string | undefined {
-  if (call.parameters.rep_mode === 'sync') return findRecordObstacle(peer, snapshot);
+function findPromotionProofObstacle(peer: string, { snapshot, call }: RuleArguments): string | undefined {
+  if (call.parameters.rep_mode === 'sync') return findProofObstacle(peer, snapshot);
   const { cluster } = snapshot;
-  return cluster?.quorate === false && cluster.ignoresQuorum !== true ? 'no quorum' : findSignOfLife(peer, snapshot);
+  return cluster?.quorate === false && cluster.ignoresQuorum !== true ? 'no quorum' : findWhyNodeMayRun(peer, snapshot);
 }
 
 /**
  * Returns a member whose CIB shows another promotion at the same time; undefined if there is none. Each promotion records the other node as
- * out of date. This node's record was good when its promotion started, so a bad record comes from the other promotion. At least the later
- * of the two promotions finds the other.
+ * out of date. This node was recorded as eligible when its promotion started, so an out-of-date record comes from the other promotion. Of
+ * two such promotions, at least the later one detects the other.
  */
 export function findConcurrentPromotion({ snapshot, call }: RuleArguments): CommitWait | undefined {
   const { node } = call;
@@ -67,8 +68,7 @@ export function isProbeWithoutQuorum(cluster: Snapshot['cluster'], call: AgentCa
 }
 
 /**
- * Returns true if the agent must read the membership again, because it waits for a change: a promotion for the proof, or a probe for
- * quorum.
+ * Returns true if the agent must read the membership again. That is so while a promotion waits for the proof, or a probe waits for quorum.
  */
 export function needsFreshMembership(action: string, context: RuleArguments): boolean {
   if (isProbeWithoutQuorum(context.snapshot.cluster, context.call))
@@ -86,16 +86,16 @@ function isRecordedOutOfDate(peer: string, { snapshot, call }: RuleArguments): b
 }
 
 /** Returns why a record about `peer` could be lost or overwritten; undefined if it could not. */
-function findRecordObstacle(peer: string, snapshot: Snapshot): string | undefined {
+function findProofObstacle(peer: string, snapshot: Snapshot): string | undefined {
   const { cluster } = snapshot;
   if (cluster === undefined) return 'the cluster cannot be read';
   if (!cluster.quorate) return 'no quorum';
   if (!cluster.fencing) return 'fencing is off, so a lost node may still run (go_alone=unproven would accept that)';
-  return findSignOfLife(peer, snapshot);
+  return findWhyNodeMayRun(peer, snapshot);
 }
 
 /** Returns why a node may still run and serve clients although it is lost; undefined if it is online, or certainly down. */
-function findSignOfLife(peer: string, snapshot: Snapshot): string | undefined {
+function findWhyNodeMayRun(peer: string, snapshot: Snapshot): string | undefined {
   const node = findNode(snapshot, peer);
   if (node === undefined || node.online) return undefined;
   if (node.inMembership) return `Pacemaker on ${peer} does not answer`;
@@ -110,39 +110,39 @@ export function isKnownDown(peer: string, { snapshot, call }: RuleArguments): bo
 }
 
 /** Returns true if a node is lost and may still run. */
-export function isNodeLost(peer: string, { snapshot }: RuleArguments): boolean {
+export function isLostAndNotFenced(peer: string, { snapshot }: RuleArguments): boolean {
   const node = findNode(snapshot, peer);
   return node?.online === false && node.expected !== 'down';
 }
 
 /**
- * Returns a node that may still be a primary with a quorum of its own; undefined if there is none. While it runs, the WAL positions that
- * standbys publish can become outdated.
+ * Returns a node that may still be a primary with a quorum of its own; undefined if there is none. While that node runs, the WAL positions
+ * that standbys publish can become outdated.
  */
 export function findPossiblePrimary({ snapshot, call }: RuleArguments): CommitWait | undefined {
   if (!needsRecordProof(call) || call.parameters.synchronous_standbys === 0) return undefined;
   return listPeers(call).flatMap((peer) => {
-    const why = findSignOfLife(peer, snapshot);
+    const why = findWhyNodeMayRun(peer, snapshot);
     return why === undefined ? [] : [{ peer, why }];
   })[0];
 }
 
 /** Returns true if a record about `peer` can be proven now, or needs no proof. */
 export function canProveRecord(peer: string, { snapshot, call }: RuleArguments): boolean {
-  return !needsRecordProof(call) || findRecordObstacle(peer, snapshot) === undefined;
+  return !needsRecordProof(call) || findProofObstacle(peer, snapshot) === undefined;
 }
 
 /**
- * Returns why the record that `peer` is out of date is not proven; undefined if it is. Every member must have the record, because the CIB
- * of any of them may be the valid one after the next partition.
+ * Returns why the record that `peer` is out of date is not proven; undefined if the record is proven. Every member must have the record,
+ * because the CIB of any of them may become the cluster's CIB after the next partition.
  */
 function findUnconfirmedRecord(peer: string, { snapshot, call }: RuleArguments): string | undefined {
   if (findNode(snapshot, peer) === undefined) return undefined;
   if (!isRecordedOutOfDate(peer, { snapshot, call })) return 'the record is not written yet';
-  const silent = listOtherMembers(snapshot, call).find((member) =>
+  const unconfirmedMember = listOtherMembers(snapshot, call).find((member) =>
     isEligibleRecord(snapshot.peerRecords?.[member]?.[peer], call),
   );
-  return silent === undefined ? undefined : `${silent} has not confirmed the record`;
+  return unconfirmedMember === undefined ? undefined : `${unconfirmedMember} has not confirmed the record`;
 }
 
 /**
@@ -172,11 +172,11 @@ export function needsPeerRecords(action: string, snapshot: Snapshot, call: Agent
   const context = { snapshot, call };
   if (action === 'promote')
     return listPeersToDisqualify(context).some(
-      (peer) => findPromotionRecordObstacle(peer, context) === undefined && isRecordedOutOfDate(peer, context),
+      (peer) => findPromotionProofObstacle(peer, context) === undefined && isRecordedOutOfDate(peer, context),
     );
   if (canEndLogicalWait(action, context)) return true;
   if (!needsRecordProof(call)) return false;
-  const possible = (peer: string) => findRecordObstacle(peer, snapshot) === undefined;
+  const possible = (peer: string) => findProofObstacle(peer, snapshot) === undefined;
   return (
     listPeersToDismiss(action, snapshot, call).some((peer) => possible(peer) && isRecordedOutOfDate(peer, context)) ||
     listPeersToAdmit(action, snapshot, call).some((peer) => possible(peer) && isSynchronousStatus(recorded(peer)))
@@ -189,12 +189,15 @@ function canEndLogicalWait(action: string, context: RuleArguments): boolean {
   return (
     (action === 'monitor' || action === 'notify') &&
     listAbsentAwaitedPeers(listStreamingPeers(context), context).some(
-      (peer) => findPromotionRecordObstacle(peer, context) === undefined && isRecordedOutOfDate(peer, context),
+      (peer) => findPromotionProofObstacle(peer, context) === undefined && isRecordedOutOfDate(peer, context),
     )
   );
 }
 
-/** Returns the nodes whose standbys stream. PostgreSQL needs time to notice a lost one, and Pacemaker is faster. */
+/**
+ * Returns the nodes whose standbys stream. Nodes that Pacemaker knows to be down are left out, because PostgreSQL notices a lost standby
+ * later than Pacemaker.
+ */
 export function listStreamingPeers(context: RuleArguments): readonly string[] {
   return (getServerStatus(context.snapshot)?.senders ?? [])
     .filter(({ state }) => state === 'STREAMING')
@@ -205,8 +208,8 @@ export function listStreamingPeers(context: RuleArguments): readonly string[] {
 /** Returns the nodes whose standbys stream and are not in synchronous_standby_names yet. */
 function listPeersToAdmit(action: string, snapshot: Snapshot, call: AgentCall): readonly string[] {
   const answer = getServerStatus(snapshot);
-  const watching = action === 'monitor' || action === 'notify';
-  if (!watching || answer?.inRecovery !== false || call.parameters.synchronous_standbys === 0) return [];
+  const isMonitorOrNotify = action === 'monitor' || action === 'notify';
+  if (!isMonitorOrNotify || answer?.inRecovery !== false || call.parameters.synchronous_standbys === 0) return [];
   const names = getSyncNames(snapshot);
   const streaming = answer.senders.filter(({ state }) => state === 'STREAMING').map((row) => row.applicationName);
   return listPeers(call).filter(
@@ -234,7 +237,8 @@ function listPeersToDismiss(action: string, snapshot: Snapshot, call: AgentCall)
 export type CommitWait = { readonly peer: string; readonly why: string };
 
 /**
- * Returns the step that records for which node commits wait, since when (seconds since 1970) and why; or the step that deletes this record.
+ * Returns the step that records the node for which commits wait, the start of the wait (seconds since 1970) and the reason. If commits do
+ * not wait, the step deletes the record.
  */
 export function recordCommitWait(waiting: CommitWait | undefined, { snapshot, call }: RuleArguments): readonly Step[] {
   if (waiting === undefined) return setOwnAttribute(snapshot, call, { key: 'waiting', value: undefined });

@@ -26,7 +26,7 @@ function listPeerSlots(call: AgentCall): readonly PeerSlot[] {
 
 /**
  * Returns the steps that create missing slots and recreate lost ones. A slot that has reached max_slot_wal_keep_size retains no WAL, and
- * its standby cannot stream. Both cases are recorded until the standby streams again.
+ * its standby cannot stream. The attribute `slot` shows `missing` or `lost` until the standby streams again.
  */
 export function repairSlots(answer: ServerStatus, snapshot: Snapshot, call: AgentCall): readonly Step[] {
   return listPeerSlots(call).flatMap((slot) => {
@@ -69,15 +69,15 @@ function isStreaming(peer: string, { senders }: ServerStatus): boolean {
 export type SlotCleanup = { readonly steps: readonly Step[]; readonly because?: Reason };
 
 /**
- * Returns the steps that drop leftover slots on a standby: those of the other nodes, and logical slots of a former primary that no client
- * reads.
+ * Returns the steps that drop leftover slots on a standby. Leftovers are the physical slots for the other nodes, and a former primary's
+ * logical slots that no client reads.
  */
 export function dropLeftoverSlots(answer: ServerStatus, { snapshot, call }: RuleArguments): SlotCleanup {
   const strays = listSlotsToDrop(answer, { snapshot, call }).filter((name) => slotNamePattern.test(name));
-  const namesakes = listSlotsWithSameName(answer, { snapshot, call }).filter((name) => !strays.includes(name));
+  const sameNameSlots = listSlotsWithSameName(answer, { snapshot, call }).filter((name) => !strays.includes(name));
   const steps: readonly Step[] = [
     ...[...listLeftoverPeerSlots(answer, call), ...strays].map((name) => ({ do: 'drop slot', name }) as const),
-    ...namesakes.map((name) => ({ do: 'drop slot', name, evenActive: true }) as const),
+    ...sameNameSlots.map((name) => ({ do: 'drop slot', name, evenActive: true }) as const),
   ];
   if (strays.length === 0) return { steps };
   const why = call.parameters.logical_slots === 'drop' ? 'logical_slots=drop' : 'the disk is nearly full';
@@ -89,8 +89,9 @@ function listLeftoverPeerSlots({ physicalSlots }: ServerStatus, call: AgentCall)
 }
 
 /**
- * Returns the inactive logical slots that this standby must drop: all on a nearly full disk or with logical_slots=drop. Without a primary
- * none: this node may have been the last one, and nothing else has the positions of its subscribers.
+ * Returns the inactive logical slots that this standby must drop: all of them if the disk is nearly full, or with logical_slots=drop.
+ * Returns none while there is no primary. This node may have been the last primary, and then only its slots have the positions of the
+ * subscribers.
  */
 function listSlotsToDrop({ strayLogicalSlots }: ServerStatus, { snapshot, call }: RuleArguments): readonly string[] {
   const isToDrop = isDiskNearlyFull(snapshot) || call.parameters.logical_slots === 'drop';
@@ -98,8 +99,8 @@ function listSlotsToDrop({ strayLogicalSlots }: ServerStatus, { snapshot, call }
 }
 
 /**
- * Returns the logical slots of this standby that the primary has too. A single such slot stops the synchronisation of all slots. A
- * subscriber may read one, because it has connected before the virtual IP moved.
+ * Returns this standby's own logical slots with a name that the primary has too. A single such slot stops the synchronisation of all slots.
+ * A subscriber may still be reading such a slot, if the subscriber connected before the virtual IP moved.
  */
 function listSlotsWithSameName({ logicalSlots }: ServerStatus, context: RuleArguments): readonly string[] {
   const primary = findPromotedNode(context.snapshot);
@@ -113,14 +114,14 @@ function isDiskNearlyFull({ walDisk }: Snapshot): boolean {
   return walDisk !== undefined && walDisk.freeBytes * 10 < walDisk.bytes;
 }
 
-/** Returns the logical slots with failover that a node has recorded as the primary. */
+/** Returns the names of the logical failover slots that a node has recorded in its attribute `logicalSlots`. */
 function readSlotNames(node: string, { snapshot, call }: RuleArguments): readonly string[] {
   return (readAttribute(snapshot, call, { node, key: 'logicalSlots' }) ?? '').split(' ').filter(Boolean);
 }
 
 /**
- * Returns the step that records the logical slots with which subscribers can continue on this node. Standbys, the next primary and `cfha
- * switchover` read it.
+ * Returns the step that records the logical slots with which subscribers can continue on this node. Standbys, the next primary and
+ * `cfha switchover` read this record.
  */
 export function recordLogicalSlots({ logicalSlots }: ServerStatus, { snapshot, call }: RuleArguments): readonly Step[] {
   if (logicalSlots === undefined) return [];
@@ -131,20 +132,21 @@ export function recordLogicalSlots({ logicalSlots }: ServerStatus, { snapshot, c
   return setOwnAttribute(snapshot, call, { key: 'logicalSlots', value: value === '' ? undefined : value });
 }
 
-/** Returns the steps that delete these records of offline nodes, because slots may be created and dropped meanwhile. */
-export function deleteSlotRecords({ snapshot, call }: RuleArguments): readonly Step[] {
+/** Returns the steps that delete the attribute `logicalSlots` of offline nodes, because slots may be created and dropped meanwhile. */
+export function deleteOfflineLogicalSlotRecords({ snapshot, call }: RuleArguments): readonly Step[] {
   return listPeers(call)
     .filter((node) => findNode(snapshot, node)?.online === false)
     .flatMap((node) => setAttribute(snapshot, call, { node, key: 'logicalSlots', value: undefined }));
 }
 
 /**
- * Returns the steps by which a new primary takes over the record of logical slots, and the reason if it lacks some. The subscribers of
- * missing slots have stopped.
+ * Returns the steps by which a new primary takes over the record of logical slots, and a warning if the new primary lacks some of the
+ * slots. The subscribers of missing slots have stopped.
  */
 export function takeOverLogicalSlots(answer: ServerStatus | undefined, { snapshot, call }: RuleArguments): SlotCleanup {
   if (answer?.logicalSlots === undefined) return { steps: [] };
-  // A subscriber may be ahead of a node whose record was overridden. With its slot, it would skip the next commits without an error.
+  // If an administrator has accepted any loss, a subscriber may be ahead of this node. If its slot remained, the subscriber would skip the
+  // next commits without an error.
   const isOverridden = readAcceptedLoss(snapshot, call) === Infinity;
   const dropped = isOverridden ? answer.logicalSlots.failover.filter((name) => slotNamePattern.test(name)) : [];
   const failover = answer.logicalSlots.failover.filter((name) => !dropped.includes(name));

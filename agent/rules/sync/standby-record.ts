@@ -6,7 +6,7 @@ import { findNode, setAttribute, readAttribute } from '../attributes.ts';
 import { banPeer, setStandbyScore } from '../promotion-score.ts';
 import { isSynchronousStatus } from '../../../meta/attributes.ts';
 
-/** Returns the attribute `status` for a standby with this data status; undefined if it must not change. */
+/** Returns the attribute `status` for a standby with this data status; undefined if the attribute must not change. */
 export function selectStandbyStatus(dataStatus: string): string | undefined {
   switch (dataStatus) {
     case 'STREAMING|SYNC':
@@ -24,8 +24,8 @@ export function selectStandbyStatus(dataStatus: string): string | undefined {
 }
 
 /**
- * Returns true if a node with this data status may be elected. Such a node may be a node without a record and, in asynchronous mode, the
- * standby that streamed last.
+ * Returns true if a node with this data status may be elected. Besides the last primary and synchronous standbys, that includes a node
+ * without a record and, in asynchronous mode, a standby recorded as streaming.
  */
 export function isEligibleRecord(dataStatus: string | undefined, call: Pick<AgentCall, 'parameters'>): boolean {
   const good = [undefined, '', 'LATEST', 'STREAMING|SYNC', 'STREAMING|QUORUM'];
@@ -40,7 +40,7 @@ export function isSynchronousNode(node: string, { snapshot, call }: RuleArgument
 /** Returns the steps that record the data status, the promotion score and the status of a standby. */
 export function recordStandby(peer: string, dataStatus: string, { snapshot, call }: RuleArguments): readonly Step[] {
   const status = selectStandbyStatus(dataStatus);
-  const voters = countSynchronousWith(peer, dataStatus, { snapshot, call });
+  const voters = countSynchronousAfterChange(peer, dataStatus, { snapshot, call });
   return [
     ...(findNode(snapshot, peer) === undefined
       ? []
@@ -51,7 +51,11 @@ export function recordStandby(peer: string, dataStatus: string, { snapshot, call
 }
 
 /** Returns the number of synchronous standbys if `peer` had this data status. */
-export function countSynchronousWith(peer: string, dataStatus: string, { snapshot, call }: RuleArguments): number {
+export function countSynchronousAfterChange(
+  peer: string,
+  dataStatus: string,
+  { snapshot, call }: RuleArguments,
+): number {
   const others = listPeers(call).filter((node) => node !== peer);
   const voting = others.filter((node) => isSynchronousNode(node, { snapshot, call }));
   return voting.length + (isSynchronousStatus(dataStatus) ? 1 : 0);
@@ -59,8 +63,8 @@ export function countSynchronousWith(peer: string, dataStatus: string, { snapsho
 
 function setPeerStatus(peer: string, status: string, { snapshot, call }: RuleArguments): readonly Step[] {
   const current = readAttribute(snapshot, call, { node: peer, key: 'status' });
-  const theirs = current === 'STOP' || current === 'UNKNOWN' || findNode(snapshot, peer)?.online !== true;
-  return theirs ? [] : setAttribute(snapshot, call, { node: peer, key: 'status', value: status });
+  const isLeftToPeer = current === 'STOP' || current === 'UNKNOWN' || findNode(snapshot, peer)?.online !== true;
+  return isLeftToPeer ? [] : setAttribute(snapshot, call, { node: peer, key: 'status', value: status });
 }
 
 /**

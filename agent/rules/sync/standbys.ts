@@ -1,6 +1,6 @@
-// The primary records each standby, and in sync mode changes the standbys that commits wait for. Read this file first.
+// The primary records each standby, and in sync mode changes the standbys that commits wait for. Read this file first in sync/.
 //
-// No acknowledged commit is lost, because this holds after every step, in every copy of the CIB that may decide an election:
+// No acknowledged commit is lost, because this inequality holds after every step, in every copy of the CIB that may decide an election:
 //
 //     |{ v in recorded : v has every acknowledged commit }|  >=  needed(|recorded|)
 //
@@ -11,11 +11,12 @@
 //   enough(n)    n - needed(n) + 1 voters: at least one of them has the last acknowledged commit. An election waits for
 //                that number, unless the last primary (LATEST) takes part (../election/eligibility.ts).
 //   in force     The checkpointer has loaded the names, so every new commit waits for them.
-//   sync-point   The end of WAL when a change of the names was in force: what was acknowledged before ends there.
-//   proven       Every member's own copy of the CIB has the record, and a node that is no member is fenced or shut down
+//   sync-point   The end of WAL when a change of the names came into force. All commits acknowledged earlier lie before that LSN.
+//   proven       Every member's own copy of the CIB has the record, and a node that is not a member is fenced or shut down
 //                (record-proof.ts).
 //
-// The order of names and records follows from it. A record may be worse than the truth, never better:
+// The order of names and records follows from the inequality.
+// A record may show a current standby as out of date, but never an out-of-date standby as current:
 //
 //   standby   needed(n)      order
 //   joins     rises          name it, in force, it has flushed the sync-point, record it
@@ -32,9 +33,9 @@ import type { Reason } from '../../reasons.ts';
 import type { Snapshot } from '../../snapshot.ts';
 import type { Step } from '../../steps.ts';
 import {
-  findDismissalObstacle,
+  findGoAloneObstacle,
   isKnownDown,
-  isNodeLost,
+  isLostAndNotFenced,
   canProveRecord,
   needsRecordProof,
   recordCommitWait,
@@ -46,7 +47,7 @@ import { setStandbyScore } from '../promotion-score.ts';
 import { admitToLogicalWait, releaseLogicalWait } from './logical-standbys.ts';
 import { synchronisesSlots } from './logical-wait.ts';
 import { checkSyncPoint, deleteSyncPoint } from './sync-point.ts';
-import { isSynchronousNode, recordStandby, countSynchronousWith } from './standby-record.ts';
+import { isSynchronousNode, recordStandby, countSynchronousAfterChange } from './standby-record.ts';
 import {
   hasExternalStandbys,
   canAddSyncName,
@@ -59,7 +60,7 @@ import {
 } from './sync-names.ts';
 import { isSynchronousStatus } from '../../../meta/attributes.ts';
 
-/** Returns true if the server hides the states of its standbys from monitor_user, which lacks the role pg_monitor. */
+/** Returns true if the server hides the states of its standbys from monitor_user, because that user lacks the role pg_monitor. */
 export function hasUnreadableStandbys(answer: ServerStatus): boolean {
   return answer.senders.some((sender) => sender.state === undefined);
 }
@@ -72,11 +73,14 @@ export type StandbyRecording = {
   readonly because?: Reason | undefined;
 };
 
-/** How long a monitor waits for a standby to receive the WAL from before commits waited for it. The next monitor then continues. */
-const maxSettleMs = 10_000;
+/**
+ * How long a monitor waits for a standby to catch up, that is, to receive the WAL from before commits waited for that standby. The next
+ * monitor then continues.
+ */
+const maxCatchUpWaitMs = 10_000;
 const pollMs = 200;
 
-/** Returns the decision to look again while standbys catch up, because more can be recorded then. */
+/** Returns the decision to look again while standbys catch up, because a standby that has caught up can be recorded as synchronous. */
 export function awaitStandbys(
   then: ExitName,
   { steps, again }: StandbyRecording,
@@ -84,7 +88,7 @@ export function awaitStandbys(
 ): Decision {
   const otherwise = { exit: then, because: { code: 'SETTLING' } } as const;
   if (again === 'at once') return { ...lookAgainAfter(...steps), otherwise };
-  return call.timeoutMs - snapshot.remainingMs < Math.min(maxSettleMs, call.timeoutMs / 2)
+  return call.timeoutMs - snapshot.remainingMs < Math.min(maxCatchUpWaitMs, call.timeoutMs / 2)
     ? { ...lookAgainAfter(...steps, { do: 'wait', ms: pollMs }), otherwise }
     : exitAfter(then, steps, otherwise.because);
 }
@@ -129,7 +133,7 @@ function updateStandbyRecords(answer: ServerStatus, snapshot: Snapshot, call: Ag
     const part = updateStandbyRecord(peer, answer, { snapshot: seen, call });
     parts.push(part);
     seen = applySteps(part.steps, { snapshot: seen, call });
-    // The other nodes follow in the next look, because records are written in the order of node_list.
+    // The other nodes are handled in the next look, because records are written in the order of node_list.
     if (part.again !== undefined && part.steps.length > 0) break;
   }
   return parts;
@@ -144,7 +148,7 @@ function updateStandbyRecord(peer: string, answer: ServerStatus, context: RuleAr
   if (context.call.parameters.rep_mode !== 'sync')
     return { steps: recordStandby(peer, formatDataStatus(sender), context) };
   return (
-    (needsRecordProof(context.call) ? keepWaitingForLostStandby(peer, sender, seen) : undefined) ??
+    (needsRecordProof(context.call) ? keepCommitsWaitingForLostStandby(peer, sender, seen) : undefined) ??
     updateSyncStandby(peer, sender, seen)
   );
 }
@@ -158,33 +162,36 @@ function updateSyncStandby(peer: string, sender: StandbySender | undefined, seen
   const dataStatus = formatDataStatus(sender);
   if (isSynchronousStatus(dataStatus))
     return recordCaughtUpStandby(peer, dataStatus, { ...seen, flushed: sender?.flushed });
-  return dataStatus === 'STREAMING|ASYNC' ? admitStandby(peer, seen) : handleNotStreaming(peer, dataStatus, seen);
+  return dataStatus === 'STREAMING|ASYNC'
+    ? admitStandby(peer, seen)
+    : updateNonStreamingStandby(peer, dataStatus, seen);
 }
 
 function findStandbySender(peer: string, answer: ServerStatus): StandbySender | undefined {
   return answer.senders.find((row) => row.applicationName.toLowerCase() === peer);
 }
 
-/** Lets commits continue to wait for a standby whose node is lost, if it has not confirmed all WAL; undefined otherwise. */
-function keepWaitingForLostStandby(
+/**
+ * Returns the update that keeps commits waiting for a standby whose node is lost and that has not confirmed all WAL; otherwise undefined.
+ */
+function keepCommitsWaitingForLostStandby(
   peer: string,
   sender: StandbySender | undefined,
   { snapshot, call, answer }: PrimaryContext,
 ): StandbyUpdate | undefined {
-  if (sender === undefined || !isNodeLost(peer, { snapshot, call }) || !getSyncNames(snapshot).includes(peer))
+  if (sender === undefined || !isLostAndNotFenced(peer, { snapshot, call }) || !getSyncNames(snapshot).includes(peer))
     return undefined;
   const { written } = answer;
   const behind = written !== undefined && (sender.flushed === undefined || sender.flushed < written);
-  return behind
-    ? { steps: [], waits: { peer, why: findDismissalObstacle(peer, { snapshot, call }) ?? '' } }
-    : undefined;
+  return behind ? { steps: [], waits: { peer, why: findGoAloneObstacle(peer, { snapshot, call }) ?? '' } } : undefined;
 }
 
 type PrimaryContext = RuleArguments & { readonly answer: ServerStatus };
 
 /**
- * Returns the steps that make a streaming standby synchronous. If commits then need more confirmations, it is named first, and recorded
- * when it has caught up. If they need as many as before, it is recorded first, because its confirmation may be the one that counts.
+ * Returns the steps that make a streaming standby synchronous. If commits then need more confirmations, the standby is first added to
+ * synchronous_standby_names, and is recorded when it has caught up. If commits need as many confirmations as before, the standby is
+ * recorded first, because its confirmation alone may complete a commit.
  */
 function admitStandby(peer: string, context: RuleArguments): StandbyUpdate {
   const { snapshot, call } = context;
@@ -192,37 +199,39 @@ function admitStandby(peer: string, context: RuleArguments): StandbyUpdate {
   if (names.includes(peer) || hasExternalStandbys(call) || !canAddSyncName(snapshot, call))
     return { steps: recordStandby(peer, 'STREAMING|ASYNC', context) };
   const all = [...names, peer];
-  const switching = changeSyncNames(all, call);
+  const nameChangeSteps = changeSyncNames(all, call);
   if (countNeededConfirmations(all.length, call) === countNeededConfirmations(names.length, call)) {
-    // The named standbys must first have all earlier commits. Until then, one more standby that may confirm proves nothing.
-    const settled = names.every((node) => isSynchronousNode(node, context));
-    if (!settled) return { steps: recordStandby(peer, 'STREAMING|ASYNC', context) };
-    return admitQuorumStandby(peer, switching, context);
+    // The named standbys must first have all earlier commits. Until then, adding a standby whose confirmation counts would prove nothing.
+    const areNamedCaughtUp = names.every((node) => isSynchronousNode(node, context));
+    if (!areNamedCaughtUp) return { steps: recordStandby(peer, 'STREAMING|ASYNC', context) };
+    return admitQuorumStandby(peer, nameChangeSteps, context);
   }
-  const forget = deleteSyncPoint(peer, { snapshot, call });
-  return { steps: [...recordStandby(peer, 'STREAMING|ASYNC', context), ...forget, ...switching] };
+  const syncPointDeletion = deleteSyncPoint(peer, { snapshot, call });
+  return { steps: [...recordStandby(peer, 'STREAMING|ASYNC', context), ...syncPointDeletion, ...nameChangeSteps] };
 }
 
 /** Records a standby as synchronous, and adds it to synchronous_standby_names when every member has the record. */
-function admitQuorumStandby(peer: string, switching: readonly Step[], context: RuleArguments): StandbyUpdate {
+function admitQuorumStandby(peer: string, nameChangeSteps: readonly Step[], context: RuleArguments): StandbyUpdate {
   if (!canProveRecord(peer, context)) return { steps: [] };
   const recording = [...recordStandby(peer, 'STREAMING|QUORUM', context), ...updateQuorumScores(peer, context)];
   if (recording.length > 0 && needsRecordProof(context.call)) return { steps: recording, again: 'at once' };
-  return { steps: findMemberWithoutRecord(peer, context) === undefined ? [...recording, ...switching] : recording };
+  return {
+    steps: findMemberWithoutRecord(peer, context) === undefined ? [...recording, ...nameChangeSteps] : recording,
+  };
 }
 
 /**
- * Returns the steps that change the scores of the synchronous standbys. If commits wait for only some of them, none may be promoted without
- * an election.
+ * Returns the steps that change the scores of the synchronous standbys. If commits wait for only some of these standbys, no standby may be
+ * promoted without an election.
  */
 function updateQuorumScores(joining: string, { snapshot, call }: RuleArguments): readonly Step[] {
-  const voters = countSynchronousWith(joining, 'STREAMING|QUORUM', { snapshot, call });
+  const voters = countSynchronousAfterChange(joining, 'STREAMING|QUORUM', { snapshot, call });
   return listPeers(call)
     .filter((node) => node !== joining && isSynchronousNode(node, { snapshot, call }))
     .flatMap((node) => setStandbyScore(node, { dataStatus: 'STREAMING|QUORUM', voters }, { snapshot, call }));
 }
 
-/** Records a standby in synchronous_standby_names as current, when it has all WAL from before commits waited for it. */
+/** Records a standby that is in synchronous_standby_names as current, once the standby has all WAL from before commits waited for it. */
 function recordCaughtUpStandby(
   peer: string,
   dataStatus: string,
@@ -233,13 +242,15 @@ function recordCaughtUpStandby(
   if (isSynchronousStatus(known)) return { steps: recordStandby(peer, dataStatus, seen) };
   const caughtUp = checkCatchUp(peer, [flushed], seen);
   if (caughtUp !== true) return { steps: caughtUp, again: 'settling' };
-  const forget = deleteSyncPoint(peer, { snapshot, call });
-  return canProveRecord(peer, seen) ? { steps: [...recordStandby(peer, dataStatus, seen), ...forget] } : { steps: [] };
+  const syncPointDeletion = deleteSyncPoint(peer, { snapshot, call });
+  return canProveRecord(peer, seen)
+    ? { steps: [...recordStandby(peer, dataStatus, seen), ...syncPointDeletion] }
+    : { steps: [] };
 }
 
 /**
- * Returns true if enough standbys have flushed the WAL up to the sync-point. If too few standbys have, returns the steps that set the
- * sync-point, or none while they catch up.
+ * Returns true if enough standbys have flushed the WAL up to the sync-point. Otherwise returns the step that sets the sync-point, or no
+ * step while the standbys catch up.
  */
 function checkCatchUp(
   peer: string,
@@ -252,17 +263,17 @@ function checkCatchUp(
 }
 
 /** Returns the steps for a standby that does not stream, in synchronous mode. */
-function handleNotStreaming(peer: string, dataStatus: string, seen: PrimaryContext): StandbyUpdate {
+function updateNonStreamingStandby(peer: string, dataStatus: string, seen: PrimaryContext): StandbyUpdate {
   return getSyncNames(seen.snapshot).includes(peer)
     ? dismissStandby(peer, dataStatus, seen)
-    : lowerStandbyRecord(peer, dataStatus, seen);
+    : recordStandbyOutOfDate(peer, dataStatus, seen);
 }
 
 /**
- * Records that a standby which is not in synchronous_standby_names is no longer current. If it was one of several synchronous standbys, the
- * others must first have all WAL that only it had.
+ * Records that a standby which is not in synchronous_standby_names is no longer current. If the standby was one of several synchronous
+ * standbys, the others must first have all WAL that only this standby had.
  */
-function lowerStandbyRecord(peer: string, dataStatus: string, seen: PrimaryContext): StandbyUpdate {
+function recordStandbyOutOfDate(peer: string, dataStatus: string, seen: PrimaryContext): StandbyUpdate {
   const { snapshot, call, answer } = seen;
   const others = getSyncNames(snapshot);
   const known = readAttribute(snapshot, call, { node: peer, key: 'dataStatus' });
@@ -275,21 +286,21 @@ function lowerStandbyRecord(peer: string, dataStatus: string, seen: PrimaryConte
 }
 
 /**
- * Removes a standby from synchronous_standby_names. If commits then need fewer confirmations, it is first recorded as out of date, and this
- * record proven.
+ * Removes a standby from synchronous_standby_names. If commits then need fewer confirmations, the standby is first recorded as out of date,
+ * and that record must be proven.
  */
 function dismissStandby(peer: string, dataStatus: string, seen: PrimaryContext): StandbyUpdate {
   const { snapshot, call } = seen;
   const names = getSyncNames(snapshot);
   const others = names.filter((name) => name !== peer);
-  const forget = deleteSyncPoint(peer, { snapshot, call });
+  const syncPointDeletion = deleteSyncPoint(peer, { snapshot, call });
   if (countNeededConfirmations(others.length, call) === countNeededConfirmations(names.length, call))
-    return { steps: [...forget, ...changeSyncNames(others, call)] };
+    return { steps: [...syncPointDeletion, ...changeSyncNames(others, call)] };
   const counted = listPeers(call).find((node) => !names.includes(node) && isSynchronousNode(node, seen));
   if (counted !== undefined)
     return { steps: [], waits: { peer, why: `${counted} may have what no other standby has` } };
-  const recording = canProveRecord(peer, seen) ? [...recordStandby(peer, dataStatus, seen), ...forget] : [];
-  const why = findDismissalObstacle(peer, { snapshot: applySteps(recording, seen), call });
+  const recording = canProveRecord(peer, seen) ? [...recordStandby(peer, dataStatus, seen), ...syncPointDeletion] : [];
+  const why = findGoAloneObstacle(peer, { snapshot: applySteps(recording, seen), call });
   if (why === undefined)
     return { steps: [...recording, ...(hasExternalStandbys(call) ? [] : changeSyncNames(others, call))] };
   return { steps: recording, waits: { peer, why }, ...(recording.length > 0 ? { again: 'at once' } : {}) };

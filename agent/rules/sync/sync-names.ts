@@ -7,8 +7,8 @@ import type { Snapshot } from '../../snapshot.ts';
 import type { Step } from '../../steps.ts';
 
 /**
- * Returns the content of rep_mode.conf for these standbys, exactly as pgsql writes it. `any`: how many of them must confirm a commit; 0:
- * all.
+ * Returns the content of rep_mode.conf for these standbys, exactly as the pgsql agent writes it. `any`: how many of them must confirm a
+ * commit; 0 means all of them.
  */
 export function formatRepModeConf(names: readonly string[], any = 0): string {
   const quoted = names.map((name) => `"${name}"`).join(', ');
@@ -17,7 +17,7 @@ export function formatRepModeConf(names: readonly string[], any = 0): string {
   return `synchronous_standby_names = '${value}'\n`;
 }
 
-/** Returns the names in a rep_mode.conf that this agent or pgsql has written; undefined for any other text. */
+/** Returns the names in a rep_mode.conf that this agent or the pgsql agent has written; undefined for any other text. */
 export function parseRepModeConf(text: string): readonly string[] | undefined {
   const value = /^synchronous_standby_names = '([^']*)'\s*$/.exec(text)?.[1];
   return value === undefined ? undefined : [...value.matchAll(/"([^"]*)"/g)].map((match) => match[1] ?? '');
@@ -38,7 +38,7 @@ export function changeSyncNames(names: readonly string[], call: AgentCall): read
   return [{ do: 'write file', file: 'rep_mode.conf', content }, { do: 'reload server' }];
 }
 
-/** Returns true if the server has not loaded rep_mode.conf, because a monitor was killed before the reload. */
+/** Returns true if the server has not loaded rep_mode.conf, for example because a monitor was killed before the reload. */
 export function hasUnloadedSyncNames(answer: ServerStatus, snapshot: Snapshot, call: AgentCall): boolean {
   if (call.parameters.rep_mode !== 'sync' || snapshot.syncNames === undefined) return false;
   const inForce = `synchronous_standby_names = '${answer.synchronousStandbyNames}'\n`;
@@ -47,15 +47,15 @@ export function hasUnloadedSyncNames(answer: ServerStatus, snapshot: Snapshot, c
 
 /**
  * Returns true if commits certainly wait for the standbys in rep_mode.conf. A new connection shows only what the postmaster has read.
- * Commits wait by what the checkpointer has made of it (syncrep.c, SyncRepUpdateSyncStandbysDefined).
+ * Commits wait only after the checkpointer has applied the setting too (syncrep.c, SyncRepUpdateSyncStandbysDefined).
  */
 export function hasSyncNamesInForce(answer: ServerStatus, { snapshot, call }: RuleArguments): boolean {
   return !hasUnloadedSyncNames(answer, snapshot, call) && answer.checkpointerIdle;
 }
 
 /**
- * Returns true if another standby may be added to synchronous_standby_names. As with pgsql the setting has one name, unless the parameter
- * synchronous_standbys is set.
+ * Returns true if another standby may be added to synchronous_standby_names. As with the pgsql agent, the setting has one name, unless the
+ * parameter synchronous_standbys is set.
  */
 export function canAddSyncName(snapshot: Snapshot, call: AgentCall): boolean {
   return call.parameters.synchronous_standbys > 0 || getSyncNames(snapshot).length === 0;
@@ -72,8 +72,8 @@ export function listKnownStandbys(call: AgentCall): ReadonlySet<string> {
 
 /**
  * Returns the steps that set synchronous_standby_names if there are standbys outside the cluster. The setting then has all known standbys
- * that stream, in the server's order, and those in `awaited`, which do not stream but must confirm commits. An external standby that does
- * not stream is removed at once, because it is never promoted.
+ * that stream, in the server's order. The setting also has the standbys in `awaited`, which do not stream but must confirm commits. An
+ * external standby that does not stream is removed at once, because it is never promoted.
  */
 export function setSyncNamesToKnownStandbys(
   senders: readonly StandbySender[],

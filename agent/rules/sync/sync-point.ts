@@ -1,4 +1,5 @@
-// The sync-point of a standby: the end of WAL when a wait for it came into force. What was sent or acknowledged without the wait ends there.
+// The sync-point of a standby is the primary's end of WAL at the time when commits or subscribers started to wait for that standby. All WAL
+// that was sent or acknowledged without this wait lies before the sync-point.
 import { formatLsnDigits, type Lsn } from '../../../lib/postgres/wal/lsn.ts';
 import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import type { RuleArguments } from '../../decision.ts';
@@ -9,8 +10,8 @@ import { readAttribute, setAttribute } from '../attributes.ts';
 type CatchUpPositions = { readonly flushed: readonly (Lsn | undefined)[]; readonly needed: number };
 
 /**
- * Returns true if enough standbys have flushed the WAL up to the sync-point of `peer`. If too few standbys have, returns the step that sets
- * the sync-point, or none while they catch up. The wait must be in force.
+ * Returns true if enough standbys have flushed the WAL up to the sync-point of `peer`. Otherwise returns the step that sets the sync-point,
+ * or no step while the standbys catch up. Call this function only after the server has started to wait for the standbys.
  */
 export function checkSyncPoint(
   peer: string,
@@ -24,7 +25,7 @@ export function checkSyncPoint(
   return flushed.filter((lsn) => lsn !== undefined && formatLsnDigits(lsn) >= since).length >= needed || [];
 }
 
-/** Returns the step that deletes the sync-point of a standby, because a new wait has another one. */
+/** Returns the step that deletes the sync-point of a standby, because a new wait needs a new sync-point. */
 export function deleteSyncPoint(peer: string, { snapshot, call }: RuleArguments): readonly Step[] {
   return setAttribute(snapshot, call, { node: peer, key: 'syncPoint', value: undefined });
 }

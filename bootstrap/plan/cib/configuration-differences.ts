@@ -1,5 +1,5 @@
 // Compares Pacemaker's configuration with the region file, and returns pcs commands for each difference. A new region is compared with an
-// empty configuration. Resources, options of fence devices and virtual IPs, and operations that an administrator has added are no difference.
+// empty configuration. Resources, options of fence devices and virtual IPs, and operations that an administrator has added are ignored.
 import type { Argv } from '../../../lib/host/processes/exec.ts';
 import { hidePassword } from '../../../lib/host/log.ts';
 import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
@@ -13,7 +13,7 @@ import { postgresAgent, type DesiredResource, type DesiredConfiguration } from '
 
 export type CibDifference = {
   readonly descriptions: readonly string[];
-  /** What Pacemaker restarts when this difference is corrected; undefined: nothing that clients or standbys notice. */
+  /** What Pacemaker restarts when this difference is corrected; undefined if Pacemaker restarts nothing that clients or standbys notice. */
   readonly restarts?: string;
   readonly commands: (pcs: CibEditor) => readonly Argv[];
 };
@@ -21,37 +21,45 @@ export type CibDifference = {
 /** Returns each difference between the two configurations, with the pcs commands that correct it. */
 export function findCibDifferences(wanted: DesiredConfiguration, found: Configuration): CibDifference[] {
   return [
-    ...comparePairs('property', [wanted.properties, found.properties], (pcs, pairs) => pcs.properties(pairs)),
-    ...quorumPolicyDifference(found),
-    ...comparePairs('resource default', [wanted.defaults, found.resourceDefaults], (pcs, pairs) => pcs.defaults(pairs)),
-    ...wanted.resources.flatMap((resource) => resourceDifferences(resource, found.resources[resource.id])),
-    ...wanted.resources.filter(isVirtualIp).flatMap(({ id }) => thresholdDifference(id, found)),
-    ...cloneDifferences(wanted.clone, found),
+    ...findPairDifferences('property', [wanted.properties, found.properties], (pcs, pairs) => pcs.properties(pairs)),
+    ...findQuorumPolicyDifferences(found),
+    ...findPairDifferences('resource default', [wanted.defaults, found.resourceDefaults], (pcs, pairs) =>
+      pcs.defaults(pairs),
+    ),
+    ...wanted.resources.flatMap((resource) => findResourceDifferences(resource, found.resources[resource.id])),
+    ...wanted.resources.filter(isVirtualIp).flatMap(({ id }) => findThresholdDifferences(id, found)),
+    ...findCloneDifferences(wanted.clone, found),
     ...wanted.constraints
       .filter((constraint) => !found.constraints.some((other) => includesPairs(constraint, other)))
       .map((constraint) => ({
         descriptions: [`no constraint ${Object.values(constraint).join(' ')}`],
-        commands: (pcs: CibEditor) => [constraintCommand(pcs, constraint)],
+        commands: (pcs: CibEditor) => [buildConstraintCommand(pcs, constraint)],
       })),
-    ...wanted.levels.flatMap((level) => fencingLevelDifference(level, found)),
+    ...wanted.levels.flatMap((level) => findFencingLevelDifferences(level, found)),
   ];
 }
 
-/** Replaces no-quorum-policy `ignore` and `freeze`: nodes without quorum would continue to run PostgreSQL. Other values stay. */
-function quorumPolicyDifference({ properties: found }: Configuration): CibDifference[] {
+/**
+ * Returns a difference if no-quorum-policy is `ignore` or `freeze`: nodes without quorum would continue to run PostgreSQL. Other values are
+ * accepted.
+ */
+function findQuorumPolicyDifferences({ properties: found }: Configuration): CibDifference[] {
   const unsafe = ['ignore', 'freeze'].includes((found['no-quorum-policy'] ?? '').toLowerCase());
   return unsafe
-    ? comparePairs('property', [{ 'no-quorum-policy': 'stop' }, found], (pcs, pairs) => pcs.properties(pairs))
+    ? findPairDifferences('property', [{ 'no-quorum-policy': 'stop' }, found], (pcs, pairs) => pcs.properties(pairs))
     : [];
 }
 
 const isVirtualIp = ({ agent }: DesiredResource): boolean => agent.endsWith(':IPaddr2');
 
-/** A virtual IP runs only on the primary's node. If its failures banned it from there, it would run nowhere. */
-function thresholdDifference(id: string, { resources, resourceDefaults }: Configuration): CibDifference[] {
+/**
+ * Returns a difference if a virtual IP has a finite migration-threshold. A virtual IP runs only on the primary's node, so after a ban from
+ * that node the address would run nowhere.
+ */
+function findThresholdDifferences(id: string, { resources, resourceDefaults }: Configuration): CibDifference[] {
   const meta = { ...resourceDefaults, ...resources[id]?.meta };
   if (readFailureLimit(meta) === undefined) return [];
-  return comparePairs(`resource ${id}: meta`, [{ 'migration-threshold': 'INFINITY' }, meta], (pcs, pairs) =>
+  return findPairDifferences(`resource ${id}: meta`, [{ 'migration-threshold': 'INFINITY' }, meta], (pcs, pairs) =>
     pcs.meta(id, pairs),
   );
 }
@@ -66,7 +74,10 @@ export function findForeignResources(wanted: DesiredConfiguration, found: Config
 
 const restartedPostgres = 'PostgreSQL on every node';
 
-/** Whether `cfha adopt` corrects this difference in maintenance mode, in which it does not restart PostgreSQL. A virtual IP would restart later. */
+/**
+ * Whether `cfha adopt` can correct this difference in maintenance mode, without a restart of PostgreSQL. A changed virtual IP does not
+ * qualify, because Pacemaker would restart it later.
+ */
 export function isAdoptable({ restarts }: CibDifference): boolean {
   return restarts === undefined || restarts === restartedPostgres;
 }
@@ -83,7 +94,7 @@ function describeRestart(resource: DesiredResource): string | undefined {
 }
 
 /** Compares one fencing level of a node. A level with other devices is removed before the new one is added. */
-function fencingLevelDifference({ target, index, devices }: FencingLevel, found: Configuration): CibDifference[] {
+function findFencingLevelDifferences({ target, index, devices }: FencingLevel, found: Configuration): CibDifference[] {
   const there = found.levels.find((level) => isSameNode(level.target, target) && level.index === index);
   if (there?.devices === devices) return [];
   return [
@@ -97,39 +108,42 @@ function fencingLevelDifference({ target, index, devices }: FencingLevel, found:
   ];
 }
 
-function resourceDifferences(wanted: DesiredResource, found: ConfiguredResource | undefined): CibDifference[] {
+function findResourceDifferences(wanted: DesiredResource, found: ConfiguredResource | undefined): CibDifference[] {
   const { id } = wanted;
   if (found === undefined) return [{ descriptions: [`no resource ${id}`], commands: (pcs) => [pcs.create(wanted)] }];
   const restarts = describeRestart(wanted);
-  const attributes = comparePairs(
+  const attributes = findPairDifferences(
     `resource ${id}:`,
     [
-      { ...listRemovedParameters(wanted, found), ...wanted.attributes, ...selectPresentDirectory(wanted, found) },
+      { ...listRemovedParameters(wanted, found), ...wanted.attributes, ...selectPresentTmpdir(wanted, found) },
       found.attributes,
     ],
     (pcs, pairs) => pcs.update(id, pairs),
   );
   return [
     ...attributes.map((one) => (restarts === undefined ? one : { ...one, restarts })),
-    ...comparePairs(`resource ${id}: meta`, [wanted.meta, found.meta], (pcs, pairs) => pcs.meta(id, pairs)),
-    ...operationDifferences(
-      { ...wanted, operations: wanted.operations.map((one) => withLongerTimeout(one, wanted, found)) },
+    ...findPairDifferences(`resource ${id}: meta`, [wanted.meta, found.meta], (pcs, pairs) => pcs.meta(id, pairs)),
+    ...findOperationDifferences(
+      { ...wanted, operations: wanted.operations.map((one) => applyLongerTimeout(one, wanted, found)) },
       found,
     ),
   ];
 }
 
-/** Returns the `tmpdir` that the resource uses now. The directory never moves: it has PGSQL.lock, and postgresql.conf includes files in it. */
-function selectPresentDirectory(wanted: DesiredResource, { attributes }: ConfiguredResource): Values {
+/**
+ * Returns the `tmpdir` that the resource uses now. Bootstrap never changes this parameter, because the directory contains PGSQL.lock, and
+ * postgresql.conf includes files in it.
+ */
+function selectPresentTmpdir(wanted: DesiredResource, { attributes }: ConfiguredResource): Values {
   return wanted.agent === postgresAgent ? { tmpdir: attributes['tmpdir'] ?? '' } : {};
 }
 
 /**
- * Returns an empty value for each parameter of the resource agent that is in the cluster and not in the region file: pcs removes a parameter
- * with an empty value. A parameter with its default value stays, because its removal would restart PostgreSQL without any effect.
+ * Returns an empty value for each parameter of the resource agent that is in the cluster and not in the region file. pcs removes a
+ * parameter with an empty value. A parameter with its default value stays, because its removal would restart PostgreSQL without any effect.
  */
 function listRemovedParameters(wanted: DesiredResource, { attributes }: ConfiguredResource): Values {
-  // Every user of a node can read a password in the CIB.
+  // Removes a fence device's password from the CIB, where every user of a node could read it.
   if (wanted.attributes['password_script'] !== undefined) return { password: '', passwd: '', passwd_script: '' };
   if (wanted.agent !== postgresAgent) return {};
   const declared: Readonly<Record<string, ParameterDeclaration | undefined>> = parameters;
@@ -149,8 +163,11 @@ export function findPresentOperation(
   return same.toSorted((a, b) => (readSeconds(b['timeout']) ?? 0) - (readSeconds(a['timeout']) ?? 0))[0];
 }
 
-/** Replaces the default timeout of an operation by a longer one in the cluster. A timeout in the region file stays. */
-function withLongerTimeout(
+/**
+ * Returns the operation with the cluster's timeout, if that timeout is longer than the default. A timeout that the region file sets is
+ * never replaced.
+ */
+function applyLongerTimeout(
   operation: ResourceOperation,
   { extendable = [] }: DesiredResource,
   found: ConfiguredResource,
@@ -163,13 +180,13 @@ function withLongerTimeout(
 }
 
 /**
- * Returns one difference for all operations. Existing ones with the same name and role but other values are removed first: pcs refuses
- * two monitors with the same interval, whatever their roles.
+ * Returns one difference for all operations. Existing operations with the same name and role but other values are removed first: pcs
+ * refuses two monitors with the same interval, whatever their roles.
  */
-function operationDifferences({ id, operations }: DesiredResource, found: ConfiguredResource): CibDifference[] {
+function findOperationDifferences({ id, operations }: DesiredResource, found: ConfiguredResource): CibDifference[] {
   const missing = operations.filter((one) => !found.operations.some((other) => isSameOperation(one, other)));
   if (missing.length === 0) return [];
-  const inTheWay = found.operations.filter(
+  const conflictingOperations = found.operations.filter(
     (other) =>
       missing.some(({ name, role }) => name === other.name && role === other['role']) &&
       !operations.some((one) => isSameOperation(one, other)),
@@ -178,7 +195,7 @@ function operationDifferences({ id, operations }: DesiredResource, found: Config
     {
       descriptions: missing.map((one) => `resource ${id}: no operation ${Object.values(one).join(' ')}`),
       commands: (pcs) => [
-        ...inTheWay.flatMap(({ id: old }) => (old === undefined ? [] : [pcs.removeOperation(old)])),
+        ...conflictingOperations.flatMap(({ id: old }) => (old === undefined ? [] : [pcs.removeOperation(old)])),
         ...missing.map((one) => pcs.addOperation(id, one)),
       ],
     },
@@ -186,22 +203,22 @@ function operationDifferences({ id, operations }: DesiredResource, found: Config
 }
 
 /**
- * Compares two operations. A missing `on-fail` counts as `restart`, which is Pacemaker's default. The primary's monitor is never that of a
- * standby, which has no role.
+ * Compares two operations. A missing `on-fail` counts as `restart`, which is Pacemaker's default. The primary's monitor never equals the
+ * standbys' monitor, which has no role.
  */
 function isSameOperation(wanted: ResourceOperation, found: ResourceOperation): boolean {
   const isForPrimary = ({ role }: ResourceOperation) => role === 'Promoted';
   return isForPrimary(wanted) === isForPrimary(found) && includesPairs(wanted, { 'on-fail': 'restart', ...found });
 }
 
-function cloneDifferences({ id, of, meta }: DesiredConfiguration['clone'], found: Configuration): CibDifference[] {
+function findCloneDifferences({ id, of, meta }: DesiredConfiguration['clone'], found: Configuration): CibDifference[] {
   const there = found.clones[id];
   if (there === undefined)
     return [{ descriptions: [`no clone ${id}`], commands: (pcs) => [pcs.promotable(id, of, meta)] }];
-  return comparePairs(`clone ${id}: meta`, [meta, there.meta], (pcs, pairs) => pcs.meta(id, pairs));
+  return findPairDifferences(`clone ${id}: meta`, [meta, there.meta], (pcs, pairs) => pcs.meta(id, pairs));
 }
 
-function constraintCommand(pcs: CibEditor, given: Values): Argv {
+function buildConstraintCommand(pcs: CibEditor, given: Values): Argv {
   const text = (key: string) => given[key] ?? '';
   if (given['constraint'] === 'colocation') return pcs.withPromoted(text('rsc'), text('with-rsc'));
   const first = [text('first-action'), text('first')] as const;
@@ -210,10 +227,10 @@ function constraintCommand(pcs: CibEditor, given: Values): Argv {
 }
 
 /**
- * Returns one difference for all pairs that are missing or differ. Agent parameters (`resource ID:`) are compared as plain text, and a
- * missing one is the same as an empty one.
+ * Returns one difference for all name-value pairs that are missing or differ. Agent parameters (`resource ID:`) are compared as plain text,
+ * and a missing parameter equals an empty parameter.
  */
-function comparePairs(
+function findPairDifferences(
   what: string,
   [wanted, found]: readonly [Values, Values],
   mend: (pcs: CibEditor, pairs: Values) => Argv,

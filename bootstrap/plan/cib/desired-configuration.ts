@@ -1,5 +1,5 @@
 // The Pacemaker configuration that a region file describes: properties, resources, constraints and fencing levels.
-import { readFamily } from '../../../lib/host/network/address.ts';
+import { findAddressFamily } from '../../../lib/host/network/address.ts';
 import type { Configuration } from '../../../lib/pacemaker/cib/configuration.ts';
 import { formatHostMap } from '../../../lib/pacemaker/fence-host-map.ts';
 import type { Values } from '../../../lib/pacemaker/cib/element.ts';
@@ -27,7 +27,7 @@ export type DesiredResource = {
   readonly agent: string;
   readonly attributes: Values;
   readonly operations: readonly ResourceOperation[];
-  /** Operations whose timeout the region file does not set. A longer timeout in the cluster stays. */
+  /** Operations whose timeout the region file does not set. If the cluster has a longer timeout than the default, bootstrap keeps it. */
   readonly extendable?: readonly string[];
   readonly meta: Values;
 };
@@ -43,7 +43,7 @@ export type DesiredConfiguration = {
 };
 
 /** Returns the Pacemaker configuration for a region file. docs/bootstrap.md has the reason for each value. */
-export function desiredConfiguration(spec: RegionSpec, layout: NodeLayout): DesiredConfiguration {
+export function buildDesiredConfiguration(spec: RegionSpec, layout: NodeLayout): DesiredConfiguration {
   const { clone, postgresql } = spec.cluster.resources;
   return {
     properties: {
@@ -88,7 +88,7 @@ function listPrimaryConstraints(id: string, clone: string): Values[] {
 }
 
 /** Returns the options that tell Pacemaker which nodes a fence device controls, and the name of each node's machine. */
-function fenceMachineOptions({ machines, nodes }: FenceDevice): Values {
+function listFenceMachineOptions({ machines, nodes }: FenceDevice): Values {
   if (machines === undefined) return { pcmk_host_list: nodes.join(' '), pcmk_host_check: 'static-list' };
   return { pcmk_host_map: formatHostMap(machines) };
 }
@@ -99,21 +99,22 @@ function describeFenceResource(device: FenceDevice): DesiredResource {
   return {
     id: name,
     agent: `stonith:${agent}`,
-    attributes: { ...options, ...password, ...fenceMachineOptions(device) },
+    attributes: { ...options, ...password, ...listFenceMachineOptions(device) },
     operations: [{ name: 'monitor', interval: '60s', timeout: '60s' }],
     meta: {},
   };
 }
 
-// Linux limits the interface name with its label to 15 characters. The other virtual IPs have longer names, so they get no label. IPv6
-// has no labels. A deprecated IPv6 address (preferred_lft=0) accepts connections, but Linux does not choose it for outgoing ones.
+// Linux limits the interface name with its label to 15 characters. Only the id `pgvip` is used as a label, because the other default ids
+// are too long. IPv6 has no labels. A deprecated IPv6 address (preferred_lft=0) accepts connections, but Linux does not choose it as the
+// source of outgoing connections.
 //
-// With duplicate address detection, an IPv6 address accepts no connection for 2 to 3 s. The cluster makes sure that only one node has the
-// address, and IPv4 has no such test either.
+// With duplicate address detection, an IPv6 address accepts no connection for 2 to 3 s. The detection is skipped where possible: the
+// cluster ensures that only one node has the address, and IPv4 has no such test either.
 function describeVirtualIpResource({ id, address, prefix }: VirtualIp, layout: NodeLayout): DesiredResource {
   const label: Values = id === 'pgvip' ? { iflabel: id } : {};
   const undetected: Values = layout.vipSkipsDetection ? { nodad: 'true' } : {};
-  const isIpv6 = readFamily(address) === 'ipv6';
+  const isIpv6 = findAddressFamily(address) === 'ipv6';
   const more: Values = isIpv6 ? { preferred_lft: '0', arp_bg: 'true', ...undetected } : label;
   return {
     id,
@@ -140,7 +141,7 @@ function describePostgresResource(spec: RegionSpec, layout: NodeLayout): Desired
     node_list: spec.nodes.map((node) => node.name).join(' '),
     master_ip: findReplicationAddress(spec),
     repuser: replication.user,
-    primary_conninfo_opt: `passfile=${layout.passfile} connect_timeout=10 keepalives_idle=10 keepalives_interval=3 keepalives_count=3${formatSendLimit(spec)}${synchronisesSlots(spec) ? ' dbname=postgres' : ''}${formatTlsConninfo(spec, layout)}`,
+    primary_conninfo_opt: `passfile=${layout.passfile} connect_timeout=10 keepalives_idle=10 keepalives_interval=3 keepalives_count=3${formatTcpUserTimeout(spec)}${synchronisesSlots(spec) ? ' dbname=postgres' : ''}${formatTlsConninfo(spec, layout)}`,
     tmpdir: layout.agentFolder,
     check_wal_receiver: 'false',
     restart_on_promote: 'false',
@@ -150,7 +151,7 @@ function describePostgresResource(spec: RegionSpec, layout: NodeLayout): Desired
     password_auth: 'scram-sha-256', // the method in the pg_hba.conf that bootstrap writes
     // PostgreSQL synchronises logical slots only to standbys with a physical slot.
     ...(synchronisesSlots(spec) ? { replication_slot_name: 'cfha', logical_slots: 'synchronised' } : {}),
-    ...restoreCommandParameter(spec),
+    ...buildRestoreCommandParameter(spec),
   };
   const op = (name: TimedOperation, interval: number, more: Values): ResourceOperation => {
     const timeout = `${String(timeouts[name] ?? defaultTimeoutSeconds)}s`;
@@ -180,15 +181,16 @@ function describePostgresResource(spec: RegionSpec, layout: NodeLayout): Desired
 }
 
 /**
- * A former primary may be connecting to itself when an IPv6 virtual IP moves, and no host resets that connection. The WAL receiver ignores
- * connect_timeout, and keepalives pause while data are unacknowledged. Without this limit it would wait a quarter of an hour.
+ * Returns the option tcp_user_timeout if standbys connect over IPv6. A former primary may be connecting to itself when an IPv6 virtual IP
+ * moves, and no host resets that connection. The WAL receiver ignores connect_timeout, and keepalives pause while data are unacknowledged.
+ * Without this option the WAL receiver would wait 15 minutes.
  */
-function formatSendLimit(spec: RegionSpec): string {
-  return readFamily(findReplicationAddress(spec)) === 'ipv6' ? ' tcp_user_timeout=10000' : '';
+function formatTcpUserTimeout(spec: RegionSpec): string {
+  return findAddressFamily(findReplicationAddress(spec)) === 'ipv6' ? ' tcp_user_timeout=10000' : '';
 }
 
 /** Returns the agent's parameter restore_command; none without a WAL archive. */
-function restoreCommandParameter(spec: RegionSpec): Partial<Record<ParameterName, string>> {
+function buildRestoreCommandParameter(spec: RegionSpec): Partial<Record<ParameterName, string>> {
   const command = findRestoreCommand(spec);
   return command === undefined ? {} : { restore_command: command };
 }

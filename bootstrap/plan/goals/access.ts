@@ -15,7 +15,7 @@ export function mergeHostAccess({ spec, removeForeign = false }: RegionContext, 
   return mergeRegionAccess(spec, { text: host.access ?? '', invalid: host.invalidAccess ?? [], removeForeign });
 }
 
-/** Whether the data directory is that of the region, or becomes it by `cfha adopt`. */
+/** Whether the data directory is that of the region, or is being adopted by `cfha adopt`. */
 export function hasRegionData({ adoption }: RegionContext, { data }: HostFacts): boolean {
   return data.state === 'ours' || (adoption === 'adopt' && data.state === 'foreign');
 }
@@ -45,7 +45,7 @@ function findAccessDifferences(context: RegionContext, host: HostFacts): readonl
     : [`${path} has the right lines in another order, or without the comment "# cfha"`];
 }
 
-export function accessWritten(context: RegionContext): Goal {
+export function buildAccessWrittenGoal(context: RegionContext): Goal {
   const { accessFile, layout } = context;
   const all = listNodeNames(context);
   const commands = (on: string, host: HostFacts): Command[] => {

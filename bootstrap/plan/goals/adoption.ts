@@ -1,5 +1,6 @@
-// Goals of `cfha adopt`: a running cluster that an administrator has built becomes a region, and gets its former configuration back with
-// --release. PostgreSQL keeps its processes and its clients: Pacemaker's configuration changes in maintenance mode, under `cfha migrate`.
+// Goals of `cfha adopt`: a running cluster that an administrator has built becomes a region. With --release the cluster gets its former
+// configuration back. PostgreSQL keeps its processes and its clients: Pacemaker's configuration changes in maintenance mode, through
+// `cfha migrate`.
 import type { Argv } from '../../../lib/host/processes/exec.ts';
 import { writeAttributeArgv } from '../../../lib/pacemaker/attributes.ts';
 import { emptyConfiguration } from '../../../lib/pacemaker/cib/configuration.ts';
@@ -16,22 +17,32 @@ import {
   listEditCommands,
   type CibDifference,
 } from '../cib/configuration-differences.ts';
-import { desiredConfiguration, postgresAgent } from '../cib/desired-configuration.ts';
+import { buildDesiredConfiguration, postgresAgent } from '../cib/desired-configuration.ts';
 import type { Command, Goal } from '../goal.ts';
-import { databasesPresent } from './data/databases.ts';
+import { buildDatabasesPresentGoal } from './data/databases.ts';
 import { listMissingOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
 import { runAsServiceUser } from './data/standby-data.ts';
 
-/** The roles get SCRAM verifiers before pg_hba.conf demands SCRAM. The roles' passwords stay, because the preflight has compared them. */
-export function rolesAdopted(context: RegionContext): Goal[] {
+/**
+ * The goal that the roles have SCRAM verifiers before pg_hba.conf requires SCRAM. No password changes: the preflight has checked that the
+ * passwords match the region file.
+ */
+export function buildRolesAdoptedGoals(context: RegionContext): Goal[] {
   if (context.adoption !== 'adopt') return [];
   return [
-    { ...databasesPresent(context), id: 'adopt/roles', title: 'the roles of the region file can log in by SCRAM' },
+    {
+      ...buildDatabasesPresentGoal(context),
+      id: 'adopt/roles',
+      title: 'the roles of the region file can log in by SCRAM',
+    },
   ];
 }
 
-/** The goal that the data directories have the mark of the region. cfha.conf is written last, so that an interrupted run repeats all commands. */
-export function dataAdopted(context: RegionContext): Goal[] {
+/**
+ * The goal that the data directories have the region's cfha.conf. cfha.conf is written last, so that an interrupted run repeats all
+ * commands.
+ */
+export function buildDataAdoptedGoals(context: RegionContext): Goal[] {
   if (context.adoption !== 'adopt') return [];
   const { layout, serverFiles } = context;
   const all = listNodeNames(context);
@@ -63,14 +74,14 @@ export function dataAdopted(context: RegionContext): Goal[] {
 const findAgent = ({ spec }: RegionContext, facts: Facts): string | undefined =>
   findClusterFacts(facts)?.configuration.resources[spec.cluster.resources.postgresql]?.agent;
 
-/** Returns the differences to the region's configuration that are corrected together with the agent. */
+/** Returns the CIB differences that `cfha adopt` corrects in the same step in which it replaces the resource agent. */
 function findAdoptedDifferences({ spec, layout }: RegionContext, facts: Facts): CibDifference[] {
   const found = findClusterFacts(facts)?.configuration ?? emptyConfiguration;
-  return findCibDifferences(desiredConfiguration(spec, layout), found).filter(isAdoptable);
+  return findCibDifferences(buildDesiredConfiguration(spec, layout), found).filter(isAdoptable);
 }
 
 /** The goal that Pacemaker has the agent and the parameters of a region. The former configuration is saved on the first node. */
-export function agentAdopted(context: RegionContext): Goal[] {
+export function buildAgentAdoptedGoals(context: RegionContext): Goal[] {
   if (context.adoption !== 'adopt') return [];
   const { layout, dialect, spec } = context;
   const { postgresql } = spec.cluster.resources;
@@ -111,7 +122,7 @@ export function agentAdopted(context: RegionContext): Goal[] {
   ];
 }
 
-// crm_diff exits with 1 if there is a difference, and if a patch does not fit.
+// crm_diff exits with 1 if there is a difference, and also if a patch cannot be applied.
 const checkReleaseProgram = `cd "$1"
 pcs cluster cib present.xml
 crm_diff --original adopted.xml --new former.xml --no-version >release.patch || [ "$?" = 1 ]
@@ -121,11 +132,12 @@ crm_diff --original present.xml --patch release.patch >/dev/null || {
 }`;
 
 /** The goal of `cfha adopt --release`: Pacemaker has the configuration that it had before `cfha adopt`. */
-export function agentReleased(context: RegionContext): Goal {
+export function buildAgentReleasedGoal(context: RegionContext): Goal {
   const { layout, spec } = context;
   const { postgresql } = spec.cluster.resources;
   const run = (summary: string, argv: Argv): Command => ({ on: layout.first.name, summary, run: argv });
-  // A later adoption would take this record for a promotion that pgsql has not made, and stop the primary.
+  // The promotion records are deleted, because the pgsql agent does not update them. After a later adoption, a stale record would make the
+  // agent stop the primary.
   const forget = (node: string) =>
     run(
       `delete the promotion record of ${node}`,

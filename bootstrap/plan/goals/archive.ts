@@ -7,19 +7,19 @@ import { executablePath } from '../../inventory/paths.ts';
 import { isFileUpToDate, listMissingOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
 
 /** Returns the goals for the WAL archive that must hold before PostgreSQL starts with archive_mode. */
-export function archivePrepared(context: RegionContext): Goal[] {
+export function buildArchivePreparedGoals(context: RegionContext): Goal[] {
   const archive = findWalArchive(context.spec);
   if (archive === undefined) return [];
-  return [archive.by === 'own' ? archiveProgramsRunnable(context) : archiveFilesInstalled(context)];
+  return [archive.by === 'own' ? buildArchiveProgramsRunnableGoal(context) : buildArchiveFilesInstalledGoal(context)];
 }
 
 /** Returns the goals for the WAL archive that need a PostgreSQL instance on the first node. */
-export function archiveReady(context: RegionContext): Goal[] {
+export function buildArchiveReadyGoals(context: RegionContext): Goal[] {
   const archive = findWalArchive(context.spec);
-  return archive?.by === 'cfha' ? [archiveMarked(context, archive), pruneTimerRunning(context)] : [];
+  return archive?.by === 'cfha' ? [buildArchiveMarkedGoal(context, archive), buildPruneTimerRunningGoal(context)] : [];
 }
 
-function archiveProgramsRunnable(context: RegionContext): Goal {
+function buildArchiveProgramsRunnableGoal(context: RegionContext): Goal {
   const wanted = listArchivePrograms(context.spec);
   return {
     id: 'archive/programs',
@@ -32,7 +32,7 @@ function archiveProgramsRunnable(context: RegionContext): Goal {
   };
 }
 
-function archiveFilesInstalled(context: RegionContext): Goal {
+function buildArchiveFilesInstalledGoal(context: RegionContext): Goal {
   const { archiveFiles } = context;
   const all = listNodeNames(context);
   const missing = (host: HostFacts) => archiveFiles.filter((file) => !isFileUpToDate(file, host));
@@ -53,7 +53,7 @@ function archiveFilesInstalled(context: RegionContext): Goal {
 
 type CfhaArchive = Extract<WalArchive, { by: 'cfha' }>;
 
-function archiveMarked({ spec, layout: { first } }: RegionContext, { directory }: CfhaArchive): Goal {
+function buildArchiveMarkedGoal({ spec, layout: { first } }: RegionContext, { directory }: CfhaArchive): Goal {
   const marked = (facts: Facts) => getHostFacts(facts, first.name).archive;
   const ofFirst = (facts: Facts): string[] => {
     const { archive, data } = getHostFacts(facts, first.name);
@@ -85,7 +85,7 @@ function archiveMarked({ spec, layout: { first } }: RegionContext, { directory }
   };
 }
 
-function pruneTimerRunning(context: RegionContext): Goal {
+function buildPruneTimerRunningGoal(context: RegionContext): Goal {
   const all = listNodeNames(context);
   const runs = ({ units }: HostFacts) => units[pruneTimer]?.active === true && units[pruneTimer].enabled;
   return {

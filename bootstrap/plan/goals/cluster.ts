@@ -1,6 +1,6 @@
 // Goals for the cluster: Corosync and Pacemaker are configured, enabled and running on all nodes.
 import { isSameAddress } from '../../../lib/host/network/address.ts';
-import { isSameNode, valueOfNode } from '../../../lib/pacemaker/node-name.ts';
+import { isSameNode, findValueForNode } from '../../../lib/pacemaker/node-name.ts';
 import * as pcs from '../../../lib/pacemaker/pcs.ts';
 import type { RegionContext } from '../../context.ts';
 import { defaultTokenMs, listCorosyncTimeouts, type CorosyncTimeouts } from '../../inventory/corosync-timeouts.ts';
@@ -15,10 +15,11 @@ import {
 import type { Command, Goal } from '../goal.ts';
 import { listMissingOnNodes, listNodeNames } from './nodes.ts';
 
-// The later `pcs cluster setup` removes the other files of the default cluster. `pcs cluster destroy` would take 4 s for each node.
+// The later `pcs cluster setup` removes the other files of the default cluster. `pcs cluster destroy` is not used, because it takes 4 s for
+// each node.
 const removeDefaultScript = 'systemctl stop pacemaker corosync; rm -f /etc/corosync/corosync.conf';
 
-export function defaultClusterRemoved(context: RegionContext): Goal {
+export function buildDefaultClusterRemovedGoal(context: RegionContext): Goal {
   const all = listNodeNames(context);
   const has = (facts: Facts, name: string) => isDefaultCluster(getHostFacts(facts, name).corosync);
   return {
@@ -55,7 +56,7 @@ export function setHaclusterPasswordCommand({ hacluster }: RegionContext, on: st
   return { on, summary: 'set a random password for hacluster', run: ['chpasswd'], input: `hacluster:${hacluster}\n` };
 }
 
-export function nodesAuthenticated(context: RegionContext): Goal {
+export function buildNodesAuthenticatedGoal(context: RegionContext): Goal {
   const { spec, layout, hacluster } = context;
   const all = listNodeNames(context);
   return {
@@ -77,7 +78,7 @@ export function nodesAuthenticated(context: RegionContext): Goal {
   };
 }
 
-export function clusterCreated(context: RegionContext): Goal {
+export function buildClusterCreatedGoal(context: RegionContext): Goal {
   const { spec, layout } = context;
   const all = listNodeNames(context);
   return {
@@ -110,7 +111,7 @@ function listTotemChanges(
   };
 }
 
-export function timeoutsSet(context: RegionContext): Goal {
+export function buildTimeoutsSetGoal(context: RegionContext): Goal {
   const { layout } = context;
   const { token, consensus } = listCorosyncTimeouts(context.spec);
   const changes = ({ corosync }: HostFacts) => listTotemChanges(context, corosync ?? {});
@@ -129,7 +130,7 @@ export function timeoutsSet(context: RegionContext): Goal {
   };
 }
 
-export function clusterStarted(context: RegionContext): Goal {
+export function buildClusterStartedGoal(context: RegionContext): Goal {
   const { layout } = context;
   const all = listNodeNames(context);
   const units = ['corosync.service', 'pacemaker.service'];
@@ -144,7 +145,7 @@ export function clusterStarted(context: RegionContext): Goal {
   };
 }
 
-export function clusterEnabled(context: RegionContext): Goal {
+export function buildClusterEnabledGoal(context: RegionContext): Goal {
   const all = listNodeNames(context);
   const units = ['corosync.service', 'pacemaker.service'];
   return {
@@ -160,7 +161,7 @@ export function clusterEnabled(context: RegionContext): Goal {
   };
 }
 
-export function nodesOnline(context: RegionContext): Goal {
+export function buildNodesOnlineGoal(context: RegionContext): Goal {
   const all = listNodeNames(context);
   return {
     id: 'cluster/online',
@@ -170,7 +171,7 @@ export function nodesOnline(context: RegionContext): Goal {
       const cluster = findClusterFacts(facts)?.status;
       if (cluster === undefined) return ['Pacemaker does not answer'];
       const offline = all
-        .filter((name) => valueOfNode(cluster.nodes, name)?.online !== true)
+        .filter((name) => findValueForNode(cluster.nodes, name)?.online !== true)
         .map((name) => `${name} is not online`);
       return cluster.quorate ? offline : [...offline, 'the cluster has no quorum'];
     },

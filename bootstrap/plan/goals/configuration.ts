@@ -11,12 +11,12 @@ import {
   listEditCommands,
   type CibDifference,
 } from '../cib/configuration-differences.ts';
-import { desiredConfiguration, postgresAgent } from '../cib/desired-configuration.ts';
+import { buildDesiredConfiguration, postgresAgent } from '../cib/desired-configuration.ts';
 
 /** Returns how Pacemaker's configuration differs from the region file. Without a cluster, everything is missing. */
 function findConfigurationDifferences({ spec, layout, adoption }: RegionContext, facts: Facts): CibDifference[] {
   const configuration = findClusterFacts(facts)?.configuration ?? emptyConfiguration;
-  const all = findCibDifferences(desiredConfiguration(spec, layout), configuration);
+  const all = findCibDifferences(buildDesiredConfiguration(spec, layout), configuration);
   const agent = configuration.resources[spec.cluster.resources.postgresql]?.agent;
   // The goal `adopt/agent` corrects all other differences.
   return adoption === 'adopt' && agent !== postgresAgent ? all.filter((one) => !isAdoptable(one)) : all;
@@ -26,7 +26,7 @@ const selectWithoutRestart = (all: readonly CibDifference[]) => all.filter(({ re
 const selectWithRestart = (all: readonly CibDifference[]) => all.filter(({ restarts }) => restarts !== undefined);
 const listDescriptions = (all: readonly CibDifference[]) => all.flatMap(({ descriptions }) => descriptions);
 
-export function resourcesConfigured(context: RegionContext): Goal {
+export function buildResourcesConfiguredGoal(context: RegionContext): Goal {
   return {
     id: 'cluster/configured',
     title: 'Pacemaker has the fence device, the virtual IP, PostgreSQL and their constraints',
@@ -34,12 +34,13 @@ export function resourcesConfigured(context: RegionContext): Goal {
       findClusterFacts(facts) === undefined
         ? ['Pacemaker does not answer']
         : listDescriptions(selectWithoutRestart(findConfigurationDifferences(context, facts))),
-    commands: (facts) => pushCopyCommands(context, selectWithoutRestart(findConfigurationDifferences(context, facts))),
+    commands: (facts) =>
+      listPushCopyCommands(context, selectWithoutRestart(findConfigurationDifferences(context, facts))),
   };
 }
 
 /** The goal that running resources have the parameters of the region file. Pacemaker restarts a resource whose parameters change. */
-export function resourceParametersSet(context: RegionContext): Goal {
+export function buildResourceParametersSetGoal(context: RegionContext): Goal {
   const open = (facts: Facts) =>
     findClusterFacts(facts) === undefined ? [] : selectWithRestart(findConfigurationDifferences(context, facts));
   return {
@@ -50,7 +51,7 @@ export function resourceParametersSet(context: RegionContext): Goal {
       'Pacemaker restarts the changed resources: clients are disconnected for up to a minute, and the primary may move',
     ],
     lacks: (facts) => listDescriptions(open(facts)),
-    commands: (facts) => pushCopyCommands(context, open(facts)),
+    commands: (facts) => listPushCopyCommands(context, open(facts)),
   };
 }
 
@@ -58,7 +59,7 @@ type CibCopies = { readonly original: string; readonly changed: string };
 const runCibCopies: CibCopies = { original: '/run/cfha-original.xml', changed: '/run/cfha-changed.xml' };
 const planCibCopies: CibCopies = { original: '/run/cfha-plan-original.xml', changed: '/run/cfha-plan-changed.xml' };
 
-function editCopyCommands(
+function listEditCopyCommands(
   { layout, dialect }: RegionContext,
   { original, changed }: CibCopies,
   all: readonly CibDifference[],
@@ -73,23 +74,23 @@ function editCopyCommands(
   ];
 }
 
-function pushCopyCommands(context: RegionContext, all: readonly CibDifference[]): Command[] {
+function listPushCopyCommands(context: RegionContext, all: readonly CibDifference[]): Command[] {
   const { original, changed } = runCibCopies;
   const run = (summary: string, argv: Argv): Command => ({ on: context.layout.first.name, summary, run: argv });
   return [
-    ...editCopyCommands(context, runCibCopies, all),
+    ...listEditCopyCommands(context, runCibCopies, all),
     run('push the changes to the cluster', pcs.pushCibArgv(changed, original)),
     run('remove the two files', ['rm', '-f', original, changed]),
   ];
 }
 
 /** Returns the commands that print how the CIB would change. The cluster keeps its configuration. */
-export function showDifferenceCommands(context: RegionContext, facts: Facts): Command[] {
+export function listShowDifferenceCommands(context: RegionContext, facts: Facts): Command[] {
   const { original, changed } = planCibCopies;
   // crm_diff exits with 1 if there is a difference.
   const compare = ['sh', '-c', 'crm_diff -o "$1" -n "$2"; rm -f "$1" "$2"', 'compare', original, changed] as const;
   return [
-    ...editCopyCommands(context, planCibCopies, findConfigurationDifferences(context, facts)),
+    ...listEditCopyCommands(context, planCibCopies, findConfigurationDifferences(context, facts)),
     { on: context.layout.first.name, summary: 'print the difference between the two files', run: compare },
   ];
 }

@@ -5,7 +5,7 @@ import type { Goal } from '../goal.ts';
 import { firewallUnit } from '../../inventory/paths.ts';
 import { isFileUpToDate, listMissingOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
 
-export function firewallConfigured(context: RegionContext): Goal {
+export function buildFirewallConfiguredGoal(context: RegionContext): Goal {
   const { firewallFiles, spec } = context;
   const all = listNodeNames(context);
   const missing = (host: HostFacts) => firewallFiles.filter((file) => !isFileUpToDate(file, host));

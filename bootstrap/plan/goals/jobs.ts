@@ -7,7 +7,7 @@ import { getHostFacts, type HostFacts } from '../../look/facts.ts';
 import type { Command, Goal } from '../goal.ts';
 import { isFileUpToDate, listMissingOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
 
-export function jobsInstalled(context: RegionContext): Goal {
+export function buildJobsInstalledGoal(context: RegionContext): Goal {
   const all = listNodeNames(context);
   return {
     id: 'nodes/jobs',
@@ -19,15 +19,15 @@ export function jobsInstalled(context: RegionContext): Goal {
 
 const listWantedUnits = ({ spec }: RegionContext): readonly string[] =>
   jobs.filter((job) => isJobWanted(spec, job)).map(({ unit }) => unit);
-const listOutdated = ({ jobFiles }: RegionContext, host: HostFacts) =>
+const listOutdatedFiles = ({ jobFiles }: RegionContext, host: HostFacts) =>
   jobFiles.filter((file) => !isFileUpToDate(file, host));
-const listSurplus = ({ jobFiles }: RegionContext, { files }: HostFacts) =>
+const listSurplusFiles = ({ jobFiles }: RegionContext, { files }: HostFacts) =>
   jobFilePaths.filter((path) => files[path] !== undefined && !jobFiles.some((file) => file.path === path));
 
 function listDifferences(context: RegionContext, host: HostFacts): readonly string[] {
   return [
-    ...listOutdated(context, host).map(({ path }) => `${path} is missing or differs`),
-    ...listSurplus(context, host).map((path) => `${path} has no key in the region file`),
+    ...listOutdatedFiles(context, host).map(({ path }) => `${path} is missing or differs`),
+    ...listSurplusFiles(context, host).map((path) => `${path} has no key in the region file`),
     ...listWantedUnits(context)
       .filter((unit) => host.units[unit]?.active !== true || !host.units[unit].enabled)
       .map((unit) => `${unit} does not run or is not enabled`),
@@ -43,7 +43,10 @@ const recordStartArgv = (node: string): Command['run'] => [
   backupStartAttribute,
 ];
 
-/** The units stop first and start last, so the next run continues an interrupted one. A running backup or scan is not stopped. */
+/**
+ * Returns the commands that update the jobs of a node. The units are stopped first and started last, so the next run detects an
+ * interruption and continues. A running backup or scan is not stopped.
+ */
 function listCommands(context: RegionContext, host: HostFacts, on: string): readonly Command[] {
   if (listDifferences(context, host).length === 0) return [];
   const present = jobs.filter(({ unit }) => host.files[locateUnit(unit)] !== undefined);
@@ -59,8 +62,8 @@ function listCommands(context: RegionContext, host: HostFacts, on: string): read
       ),
     ),
     ...(beginsBackups ? [describe('record the start of backups', recordStartArgv(on))] : []),
-    ...listSurplus(context, host).map((path) => describe(`remove ${path}`, ['rm', '--', path])),
-    ...listOutdated(context, host).map((file) => writeFileCommand(on, file)),
+    ...listSurplusFiles(context, host).map((path) => describe(`remove ${path}`, ['rm', '--', path])),
+    ...listOutdatedFiles(context, host).map((file) => writeFileCommand(on, file)),
     ...listWantedUnits(context).map((unit) =>
       describe(`enable and start ${unit}`, ['systemctl', 'enable', '--now', unit]),
     ),

@@ -5,7 +5,7 @@ import { getHostFacts, type HostFacts } from '../../look/facts.ts';
 import type { Goal } from '../goal.ts';
 import { isFileUpToDate, listMissingOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
 
-export function monitoringRunning(context: RegionContext): Goal[] {
+export function buildMonitoringRunningGoals(context: RegionContext): Goal[] {
   const [file] = context.monitoringFiles;
   if (file === undefined) return [];
   const all = listNodeNames(context);

@@ -1,5 +1,5 @@
 // Goals for each node by itself: the cfha executable, host names, password files, pcsd, and PostgreSQL's unit.
-import { readFamily } from '../../../lib/host/network/address.ts';
+import { findAddressFamily } from '../../../lib/host/network/address.ts';
 import { writeFileArgv } from '../../../lib/host/files/transfer.ts';
 import type { RegionContext, WantedFile } from '../../context.ts';
 import { getHostFacts, type Facts, type HostFacts } from '../../look/facts.ts';
@@ -19,8 +19,8 @@ export function listMissingOnNodes(
   return names.flatMap((name) => missing(getHostFacts(facts, name), name).map((what) => `${name}: ${what}`));
 }
 
-/** Returns a goal's command function. The function gives commands only for nodes that the goal reports as incomplete. */
-function commandsForIncompleteNodes(
+/** Returns a goal's command function. That function returns commands only for nodes that the goal reports as incomplete. */
+function restrictToIncompleteNodes(
   goal: Pick<Goal, 'lacks'>,
   names: NodeNames,
   commands: (name: string) => readonly Command[],
@@ -29,7 +29,7 @@ function commandsForIncompleteNodes(
     names.filter((name) => goal.lacks(facts).some((what) => what.startsWith(`${name}: `))).flatMap(commands);
 }
 
-export function executableInstalled(context: RegionContext): Goal {
+export function buildExecutableInstalledGoal(context: RegionContext): Goal {
   const { agentFile } = context;
   const { path, bytes, sha256 } = context.executable;
   const names = listNodeNames(context);
@@ -47,7 +47,7 @@ export function executableInstalled(context: RegionContext): Goal {
     id: 'nodes/executable',
     title: 'cfha and the resource agent are installed',
     lacks,
-    commands: commandsForIncompleteNodes({ lacks }, names, (name) => [
+    commands: restrictToIncompleteNodes({ lacks }, names, (name) => [
       {
         on: name,
         summary: `install ${executablePath}`,
@@ -59,11 +59,11 @@ export function executableInstalled(context: RegionContext): Goal {
   };
 }
 
-export function namesResolved(context: RegionContext): Goal {
+export function buildNamesResolvedGoal(context: RegionContext): Goal {
   const hosts = listNamedHosts(context.spec);
-  // A name may resolve to addresses of the other family only.
+  // A name counts as resolved only if it has an address of the expected IP family.
   const isKnown = (found: readonly string[] = [], address = '') =>
-    found.some((one) => readFamily(one) === readFamily(address));
+    found.some((one) => findAddressFamily(one) === findAddressFamily(address));
   const missing = ({ names: known }: HostFacts) => hosts.filter(({ name, address }) => !isKnown(known[name], address));
   const all = listNodeNames(context);
   const lacks: Goal['lacks'] = (facts) =>
@@ -97,7 +97,7 @@ export function writeFileCommand(name: string, file: WantedFile): Command {
   };
 }
 
-export function passwordFilesInstalled(context: RegionContext): Goal {
+export function buildPasswordFilesInstalledGoal(context: RegionContext): Goal {
   const { secretFiles } = context;
   const missing = (host: HostFacts) => secretFiles.filter((file) => !isFileUpToDate(file, host));
   const all = listNodeNames(context);
@@ -111,8 +111,8 @@ export function passwordFilesInstalled(context: RegionContext): Goal {
   };
 }
 
-/** A changed file is loaded by the reload of `settingsWritten`. */
-export function certificatesInstalled(context: RegionContext): Goal[] {
+/** The goal that each node has its TLS files. PostgreSQL loads changed files at the reload in the goal `postgres/settings`. */
+export function buildCertificatesInstalledGoals(context: RegionContext): Goal[] {
   const { certificateFiles } = context;
   const all = listNodeNames(context);
   if (Object.keys(certificateFiles).length === 0) return [];
@@ -132,7 +132,7 @@ export function certificatesInstalled(context: RegionContext): Goal[] {
   ];
 }
 
-export function distributionServiceDisabled(context: RegionContext): Goal {
+export function buildDistributionServiceDisabledGoal(context: RegionContext): Goal {
   const { unit } = context.layout;
   const all = listNodeNames(context);
   const lacks: Goal['lacks'] = (facts) =>
@@ -141,13 +141,13 @@ export function distributionServiceDisabled(context: RegionContext): Goal {
     id: 'postgres/service',
     title: `${unit} does not start PostgreSQL at boot, only the cluster starts it`,
     lacks,
-    commands: commandsForIncompleteNodes({ lacks }, all, (name) => [
+    commands: restrictToIncompleteNodes({ lacks }, all, (name) => [
       { on: name, summary: `disable ${unit}`, run: ['systemctl', 'disable', unit] },
     ]),
   };
 }
 
-export function pcsdRunning(context: RegionContext): Goal {
+export function buildPcsdRunningGoal(context: RegionContext): Goal {
   const all = listNodeNames(context);
   const lacks: Goal['lacks'] = (facts) =>
     listMissingOnNodes(all, facts, ({ units }) =>
@@ -159,7 +159,7 @@ export function pcsdRunning(context: RegionContext): Goal {
     id: 'cluster/pcsd',
     title: 'pcsd runs and is enabled',
     lacks,
-    commands: commandsForIncompleteNodes({ lacks }, all, (name) => [
+    commands: restrictToIncompleteNodes({ lacks }, all, (name) => [
       { on: name, summary: 'enable and start pcsd', run: ['systemctl', 'enable', '--now', 'pcsd.service'] },
     ]),
   };

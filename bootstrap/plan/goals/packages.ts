@@ -1,4 +1,5 @@
-// The first goal: all nodes have the required packages. The goal compares surveys, because a look needs programs from these packages.
+// The first goal: all nodes have the required packages. The goal uses the survey script, because the look script needs programs from these
+// packages.
 import type { Goal } from '../goal.ts';
 import {
   installScripts,
@@ -12,7 +13,7 @@ import type { Survey } from '../../inventory/survey.ts';
 export type SurveysByHost = Readonly<Record<string, Survey>>;
 
 /** Returns the goal that all packages are installed; none without `packages: install` in the region file. */
-export function packagesInstalled(spec: RegionSpec): Goal<SurveysByHost>[] {
+export function buildPackagesInstalledGoals(spec: RegionSpec): Goal<SurveysByHost>[] {
   if (spec.packages !== 'install') return [];
   const { version } = spec.postgres;
   return [

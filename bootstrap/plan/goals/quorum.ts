@@ -1,4 +1,4 @@
-// Goals for Corosync's second ring and for the quorum device. Each exists only if the region file has its key.
+// Goals for Corosync's second ring and for the quorum device. Each goal exists only if the region file has its key.
 import { isSameAddress } from '../../../lib/host/network/address.ts';
 import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
 import * as pcs from '../../../lib/pacemaker/pcs.ts';
@@ -8,8 +8,8 @@ import { getHostFacts, type Facts } from '../../look/facts.ts';
 import type { Goal } from '../goal.ts';
 import { listMissingOnNodes, listNodeNames } from './nodes.ts';
 
-/** The goal that Corosync has the second ring of the region file. A new cluster is created with it. */
-export function secondRingPresent(context: RegionContext): Goal[] {
+/** The goal that Corosync has the second ring of the region file. A new cluster has both rings from the start. */
+export function buildSecondRingPresentGoals(context: RegionContext): Goal[] {
   const ring = listSecondRing(context.spec);
   if (ring.length === 0) return [];
   const has = (facts: Facts, name: string, of: { name: string; address: string }) =>
@@ -33,7 +33,7 @@ export function secondRingPresent(context: RegionContext): Goal[] {
 export const quorumDeviceUnit = 'corosync-qdevice.service';
 
 /** The goals that pcs is authenticated with the quorum device's host, and that the cluster uses the device. */
-export function quorumDevicePresent({ spec, layout, passwords }: RegionContext): Goal[] {
+export function buildQuorumDevicePresentGoals({ spec, layout, passwords }: RegionContext): Goal[] {
   const { quorum } = spec;
   if (quorum === undefined) return [];
   const { host, address, algorithm } = quorum;

@@ -1,5 +1,5 @@
 // The goal that the region is healthy: one node is the primary, all others stream from it, and the virtual IP answers.
-import { valueOfNode } from '../../../lib/pacemaker/node-name.ts';
+import { findValueForNode } from '../../../lib/pacemaker/node-name.ts';
 import { attributes } from '../../../meta/attributes.ts';
 import { listVirtualIps } from '../../inventory/virtual-ips.ts';
 import type { RegionContext } from '../../context.ts';
@@ -9,7 +9,7 @@ import type { Goal } from '../goal.ts';
 import { listNodeNames } from './nodes.ts';
 
 /** Returns the names of the node attributes that the region's resource agent writes. */
-function nameAttributes({ cluster: { resources } }: RegionSpec) {
+function buildAttributeNames({ cluster: { resources } }: RegionSpec) {
   const { status, dataStatus, obstacle } = attributes;
   const { postgresql } = resources;
   return { status: status.name(postgresql), data: dataStatus.name(postgresql), obstacle: obstacle.name(postgresql) };
@@ -18,11 +18,11 @@ function nameAttributes({ cluster: { resources } }: RegionSpec) {
 /** Returns the name of the node whose resource agent reports that it runs the primary; undefined if there is none. */
 export function findPrimary(context: RegionContext, facts: Facts): string | undefined {
   const nodes = findClusterFacts(facts)?.status.nodes ?? {};
-  const { status } = nameAttributes(context.spec);
-  return listNodeNames(context).find((name) => valueOfNode(nodes, name)?.attributes.reboot[status] === 'PRI');
+  const { status } = buildAttributeNames(context.spec);
+  return listNodeNames(context).find((name) => findValueForNode(nodes, name)?.attributes.reboot[status] === 'PRI');
 }
 
-export function regionHealthy(context: RegionContext): Goal {
+export function buildRegionHealthyGoal(context: RegionContext): Goal {
   const { vip } = context.spec;
   return {
     id: 'region/healthy',
@@ -34,7 +34,7 @@ export function regionHealthy(context: RegionContext): Goal {
       const primary = findPrimary(context, facts);
       return [
         ...(primary === undefined
-          ? [`no node has ${nameAttributes(context.spec).status} = PRI`]
+          ? [`no node has ${buildAttributeNames(context.spec).status} = PRI`]
           : findPrimaryProblems(context, facts, primary)),
         ...findStandbyProblems(
           context,
@@ -49,23 +49,23 @@ export function regionHealthy(context: RegionContext): Goal {
 
 function findPrimaryProblems({ spec }: RegionContext, facts: Facts, name: string): string[] {
   const { server, addresses } = getHostFacts(facts, name);
-  const { role, attributes: found } = valueOfNode(findClusterFacts(facts)?.status.nodes, name) ?? {};
-  const { data: dataName } = nameAttributes(spec);
+  const { role, attributes: found } = findValueForNode(findClusterFacts(facts)?.status.nodes, name) ?? {};
+  const { data: dataName } = buildAttributeNames(spec);
   const data = found?.forever[dataName] ?? 'not set';
   const vip = spec.vip.address;
   const missing = listVirtualIps(spec).filter(({ address }) => !addresses.includes(address));
   return [
-    ...problemUnless(role === 'Promoted', `${name}: not promoted`),
-    ...problemUnless(data === 'LATEST', `${name}: ${dataName} is ${data}, not LATEST`),
-    ...problemUnless(server.state === 'primary', `${name}: PostgreSQL is ${server.state}, not a primary`),
+    ...listProblemUnless(role === 'Promoted', `${name}: not promoted`),
+    ...listProblemUnless(data === 'LATEST', `${name}: ${dataName} is ${data}, not LATEST`),
+    ...listProblemUnless(server.state === 'primary', `${name}: PostgreSQL is ${server.state}, not a primary`),
     ...missing.map(({ address }) => `${name}: does not have ${address}`),
     ...Object.entries(facts.hosts).flatMap(([from, { vipAnswers }]) =>
-      problemUnless(vipAnswers, `${from}: no answer from PostgreSQL at ${vip}`),
+      listProblemUnless(vipAnswers, `${from}: no answer from PostgreSQL at ${vip}`),
     ),
   ];
 }
 
-function problemUnless(holds: boolean, what: string): string[] {
+function listProblemUnless(holds: boolean, what: string): string[] {
   return holds ? [] : [what];
 }
 
@@ -77,10 +77,14 @@ const expectedAttributes = {
 
 type ExpectedAttributes = { readonly status: string; readonly data: string };
 
-/** Compares each standby's attributes with the replication mode. In synchronous mode without `synchronous_standbys` only one standby is synchronous. */
+/**
+ * Compares each standby's attributes with the replication mode. In synchronous mode without `synchronous_standbys` only one standby is
+ * synchronous.
+ */
 function findStandbyProblems({ spec }: RegionContext, facts: Facts, names: readonly string[]): string[] {
   const { mode, synchronous_standbys } = spec.postgres.replication;
-  const compare = (name: string, wanted: ExpectedAttributes) => compareStandbyAttributes(spec, facts, { name, wanted });
+  const compare = (name: string, wanted: ExpectedAttributes) =>
+    findStandbyAttributeProblems(spec, facts, { name, wanted });
   if (mode === 'async') return names.flatMap((name) => compare(name, expectedAttributes.async));
   if (synchronous_standbys !== undefined) return names.flatMap((name) => compare(name, expectedAttributes.quorum));
   const synchronous = names.find((name) => compare(name, expectedAttributes.sync).length === 0) ?? names[0];
@@ -89,21 +93,21 @@ function findStandbyProblems({ spec }: RegionContext, facts: Facts, names: reado
   );
 }
 
-function compareStandbyAttributes(
+function findStandbyAttributeProblems(
   spec: RegionSpec,
   facts: Facts,
   { name, wanted }: { name: string; wanted: ExpectedAttributes },
 ): string[] {
-  const names = nameAttributes(spec);
-  const node = valueOfNode(findClusterFacts(facts)?.status.nodes, name);
+  const names = buildAttributeNames(spec);
+  const node = findValueForNode(findClusterFacts(facts)?.status.nodes, name);
   const found = node?.attributes.reboot[names.status];
   const data = node?.attributes.forever[names.data];
   return [
-    ...problemUnless(
+    ...listProblemUnless(
       found === wanted.status,
       `${name}: ${names.status} is ${found ?? 'not set'}, not ${wanted.status}`,
     ),
-    ...problemUnless(data === wanted.data, `${name}: ${names.data} is ${data ?? 'not set'}, not ${wanted.data}`),
+    ...listProblemUnless(data === wanted.data, `${name}: ${names.data} is ${data ?? 'not set'}, not ${wanted.data}`),
     ...Object.entries(node?.attributes.reboot ?? {}).flatMap(([key, why]) =>
       key === names.obstacle ? [`${name}: ${why}`] : [],
     ),

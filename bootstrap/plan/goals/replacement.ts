@@ -5,11 +5,11 @@ import type { RegionContext } from '../../context.ts';
 import { getHostFacts } from '../../look/facts.ts';
 import type { Command, Goal } from '../goal.ts';
 import { isRegionCluster, setHaclusterPasswordCommand } from './cluster.ts';
-import { copyDataCommands, prepareDirectoryCommand } from './data/standby-data.ts';
+import { listCopyDataCommands, prepareDirectoryCommand } from './data/standby-data.ts';
 import { quorumDeviceUnit } from './quorum.ts';
 import { findPrimary } from './region.ts';
 
-export function replacementCloned(context: RegionContext, name: string): Goal {
+export function buildReplacementClonedGoal(context: RegionContext, name: string): Goal {
   return {
     id: 'replacement/cloned',
     title: `${name} has a base backup of the primary`,
@@ -19,7 +19,7 @@ export function replacementCloned(context: RegionContext, name: string): Goal {
       const primary = context.spec.nodes.find((node) => node.name === findPrimary(context, facts));
       return primary === undefined
         ? []
-        : [prepareDirectoryCommand(context, name), ...copyDataCommands(context, name, primary.address)];
+        : [prepareDirectoryCommand(context, name), ...listCopyDataCommands(context, name, primary.address)];
     },
   };
 }
@@ -30,7 +30,7 @@ const keyFiles: readonly ClusterFile[] = [
   ['/etc/corosync/authkey', 'root:root', '0400'],
   ['/etc/pacemaker/authkey', 'hacluster:haclient', '0400'],
 ];
-/** The quorum device issues one certificate for all nodes of a cluster. corosync-qdevice-net-certutil(8) */
+/** The files of the quorum device's client certificate. All nodes of a cluster share one certificate: corosync-qdevice-net-certutil(8). */
 const quorumDeviceFiles = ['cert9.db', 'key4.db', 'pkcs11.txt', 'pwdfile.txt'].map((name): ClusterFile => [
   `/etc/corosync/qdevice/net/nssdb/${name}`,
   'root:root',
@@ -38,19 +38,24 @@ const quorumDeviceFiles = ['cert9.db', 'key4.db', 'pkcs11.txt', 'pwdfile.txt'].m
 ]);
 const corosyncConf: ClusterFile = ['/etc/corosync/corosync.conf', 'root:root', '0644'];
 
-// A cluster that was built by hand may have no keys. A missing file prints nothing, and is not created.
+// A cluster that was built by hand may have no keys. If a file is missing, the script prints nothing, and the new machine gets no such
+// file.
 const printFileScript = '[ ! -e "$1" ] || base64 -- "$1"';
 const receiveFileScript = `text=$(cat); [ -n "$text" ] || exit 0
 mkdir -p -- "\${1%/*}"; umask 077; rm -f -- "$1.cfha-new"
 printf '%s\\n' "$text" | base64 -d >"$1.cfha-new"
 chown -h -- "$2" "$1.cfha-new"; chmod -- "$3" "$1.cfha-new"; sync -- "$1.cfha-new"; mv -fT -- "$1.cfha-new" "$1"`;
 
-// Of two CIBs, Pacemaker uses the one with the higher version. That of the distribution's default cluster must not compete.
+// Of two CIBs, Pacemaker uses the one with the higher version. The CIB of the distribution's default cluster is removed, so that it cannot
+// replace the region's CIB.
 const removeCibScript =
   'systemctl stop pacemaker corosync; runuser -u hacluster -- find /var/lib/pacemaker/cib -maxdepth 1 -type f -delete';
 
-/** corosync.conf is copied last, so that an interrupted run repeats all commands. */
-export function replacementJoined(context: RegionContext, name: string): Goal {
+/**
+ * The goal that the new machine has the cluster's keys and corosync.conf. corosync.conf is copied last, so that an interrupted run repeats
+ * all commands.
+ */
+export function buildReplacementJoinedGoal(context: RegionContext, name: string): Goal {
   const { spec, layout } = context;
   const copyFile = (file: ClusterFile): Command => ({
     on: name,
@@ -70,7 +75,8 @@ export function replacementJoined(context: RegionContext, name: string): Goal {
     commands: (facts) => [
       { on: name, summary: 'remove an earlier CIB', run: ['env', '-C', '/', 'sh', '-euc', removeCibScript] },
       setHaclusterPasswordCommand(context, name),
-      // The token of the former machine is worthless. pcs also sends the tokens of all hosts to the new one.
+      // The pcs token of the lost machine is invalid for the new machine. The command also sends the tokens of all hosts to the new
+      // machine.
       {
         on: layout.first.name,
         summary: `authenticate ${name}`,

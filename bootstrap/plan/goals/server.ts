@@ -4,7 +4,7 @@ import type { NodeLayout } from '../../inventory/node-layout.ts';
 import { executablePath } from '../../inventory/paths.ts';
 import { getHostFacts, type Facts, type HostFacts, type PendingSetting, type ServerFacts } from '../../look/facts.ts';
 import type { Command, Goal } from '../goal.ts';
-import { regionMark } from '../../files/server-settings.ts';
+import { formatRegionMark } from '../../files/server-settings.ts';
 import { isFileUpToDate, listMissingOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
 import { runAsServiceUser, isManagedByPacemaker } from './data/standby-data.ts';
 import { limitNames, readInteger } from '../../../lib/postgres/settings/standby-limits.ts';
@@ -17,7 +17,7 @@ function describeRefusedLines({ data }: NodeLayout, { settingLines = [] }: HostF
     .map(({ file, line, name, error }) => `PostgreSQL refuses ${name} in ${file} line ${String(line)}: ${error}`);
 }
 
-export function settingsWritten(context: RegionContext): Goal {
+export function buildSettingsWrittenGoal(context: RegionContext): Goal {
   const { layout, serverFiles } = context;
   const all = listNodeNames(context);
   // Without a data directory nothing is compared: a later goal creates the instance with these files.
@@ -25,7 +25,7 @@ export function settingsWritten(context: RegionContext): Goal {
     host.data.state === 'ours' ? serverFiles.filter((file) => !isFileUpToDate(file, host)) : [];
   return {
     id: 'postgres/settings',
-    title: `settings match the region file (${regionMark(context.spec).slice(2)})`,
+    title: `settings match the region file (${formatRegionMark(context.spec).slice(2)})`,
     lacks: (facts) =>
       listMissingOnNodes(all, facts, (host) => [
         ...missing(host).map((file) => `${file.path} differs`),
@@ -42,7 +42,7 @@ export function settingsWritten(context: RegionContext): Goal {
         const { server, unloadedFiles } = host;
         const files = [
           ...missing(host).map((file) => writeFileCommand(name, file)),
-          ...removalCommands(context, name, host),
+          ...listRemovalCommands(context, name, host),
         ];
         const reload = {
           on: name,
@@ -55,7 +55,7 @@ export function settingsWritten(context: RegionContext): Goal {
   };
 }
 
-function removalCommands(context: RegionContext, on: string, host: HostFacts): Command[] {
+function listRemovalCommands(context: RegionContext, on: string, host: HostFacts): Command[] {
   const removed = listRemovedSettings(context, host);
   return [...new Set(removed.map(({ file }) => file))].map((file) => {
     const lines = removed.filter((one) => one.file === file);
@@ -65,7 +65,7 @@ function removalCommands(context: RegionContext, on: string, host: HostFacts): C
 }
 
 /** The goal that logrotate rotates PostgreSQL's log. The goal exists only with `postgres.log.rotate: logrotate`. */
-export function logRotated(context: RegionContext): Goal[] {
+export function buildLogRotatedGoals(context: RegionContext): Goal[] {
   const { logFiles } = context;
   const all = listNodeNames(context);
   if (logFiles.length === 0) return [];
@@ -83,10 +83,11 @@ export function logRotated(context: RegionContext): Goal[] {
 }
 
 /**
- * Settings that need a restart. `cfha restart` restarts a server in place, and ends when the standbys stream. Standbys restart first: their
- * limits must not be lower than the primary's. For the same reason a lower limit comes into force on the primary first.
+ * The goal that no setting waits for a restart. `cfha restart` restarts a server in place, and returns when the standbys stream. Standbys
+ * restart first, because their limits (such as max_connections) must not be lower than the primary's. For the same reason the primary
+ * restarts first if a limit is lowered.
  */
-export function settingsInForce(context: RegionContext): Goal {
+export function buildSettingsInForceGoal(context: RegionContext): Goal {
   const findOpen = (facts: Facts) =>
     listNodeNames(context).flatMap((name) => {
       const { pendingRestart: settings, server } = getHostFacts(facts, name);
@@ -105,7 +106,7 @@ export function settingsInForce(context: RegionContext): Goal {
         ...standbys.filter(({ settings }) => !settings.every(isLowerLimit)),
         ...open.filter(({ server }) => server.state === 'primary'),
         ...standbys.filter(({ settings }) => settings.some(isLowerLimit)),
-      ].map((one) => restartCommand(context, one));
+      ].map((one) => buildRestartCommand(context, one));
     },
     withinSeconds: 60,
   };
@@ -117,13 +118,16 @@ type PendingServer = {
   readonly server: ServerFacts;
 };
 
-/** A switchover restarts the former primary as a standby. No limit is lowered by it, because the new primary has started with the higher one. */
-function isSwitchedOver({ switchover }: RegionContext, { server, settings }: PendingServer): boolean {
+/**
+ * Whether a switchover replaces the restart of this primary. A switchover restarts the former primary as a standby. A switchover cannot
+ * lower a limit, because the new primary has started with the higher value.
+ */
+function usesSwitchover({ switchover }: RegionContext, { server, settings }: PendingServer): boolean {
   return switchover === true && server.state === 'primary' && !settings.some(isLowerLimit);
 }
 
-function restartCommand(context: RegionContext, one: PendingServer): Command {
-  return isSwitchedOver(context, one)
+function buildRestartCommand(context: RegionContext, one: PendingServer): Command {
+  return usesSwitchover(context, one)
     ? { on: one.name, summary: 'switch over', run: [executablePath, 'switchover', '--yes'] }
     : { on: one.name, summary: 'restart PostgreSQL', run: [executablePath, 'restart', one.name, '--yes'] };
 }
@@ -133,7 +137,7 @@ function describeRestart(context: RegionContext, one: PendingServer): string[] {
     return context.spec.postgres.replication.mode === 'sync'
       ? [`${one.name} restarts: commits may wait for it a few seconds`]
       : [];
-  if (isSwitchedOver(context, one))
+  if (usesSwitchover(context, one))
     return [`the primary moves from ${one.name} to a standby: clients are disconnected, and wait about two seconds`];
   const because = context.switchover === true ? ', because a switchover cannot lower a limit' : '';
   return [`${one.name} restarts and stays the primary${because}: clients are disconnected, and wait about a second`];

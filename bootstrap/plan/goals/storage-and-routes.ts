@@ -5,10 +5,10 @@ import type { Command, Goal } from '../goal.ts';
 import { labelDirectoryArgv, postgresLabelType } from '../../files/selinux.ts';
 import { routesUnit } from '../../inventory/paths.ts';
 import { findArchiveMount, type Mount } from '../../inventory/mounts.ts';
-import { mountArgv, changeOwnerArgv, describeStorage, createStorageScript } from '../../files/storage.ts';
+import { mountArgv, changeOwnerArgv, describeStorage, formatStorageScript } from '../../files/storage.ts';
 import { isFileUpToDate, listMissingOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
 
-export function storageMounted(context: RegionContext): Goal[] {
+export function buildStorageMountedGoals(context: RegionContext): Goal[] {
   const { spec, layout } = context;
   if (spec.storage === undefined) return [];
   const all = listNodeNames(context);
@@ -31,21 +31,21 @@ export function storageMounted(context: RegionContext): Goal[] {
             {
               on: name,
               summary: `make ${one.filesystem} on ${what}, if it is blank`,
-              run: ['sh', '-c', createStorageScript(one), 'storage'] as const,
+              run: ['sh', '-c', formatStorageScript(one), 'storage'] as const,
             },
           ];
         }),
     },
-    fileSystemMounted(context, 'storage/mounted', (name) => wanted(name)?.mount),
+    buildFileSystemMountedGoal(context, 'storage/mounted', (name) => wanted(name)?.mount),
   ];
 }
 
-export function archiveMounted(context: RegionContext): Goal[] {
+export function buildArchiveMountedGoals(context: RegionContext): Goal[] {
   const mount = findArchiveMount(context.spec);
-  return mount === undefined ? [] : [fileSystemMounted(context, 'archive/mounted', () => mount)];
+  return mount === undefined ? [] : [buildFileSystemMountedGoal(context, 'archive/mounted', () => mount)];
 }
 
-function fileSystemMounted(context: RegionContext, id: string, of: (name: string) => Mount | undefined): Goal {
+function buildFileSystemMountedGoal(context: RegionContext, id: string, of: (name: string) => Mount | undefined): Goal {
   const all = listNodeNames(context);
   const first = of(context.layout.first.name);
   const lacking = (host: HostFacts, name: string): string[] => {
@@ -57,7 +57,7 @@ function fileSystemMounted(context: RegionContext, id: string, of: (name: string
     id,
     title: `${first?.at ?? ''} is mounted on all nodes, now and at boot, and belongs to postgres`,
     lacks: (facts) => listMissingOnNodes(all, facts, lacking),
-    commands: (facts) => open(facts).flatMap((name) => mountCommands(name, of(name))),
+    commands: (facts) => open(facts).flatMap((name) => listMountCommands(name, of(name))),
   };
 }
 
@@ -71,7 +71,7 @@ function findMountProblems({ at, mode }: Mount, { folders = {} }: HostFacts): st
   return lacks.flatMap(([is, what]) => (is ? [what] : []));
 }
 
-function mountCommands(name: string, mount: Mount | undefined): Command[] {
+function listMountCommands(name: string, mount: Mount | undefined): Command[] {
   if (mount === undefined) return [];
   const { at, from, mode } = mount;
   return [
@@ -81,7 +81,7 @@ function mountCommands(name: string, mount: Mount | undefined): Command[] {
 }
 
 /** The goal that PostgreSQL's directories have the SELinux type that lets PostgreSQL use them. */
-export function dataLabelled(context: RegionContext): Goal {
+export function buildDataLabelledGoal(context: RegionContext): Goal {
   const all = listNodeNames(context);
   const lacks = (host: HostFacts): (readonly [folder: string, what: string])[] =>
     Object.entries(host.labels ?? {}).flatMap(([folder, found]): [string, string][] => {
@@ -107,7 +107,7 @@ export function dataLabelled(context: RegionContext): Goal {
   };
 }
 
-export function routesPresent(context: RegionContext): Goal[] {
+export function buildRoutesPresentGoals(context: RegionContext): Goal[] {
   const { spec, routeFiles } = context;
   const nodes = spec.nodes.filter(({ routes: wanted }) => wanted.length > 0);
   if (nodes.length === 0) return [];

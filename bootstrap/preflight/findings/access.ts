@@ -16,7 +16,7 @@ const weakMethodConsequences: Readonly<Record<string, string | undefined>> = {
 };
 
 /** Returns a warning for each access rule of the region file whose authentication method is weaker than SCRAM. */
-export function weakAccessFindings({ postgres }: RegionSpec, locateKey: LocateKey): Message[] {
+export function listWeakAccessFindings({ postgres }: RegionSpec, locateKey: LocateKey): Message[] {
   return postgres.access.flatMap(({ type, method = '' }, i) => {
     const consequence = weakMethodConsequences[method];
     if (type === 'local' || consequence === undefined) return [];
@@ -25,8 +25,10 @@ export function weakAccessFindings({ postgres }: RegionSpec, locateKey: LocateKe
   });
 }
 
-/** Returns a warning for each host name in `postgres.access` that the nodes resolve to different addresses, or that a node does not resolve. */
-export function clientNameFindings(spec: RegionSpec, { hosts }: Facts, locateKey: LocateKey): Message[] {
+/**
+ * Returns a warning for each host name in `postgres.access` that the nodes resolve to different addresses, or that a node does not resolve.
+ */
+export function listClientNameFindings(spec: RegionSpec, { hosts }: Facts, locateKey: LocateKey): Message[] {
   const clients = listClientNames(spec);
   return spec.postgres.access.flatMap(({ address: name = '' }, i) => {
     if (!clients.includes(name)) return [];
@@ -42,7 +44,7 @@ export function clientNameFindings(spec: RegionSpec, { hosts }: Facts, locateKey
 }
 
 /** Returns one note for each pg_hba.conf line that an administrator has added, with the nodes that have it and those that lack it. */
-export function accessFindings(context: RegionContext, { hosts }: Facts): Message[] {
+export function listAccessFindings(context: RegionContext, { hosts }: Facts): Message[] {
   const ours = Object.entries(hosts).filter(([, host]) => hasRegionData(context, host));
   const lines = ours.flatMap(([name, host]) =>
     mergeHostAccess(context, host).foreign.map((record) => ({ name, line: record.line, rule: formatRule(record) })),
@@ -60,8 +62,10 @@ export function accessFindings(context: RegionContext, { hosts }: Facts): Messag
   });
 }
 
-/** Returns a warning for each line that bypasses the region's TLS. Bootstrap does not remove such a line, because other applications use it. */
-export function clearTextFindings(context: RegionContext, { hosts }: Facts): Message[] {
+/**
+ * Returns a warning for each line that bypasses the region's TLS. Bootstrap does not remove such a line, because other applications use it.
+ */
+export function listClearTextFindings(context: RegionContext, { hosts }: Facts): Message[] {
   const rules = listRegionRules(context.spec);
   return Object.entries(hosts)
     .filter(([, found]) => hasRegionData(context, found))

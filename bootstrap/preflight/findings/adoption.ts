@@ -7,7 +7,7 @@ import { adoptionFiles } from '../../inventory/paths.ts';
 import { findClusterFacts, getHostFacts, type Facts } from '../../look/facts.ts';
 import type { Message } from '../../messages/messages.ts';
 import { postgresAgent } from '../../plan/cib/desired-configuration.ts';
-import { regionHealthy } from '../../plan/goals/region.ts';
+import { buildRegionHealthyGoal } from '../../plan/goals/region.ts';
 import { isSameValue } from '../../../lib/pacemaker/cib/values.ts';
 import { formatRule, readAccessFile } from '../../access/access-file.ts';
 import { findWeakenedLines } from '../../access/conflicts.ts';
@@ -15,8 +15,11 @@ import { listRegionRules } from '../../access/region-rules.ts';
 import { mergeHostAccess } from '../../plan/goals/access.ts';
 import { listAgentParameters, usesTls } from '../../region-file/schema.ts';
 
-/** `inUse`: whether the nodes run a cluster with the name, the nodes and the PostgreSQL resource of the region file. */
-export function adoptionFindings(context: RegionContext, facts: Facts, inUse: boolean): Message[] {
+/**
+ * Returns the findings that block or affect an adoption or a release. `inUse`: whether the nodes run a cluster with the name, the nodes and
+ * the PostgreSQL resource of the region file.
+ */
+export function listAdoptionFindings(context: RegionContext, facts: Facts, inUse: boolean): Message[] {
   const { adoption, spec } = context;
   const { postgresql: resource } = spec.cluster.resources;
   if (adoption === undefined) return [];
@@ -24,34 +27,39 @@ export function adoptionFindings(context: RegionContext, facts: Facts, inUse: bo
   const found = resources[resource];
   if (!inUse || found === undefined) return [{ code: 'ADOPT_NO_CLUSTER', resource }];
   const isAdopted = found.agent === postgresAgent;
-  if (isSameValue('true', properties['maintenance-mode'])) return [maintenanceFinding(resource, isAdopted)];
-  if (adoption === 'release') return savedConfigurationFindings(context, facts, isAdopted);
-  return takeoverFindings(context, facts, found);
+  if (isSameValue('true', properties['maintenance-mode'])) return [buildMaintenanceFinding(resource, isAdopted)];
+  if (adoption === 'release') return listSavedConfigurationFindings(context, facts, isAdopted);
+  return listTakeoverFindings(context, facts, found);
 }
 
-function takeoverFindings(context: RegionContext, facts: Facts, found: ConfiguredResource): Message[] {
+function listTakeoverFindings(context: RegionContext, facts: Facts, found: ConfiguredResource): Message[] {
   return [
-    ...configFindings(context, found),
-    ...passwordFindings(context, facts),
-    ...encryptionFindings(context, found),
-    ...accessChangeFindings(context, facts),
-    ...(found.agent === postgresAgent ? [] : [...healthFindings(context, facts), ...waitingCommitFindings(context)]),
+    ...listConfigFindings(context, found),
+    ...listPasswordFindings(context, facts),
+    ...listEncryptionFindings(context, found),
+    ...listAccessChangeFindings(context, facts),
+    ...(found.agent === postgresAgent
+      ? []
+      : [...listHealthFindings(context, facts), ...listWaitingCommitFindings(context)]),
   ];
 }
 
-/** `cfha migrate` for the present agent completes the probes of an interrupted run, or prints how to end maintenance mode. */
-function maintenanceFinding(resource: string, isAdopted: boolean): Message {
+/**
+ * Returns ADOPT_MAINTENANCE with a `cfha migrate` command that keeps the present agent. That command completes the probes of an interrupted
+ * run, or prints how to end maintenance mode.
+ */
+function buildMaintenanceFinding(resource: string, isAdopted: boolean): Message {
   return { code: 'ADOPT_MAINTENANCE', command: `cfha migrate ${resource}${isAdopted ? '' : ' --back'} --yes` };
 }
 
-function encryptionFindings({ spec }: RegionContext, { attributes }: ConfiguredResource): Message[] {
+function listEncryptionFindings({ spec }: RegionContext, { attributes }: ConfiguredResource): Message[] {
   const [, sslmode] =
     /\bsslmode\s*=\s*'?(require|verify-ca|verify-full)/.exec(attributes['primary_conninfo_opt'] ?? '') ?? [];
   return sslmode === undefined || usesTls(spec) ? [] : [{ code: 'ADOPT_TLS', sslmode }];
 }
 
-/** Returns the lines of pg_hba.conf that the adoption would remove, or that would no longer keep a client out. */
-function accessChangeFindings(context: RegionContext, { hosts }: Facts): Message[] {
+/** Returns a warning for each line of pg_hba.conf that the adoption would remove, or that a less strict region rule would override. */
+function listAccessChangeFindings(context: RegionContext, { hosts }: Facts): Message[] {
   return Object.entries(hosts).flatMap(([host, found]) => {
     const present = readAccessFile(found.access ?? '');
     if (present.some(({ marked }) => marked)) return [];
@@ -71,31 +79,38 @@ function accessChangeFindings(context: RegionContext, { hosts }: Facts): Message
   });
 }
 
-function waitingCommitFindings({ spec }: RegionContext): Message[] {
+function listWaitingCommitFindings({ spec }: RegionContext): Message[] {
   const waits = spec.postgres.replication.mode === 'sync' && listAgentParameters(spec)['go_alone'] !== 'unproven';
   return waits ? [{ code: 'ADOPT_SYNC' }] : [];
 }
 
-function configFindings({ layout, spec }: RegionContext, found: ConfiguredResource): Message[] {
+function listConfigFindings({ layout, spec }: RegionContext, found: ConfiguredResource): Message[] {
   const wanted = `${layout.data}/postgresql.conf`;
   const config = found.attributes['config'] ?? wanted;
   if (config === wanted) return [];
   return [{ code: 'ADOPT_CONFIG', resource: spec.cluster.resources.postgresql, config, wanted }];
 }
 
-function savedConfigurationFindings({ layout: { first } }: RegionContext, facts: Facts, isAdopted: boolean): Message[] {
+function listSavedConfigurationFindings(
+  { layout: { first } }: RegionContext,
+  facts: Facts,
+  isAdopted: boolean,
+): Message[] {
   const { former } = adoptionFiles;
   const isSaved = getHostFacts(facts, first.name).files[former] !== undefined;
   return isSaved || !isAdopted ? [] : [{ code: 'RELEASE_UNSAVED', host: first.name, file: former }];
 }
 
-function healthFindings(context: RegionContext, facts: Facts): Message[] {
-  const because = regionHealthy(context).lacks(facts).join('; ');
+function listHealthFindings(context: RegionContext, facts: Facts): Message[] {
+  const because = buildRegionHealthyGoal(context).lacks(facts).join('; ');
   return because === '' ? [] : [{ code: 'ADOPT_UNHEALTHY', because }];
 }
 
-/** Returns the roles whose password on the server is another one: `cfha adopt` would change it, and lock out their clients. */
-function passwordFindings({ spec, passwords }: RegionContext, facts: Facts): Message[] {
+/**
+ * Returns ADOPT_PASSWORD for each role whose password on the server differs from the region file. `cfha adopt` would change the password
+ * and lock out the role's clients.
+ */
+function listPasswordFindings({ spec, passwords }: RegionContext, facts: Facts): Message[] {
   const stored = Object.values(facts.hosts).flatMap(({ server }) =>
     server.state === 'primary' ? [server.roles] : [],
   )[0];

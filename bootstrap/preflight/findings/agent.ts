@@ -6,30 +6,36 @@ import type { RegionContext } from '../../context.ts';
 import { findClusterFacts, type Facts } from '../../look/facts.ts';
 import type { Message } from '../../messages/messages.ts';
 import { findPresentOperation } from '../../plan/cib/configuration-differences.ts';
-import { desiredConfiguration } from '../../plan/cib/desired-configuration.ts';
+import { buildDesiredConfiguration } from '../../plan/cib/desired-configuration.ts';
 import { timedOperations, type TimedOperation } from '../../region-file/schema/agent.ts';
 import type { RegionSpec } from '../../region-file/schema.ts';
 
-/** Returns a renamed key and too short timeouts of the resource agent. These findings follow from the region file alone. */
-export function agentKeyFindings({ agent, postgres }: RegionSpec): Message[] {
+/**
+ * Returns findings for the former key name `postgres.parameters` and for timeouts that are too short. These findings follow from the region
+ * file alone.
+ */
+export function listAgentKeyFindings({ agent, postgres }: RegionSpec): Message[] {
   const renamed = { code: 'KEY_RENAMED', former: 'postgres.parameters', present: 'agent.parameters' } as const;
   return [
     ...(postgres.parameters === undefined ? [] : [renamed]),
-    ...timedOperations.flatMap((operation) => shortTimeoutFinding(operation, agent.timeouts[operation])),
+    ...timedOperations.flatMap((operation) => listShortTimeoutFindings(operation, agent.timeouts[operation])),
   ];
 }
 
-function shortTimeoutFinding(operation: TimedOperation, seconds: number | undefined): Message[] {
+function listShortTimeoutFindings(operation: TimedOperation, seconds: number | undefined): Message[] {
   const required = findRequiredTimeoutSeconds(operation, undefined);
   return seconds === undefined || seconds >= required ? [] : [{ code: 'TIMEOUT_SHORT', operation, seconds, required }];
 }
 
-/** Returns timeouts that are longer in the cluster than by default, and timeouts of which the last operation used more than half. */
-export function timeoutFindings({ spec, layout }: RegionContext, facts: Facts): Message[] {
+/**
+ * Returns a note for each timeout that is longer in the cluster than the default. Also returns a note if the last operation took more than
+ * half of its timeout.
+ */
+export function listTimeoutFindings({ spec, layout }: RegionContext, facts: Facts): Message[] {
   const cluster = findClusterFacts(facts);
   const { postgresql } = spec.cluster.resources;
   const found = cluster?.configuration.resources[postgresql];
-  const wanted = desiredConfiguration(spec, layout).resources.find(({ id }) => id === postgresql);
+  const wanted = buildDesiredConfiguration(spec, layout).resources.find(({ id }) => id === postgresql);
   if (found === undefined || wanted === undefined) return [];
   const timeouts = timedOperations.map((operation) => {
     const all = wanted.operations.filter(({ name }) => name === operation);
@@ -45,7 +51,7 @@ export function timeoutFindings({ spec, layout }: RegionContext, facts: Facts): 
     ...Object.entries(cluster?.times ?? {}).flatMap(([host, { operation, seconds }]) => {
       const limit = timeouts.find((one) => one.operation === operation);
       const inForce = Math.max(limit?.present ?? Infinity, limit?.desired ?? Infinity);
-      return seconds * 2 > inForce ? [tightTimeoutFinding(host, { operation, seconds }, inForce)] : [];
+      return seconds * 2 > inForce ? [buildTightTimeoutFinding(host, { operation, seconds }, inForce)] : [];
     }),
   ];
 }
@@ -53,7 +59,7 @@ export function timeoutFindings({ spec, layout }: RegionContext, facts: Facts): 
 const readSecondsOrZero = (text: string | undefined): number => readSeconds(text) ?? 0;
 
 /** Returns TIMEOUT_TIGHT. The finding advises three times the measured duration, because the next recovery may have more WAL to replay. */
-function tightTimeoutFinding(host: string, { operation, seconds }: OperationTime, limit: number): Message {
+function buildTightTimeoutFinding(host: string, { operation, seconds }: OperationTime, limit: number): Message {
   const advised = Math.ceil((seconds * 3) / 10) * 10;
   return { code: 'TIMEOUT_TIGHT', host, operation, took: Math.round(seconds), seconds: limit, advised };
 }

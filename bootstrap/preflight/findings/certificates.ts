@@ -1,4 +1,4 @@
-// Findings about the certificates of the nodes. Certificates that cfha issues are correct, so only those of an administrator are judged.
+// Findings about the certificates of the nodes. Certificates that cfha issues are correct, so only the files in `nodes[].tls` are checked.
 import { authorityFolderPath } from '../../certificates/authority.ts';
 import { listCertificateNames, findCertificateProblems, type Certificates } from '../../certificates/certificate.ts';
 import type { RegionContext } from '../../context.ts';
@@ -7,26 +7,26 @@ import type { Facts } from '../../look/facts.ts';
 import type { LocateKey } from './settings/settings.ts';
 import type { Message } from '../../messages/messages.ts';
 
-/** From this version on, libpq compares an address with the addresses of a certificate. */
-const comparesAddressesSince = 15;
+/** The first major version in which libpq compares an IP address with the IP address entries of a certificate. */
+const firstVersionWithIpMatching = 15;
 
-type CertificateCheck = {
+type CertificateCheckInput = {
   readonly certificates: Certificates;
   /** The time at which the certificates must be valid. */
   readonly at: Date;
   readonly locateKey: LocateKey;
 };
 
-export function certificateFindings(
+export function listCertificateFindings(
   { spec, layout }: RegionContext,
-  { certificates, at, locateKey }: CertificateCheck,
+  { certificates, at, locateKey }: CertificateCheckInput,
 ): Message[] {
   const authorities = [...new Set(Object.values(certificates).flatMap((one) => one?.ca ?? []))];
   return spec.nodes.flatMap((node, i) => {
     const found = certificates[node.name];
     if (node.tls === undefined || found === undefined) return [];
     const [names, file] = [listCertificateNames(spec, node), node.tls.cert];
-    const comparesNamesOnly = layout.version < comparesAddressesSince;
+    const comparesNamesOnly = layout.version < firstVersionWithIpMatching;
     return findCertificateProblems(found, { names, authorities, at, comparesNamesOnly }).map((because): Message => ({
       code: 'CERTIFICATE_UNUSABLE',
       host: node.name,
@@ -37,8 +37,11 @@ export function certificateFindings(
   });
 }
 
-/** A second CA would lock out the clients that trust the first one. */
-export function authorityFindings(
+/**
+ * Returns CA_ELSEWHERE if a node has a CA certificate, but the CA's folder is missing here. A new CA would lock out the clients that trust
+ * the existing CA.
+ */
+export function listAuthorityFindings(
   { spec, layout }: RegionContext,
   certificates: Certificates,
   { hosts }: Facts,

@@ -13,18 +13,18 @@ import {
 } from '../../look/facts.ts';
 import { isRegionCluster } from '../../plan/goals/cluster.ts';
 import { findForeignResources } from '../../plan/cib/configuration-differences.ts';
-import { desiredConfiguration, hasPostgresResource } from '../../plan/cib/desired-configuration.ts';
+import { buildDesiredConfiguration, hasPostgresResource } from '../../plan/cib/desired-configuration.ts';
 import type { Message } from '../../messages/messages.ts';
 
 type ClusterInput = { readonly found: HostFacts; readonly inUse: boolean };
 
-export function clusterFindings(
+export function listClusterFindings(
   context: RegionContext,
   host: string,
   { found: { corosync }, inUse }: ClusterInput,
 ): Message[] {
   if (corosync !== undefined && isRegionCluster(context, corosync))
-    return [...ringFindings(context, host, corosync), ...quorumFindings(context, host, corosync)];
+    return [...listRingFindings(context, host, corosync), ...listQuorumFindings(context, host, corosync)];
   if (corosync === undefined || isDefaultCluster(corosync)) return inUse ? [{ code: 'CLUSTER_INCOMPLETE', host }] : [];
   const nodes = corosync.nodes.map((node) => `${node.name} ${node.address}`).join(', ');
   return [{ code: 'FOREIGN_CLUSTER', host, cluster: `"${corosync.name}" (${nodes})` }];
@@ -32,8 +32,11 @@ export function clusterFindings(
 
 const postgresAgentPattern = /:(pgsql|cfpgsql)$/;
 
-/** Returns BUILT_BY_HAND if an administrator built this cluster without cfha: it has the region's name and nodes, but data without cfha.conf. */
-export function manualClusterFindings(context: RegionContext, facts: Facts): Message[] {
+/**
+ * Returns BUILT_BY_HAND if an administrator built this cluster without cfha. Such a cluster has the region's name and nodes, but no
+ * cfha.conf in its data directories.
+ */
+export function listManualClusterFindings(context: RegionContext, facts: Facts): Message[] {
   const { region } = context.spec;
   const { data } = context.layout;
   const unmarked = Object.values(facts.hosts).filter(
@@ -45,8 +48,11 @@ export function manualClusterFindings(context: RegionContext, facts: Facts): Mes
   return [{ code: 'BUILT_BY_HAND', region, resource: found[0], agent: found[1]?.agent ?? '', data }];
 }
 
-/** Returns RESOURCE_ELSEWHERE if PostgreSQL has another id in the cluster than in the region file: bootstrap would create a second resource. */
-export function resourceIdFindings({ spec, layout }: RegionContext, facts: Facts): Message[] {
+/**
+ * Returns RESOURCE_ELSEWHERE if the PostgreSQL resource has another id in the cluster than in the region file: bootstrap would create a
+ * second resource.
+ */
+export function listResourceIdFindings({ spec, layout }: RegionContext, facts: Facts): Message[] {
   const configuration = findClusterFacts(facts)?.configuration;
   if (configuration === undefined || hasPostgresResource(spec, configuration)) return [];
   const isSame = (one: ConfiguredResource | undefined) =>
@@ -57,8 +63,11 @@ export function resourceIdFindings({ spec, layout }: RegionContext, facts: Facts
     : [{ code: 'RESOURCE_ELSEWHERE', found: found[0], wanted: spec.cluster.resources.postgresql }];
 }
 
-/** Returns RING_DIFFERS if Corosync's second ring has other addresses than the region file. Only a stopped cluster can change them. */
-function ringFindings({ spec }: RegionContext, host: string, corosync: CorosyncFacts): Message[] {
+/**
+ * Returns RING_DIFFERS if Corosync's second ring has other addresses than the region file. The addresses can be changed only while the
+ * cluster is stopped.
+ */
+function listRingFindings({ spec }: RegionContext, host: string, corosync: CorosyncFacts): Message[] {
   const wanted = listSecondRing(spec);
   const found = corosync.nodes.flatMap(({ name, second }) => (second === undefined ? [] : [{ name, second }]));
   const same = found.every(({ name, second }) =>
@@ -69,7 +78,7 @@ function ringFindings({ spec }: RegionContext, host: string, corosync: CorosyncF
 }
 
 /** Returns QUORUM_UNSAFE if `two_node` or `wait_for_all` is off in a cluster of two nodes. With a quorum device neither is needed. */
-function quorumFindings({ spec }: RegionContext, host: string, corosync: CorosyncFacts): Message[] {
+function listQuorumFindings({ spec }: RegionContext, host: string, corosync: CorosyncFacts): Message[] {
   if (spec.nodes.length !== 2 || spec.quorum !== undefined || corosync.device !== undefined) return [];
   if (!corosync.twoNode)
     return [{ code: 'QUORUM_UNSAFE', host, found: 'two_node is off: a node stops when the other one does' }];
@@ -83,9 +92,9 @@ function quorumFindings({ spec }: RegionContext, host: string, corosync: Corosyn
   ];
 }
 
-export function configurationFindings({ spec, layout, adoption }: RegionContext, facts: Facts): Message[] {
+export function listConfigurationFindings({ spec, layout, adoption }: RegionContext, facts: Facts): Message[] {
   const found = findClusterFacts(facts)?.configuration;
-  const foreign = found === undefined ? [] : findForeignResources(desiredConfiguration(spec, layout), found);
+  const foreign = found === undefined ? [] : findForeignResources(buildDesiredConfiguration(spec, layout), found);
   const isReplaced = ({ resource }: { resource: string }) =>
     adoption !== undefined && resource === spec.cluster.resources.postgresql;
   return foreign.filter((one) => !isReplaced(one)).map((one) => ({ code: 'AGENT_DIFFERS', ...one }));

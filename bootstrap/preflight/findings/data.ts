@@ -9,7 +9,7 @@ import { readSize, formatSize, type RegionSpec } from '../../region-file/schema.
 type RegionData = Extract<DataFacts, { state: 'ours' }>;
 
 /** Returns findings about an unsuitable data directory: foreign files, data of another region, missing data. */
-export function dataFindings(
+export function listDataFindings(
   context: RegionContext,
   host: string,
   { found: { data }, inUse, facts }: { found: HostFacts; inUse: boolean; facts: Facts },
@@ -19,7 +19,7 @@ export function dataFindings(
   const others = listDataOfOtherNodes(host, facts);
   switch (data.state) {
     case 'foreign':
-      return foreignDataFindings(context, host, data);
+      return listForeignDataFindings(context, host, data);
     case 'mount':
       return [{ code: 'DATA_IS_MOUNT', ...path }];
     case 'absent':
@@ -45,16 +45,16 @@ const isRunning = ({ version }: NodeLayout, found: ForeignData): boolean =>
  * Returns the finding about a data directory that cfha did not create. Only `postgres.source.in_place` and `cfha adopt` take over such
  * data.
  */
-function foreignDataFindings(context: RegionContext, host: string, found: ForeignData): Message[] {
+function listForeignDataFindings(context: RegionContext, host: string, found: ForeignData): Message[] {
   const { spec, layout, adoption } = context;
   if (adoption !== undefined && isRunning(layout, found)) return [];
   if (spec.postgres.source?.in_place !== true || host !== layout.first.name)
     return [{ code: 'HOST_FOREIGN_DATA', host, data: layout.data }];
-  return sourceDataFindings(context, host, found);
+  return listSourceDataFindings(context, host, found);
 }
 
 /** Returns why `postgres.source.in_place` cannot take over a data directory. */
-function sourceDataFindings({ layout }: RegionContext, host: string, found: ForeignData): Message[] {
+function listSourceDataFindings({ layout }: RegionContext, host: string, found: ForeignData): Message[] {
   const unusable = (because: string): Message[] => [{ code: 'SOURCE_UNUSABLE', host, what: layout.data, because }];
   if (found.version !== layout.version)
     return unusable(`the version of the data is PostgreSQL ${String(found.version)}`);
@@ -65,7 +65,10 @@ function listDataOfOtherNodes(host: string, facts: Facts): readonly DataFacts[] 
   return Object.entries(facts.hosts).flatMap(([name, { data }]) => (name === host ? [] : [data]));
 }
 
-/** Whether bootstrap may create a missing data directory. The first node must have data if a standby has: the base backups came from it. */
+/**
+ * Whether bootstrap may create a missing data directory. If a standby has data, the first node must have data too, because the standby was
+ * cloned from the first node.
+ */
 function canCreateData(
   layout: NodeLayout,
   host: string,
@@ -90,7 +93,7 @@ function describeOtherInstance(
 const minimumDataBytes = 2 * 2 ** 30;
 
 /** Returns the findings about the file system that will hold the data directory: space, type, read-only. */
-export function spaceFindings(
+export function listSpaceFindings(
   { postgres }: RegionSpec,
   host: string,
   { free, kind, readOnly, at }: DiskSpace,

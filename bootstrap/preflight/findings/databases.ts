@@ -5,16 +5,16 @@ import type { HostFacts } from '../../look/facts.ts';
 import type { Message } from '../../messages/messages.ts';
 import { isSameLocale } from './hosts.ts';
 
-export function databaseFindings({ spec }: RegionContext, host: string, found: HostFacts): Message[] {
+export function listDatabaseFindings({ spec }: RegionContext, host: string, found: HostFacts): Message[] {
   const missing = found.missingExtensions ?? [];
   return [
     ...(missing.length === 0 ? [] : [{ code: 'EXTENSION_MISSING', host, extensions: missing.join(', ') } as const]),
-    ...differentDatabases(spec, found).map((one) => ({ code: 'DATABASE_DIFFERS', host, ...one }) as const),
+    ...findDifferentDatabases(spec, found).map((one) => ({ code: 'DATABASE_DIFFERS', host, ...one }) as const),
   ];
 }
 
-/** Returns databases whose encoding or locale differs from the region file. Only a new database can get another one. */
-function differentDatabases(spec: RegionContext['spec'], { server }: HostFacts) {
+/** Returns databases whose encoding or locale differs from the region file. Neither can be changed in an existing database. */
+function findDifferentDatabases(spec: RegionContext['spec'], { server }: HostFacts) {
   if (server.state !== 'primary') return [];
   return listDatabases(spec).flatMap(({ name, encoding, locale }) => {
     const is = server.locales[name];

@@ -8,12 +8,12 @@ import type { RegionSpec } from '../../region-file/schema.ts';
 import type { Survey } from '../../inventory/survey.ts';
 
 /** Returns findings about the fence devices in the region file: invalid options, a missing delay, unchecked TLS certificates. */
-export function deviceFindings(spec: RegionSpec, surveys: readonly Survey[]): Message[] {
+export function listDeviceFindings(spec: RegionSpec, surveys: readonly Survey[]): Message[] {
   const devices = listFenceDevices(spec);
   const metadata = (agent: string) =>
     surveys.map(({ fenceAgents }) => fenceAgents[agent]).find((one) => one !== undefined);
   return [
-    ...devices.flatMap((device) => optionFindings(device, metadata(device.agent))),
+    ...devices.flatMap((device) => listOptionFindings(device, metadata(device.agent))),
     ...(isFenceRace(spec, devices) ? [{ code: 'FENCE_RACE' } as const] : []),
     ...(devices.some(({ options }) => isTrueOption(options['ssl_insecure']))
       ? [{ code: 'FENCING_UNCHECKED_TLS' } as const]
@@ -34,7 +34,10 @@ const isTrueOption = (value: string | undefined): boolean =>
 const suppliedOptions = /^(action|plug|port|nodename|(passwd|password)(_script)?)$/;
 
 /** Compares the options of a fence device with the agent's metadata. Pacemaker would find an invalid option only when it has to fence. */
-function optionFindings({ name: device, agent, options }: FenceDevice, metadata: FenceMetadata | undefined): Message[] {
+function listOptionFindings(
+  { name: device, agent, options }: FenceDevice,
+  metadata: FenceMetadata | undefined,
+): Message[] {
   if (metadata === undefined || metadata.options.length === 0) return [];
   const names = metadata.options.map(({ name }) => name);
   // Agents accept - and _ in the name of an option. Options of Pacemaker start with pcmk_.
@@ -61,8 +64,8 @@ function optionFindings({ name: device, agent, options }: FenceDevice, metadata:
   ];
 }
 
-/** Returns fence devices that do not answer this host, and machines that a device does not have. */
-export function deviceAnswerFindings(spec: RegionSpec, host: string, asked: HostProbe['fencing']): Message[] {
+/** Returns a finding for each fence device that does not answer this host, and for each machine name that a device does not list. */
+export function listDeviceAnswerFindings(spec: RegionSpec, host: string, asked: HostProbe['fencing']): Message[] {
   return listFenceDevices(spec).flatMap(({ name, machines = {} }): Message[] => {
     const answer = asked[name];
     if (answer === undefined) return [];

@@ -16,7 +16,7 @@ export type SurveyResult = Survey | { readonly unreachable: string } | { readonl
 const machineTypes: Readonly<Record<string, string>> = { x64: 'x86_64', arm64: 'aarch64' };
 
 /** Returns the findings about one host. `arch`: the processor architecture for which this cfha is built, such as `x64`. */
-export function hostFindings(
+export function listHostFindings(
   host: string,
   survey: SurveyResult,
   { spec, arch }: { spec: RegionSpec; arch: string },
@@ -26,30 +26,33 @@ export function hostFindings(
   const missing = findMissingSoftware(spec, survey).filter(isMissingProgram);
   return [
     ...(survey.root ? [] : [{ code: 'NOT_ROOT', host, because: 'id -u is not 0' } as const]),
-    ...hostNameFindings(host, survey.name, spec),
+    ...listHostNameFindings(host, survey.name, spec),
     ...(survey.machine === machineTypes[arch]
       ? []
       : [{ code: 'MACHINE_DIFFERS', host, machine: survey.machine } as const]),
-    ...(missing.length === 0 ? [] : [missingProgramsFinding(host, missing)]),
-    ...systemFindings(host, survey),
-    ...serverFindings(host, survey, spec),
+    ...(missing.length === 0 ? [] : [buildMissingProgramsFinding(host, missing)]),
+    ...listSystemFindings(host, survey),
+    ...listServerFindings(host, survey, spec),
   ];
 }
 
-/** Whether two names may be those of one host: the same, or one is the other without its domain. */
+/** Whether two names can refer to the same host: the names are equal, or one is the other without its domain. */
 function isSameHost(a: string, b: string): boolean {
   const [short = '', other = ''] = [a, b].map((name) => name.split('.')[0]);
   return isSameNode(a, b) || ((a === short || b === other) && isSameNode(short, other));
 }
 
-/** The name of another node shows that an address is wrong. Any other name can be accepted: Pacemaker uses that of the region file. */
-function hostNameFindings(host: string, found: string, { nodes }: RegionSpec): Message[] {
+/**
+ * Compares the host's name with the region file. The name of another node is an error, because an address must be wrong. Any other name is
+ * only a warning, because Pacemaker uses the name in the region file.
+ */
+function listHostNameFindings(host: string, found: string, { nodes }: RegionSpec): Message[] {
   if (isSameHost(found, host)) return [];
   const code = nodes.some(({ name }) => isSameHost(found, name)) ? 'WRONG_NAME' : 'NAME_DIFFERS';
   return [{ code, host, found }];
 }
 
-function missingProgramsFinding(host: string, missing: readonly MissingSoftware[]): Message {
+function buildMissingProgramsFinding(host: string, missing: readonly MissingSoftware[]): Message {
   const programs = missing.map(({ what }) => what).join(', ');
   return {
     code: 'HOST_PROGRAM_MISSING',
@@ -62,9 +65,9 @@ function missingProgramsFinding(host: string, missing: readonly MissingSoftware[
 /** The oldest releases whose commands and CIB schema cfha supports. */
 const oldestVersions: Readonly<Record<string, string>> = { pcs: '0.10', pacemaker: '2.0', corosync: '3.0' };
 
-function systemFindings(
+function listSystemFindings(
   host: string,
-  { family, system, versions, clockSynchronised: clockKept, masked, watchdog }: Survey,
+  { family, system, versions, clockSynchronised: isClockSynchronised, masked, watchdog }: Survey,
 ): Message[] {
   const old = Object.entries(oldestVersions).flatMap(([program, wanted]): Message[] => {
     const found = versions[program];
@@ -75,12 +78,12 @@ function systemFindings(
     ...(family === 'other' ? [{ code: 'SYSTEM_UNKNOWN', host, system } as const] : []),
     ...old,
     ...masked.map((unit) => ({ code: 'UNIT_MASKED', host, unit }) as const),
-    ...(clockKept === false ? [{ code: 'CLOCK_NOT_KEPT', host } as const] : []),
+    ...(isClockSynchronised === false ? [{ code: 'CLOCK_NOT_KEPT', host } as const] : []),
     ...(watchdog ? [] : [{ code: 'WATCHDOG_NONE', host } as const]),
   ];
 }
 
-function serverFindings(host: string, survey: Survey, { postgres }: RegionSpec): Message[] {
+function listServerFindings(host: string, survey: Survey, { postgres }: RegionSpec): Message[] {
   const installed = Object.keys(survey.servers).length > 0;
   const wanted = [postgres.locale, ...postgres.databases.flatMap(({ locale }) => locale ?? [])];
   const isMissing = (name: string) =>

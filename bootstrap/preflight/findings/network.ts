@@ -1,15 +1,15 @@
 // Findings about the network: names, addresses, ports, virtual IPs, fence devices.
-import { isInNetwork, isLoopback, readFamily } from '../../../lib/host/network/address.ts';
+import { isInNetwork, isLoopback, findAddressFamily } from '../../../lib/host/network/address.ts';
 import { listVirtualIps } from '../../inventory/virtual-ips.ts';
 import type { HostFacts } from '../../look/facts.ts';
 import type { PortResult } from '../../look/port-test.ts';
 import type { HostProbe } from '../../look/probe.ts';
 import type { Message } from '../../messages/messages.ts';
 import { listNamedHosts, type RegionSpec } from '../../region-file/schema.ts';
-import { deviceAnswerFindings } from './fencing.ts';
+import { listDeviceAnswerFindings } from './fencing.ts';
 
-/** Returns addresses that the host does not have, and node names that resolve to another address. */
-export function nameFindings(spec: RegionSpec, host: string, { names, addresses }: HostFacts): Message[] {
+/** Returns a finding for each configured address that the host lacks, and for each node name that resolves to a wrong address. */
+export function listNameFindings(spec: RegionSpec, host: string, { names, addresses }: HostFacts): Message[] {
   const { address: first = '', second_address: second } = spec.nodes.find(({ name }) => name === host) ?? {};
   const own = [first, ...(second === undefined ? [] : [second])];
   const listed = addresses.filter((one) => !isLoopback(one) && !isInNetwork(one, 'fe80::/10')).join(', ') || 'none';
@@ -18,7 +18,7 @@ export function nameFindings(spec: RegionSpec, host: string, { names, addresses 
       .filter((address) => !addresses.includes(address))
       .map((address) => ({ code: 'ADDRESS_ELSEWHERE', host, address, found: listed }) as const),
     ...listNamedHosts(spec).flatMap(({ name, address }): Message[] => {
-      const found = (names[name] ?? []).filter((one) => readFamily(one) === readFamily(address));
+      const found = (names[name] ?? []).filter((one) => findAddressFamily(one) === findAddressFamily(address));
       if (found.length === 0 || found.includes(address)) return [];
       const details = { host, name, found: found.join(', '), expected: address };
       // Debian's installer writes the host's own name as 127.0.1.1.
@@ -34,7 +34,7 @@ const closedPortText = {
 } as const;
 
 /** Returns PORT_CLOSED for each port of another node that this host does not reach. */
-export function portFindings(host: string, answers: readonly PortResult[]): Message[] {
+export function listPortFindings(host: string, answers: readonly PortResult[]): Message[] {
   return answers.flatMap(({ to, port: { port, kind, of }, state }): Message[] =>
     state === 'open' || state === 'taken'
       ? []
@@ -43,7 +43,7 @@ export function portFindings(host: string, answers: readonly PortResult[]): Mess
 }
 
 /** Returns the findings about virtual IPs, PostgreSQL's port, the quorum device and the fence devices, as this host sees them. */
-export function probeFindings(
+export function listProbeFindings(
   spec: RegionSpec,
   host: string,
   { found, inUse, probe }: { found: HostFacts; inUse: boolean; probe: HostProbe | undefined },
@@ -60,6 +60,6 @@ export function probeFindings(
     ...probe.quorumClosed.map((one) => {
       return { code: 'QUORUM_CLOSED', host, at: spec.quorum?.host ?? '', port: one } as const;
     }),
-    ...deviceAnswerFindings(spec, host, probe.fencing),
+    ...listDeviceAnswerFindings(spec, host, probe.fencing),
   ];
 }

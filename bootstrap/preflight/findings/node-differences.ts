@@ -1,4 +1,4 @@
-// Findings about differences between the nodes: versions, libraries, user ids, clocks; and about slow processors.
+// Findings about differences between the nodes: versions, libraries, user ids, clocks; and about long waits for a CPU.
 import { defaultTokenMs, listCorosyncTimeouts } from '../../inventory/corosync-timeouts.ts';
 import type { Facts } from '../../look/facts.ts';
 import { calculateMinimumDifference, type ClockOffset } from '../../look/clocks.ts';
@@ -6,19 +6,19 @@ import { listFenceAgents } from '../../inventory/fence-devices.ts';
 import type { Message } from '../../messages/messages.ts';
 import type { RegionSpec } from '../../region-file/schema.ts';
 import type { Survey } from '../../inventory/survey.ts';
-import { deviceFindings } from './fencing.ts';
+import { listDeviceFindings } from './fencing.ts';
 
 type NamedSurvey = Survey & { readonly host: string };
 
 /** Returns the message NO_SERVER, with the PostgreSQL versions that each host has. */
-export function versionFinding(spec: RegionSpec, surveys: readonly NamedSurvey[]): Message {
+export function buildNoServerFinding(spec: RegionSpec, surveys: readonly NamedSurvey[]): Message {
   const found = surveys.map(({ host, servers }) => `${host} has ${Object.keys(servers).join(', ') || 'none'}`);
   const wanted = spec.postgres.version;
   return { code: 'NO_SERVER', wanted: wanted === undefined ? '13 to 18' : String(wanted), found: found.join('; ') };
 }
 
 /** Returns the findings about differences between the surveyed hosts, and about the fence devices. */
-export function nodeDifferenceFindings(
+export function listNodeDifferenceFindings(
   spec: RegionSpec,
   surveys: readonly NamedSurvey[],
   version: number | undefined,
@@ -39,9 +39,9 @@ export function nodeDifferenceFindings(
     ...(glibc === undefined ? [] : [{ code: 'LIBRARIES_DIFFER', found: glibc } as const]),
     ...(selinux === undefined ? [] : [{ code: 'SELINUX_DIFFERS', found: selinux } as const]),
     ...(ids === undefined ? [] : [{ code: 'IDS_DIFFER', found: ids } as const]),
-    ...sharedMachineIdFindings(surveys),
-    ...deviceFindings(spec, surveys),
-    ...supportNotes(spec, surveys),
+    ...listSharedMachineIdFindings(surveys),
+    ...listDeviceFindings(spec, surveys),
+    ...listSupportNotes(spec, surveys),
   ];
 }
 
@@ -58,7 +58,7 @@ function describeDifferingValues(
   return having.map(({ host, value }) => `${host} ${value}`).join(', ');
 }
 
-function sharedMachineIdFindings(surveys: readonly NamedSurvey[]): Message[] {
+function listSharedMachineIdFindings(surveys: readonly NamedSurvey[]): Message[] {
   const ids = new Set(surveys.map(({ machineId }) => machineId).filter((id) => id !== ''));
   return [...ids].flatMap((id): Message[] => {
     const nodes = surveys.filter(({ machineId }) => machineId === id).map(({ host }) => host);
@@ -66,7 +66,7 @@ function sharedMachineIdFindings(surveys: readonly NamedSurvey[]): Message[] {
   });
 }
 
-function supportNotes(spec: RegionSpec, surveys: readonly NamedSurvey[]): Message[] {
+function listSupportNotes(spec: RegionSpec, surveys: readonly NamedSurvey[]): Message[] {
   return [
     ...(listFenceAgents(spec).some((agent) => agent.startsWith('fence_vmware'))
       ? [{ code: 'SUPPORT_MIGRATION' } as const]
@@ -76,7 +76,7 @@ function supportNotes(spec: RegionSpec, surveys: readonly NamedSurvey[]): Messag
 }
 
 /** Returns the warning CLOCKS_APART for each pair of nodes whose clocks differ by more than a second. */
-export function clockFindings(offsets: Readonly<Record<string, ClockOffset>>): Message[] {
+export function listClockFindings(offsets: Readonly<Record<string, ClockOffset>>): Message[] {
   const all = Object.entries(offsets);
   return all.flatMap(([name, offset], i) =>
     all.slice(i + 1).flatMap(([other, its]): Message[] => {
@@ -86,19 +86,22 @@ export function clockFindings(offsets: Readonly<Record<string, ClockOffset>>): M
   );
 }
 
-/** Whether the region file sets a shorter token timeout than Corosync's own, which is not in force yet. */
+/** Whether the region file sets a shorter token timeout than Corosync's default, and a node does not use that timeout yet. */
 export function needsSchedulingTest(spec: RegionSpec, { hosts }: Facts): boolean {
   const { token } = listCorosyncTimeouts(spec);
   return token < defaultTokenMs && Object.values(hosts).some(({ corosync }) => corosync?.token !== token);
 }
 
-/** The part of the token timeout for which a process may wait for a processor. */
-const longestDelayPart = 0.2;
+/** The longest acceptable wait for a CPU, as a fraction of the token timeout. */
+const maxDelayFraction = 0.2;
 
-/** Returns SCHEDULING_DELAYED for each node on which Corosync could miss the token. `delays`: the longest one of each node, in milliseconds. */
-export function schedulingFindings(spec: RegionSpec, delays: Readonly<Record<string, number>>): Message[] {
+/**
+ * Returns SCHEDULING_DELAYED for each node on which Corosync could miss the token. `delays`: the longest wait for a CPU on each node, in
+ * milliseconds.
+ */
+export function listSchedulingFindings(spec: RegionSpec, delays: Readonly<Record<string, number>>): Message[] {
   const { token } = listCorosyncTimeouts(spec);
-  const limit = token * longestDelayPart;
+  const limit = token * maxDelayFraction;
   return Object.entries(delays)
     .filter(([, delay]) => delay > limit)
     .map(([host, delay]) => ({ code: 'SCHEDULING_DELAYED', host, delay, limit, token }));

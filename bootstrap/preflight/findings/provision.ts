@@ -4,11 +4,18 @@ import type { HostFacts } from '../../look/facts.ts';
 import { listMounts } from '../../files/storage.ts';
 import type { Message } from '../../messages/messages.ts';
 
-export function provisionFindings({ spec, layout }: RegionContext, host: string, found: HostFacts): Message[] {
-  return [...storageFindings(spec.storage?.device, host, found), ...mountFindings({ spec, layout }, host, found)];
+export function listStorageAndMountFindings(
+  { spec, layout }: RegionContext,
+  host: string,
+  found: HostFacts,
+): Message[] {
+  return [
+    ...listStorageFindings(spec.storage?.device, host, found),
+    ...listMountFindings({ spec, layout }, host, found),
+  ];
 }
 
-function storageFindings(device: string | undefined, host: string, { storage, data }: HostFacts): Message[] {
+function listStorageFindings(device: string | undefined, host: string, { storage, data }: HostFacts): Message[] {
   if (device === undefined || storage === undefined) return [];
   switch (storage.state) {
     case 'absent':
@@ -23,7 +30,7 @@ function storageFindings(device: string | undefined, host: string, { storage, da
 }
 
 /** Returns MOUNT_TAKEN if another file system is mounted at a mount point of the region, or has its line in /etc/fstab. */
-function mountFindings(
+function listMountFindings(
   { spec, layout }: Pick<RegionContext, 'spec' | 'layout'>,
   host: string,
   { folders = {} }: HostFacts,

@@ -1,5 +1,5 @@
 // Findings about `--replace NODE`: the region must run without that node.
-import { valueOfNode } from '../../../lib/pacemaker/node-name.ts';
+import { findValueForNode } from '../../../lib/pacemaker/node-name.ts';
 import type { RegionContext } from '../../context.ts';
 import { findClusterFacts, type Facts, type HostFacts } from '../../look/facts.ts';
 import type { Message } from '../../messages/messages.ts';
@@ -7,11 +7,11 @@ import { isRegionCluster } from '../../plan/goals/cluster.ts';
 import { findPrimary } from '../../plan/goals/region.ts';
 
 /** Returns why the node cannot be replaced now. */
-export function replacementFindings(context: RegionContext, facts: Facts): Message[] {
+export function listReplacementFindings(context: RegionContext, facts: Facts): Message[] {
   const { replaced: host = '' } = context;
   const found = facts.hosts[host];
   if (found === undefined || isReplacedAlready(context, found)) return [];
-  if (valueOfNode(findClusterFacts(facts)?.status.nodes, host)?.inMembership === true)
+  if (findValueForNode(findClusterFacts(facts)?.status.nodes, host)?.inMembership === true)
     return [{ code: 'REPLACED_IS_MEMBER', host }];
   return findPrimary(context, facts) === undefined ? [{ code: 'REPLACED_WITHOUT_PRIMARY', host }] : [];
 }

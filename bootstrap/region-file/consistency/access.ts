@@ -1,6 +1,7 @@
-// Checks `postgres.access` in the region file: fitting addresses and methods, known roles, and no rule without effect.
+// Checks `postgres.access` in the region file: addresses and methods that suit the connection type, known roles, and no rule without
+// effect.
 import { formatAccessLine, selectAccessType } from '../../access/access-line.ts';
-import { compareRules } from '../../access/rule-overlap.ts';
+import { findRuleOverlap } from '../../access/rule-overlap.ts';
 import { readAccessRule, type AccessRecord } from '../../access/access-file.ts';
 import type { Problem } from '../../../lib/config-file/yaml-file.ts';
 import { findClosestWord } from '../../../lib/host/did-you-mean.ts';
@@ -17,7 +18,7 @@ type AccessEntry = {
 
 type RegionKeys = { readonly hasFirewall: boolean; readonly isEncrypted: boolean };
 
-export function accessProblems(postgres: UntypedMapping, { hasFirewall, isEncrypted }: RegionKeys): Problem[] {
+export function findAccessProblems(postgres: UntypedMapping, { hasFirewall, isEncrypted }: RegionKeys): Problem[] {
   // Invalid entries are skipped here, because the schema reports them.
   const entries = toList(postgres['access']).flatMap((one, i): AccessEntry[] => {
     const keys = accessRuleSchema.safeParse(one).data;
@@ -27,11 +28,11 @@ export function accessProblems(postgres: UntypedMapping, { hasFirewall, isEncryp
   });
   const roles = listKnownRoles(postgres);
   return entries.flatMap((entry, i) => [
-    ...addressProblems(entry, hasFirewall),
-    ...methodProblems(entry),
-    ...unknownRoleProblems(entry, roles),
-    ...hiddenRuleProblems(entry, entries.slice(0, i)),
-    ...rejectedClientProblems(entry, postgres, isEncrypted),
+    ...findRuleAddressProblems(entry, hasFirewall),
+    ...findMethodProblems(entry),
+    ...findUnknownRoleProblems(entry, roles),
+    ...findHiddenRuleProblems(entry, entries.slice(0, i)),
+    ...findRejectedClientProblems(entry, postgres, isEncrypted),
   ]);
 }
 
@@ -42,7 +43,7 @@ function listKnownRoles(postgres: UntypedMapping): string[] {
   return [owner, user, ...more].flatMap((one) => toText(one) ?? []);
 }
 
-function addressProblems({ path, type, keys: { address } }: AccessEntry, hasFirewall: boolean): Problem[] {
+function findRuleAddressProblems({ path, type, keys: { address } }: AccessEntry, hasFirewall: boolean): Problem[] {
   const given = address === undefined ? 'nothing' : `"${address}"`;
   const problem = (expected: string): Problem[] => [{ path: `${path}.address`, given, expected }];
   if (type === 'local') return address === undefined ? [] : problem('nothing with type: local');
@@ -54,13 +55,13 @@ function addressProblems({ path, type, keys: { address } }: AccessEntry, hasFire
 
 const typesByMethod: Readonly<Record<string, readonly string[] | undefined>> = { peer: ['local'], cert: ['hostssl'] };
 
-function methodProblems({ path, type, keys: { method } }: AccessEntry): Problem[] {
+function findMethodProblems({ path, type, keys: { method } }: AccessEntry): Problem[] {
   const types = method === undefined ? undefined : typesByMethod[method];
   if (method === undefined || types === undefined || types.includes(type)) return [];
   return [{ path: `${path}.method`, given: method, expected: `another method, or type: ${types.join()}` }];
 }
 
-function unknownRoleProblems({ path, keys }: AccessEntry, known: readonly string[]): Problem[] {
+function findUnknownRoleProblems({ path, keys }: AccessEntry, known: readonly string[]): Problem[] {
   return keys.role.flatMap((role) => {
     const name = role.replace('+', '');
     if (role === 'all' || name.startsWith('pg_') || known.includes(name)) return [];
@@ -70,16 +71,18 @@ function unknownRoleProblems({ path, keys }: AccessEntry, known: readonly string
 }
 
 /** Returns a problem if an earlier access rule matches all connections of this one. PostgreSQL uses the first rule that matches. */
-function hiddenRuleProblems({ path, rule }: AccessEntry, before: readonly AccessEntry[]): Problem[] {
+function findHiddenRuleProblems({ path, rule }: AccessEntry, before: readonly AccessEntry[]): Problem[] {
   if (typeof rule !== 'object') return [];
-  const first = before.find((one) => typeof one.rule === 'object' && compareRules(one.rule, rule) === 'all');
+  const first = before.find((one) => typeof one.rule === 'object' && findRuleOverlap(one.rule, rule) === 'all');
   if (first === undefined) return [];
   const expected = 'a place before it, because that rule matches all connections of this one';
   return [{ path, given: `a place after ${first.path}`, expected }];
 }
 
-/** Returns a problem if a rule rejects a whole network of `postgres.clients`, whose lines come after it. */
-function rejectedClientProblems(
+/**
+ * Returns a problem if a rule rejects a whole network of `postgres.clients`. The lines for `postgres.clients` come after all access rules.
+ */
+function findRejectedClientProblems(
   { path, rule }: AccessEntry,
   postgres: UntypedMapping,
   isEncrypted: boolean,
@@ -90,6 +93,6 @@ function rejectedClientProblems(
   const expected = 'a rule for fewer clients, or none: PostgreSQL rejects all connections that no rule admits';
   return toList(postgres['clients'])
     .map(String)
-    .filter((address) => compareRules(rule, { ...client, address }) === 'all')
+    .filter((address) => findRuleOverlap(rule, { ...client, address }) === 'all')
     .map((address) => ({ path, given: `a rejection of all postgres.clients in ${address}`, expected }));
 }

@@ -1,9 +1,16 @@
-// Checks that the addresses of nodes and virtual IPs differ, have the right family, and that each virtual IP is in the network of the nodes.
-import { isInNetwork, isSameAddress, readFamily, readRange, type Family } from '../../../lib/host/network/address.ts';
+// Checks that the addresses of nodes and virtual IPs are unique and have the right IP family. Each virtual IP must be in the network of the
+// nodes.
+import {
+  isInNetwork,
+  isSameAddress,
+  findAddressFamily,
+  parseAddressRange,
+  type Family,
+} from '../../../lib/host/network/address.ts';
 import type { Problem } from '../../../lib/config-file/yaml-file.ts';
-import { toList, toMapping, toText, validAddress, type UntypedMapping, type NamedNode } from './untyped-values.ts';
+import { toList, toMapping, toText, toValidAddress, type UntypedMapping, type NamedNode } from './untyped-values.ts';
 
-export function addressProblems(top: UntypedMapping, nodes: readonly NamedNode[]): Problem[] {
+export function findAddressProblems(top: UntypedMapping, nodes: readonly NamedNode[]): Problem[] {
   const vip = toMapping(top['vip']);
   const own = toMapping(toMapping(toMapping(top['postgres'])['replication'])['vip']);
   const more = toList(vip['more']).map((one, i) => [`vip.more[${String(i)}]`, toMapping(one)] as const);
@@ -11,18 +18,19 @@ export function addressProblems(top: UntypedMapping, nodes: readonly NamedNode[]
   const rings = second.length === 0 ? [nodes] : [nodes, second];
   const virtuals = [['vip', vip], ['postgres.replication.vip', own], ...more] as const;
   return [
-    ...secondAddressProblems(nodes),
-    ...familyProblems(nodes, 'address'),
-    ...familyProblems(second, 'second_address'),
-    ...virtualIpProblems('vip', vip, nodes),
-    // The virtual IP for standbys may be in the network of either ring: the ring that it fits better is used.
-    ...selectFewestProblems(rings.map((ring) => virtualIpProblems('postgres.replication.vip', own, ring))),
-    ...more.flatMap(([path, one]) => virtualIpProblems(path, one, [])),
+    ...findSecondAddressProblems(nodes),
+    ...findFamilyProblems(nodes, 'address'),
+    ...findFamilyProblems(second, 'second_address'),
+    ...findVirtualIpProblems('vip', vip, nodes),
+    // The virtual IP for standbys may be in the network of either Corosync ring. The problems are reported for the ring that has fewer of
+    // them.
+    ...selectFewestProblems(rings.map((ring) => findVirtualIpProblems('postgres.replication.vip', own, ring))),
+    ...more.flatMap(([path, one]) => findVirtualIpProblems(path, one, [])),
     ...virtuals.flatMap(([path, one], i) =>
-      usedAddressProblems(path, one['address'], { before: virtuals.slice(0, i), nodes }),
+      findUsedAddressProblems(path, one['address'], { before: virtuals.slice(0, i), nodes }),
     ),
     ...toList(top['nodes']).flatMap((node, i) =>
-      routeProblems(toList(toMapping(node)['routes']), `nodes[${String(i)}].routes`),
+      findRouteProblems(toList(toMapping(node)['routes']), `nodes[${String(i)}].routes`),
     ),
   ];
 }
@@ -34,7 +42,7 @@ const isSameKnownAddress = (a: string | undefined, b: unknown): boolean =>
   a !== undefined && typeof b === 'string' && isSameAddress(a, b);
 
 /** Checks that all nodes have a `second_address` or none has, and that no address occurs twice. */
-function secondAddressProblems(nodes: readonly NamedNode[]): Problem[] {
+function findSecondAddressProblems(nodes: readonly NamedNode[]): Problem[] {
   const having = nodes.filter(({ second }) => second !== undefined);
   if (having.length === 0) return [];
   const path = ({ index }: NamedNode) => `nodes[${String(index)}].second_address`;
@@ -55,10 +63,10 @@ function secondAddressProblems(nodes: readonly NamedNode[]): Problem[] {
 
 const familyNames = { ipv4: 'an IPv4 address', ipv6: 'an IPv6 address' } as const;
 
-/** Corosync connects the addresses of one ring with each other, so they have one family. */
-function familyProblems(ring: readonly NamedNode[], key: 'address' | 'second_address'): Problem[] {
+/** Checks that all addresses of one ring have the same IP family, because Corosync connects these addresses with each other. */
+function findFamilyProblems(ring: readonly NamedNode[], key: 'address' | 'second_address'): Problem[] {
   const known = ring.flatMap(({ index, address = '' }) => {
-    const family = readFamily(address);
+    const family = findAddressFamily(address);
     return family === undefined ? [] : [{ index, address, family }];
   });
   const [first, ...others] = known;
@@ -72,7 +80,7 @@ function familyProblems(ring: readonly NamedNode[], key: 'address' | 'second_add
     }));
 }
 
-function usedAddressProblems(
+function findUsedAddressProblems(
   path: string,
   address: unknown,
   { before, nodes }: { before: readonly (readonly [string, UntypedMapping])[]; nodes: readonly NamedNode[] },
@@ -90,14 +98,14 @@ const isPrefix = (value: unknown): value is number =>
   Number.isInteger(value) && Number(value) >= 8 && Number(value) <= 126;
 
 function isNetworkOrBroadcastAddress(address: string, network: string): boolean {
-  const [own, all] = [readRange(address), readRange(network)];
+  const [own, all] = [parseAddressRange(address), parseAddressRange(network)];
   return own?.first === all?.first || own?.last === all?.last;
 }
 
-function virtualIpProblems(path: string, vip: UntypedMapping, nodes: readonly NamedNode[]): Problem[] {
-  const given = validAddress(vip['address']) ?? '';
+function findVirtualIpProblems(path: string, vip: UntypedMapping, nodes: readonly NamedNode[]): Problem[] {
+  const given = toValidAddress(vip['address']) ?? '';
   const prefix = vip['prefix'];
-  const own = readRange(given);
+  const own = parseAddressRange(given);
   // The schema reports an invalid address or prefix.
   if (own === undefined || !isPrefix(prefix)) return [];
   if (own.family === 'ipv4' && prefix > 30)
@@ -106,7 +114,7 @@ function virtualIpProblems(path: string, vip: UntypedMapping, nodes: readonly Na
   const network = `${given}/${String(prefix)}`;
   const expected = [
     ...(isNetworkOrBroadcastAddress(given, network) ? [`not the first or last address of its ${net}`] : []),
-    ...networkProblems({ given, family: own.family, network, net }, nodes),
+    ...findNetworkProblems({ given, family: own.family, network, net }, nodes),
   ];
   return expected.map((text) => ({ path: `${path}.address`, given: `"${given}"`, expected: text }));
 }
@@ -118,11 +126,13 @@ type VirtualAddress = {
   readonly net: string;
 };
 
-/** Returns the expected place of a virtual IP among the nodes, with one text for each fault. */
-function networkProblems({ given, family, network, net }: VirtualAddress, nodes: readonly NamedNode[]): string[] {
-  // Nodes of the other family are reported themselves.
-  const nodeFamily = nodes.map(({ address = '' }) => readFamily(address)).find((one) => one !== undefined);
-  const known = nodes.filter(({ address = '' }) => nodeFamily !== undefined && readFamily(address) === nodeFamily);
+/** Checks a virtual IP against the addresses of the nodes. Returns a description of the expected value for each problem. */
+function findNetworkProblems({ given, family, network, net }: VirtualAddress, nodes: readonly NamedNode[]): string[] {
+  // Nodes with another IP family than the first node are skipped here, because `findFamilyProblems` reports them.
+  const nodeFamily = nodes.map(({ address = '' }) => findAddressFamily(address)).find((one) => one !== undefined);
+  const known = nodes.filter(
+    ({ address = '' }) => nodeFamily !== undefined && findAddressFamily(address) === nodeFamily,
+  );
   const describe = (some: readonly NamedNode[]) =>
     some.map(({ name, index, address = '' }) => `${name ?? `nodes[${String(index)}]`} (${address})`).join(' and ');
   const twin = known.find(({ address }) => isSameKnownAddress(address, given));
@@ -133,9 +143,9 @@ function networkProblems({ given, family, network, net }: VirtualAddress, nodes:
   return outside.length === 0 ? [] : [`an address in one ${net} with ${describe(outside)}`];
 }
 
-function routeProblems(routes: readonly unknown[], path: string): Problem[] {
+function findRouteProblems(routes: readonly unknown[], path: string): Problem[] {
   return routes.map(toMapping).flatMap((route, i): Problem[] => {
-    const [to, via] = [readRange(toText(route['to']) ?? ''), readFamily(toText(route['via']) ?? '')];
+    const [to, via] = [parseAddressRange(toText(route['to']) ?? ''), findAddressFamily(toText(route['via']) ?? '')];
     if (to === undefined || via === undefined || to.family === via) return [];
     return [
       {

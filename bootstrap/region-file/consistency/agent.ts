@@ -2,7 +2,7 @@
 import type { Problem } from '../../../lib/config-file/yaml-file.ts';
 import { toMapping, type UntypedMapping } from './untyped-values.ts';
 
-export function agentProblems(top: UntypedMapping): Problem[] {
+export function findAgentProblems(top: UntypedMapping): Problem[] {
   const [agent, postgres] = [toMapping(top['agent']), toMapping(top['postgres'])];
   const parameters = toMapping(agent['parameters']);
   const former = toMapping(postgres['parameters']);
@@ -22,14 +22,14 @@ export function agentProblems(top: UntypedMapping): Problem[] {
         given: 'the parameter a second time',
         expected: 'it in agent.parameters only',
       })),
-    ...intervalProblems(toMapping(agent['intervals'])),
+    ...findIntervalProblems(toMapping(agent['intervals'])),
   ];
 }
 
 /**
  * Checks that the monitors of primary and standby have different intervals. Pacemaker runs only one of two monitors with the same interval.
  */
-function intervalProblems({ primary = 3, standby = 4 }: UntypedMapping): Problem[] {
+function findIntervalProblems({ primary = 3, standby = 4 }: UntypedMapping): Problem[] {
   if (primary !== standby) return [];
   return [{ path: 'agent.intervals', given: `${String(primary)} for both`, expected: 'two different intervals' }];
 }

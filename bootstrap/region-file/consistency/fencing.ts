@@ -1,81 +1,84 @@
 // Checks that a fence device can switch off each node, and that devices, nodes and machines match.
 import type { Problem } from '../../../lib/config-file/yaml-file.ts';
-import { isSameNode, valueOfNode } from '../../../lib/pacemaker/node-name.ts';
+import { isSameNode, findValueForNode } from '../../../lib/pacemaker/node-name.ts';
 import { toList, toMapping, toText, type UntypedMapping, type NamedNode } from './untyped-values.ts';
 
-export function fencingProblems(fencing: UntypedMapping, nodes: readonly NamedNode[]): Problem[] {
+export function findFencingProblems(fencing: UntypedMapping, nodes: readonly NamedNode[]): Problem[] {
   const names = [...new Set(nodes.flatMap(({ name }) => name ?? []))];
-  if (fencing['devices'] !== undefined) return deviceListProblems(fencing, names);
+  if (fencing['devices'] !== undefined) return findDeviceListProblems(fencing, names);
   const needed = ['agent', 'password', 'hosts'].filter((key) => fencing[key] === undefined);
   return [
     ...(Object.keys(fencing).length === 0
       ? []
-      : needed.map((key) => fencingProblem(key, 'nothing', 'a value, or a list of devices'))),
-    ...(fencing['hosts'] === undefined ? [] : machineProblems('hosts', fencing['hosts'], names)),
-    ...(fencing['hosts'] === undefined ? [] : missingMachineProblems('hosts.', fencing['hosts'], names)),
+      : needed.map((key) => buildFencingProblem(key, 'nothing', 'a value, or a list of devices'))),
+    ...(fencing['hosts'] === undefined ? [] : findMachineProblems('hosts', fencing['hosts'], names)),
+    ...(fencing['hosts'] === undefined ? [] : findMissingMachineProblems('hosts.', fencing['hosts'], names)),
   ];
 }
 
-const fencingProblem = (path: string, given: string, expected: string): Problem => ({
+const buildFencingProblem = (path: string, given: string, expected: string): Problem => ({
   path: `fencing.${path}`,
   given,
   expected,
 });
 
-function deviceListProblems(fencing: UntypedMapping, names: readonly string[]): Problem[] {
+function findDeviceListProblems(fencing: UntypedMapping, names: readonly string[]): Problem[] {
   const devices = toList(fencing['devices']).map(toMapping);
   const beside = ['agent', 'options', 'password', 'hosts'].filter((key) => fencing[key] !== undefined);
-  const served = devices.flatMap((device) => listPoweredNodes(device));
+  const served = devices.flatMap((device) => listControlledNodes(device));
   return [
-    ...beside.map((key) => fencingProblem(key, 'a value', 'nothing: each device in the list has its own')),
-    ...devices.flatMap((device, i) => deviceProblems(device, `devices[${String(i)}]`, names)),
+    ...beside.map((key) => buildFencingProblem(key, 'a value', 'nothing: each device in the list has its own')),
+    ...devices.flatMap((device, i) => findDeviceProblems(device, `devices[${String(i)}]`, names)),
     ...devices.flatMap((device, i) =>
       devices.slice(0, i).some((other) => other['name'] === device['name'])
-        ? [fencingProblem(`devices[${String(i)}].name`, String(device['name']), 'another name for each device')]
+        ? [buildFencingProblem(`devices[${String(i)}].name`, String(device['name']), 'another name for each device')]
         : [],
     ),
     ...names
-      .filter((name) => !isNamed(name, served))
-      .map((name) => fencingProblem('devices', `none that powers ${name}`, 'a device for each node')),
+      .filter((name) => !includesNodeName(name, served))
+      .map((name) => buildFencingProblem('devices', `none that powers ${name}`, 'a device for each node')),
   ];
 }
 
-const listPoweredNodes = (device: UntypedMapping): readonly string[] => [
+const listControlledNodes = (device: UntypedMapping): readonly string[] => [
   ...Object.keys(toMapping(device['hosts'])),
   ...toList(device['nodes']).flatMap((name) => toText(name) ?? []),
 ];
 
-function deviceProblems(device: UntypedMapping, path: string, names: readonly string[]): Problem[] {
+function findDeviceProblems(device: UntypedMapping, path: string, names: readonly string[]): Problem[] {
   const ways = ['hosts', 'nodes'].filter((key) => device[key] !== undefined);
-  const strangers = toList(device['nodes']).flatMap((one) => (isNamed(String(one), names) ? [] : [String(one)]));
+  const strangers = toList(device['nodes']).flatMap((one) =>
+    includesNodeName(String(one), names) ? [] : [String(one)],
+  );
   return [
     ...(ways.length === 1
       ? []
-      : [fencingProblem(path, ways.join(' and ') || 'neither hosts nor nodes', 'one of hosts and nodes')]),
-    ...machineProblems(`${path}.hosts`, device['hosts'], names),
-    ...strangers.map((name) => fencingProblem(`${path}.nodes`, name, `one of the nodes: ${names.join(', ')}`)),
+      : [buildFencingProblem(path, ways.join(' and ') || 'neither hosts nor nodes', 'one of hosts and nodes')]),
+    ...findMachineProblems(`${path}.hosts`, device['hosts'], names),
+    ...strangers.map((name) => buildFencingProblem(`${path}.nodes`, name, `one of the nodes: ${names.join(', ')}`)),
   ];
 }
 
-const isNamed = (name: string, names: readonly string[]): boolean => names.some((one) => isSameNode(one, name));
+const includesNodeName = (name: string, names: readonly string[]): boolean =>
+  names.some((one) => isSameNode(one, name));
 
-function machineProblems(path: string, hosts: unknown, names: readonly string[]): Problem[] {
+function findMachineProblems(path: string, hosts: unknown, names: readonly string[]): Problem[] {
   const machines = Object.entries(toMapping(hosts));
-  const unknown = machines.filter(([name]) => !isNamed(name, names));
+  const unknown = machines.filter(([name]) => !includesNodeName(name, names));
   const twice = machines.filter(([, machine], i) => machines.findIndex(([, other]) => other === machine) < i);
   return [
     ...unknown.map(([name]) =>
-      fencingProblem(`${path}.${name}`, 'a machine for it', `one of the nodes: ${names.join(', ')}`),
+      buildFencingProblem(`${path}.${name}`, 'a machine for it', `one of the nodes: ${names.join(', ')}`),
     ),
     ...twice.map(([name, machine]) =>
-      fencingProblem(`${path}.${name}`, String(machine), 'another machine for each node'),
+      buildFencingProblem(`${path}.${name}`, String(machine), 'another machine for each node'),
     ),
   ];
 }
 
-function missingMachineProblems(path: string, hosts: unknown, names: readonly string[]): Problem[] {
+function findMissingMachineProblems(path: string, hosts: unknown, names: readonly string[]): Problem[] {
   const given = toMapping(hosts);
   return names
-    .filter((name) => valueOfNode(given, name) === undefined)
-    .map((name) => fencingProblem(`${path}${name}`, 'nothing', `the machine of ${name} in the fence device`));
+    .filter((name) => findValueForNode(given, name) === undefined)
+    .map((name) => buildFencingProblem(`${path}${name}`, 'nothing', `the machine of ${name} in the fence device`));
 }

@@ -1,11 +1,11 @@
-// Checks that the resources of a region have different ids in Pacemaker. pcs would refuse equal ones only after the databases are built.
+// Checks that the resources of a region have different ids in Pacemaker. pcs would refuse duplicate ids only after the databases are built.
 import type { Problem } from '../../../lib/config-file/yaml-file.ts';
 import { singleDeviceName } from '../../inventory/fence-devices.ts';
 import { toList, toMapping, toText, type UntypedMapping } from './untyped-values.ts';
 
 type ResourceId = { readonly path: string; readonly id: string };
 
-export function resourceIdProblems(top: UntypedMapping): Problem[] {
+export function findResourceIdProblems(top: UntypedMapping): Problem[] {
   const resources = listResourceIds(top);
   const all = [...resources, ...listDeviceIds(toMapping(top['fencing']))];
   return all.flatMap(({ path, id }, i) => {
@@ -15,7 +15,10 @@ export function resourceIdProblems(top: UntypedMapping): Problem[] {
   });
 }
 
-/** Returns the ids that bootstrap/inventory/virtual-ips.ts and the plan use, with the defaults of the keys. */
+/**
+ * Returns the resource ids of the region file, or their defaults. The ids must match those in bootstrap/inventory/virtual-ips.ts and in the
+ * plan.
+ */
 function listResourceIds(top: UntypedMapping): readonly ResourceId[] {
   const ids = toMapping(toMapping(top['cluster'])['resources']);
   const read = (key: string, usual: string) => ({ path: `cluster.resources.${key}`, id: toText(ids[key]) ?? usual });

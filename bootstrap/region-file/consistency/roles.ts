@@ -1,4 +1,4 @@
-// Checks the roles and databases of the region file: unique names, known owners and memberships, fitting locales.
+// Checks the roles and databases of the region file: unique names, known owners and memberships, locales that match the encoding.
 import type { Problem } from '../../../lib/config-file/yaml-file.ts';
 import { findClosestWord } from '../../../lib/host/did-you-mean.ts';
 import { formatSuggestion } from '../../../lib/config-file/values.ts';
@@ -6,7 +6,7 @@ import { toList, toMapping, toText, type UntypedMapping } from './untyped-values
 
 type NamedEntry = { readonly path: string; readonly name: string };
 
-export function roleProblems(postgres: UntypedMapping): Problem[] {
+export function findRoleProblems(postgres: UntypedMapping): Problem[] {
   const user = toText(toMapping(postgres['replication'])['user']);
   const database = toMapping(postgres['database']);
   const owner = toText(database['owner']);
@@ -23,12 +23,14 @@ export function roleProblems(postgres: UntypedMapping): Problem[] {
             expected: 'another role than postgres.replication.user',
           },
         ]),
-    ...repeatedNameProblems(roles, user === undefined ? [] : [{ path: 'postgres.replication.user', name: user }]),
-    ...repeatedNameProblems(databases, main === undefined ? [] : [{ path: 'postgres.database.name', name: main }]),
-    ...ownerProblems(postgres, [...roles.map(({ name }) => name), ...(owner === undefined ? [] : [owner])]),
-    ...memberProblems(postgres, [...roles.map(({ name }) => name), ...(owner === undefined ? [] : [owner])]),
-    ...toList(postgres['roles']).flatMap((one, i) => secondPasswordProblem(toMapping(one), i, owner)),
-    ...toList(postgres['databases']).flatMap((one, i) => localeProblems(toMapping(one), i, toText(postgres['locale']))),
+    ...findRepeatedNameProblems(roles, user === undefined ? [] : [{ path: 'postgres.replication.user', name: user }]),
+    ...findRepeatedNameProblems(databases, main === undefined ? [] : [{ path: 'postgres.database.name', name: main }]),
+    ...findOwnerProblems(postgres, [...roles.map(({ name }) => name), ...(owner === undefined ? [] : [owner])]),
+    ...findMemberProblems(postgres, [...roles.map(({ name }) => name), ...(owner === undefined ? [] : [owner])]),
+    ...toList(postgres['roles']).flatMap((one, i) => findSecondPasswordProblems(toMapping(one), i, owner)),
+    ...toList(postgres['databases']).flatMap((one, i) =>
+      findLocaleProblems(toMapping(one), i, toText(postgres['locale'])),
+    ),
   ];
 }
 
@@ -38,14 +40,14 @@ const listNamedEntries = (postgres: UntypedMapping, key: 'roles' | 'databases'):
     return name === undefined ? [] : [{ path: `postgres.${key}[${String(i)}].name`, name }];
   });
 
-function repeatedNameProblems(all: readonly NamedEntry[], others: readonly NamedEntry[]): Problem[] {
+function findRepeatedNameProblems(all: readonly NamedEntry[], others: readonly NamedEntry[]): Problem[] {
   return all.flatMap(({ path, name }, i) => {
     const before = [...others, ...all.slice(0, i)].find((one) => one.name === name);
     return before === undefined ? [] : [{ path, given: `"${name}"`, expected: `another name than ${before.path} has` }];
   });
 }
 
-function ownerProblems(postgres: UntypedMapping, known: readonly string[]): Problem[] {
+function findOwnerProblems(postgres: UntypedMapping, known: readonly string[]): Problem[] {
   return toList(postgres['databases']).flatMap((one, i) => {
     const owner = toText(toMapping(one)['owner']);
     if (owner === undefined || known.includes(owner)) return [];
@@ -54,7 +56,7 @@ function ownerProblems(postgres: UntypedMapping, known: readonly string[]): Prob
   });
 }
 
-function memberProblems(postgres: UntypedMapping, known: readonly string[]): Problem[] {
+function findMemberProblems(postgres: UntypedMapping, known: readonly string[]): Problem[] {
   return toList(postgres['roles']).flatMap((one, i) =>
     toList(toMapping(one)['member_of']).flatMap((group, at) => {
       const name = toText(group);
@@ -66,14 +68,18 @@ function memberProblems(postgres: UntypedMapping, known: readonly string[]): Pro
 }
 
 /** Returns a problem if `postgres.roles` repeats the password of the database owner. */
-function secondPasswordProblem({ name, password }: UntypedMapping, i: number, owner: string | undefined): Problem[] {
+function findSecondPasswordProblems(
+  { name, password }: UntypedMapping,
+  i: number,
+  owner: string | undefined,
+): Problem[] {
   if (name === undefined || name !== owner || password === undefined) return [];
   const expected = 'nothing: postgres.database.password determines it';
   return [{ path: `postgres.roles[${String(i)}].password`, given: 'a second password', expected }];
 }
 
 /** Checks that a database's locale fits its encoding. C and POSIX fit every encoding. */
-function localeProblems({ encoding = 'UTF8', locale }: UntypedMapping, i: number, general = 'C.UTF-8'): Problem[] {
+function findLocaleProblems({ encoding = 'UTF8', locale }: UntypedMapping, i: number, general = 'C.UTF-8'): Problem[] {
   const name = toText(locale) ?? general;
   const isUtf8 = /\.utf-?8(@|$)/i.test(name);
   if (/^(C|POSIX)$/.test(name) || encoding === 'SQL_ASCII' || isUtf8 === (encoding === 'UTF8')) return [];

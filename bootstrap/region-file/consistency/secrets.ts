@@ -3,7 +3,7 @@ import { formatKeyPath, findValueAt, type Problem } from '../../../lib/config-fi
 import { devicePasswordPath, rolePasswordPath, singleDevicePasswordPath, secretPaths } from '../secret-paths.ts';
 import { toList, toMapping, type UntypedMapping } from './untyped-values.ts';
 
-export function secretProblems(top: UntypedMapping): Problem[] {
+export function findSecretProblems(top: UntypedMapping): Problem[] {
   const devices = toList(toMapping(top['fencing'])['devices']).map((_, i) => devicePasswordPath(i));
   const roles = toList(toMapping(top['postgres'])['roles']).map((_, i) => rolePasswordPath(i));
   return [singleDevicePasswordPath, ...devices, ...roles, ...Object.values(secretPaths)].flatMap((path) => {

@@ -6,12 +6,12 @@ import { toMapping, type UntypedMapping } from './untyped-values.ts';
 type SettingRule = { readonly fits: (value: string) => boolean; readonly expected: string };
 
 const isTrueSetting = (value: string): boolean => /^(on|t|tr|tru|true|y|ye|yes|1)$/i.test(value);
-// A text that is no number passes here, because PostgreSQL itself refuses it.
+// A value that is not a number passes here, because PostgreSQL itself refuses it.
 const isAtLeast = (least: number) => (value: string) => (readInteger(value) ?? least) >= least;
 
 const kilobytes: Readonly<Record<string, number>> = { kB: 1, MB: 1024, GB: 1024 ** 2, TB: 1024 ** 3 };
 
-/** Two WAL files of 16 MB. A reload accepts less, and the next start refuses it. */
+/** Whether a size is at least two WAL segments of 16 MB. A reload accepts a smaller size, but the next start fails. */
 const isAtLeastTwoWalFiles = (value: string): boolean => {
   const [, size, unit = 'MB'] = /^\s*(\d+)\s*([kMGT]B)?\s*$/.exec(value) ?? [];
   return size === undefined || Number(size) * (kilobytes[unit] ?? 1) >= 2 * 16 * 1024;
@@ -59,18 +59,18 @@ const rulesWithTls: Readonly<Record<string, SettingRule>> = {
   ssl_cert_file: tlsSettingRule,
   ssl_key_file: tlsSettingRule,
 };
-/** A reload accepts `ssl: on` without certificates, and the next start refuses it. */
+/** A reload accepts `ssl: on` without certificates, but the next start fails. */
 const rulesWithoutTls: Readonly<Record<string, SettingRule>> = {
   ssl: { fits: (value) => !isTrueSetting(value), expected: 'off, or the key tls, which installs certificates' },
 };
 
 /** Returns a setting's value as text; undefined for a list or a mapping, which the schema reports. */
-function scalarText(value: unknown): string | undefined {
+function toScalarText(value: unknown): string | undefined {
   if (typeof value === 'string') return value;
   return typeof value === 'number' || typeof value === 'boolean' ? String(value) : undefined;
 }
 
-export function settingProblems(postgres: UntypedMapping, isEncrypted: boolean): Problem[] {
+export function findSettingProblems(postgres: UntypedMapping, isEncrypted: boolean): Problem[] {
   const settings = toMapping(postgres['settings']);
   const applied = {
     ...generalRules,
@@ -80,18 +80,18 @@ export function settingProblems(postgres: UntypedMapping, isEncrypted: boolean):
   };
   const wrong = Object.entries(settings).flatMap(([name, value]): Problem[] => {
     const rule = applied[name];
-    const given = scalarText(value);
+    const given = toScalarText(value);
     if (rule === undefined || given === undefined || rule.fits(given)) return [];
     return [{ path: `postgres.settings.${name}`, given, expected: rule.expected }];
   });
-  return [...wrong, ...reservedConnectionProblems(settings)];
+  return [...wrong, ...findReservedConnectionProblems(settings)];
 }
 
 /**
  * Checks that max_connections is higher than the number of reserved connections. PostgreSQL does not start if all connections are reserved.
  */
-function reservedConnectionProblems(settings: UntypedMapping): Problem[] {
-  const valueOf = (name: string, otherwise: number) => readInteger(scalarText(settings[name]) ?? '') ?? otherwise;
+function findReservedConnectionProblems(settings: UntypedMapping): Problem[] {
+  const valueOf = (name: string, otherwise: number) => readInteger(toScalarText(settings[name]) ?? '') ?? otherwise;
   const reserved = valueOf('superuser_reserved_connections', 3) + valueOf('reserved_connections', 0);
   const connections = valueOf('max_connections', 100);
   if (reserved < connections) return [];

@@ -1,4 +1,4 @@
-// Checks that a region file has either `tls` or `nodes[].tls` for all nodes.
+// Checks that a region file has at most one of `tls` and `nodes[].tls`, and that `nodes[].tls` is set for all nodes or for none.
 import type { Problem } from '../../../lib/config-file/yaml-file.ts';
 import { toList, toMapping, type UntypedMapping } from './untyped-values.ts';
 
@@ -10,8 +10,8 @@ export function hasTls(top: UntypedMapping): boolean {
   return top['tls'] !== undefined || listNodeCertificates(top).some((one) => one !== undefined);
 }
 
-/** Returns a problem if both keys are used, or if only some nodes have `tls`. */
-export function tlsProblems(top: UntypedMapping): Problem[] {
+/** Returns a problem if both `tls` and `nodes[].tls` are used, or if only some nodes have `tls`. */
+export function findTlsProblems(top: UntypedMapping): Problem[] {
   const all = listNodeCertificates(top);
   const [has, lacks] = [all.findIndex((one) => one !== undefined), all.indexOf(undefined)];
   if (has < 0) return [];

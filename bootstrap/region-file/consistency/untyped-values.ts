@@ -1,5 +1,5 @@
 // Converts parsed YAML values whose type is not checked yet. A value of another type becomes empty or undefined.
-import { addressFault } from '../../../lib/config-file/network-values.ts';
+import { findAddressFault } from '../../../lib/config-file/network-values.ts';
 
 export type UntypedMapping = Readonly<Record<string, unknown>>;
 
@@ -8,9 +8,9 @@ export const toMapping = (value: unknown): UntypedMapping =>
 export const toList = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
 export const toText = (value: unknown): string | undefined => (typeof value === 'string' ? value : undefined);
 
-/** Returns an address; undefined for anything that the schema reports. */
-export const validAddress = (value: unknown): string | undefined =>
-  typeof value === 'string' && addressFault(value) === undefined ? value : undefined;
+/** Returns the value if it is a valid IP address; otherwise undefined. The schema reports invalid addresses. */
+export const toValidAddress = (value: unknown): string | undefined =>
+  typeof value === 'string' && findAddressFault(value) === undefined ? value : undefined;
 
 export type NamedNode = {
   readonly index: number;

@@ -1,11 +1,11 @@
-// What a running cluster and its PostgreSQL report, as `cfha init --from-cluster` reads them.
+// The facts that `cfha init --from-cluster` reads from a running cluster and its PostgreSQL.
 import type { Configuration, ConfiguredResource } from '../../../lib/pacemaker/cib/configuration.ts';
 import type { CorosyncConf } from '../../../lib/pacemaker/corosync-conf.ts';
 
 export type RunningCluster = {
   readonly corosync: CorosyncConf;
   readonly configuration: Configuration;
-  /** What PostgreSQL on this node answers; undefined if it does not answer. */
+  /** Facts from PostgreSQL on this node; undefined if PostgreSQL does not answer. */
   readonly server:
     | {
         /** The major version. */

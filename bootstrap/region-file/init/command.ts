@@ -17,7 +17,7 @@ import { deriveRegionFile, isPostgresAgent } from './running-cluster.ts';
 import { addManageiqKeys } from '../application-keys.ts';
 import { formatJsonSchema } from '../json-schema.ts';
 import { readSmallFile } from '../../../lib/host/files/transfer.ts';
-import { spawnExec } from '../../../lib/host/processes/spawn.ts';
+import { createSpawnExec } from '../../../lib/host/processes/spawn.ts';
 import type { Exec } from '../../../lib/host/processes/exec.ts';
 import { queryCibArgv } from '../../../lib/pacemaker/cib/state.ts';
 import { readConfiguration, type Configuration } from '../../../lib/pacemaker/cib/configuration.ts';
@@ -30,9 +30,9 @@ export type InitTerminal = Output & {
   /** Prints a question and returns the line that is typed; undefined without a terminal. */
   readonly line: ((text: string) => Promise<string>) | undefined;
 };
-type GivenAnswers = Readonly<Record<keyof Answers, string | undefined>>;
+type CommandLineAnswers = Readonly<Record<keyof Answers, string | undefined>>;
 export type InitOptions = {
-  readonly answers: GivenAnswers;
+  readonly answers: CommandLineAnswers;
   readonly fromCluster: boolean;
   readonly preset?: 'manageiq' | undefined;
   readonly output: string | undefined;
@@ -65,22 +65,22 @@ export async function initCommand(options: InitOptions, terminal: InitTerminal):
   );
 }
 
-async function readAnswers(given: GivenAnswers, terminal: InitTerminal): Promise<Answers> {
+async function readAnswers(given: CommandLineAnswers, terminal: InitTerminal): Promise<Answers> {
   const answers: Record<string, string> = {};
   for (const name of Object.keys(questions) as (keyof Answers)[]) {
     const flag = given[name];
-    answers[name] = flag === undefined ? await askQuestion(name, terminal) : addUsualAnswer(name, flag);
+    answers[name] = flag === undefined ? await askQuestion(name, terminal) : applyDefaultAnswer(name, flag);
   }
   return answers as Answers;
 }
 
-/** How often a question is asked. The limit ends the questions when Ctrl-D gives only empty answers. */
+/** The maximum number of times that a question is asked. Without a limit the question would repeat forever after Ctrl-D. */
 const maxAttempts = 3;
 
-/** Asks until the answer is valid, so that one slip does not cost the other answers. Returns the last answer. */
+/** Asks until the answer is valid, so that a typing error does not discard the other answers. Returns the last answer. */
 async function askQuestion(name: keyof Answers, terminal: InitTerminal, attempt = 1): Promise<string> {
   const typed = await terminal.line?.(formatQuestion(questions[name]));
-  const answer = addUsualAnswer(name, typed ?? '');
+  const answer = applyDefaultAnswer(name, typed ?? '');
   const problems = findAnswerProblems(name, answer);
   if (typed === undefined || problems.length === 0 || attempt === maxAttempts) return answer;
   for (const problem of problems) terminal.err(`cfha: ${problem}\n`);
@@ -89,13 +89,13 @@ async function askQuestion(name: keyof Answers, terminal: InitTerminal, attempt 
 
 const formatQuestion = ({ asks, example, usual = `as ${example}` }: Question): string => `${asks} (${usual}): `;
 
-function addUsualAnswer(name: keyof Answers, answer: string): string {
+function applyDefaultAnswer(name: keyof Answers, answer: string): string {
   const { usual = '' }: Question = questions[name];
   return answer.trim() === '' ? usual : answer.trim();
 }
 
 async function initFromCluster(options: InitOptions, terminal: InitTerminal): Promise<number> {
-  const running = await readRunningCluster(spawnExec());
+  const running = await readRunningCluster(createSpawnExec());
   if ('problem' in running) {
     terminal.err(`cfha: ${running.problem}\n`);
     return 1;
@@ -127,8 +127,8 @@ function writePasswordFiles(passwords: readonly PasswordFile[], folder: string, 
   }
 }
 
-// Queries PostgreSQL's version, its settings from configuration files, and its databases, the largest first. The networks are those from
-// which pg_hba.conf admits the owner to the largest database, with a prefix instead of a netmask.
+// Queries PostgreSQL's version, its settings from configuration files, and its databases, the largest first. Also queries the networks from
+// which pg_hba.conf admits the owner of the largest database, in CIDR notation.
 const runningServerSql = `WITH databases AS (
   SELECT datname::text AS name, pg_get_userbyid(datdba)::text AS owner, row_number() OVER (ORDER BY pg_database_size(oid) DESC, oid) AS place
   FROM pg_database WHERE NOT datistemplate AND datname <> 'postgres')
@@ -202,7 +202,10 @@ function readServerRow(json: string): RunningCluster['server'] {
   return { version, settings: settings ?? {}, databases: databases ?? [], networks: networks ?? [] };
 }
 
-/** Writes the region file to the given path or to standard output. Refuses to overwrite an existing file. Options of fence devices can be secret. */
+/**
+ * Writes the region file to the given path or to standard output. Refuses to overwrite an existing file. The file gets mode 0600, because
+ * options of fence devices can be secret.
+ */
 function writeRegionFile(text: string, { output, fromCluster }: InitOptions, { out, err }: Output): number {
   if (output === undefined) {
     out(text);

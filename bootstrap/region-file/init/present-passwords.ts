@@ -4,7 +4,7 @@ import { parseConninfo } from '../../../lib/postgres/client/conninfo.ts';
 import { singleDeviceName } from '../../inventory/fence-devices.ts';
 import type { NamedResource } from './cluster-facts.ts';
 
-/** A file of the region file's folder, and the password for it. */
+/** A password, and the name of the file that will contain it, in the directory of the region file. */
 export type PasswordFile = { readonly file: string; readonly password: string };
 
 export const replicationPasswordFile = 'replicator.password';

@@ -1,22 +1,22 @@
 // Selects the settings of a running server that cfha.conf would change. The region file retains their present values.
 import { readConfigText } from '../../../lib/postgres/settings/config-text.ts';
 import { formatServerSettings } from '../../files/server-settings.ts';
-import { settingProblems } from '../consistency/settings.ts';
+import { findSettingProblems } from '../consistency/settings.ts';
 import { regionFileSchema } from '../schema.ts';
 import { settingsSchema } from '../schema/settings.ts';
 import { buildRegionFile, type Answers } from './questions.ts';
 
 type Settings = Readonly<Record<string, string>>;
 
-/** Any valid region: the settings that a region file does not change are the same in all of them. */
+/** Arbitrary valid answers. cfha's default settings are the same for all regions, so any region file yields them. */
 const exampleAnswers: Answers = {
   ...{ region: 'any', nodes: 'a=192.0.2.1 b=192.0.2.2', vip: '192.0.2.3/24', agent: 'fence_any', options: '' },
   ...{ machines: 'a=a b=b', database: 'any', owner: 'any', clients: '192.0.2.0/24' },
 };
 
 /**
- * Returns the settings that differ from those that cfha writes, except those that a region file refuses. `present`: settings from
- * configuration files.
+ * Returns the present settings whose value differs from cfha's default. Settings that `postgres.settings` refuses are left out. `present`:
+ * the server's settings from its configuration files.
  */
 export function selectPresentSettings(present: Settings): Settings {
   const written = readConfigText(
@@ -31,5 +31,5 @@ export function selectPresentSettings(present: Settings): Settings {
 
 function isPermitted(name: string, value: string): boolean {
   const settings = { [name]: value };
-  return settingsSchema.safeParse(settings).success && settingProblems({ settings }, false).length === 0;
+  return settingsSchema.safeParse(settings).success && findSettingProblems({ settings }, false).length === 0;
 }

@@ -1,7 +1,7 @@
 // The questions of `cfha init`, and the region file that is built from the answers.
 import { regionFileSchema } from '../schema.ts';
 
-/** A question of `cfha init`. A flag on the command line answers it too. Blanks or commas separate several values. */
+/** A question of `cfha init`. A flag on the command line can give the answer instead. Blanks or commas separate several values. */
 export type Question = {
   readonly flag: string;
   readonly asks: string;
@@ -66,7 +66,7 @@ export function findInvalidAnswers(file: unknown): readonly string[] {
   return read.success ? [] : read.error.issues.map(({ path, message }) => `${path.join('.')}: expected ${message}`);
 }
 
-/** Returns what is wrong with one answer by itself, as `findInvalidAnswers` does. */
+/** Returns the problems of a single answer, in the format of `findInvalidAnswers`. */
 export function findAnswerProblems(name: keyof Answers, answer: string): readonly string[] {
   if (answer === '') return ['this question needs an answer'];
   const examples = Object.fromEntries(Object.entries(questions).map(([other, { example }]) => [other, example]));

@@ -1,5 +1,5 @@
 // Derives a region file from a running cluster, for `cfha init --from-cluster`.
-import { readFamily } from '../../../lib/host/network/address.ts';
+import { findAddressFamily } from '../../../lib/host/network/address.ts';
 import type { Configuration } from '../../../lib/pacemaker/cib/configuration.ts';
 import { parameters } from '../../../meta/parameters.ts';
 import { readScore, readSeconds } from '../../../lib/pacemaker/cib/values.ts';
@@ -32,12 +32,12 @@ export function deriveRegionFile(running: RunningCluster): DerivedFile | { probl
     file: {
       region: running.corosync.name,
       nodes: running.corosync.nodes.map(({ name, address }) => ({ name, address })),
-      vip: vipKeys(parts.vip),
-      cluster: clusterKeys(parts, running),
+      vip: deriveVipKeys(parts.vip),
+      cluster: deriveClusterKeys(parts, running),
       fencing: deriveFencing(fences, running),
       ...(hasRegionTls(database) ? { tls: { issue: 'internal' } } : {}),
-      postgres: postgresKeys(parts, running),
-      agent: agentKeys(database),
+      postgres: derivePostgresKeys(parts, running),
+      agent: deriveAgentKeys(database),
     },
     notes: listNotes({ ...parts, fences }, resources, running),
     passwords: findPresentPasswords(database, fences),
@@ -47,7 +47,7 @@ export function deriveRegionFile(running: RunningCluster): DerivedFile | { probl
 type RegionResources = {
   readonly database: NamedResource;
   readonly vip: NamedResource | undefined;
-  /** The virtual IP to which standbys connect, if it is not that of the clients. */
+  /** The virtual IP to which standbys connect, if clients use another virtual IP. */
   readonly replicationVip: NamedResource | undefined;
 };
 
@@ -102,14 +102,14 @@ function hasRegionTls({ attributes }: NamedResource): boolean {
   return attributes['primary_conninfo_opt']?.includes('/.cfha/ca.pem') === true;
 }
 
-function vipKeys(vip: NamedResource | undefined): { address: string; prefix: number } {
+function deriveVipKeys(vip: NamedResource | undefined): { address: string; prefix: number } {
   const address = vip?.attributes['ip'] ?? '';
-  const usualPrefix = readFamily(address) === 'ipv6' ? 64 : 24;
+  const usualPrefix = findAddressFamily(address) === 'ipv6' ? 64 : 24;
   return { address, prefix: Number(vip?.attributes['cidr_netmask'] ?? usualPrefix) };
 }
 
 /** Returns the key `cluster`: the ids of the resources, and how Pacemaker reacts to failures. */
-function clusterKeys(
+function deriveClusterKeys(
   { database, vip, replicationVip }: RegionResources,
   { configuration, corosync }: RunningCluster,
 ): object {
@@ -132,28 +132,28 @@ function clusterKeys(
   };
 }
 
-const unreadServer = { databases: [], networks: [] };
+const noServerFacts = { databases: [], networks: [] };
 
-function postgresKeys(resources: RegionResources, { server = unreadServer }: RunningCluster): object {
+function derivePostgresKeys(resources: RegionResources, { server = noServerFacts }: RunningCluster): object {
   const { version, databases, networks, settings: present = {} }: NonNullable<RunningCluster['server']> = server;
   const { name, owner } = databases[0] ?? { name: '', owner: '' };
   const settings = selectPresentSettings(present);
   return {
     ...(version === undefined ? {} : { version }),
-    ...serverKeys(resources.database),
-    replication: replicationKeys(resources),
+    ...deriveServerKeys(resources.database),
+    replication: deriveReplicationKeys(resources),
     database: { name, owner, password: { file: `${owner === '' ? 'owner' : owner}.password` } },
     clients: networks,
     ...(Object.keys(settings).length === 0 ? {} : { settings }),
   };
 }
 
-function replicationKeys({ database: { attributes }, replicationVip }: RegionResources): object {
+function deriveReplicationKeys({ database: { attributes }, replicationVip }: RegionResources): object {
   return {
     mode: attributes['rep_mode'] === 'sync' ? 'sync' : 'async',
     user: attributes['repuser'] ?? parameters.repuser.default,
     password: { file: replicationPasswordFile },
-    ...(replicationVip === undefined ? {} : { vip: vipKeys(replicationVip) }),
+    ...(replicationVip === undefined ? {} : { vip: deriveVipKeys(replicationVip) }),
   };
 }
 
@@ -161,21 +161,21 @@ function isColocatedWithPrimary({ constraints }: Configuration, id: string): boo
   return constraints.some((c) => c['constraint'] === 'colocation' && c['rsc'] === id);
 }
 
-function serverKeys({ attributes }: NamedResource): object {
+function deriveServerKeys({ attributes }: NamedResource): object {
   const { pgdata, pgport } = attributes as Readonly<Record<string, string | undefined>>;
   return { ...(pgdata === undefined ? {} : { data: pgdata }), port: Number(pgport ?? parameters.pgport.default) };
 }
 
-function agentKeys(database: NamedResource): object {
+function deriveAgentKeys(database: NamedResource): object {
   return {
-    parameters: settableParameters(database),
-    timeouts: longTimeouts(database),
-    intervals: monitorIntervals(database),
+    parameters: listSettableParameters(database),
+    timeouts: listLongTimeouts(database),
+    intervals: deriveMonitorIntervals(database),
   };
 }
 
 /** Returns the operations whose timeout in the cluster is longer than the default, with the timeout in seconds. */
-function longTimeouts({ operations }: NamedResource): object {
+function listLongTimeouts({ operations }: NamedResource): object {
   const seconds = (name: string) =>
     Math.max(...operations.filter((one) => one.name === name).map((one) => readSeconds(one['timeout']) ?? 0));
   const long = timedOperations.map((name) => [name, Math.ceil(seconds(name))] as const);
@@ -183,7 +183,7 @@ function longTimeouts({ operations }: NamedResource): object {
 }
 
 /** Returns the intervals of the monitors in seconds, if the cluster has one for the primary and another one for standbys. */
-function monitorIntervals({ operations }: NamedResource): object {
+function deriveMonitorIntervals({ operations }: NamedResource): object {
   const monitors = operations.filter(({ name }) => name === 'monitor');
   const interval = (isPrimary: boolean) =>
     readSeconds(monitors.find((one) => (one['role'] === 'Promoted') === isPrimary)?.interval);
@@ -196,7 +196,7 @@ const restartsOnPromote = ({ attributes }: NamedResource): boolean =>
   (attributes['restart_on_promote'] ?? 'false') !== 'false';
 
 /** Returns the resource's parameters that the region file may set in `agent.parameters`. */
-function settableParameters({ attributes }: NamedResource): object {
+function listSettableParameters({ attributes }: NamedResource): object {
   const isSettable = (name: string) => name !== 'restart_on_promote' && settableParameterNames.includes(name);
   return Object.fromEntries(Object.entries(attributes).filter(([name]) => isSettable(name)));
 }

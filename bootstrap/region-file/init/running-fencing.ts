@@ -8,7 +8,9 @@ import type { NamedResource, RunningCluster } from './cluster-facts.ts';
 const derivedOptionPattern =
   /^(passwd|password|passwd_script|password_script|action|plug|port|pcmk_host_(map|list|check|argument))$/;
 
-/** Returns a note for each secret that the region file lacks. The password is not among them: it has a file of its own. */
+/**
+ * Returns a note for each secret option that is left out of the region file. The password gets no note, because it has a file of its own.
+ */
 export function listFencingNotes(fences: readonly NamedResource[]): string[] {
   return fences.flatMap(({ id, attributes }) =>
     Object.keys(attributes)
@@ -20,7 +22,10 @@ export function listFencingNotes(fences: readonly NamedResource[]): string[] {
   );
 }
 
-/** Returns one device by the keys of `fencing`, and several devices, or one with an id of its own, as `fencing.devices`. */
+/**
+ * Returns the value of the key `fencing`. A single device with the default id is described directly. Any other devices are listed in
+ * `fencing.devices`.
+ */
 export function deriveFencing(
   fences: readonly NamedResource[],
   { corosync, configuration: { levels } }: Pick<RunningCluster, 'corosync' | 'configuration'>,

@@ -1,6 +1,6 @@
 // Declares the keys of `postgres.access`. Each access rule becomes a line of pg_hba.conf.
 import * as z from 'zod';
-import { addressFault, anyAddress, networkFault } from '../../../lib/config-file/network-values.ts';
+import { findAddressFault, anyAddress, findNetworkFault } from '../../../lib/config-file/network-values.ts';
 import {
   checkedText,
   key,
@@ -11,7 +11,12 @@ import {
   valueList,
   valueMap,
 } from '../../../lib/config-file/values.ts';
-import { enclosingNetwork, readFamily, readRange, shortAddress } from '../../../lib/host/network/address.ts';
+import {
+  findEnclosingNetwork,
+  findAddressFamily,
+  parseAddressRange,
+  normalizeAddress,
+} from '../../../lib/host/network/address.ts';
 
 export const accessMethods = [
   'scram-sha-256',
@@ -31,17 +36,17 @@ const hostName = /^(?=.*[a-z][a-z0-9-]*$)\.?[a-z0-9]([a-z0-9.-]{0,250}[a-z0-9])?
 const addressDescription = 'a network as 10.1.2.0/24 or fd00:1:2::/64, an address, a host name, or all';
 const accessAddress = checkedText(addressDescription, /^[A-Za-z0-9.:/-]{1,255}$/, {
   findFault: (value) => {
-    if (value.includes('/')) return networkFault(value);
-    const fault = value.includes(':') || /^[0-9.]+$/.test(value) ? addressFault(value) : undefined;
+    if (value.includes('/')) return findNetworkFault(value);
+    const fault = value.includes(':') || /^[0-9.]+$/.test(value) ? findAddressFault(value) : undefined;
     if (fault !== undefined) return fault === anyAddress ? addressDescription : fault;
-    return readFamily(value) !== undefined || hostName.test(value) ? undefined : addressDescription;
+    return findAddressFamily(value) !== undefined || hostName.test(value) ? undefined : addressDescription;
   },
-  print: (value) => (value.includes('/') ? enclosingNetwork(value) : shortAddress(value)),
+  print: (value) => (value.includes('/') ? findEnclosingNetwork(value) : normalizeAddress(value)),
 });
 
 /** Whether the address of an access rule is a host name, or a domain that begins with a dot. */
 export function isNamedAddress(address: string): boolean {
-  return address !== 'all' && readRange(address) === undefined;
+  return address !== 'all' && parseAddressRange(address) === undefined;
 }
 
 /** Options of authentication methods. Options that contain a password are refused: the region file has no passwords in clear text. */

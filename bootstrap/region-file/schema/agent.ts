@@ -40,7 +40,7 @@ function checkParameterValues(given: Readonly<Record<string, string>>, context: 
   }
 }
 
-/** A mapping from names of the agent's parameters to their values, which it checks. */
+/** A mapping from names of the agent's parameters to their values. The schema checks each value against the parameter's type. */
 export const agentParametersSchema = valueMap(
   parameterName,
   scalar,
@@ -54,7 +54,7 @@ export type TimedOperation = (typeof timedOperations)[number];
 /** The timeout of an operation that `agent.timeouts` does not name, in seconds. */
 export const defaultTimeoutSeconds = 60;
 
-const timeoutKey = (is: string) =>
+const buildTimeoutKey = (is: string) =>
   key(
     integer(1, 86_400).optional(),
     `seconds until Pacemaker gives up ${is}`,
@@ -69,12 +69,14 @@ export const agentSchema = mapping({
   ),
   timeouts: key(
     mapping({
-      start: timeoutKey('the start of PostgreSQL, which includes crash recovery'),
-      stop: timeoutKey('the shutdown of PostgreSQL, which includes a checkpoint; after the timeout the node is fenced'),
-      promote: timeoutKey('the promotion of a standby'),
-      demote: timeoutKey('the shutdown of the primary before a switchover'),
-      monitor: timeoutKey('a monitor of the primary or of a standby'),
-      notify: timeoutKey('a notification about an operation on another node'),
+      start: buildTimeoutKey('the start of PostgreSQL, which includes crash recovery'),
+      stop: buildTimeoutKey(
+        'the shutdown of PostgreSQL, which includes a checkpoint; after the timeout the node is fenced',
+      ),
+      promote: buildTimeoutKey('the promotion of a standby'),
+      demote: buildTimeoutKey('the shutdown of the primary before a switchover'),
+      monitor: buildTimeoutKey('a monitor of the primary or of a standby'),
+      notify: buildTimeoutKey('a notification about an operation on another node'),
     }).prefault({}),
     'the timeouts of the agent’s operations; the agent ends shortly before, with a reason',
     'the defaults of its keys',

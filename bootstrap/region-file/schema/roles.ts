@@ -11,16 +11,16 @@ import {
 } from '../../../lib/config-file/values.ts';
 import { anyRoleName, databaseName, roleName } from './names.ts';
 
-const defaultUnchanged = 'unchanged; a new role lacks the right';
+const rightDefaultText = 'unchanged; a new role lacks the right';
 
 export const rolesSchema = valueList(
   mapping({
     name: key(roleName, 'name of the role; the owner of `postgres.database` may be here too, without a password'),
     password: key(password.optional(), 'password of the role; the server gets a SCRAM verifier', 'it has none'),
     login: key(trueOrFalse.default(true), 'whether the role may log in', 'true'),
-    createdb: key(trueOrFalse.optional(), 'whether the role may create databases', defaultUnchanged),
-    createrole: key(trueOrFalse.optional(), 'whether the role may create roles', defaultUnchanged),
-    replication: key(trueOrFalse.optional(), 'whether the role may replicate and take base backups', defaultUnchanged),
+    createdb: key(trueOrFalse.optional(), 'whether the role may create databases', rightDefaultText),
+    createrole: key(trueOrFalse.optional(), 'whether the role may create roles', rightDefaultText),
+    replication: key(trueOrFalse.optional(), 'whether the role may replicate and take base backups', rightDefaultText),
     connections: key(
       integer(1, 10_000).optional(),
       'the highest number of connections of the role',

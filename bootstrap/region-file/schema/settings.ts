@@ -1,5 +1,5 @@
-// Declares the region-file key `postgres.settings`, and refuses settings that cfha or the resource agent determines. The preflight lets the
-// installed PostgreSQL check names and values.
+// Declares the region-file key `postgres.settings`, and refuses settings that cfha or the resource agent determines. The installed
+// PostgreSQL checks the other names and values during the preflight.
 import * as z from 'zod';
 import { valueMap, scalar } from '../../../lib/config-file/values.ts';
 

@@ -3,7 +3,7 @@ import type { Argv } from 'yargs';
 import type { CommandContext } from '../../context.ts';
 import { formatExitCodes } from '../../help.ts';
 import { jobExitCodes, jobOptions, runJobCommand } from '../../job-options.ts';
-import { addRestore, addRestoreRegion } from './restore.ts';
+import { addRestoreCommand, addRestoreRegionCommand } from './restore.ts';
 
 const loadCommands = () => import('../../../backup/commands.ts');
 
@@ -39,11 +39,11 @@ const plainCommands = [
   },
 ] as const;
 
-export function addBackup(program: Argv, context: CommandContext): Argv {
+export function addBackupCommands(program: Argv, context: CommandContext): Argv {
   return program.command('backup', 'Take, check, prove and restore base backups', (backup) => {
-    addTake(backup, context);
-    addRestore(backup, context);
-    addRestoreRegion(backup, context);
+    addTakeCommand(backup, context);
+    addRestoreCommand(backup, context);
+    addRestoreRegionCommand(backup, context);
     for (const { name, run, lock, codes, does } of plainCommands)
       backup.command(
         name,
@@ -60,7 +60,7 @@ export function addBackup(program: Argv, context: CommandContext): Argv {
   });
 }
 
-function addTake(backup: Argv, context: CommandContext): Argv {
+function addTakeCommand(backup: Argv, context: CommandContext): Argv {
   return backup.command(
     'take',
     'Take a base backup of this node now, and remove expired ones',

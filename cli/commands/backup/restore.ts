@@ -6,7 +6,7 @@ import type { CommandContext } from '../../context.ts';
 import { addProcedureOptions, formatExitCodes } from '../../help.ts';
 import { jobExitCodes, jobOptions, runJobCommand } from '../../job-options.ts';
 
-export function addRestore(backup: Argv, context: CommandContext): Argv {
+export function addRestoreCommand(backup: Argv, context: CommandContext): Argv {
   return backup.command(
     'restore',
     'Restore the data of an earlier time beside the region, which is not changed',
@@ -51,7 +51,7 @@ export function addRestore(backup: Argv, context: CommandContext): Argv {
   );
 }
 
-export function addRestoreRegion(backup: Argv, { terminal, exitWith }: CommandContext): Argv {
+export function addRestoreRegionCommand(backup: Argv, { terminal, exitWith }: CommandContext): Argv {
   return backup.command(
     'restore-region <file>',
     'Set the whole region back to an earlier time; its present data stay until --accept',
@@ -87,7 +87,7 @@ function refuseValue(option: string, value: string, expected: string): never {
 const readTarget = (text: string): RestoreTarget => parseTarget(text) ?? refuseValue('to', text, targetForms);
 const readTimeline = (text: string): number =>
   /^[1-9]\d{0,8}$/.test(text) ? Number(text) : refuseValue('timeline', text, 'a number from 1 on');
-/** The path becomes a part of restore_command, where % has a meaning. */
+/** The path becomes a part of restore_command, where % starts a placeholder. */
 const readDirectory = (text: string): string =>
   /^\/[\w./-]+$/.test(text)
     ? resolve(text)

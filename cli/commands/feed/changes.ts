@@ -11,7 +11,7 @@ export const changeExitCodes = formatExitCodes({
   130: 'interrupted',
 });
 
-export function addPause(feed: Argv, { terminal, exitWith }: CommandContext): Argv {
+export function addPauseCommand(feed: Argv, { terminal, exitWith }: CommandContext): Argv {
   return feed.command(
     'pause [file]',
     'Stop the feed for a while; the regions retain their WAL for it, and the command shows for how long',
@@ -27,7 +27,7 @@ export function addPause(feed: Argv, { terminal, exitWith }: CommandContext): Ar
   );
 }
 
-export function addResume(feed: Argv, { terminal, exitWith }: CommandContext): Argv {
+export function addResumeCommand(feed: Argv, { terminal, exitWith }: CommandContext): Argv {
   return feed.command(
     'resume [file]',
     'Continue a paused feed, unless differences between the tables would stop it',
@@ -43,7 +43,7 @@ export function addResume(feed: Argv, { terminal, exitWith }: CommandContext): A
   );
 }
 
-export function addSkip(feed: Argv, { terminal, exitWith }: CommandContext): Argv {
+export function addSkipCommand(feed: Argv, { terminal, exitWith }: CommandContext): Argv {
   return feed.command(
     'skip [file]',
     'Show the transaction at which a feed is stopped, and continue behind it',
@@ -63,7 +63,7 @@ export function addSkip(feed: Argv, { terminal, exitWith }: CommandContext): Arg
   );
 }
 
-export function addRemove(feed: Argv, { terminal, exitWith }: CommandContext): Argv {
+export function addRemoveCommand(feed: Argv, { terminal, exitWith }: CommandContext): Argv {
   return feed.command(
     'remove [file]',
     'Remove the feed: subscription, slot, and the publication and role that cfha has created; copied rows stay',

@@ -1,19 +1,19 @@
 // cfha feed
 import type { Argv } from 'yargs';
 import type { CommandContext } from '../../context.ts';
-import { addPause, addRemove, addResume, addSkip } from './changes.ts';
-import { addInit } from './init.ts';
-import { addStatus } from './status.ts';
-import { addCheckSchema, addRepair, addResync, addVerify } from './verify.ts';
-import { addAddTable, addApplyDdl, addDropTable } from './tables.ts';
+import { addPauseCommand, addRemoveCommand, addResumeCommand, addSkipCommand } from './changes.ts';
+import { addInitCommand } from './init.ts';
+import { addStatusCommand } from './status.ts';
+import { addCheckSchemaCommand, addRepairCommand, addResyncCommand, addVerifyCommand } from './verify.ts';
+import { addAddTableCommand, addApplyDdlCommand, addDropTableCommand } from './tables.ts';
 
 const feedCommands = [
-  ...[addInit, addStatus, addPause, addResume, addSkip],
-  ...[addAddTable, addDropTable, addApplyDdl],
-  ...[addCheckSchema, addVerify, addRepair, addResync, addRemove],
+  ...[addInitCommand, addStatusCommand, addPauseCommand, addResumeCommand, addSkipCommand],
+  ...[addAddTableCommand, addDropTableCommand, addApplyDdlCommand],
+  ...[addCheckSchemaCommand, addVerifyCommand, addRepairCommand, addResyncCommand, addRemoveCommand],
 ];
 
-export function addFeed(program: Argv, context: CommandContext): Argv {
+export function addFeedCommands(program: Argv, context: CommandContext): Argv {
   return program.command('feed', 'Merge the data of regions into a global database, by logical replication', (feed) =>
     feedCommands
       .reduce((all, add) => add(all, context), feed)

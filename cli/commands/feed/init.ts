@@ -4,7 +4,7 @@ import type { CommandContext } from '../../context.ts';
 import { formatExitCodes } from '../../help.ts';
 import { addFeedOptions, regionsOption, yesOption } from './options.ts';
 
-export function addInit(feed: Argv, { terminal, exitWith }: CommandContext): Argv {
+export function addInitCommand(feed: Argv, { terminal, exitWith }: CommandContext): Argv {
   return feed.command(
     'init [file]',
     'Create the publications and subscriptions that are missing, and follow the first copy of the rows',

@@ -4,7 +4,7 @@ import type { CommandContext } from '../../context.ts';
 import { formatExitCodes } from '../../help.ts';
 import { addFeedOptions, findInvalidInterval } from './options.ts';
 
-export function addStatus(feed: Argv, { output, exitWith }: CommandContext): Argv {
+export function addStatusCommand(feed: Argv, { output, exitWith }: CommandContext): Argv {
   return feed.command(
     'status [file]',
     'Show for each region whether its rows arrive, how late, and whether a failover would interrupt that',

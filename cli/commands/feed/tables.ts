@@ -7,7 +7,7 @@ import { addFeedOptions, addFileOptions, regionsOption, yesOption } from './opti
 
 const tablePositional = { type: 'string', demandOption: true, describe: 'Name of the table' } as const;
 
-export function addAddTable(feed: Argv, { terminal, exitWith }: CommandContext): Argv {
+export function addAddTableCommand(feed: Argv, { terminal, exitWith }: CommandContext): Argv {
   return feed.command(
     'add-table <table> [file]',
     'Publish one more table, and follow the copy of its rows',
@@ -27,7 +27,7 @@ export function addAddTable(feed: Argv, { terminal, exitWith }: CommandContext):
   );
 }
 
-export function addDropTable(feed: Argv, { terminal, exitWith }: CommandContext): Argv {
+export function addDropTableCommand(feed: Argv, { terminal, exitWith }: CommandContext): Argv {
   return feed.command(
     'drop-table <table> [file]',
     'Stop publishing a table; the table and its rows stay in all databases',
@@ -43,7 +43,7 @@ export function addDropTable(feed: Argv, { terminal, exitWith }: CommandContext)
   );
 }
 
-export function addApplyDdl(feed: Argv, { terminal, exitWith }: CommandContext): Argv {
+export function addApplyDdlCommand(feed: Argv, { terminal, exitWith }: CommandContext): Argv {
   return feed.command(
     'apply-ddl <sql> [file]',
     'Change tables in each region, then in the global database, while clients write',

@@ -22,7 +22,7 @@ const loadOption = {
   describe: 'Percent of the time in which the servers read; the command waits after each table',
 } as const;
 
-/** A failover loses seconds of writes. More rows are missing in a region that was restored from a backup. */
+/** A failover loses only seconds of writes. If more rows than the default are missing, the region was probably restored from a backup. */
 const deletionsOption = {
   type: 'number',
   requiresArg: true,
@@ -59,7 +59,7 @@ function findInvalidOption(
   return findInvalidInterval(watch);
 }
 
-export function addVerify(feed: Argv, { terminal, exitWith }: CommandContext): Argv {
+export function addVerifyCommand(feed: Argv, { terminal, exitWith }: CommandContext): Argv {
   return feed.command(
     'verify [file]',
     'Compare all rows of the regions with the global database, while both change; nothing is changed',
@@ -84,7 +84,7 @@ export function addVerify(feed: Argv, { terminal, exitWith }: CommandContext): A
   );
 }
 
-export function addRepair(feed: Argv, { terminal, exitWith }: CommandContext): Argv {
+export function addRepairCommand(feed: Argv, { terminal, exitWith }: CommandContext): Argv {
   return feed.command(
     'repair [file]',
     'Compare all rows, and copy those again that differ; a feed that has lost its slot gets a new one first',
@@ -112,7 +112,7 @@ export function addRepair(feed: Argv, { terminal, exitWith }: CommandContext): A
   );
 }
 
-export function addResync(feed: Argv, { terminal, exitWith }: CommandContext): Argv {
+export function addResyncCommand(feed: Argv, { terminal, exitWith }: CommandContext): Argv {
   return feed.command(
     'resync <table> [file]',
     'Copy one table again where it differs, by ranges of IDs and without TRUNCATE, while the feed continues',
@@ -127,7 +127,7 @@ export function addResync(feed: Argv, { terminal, exitWith }: CommandContext): A
   );
 }
 
-export function addCheckSchema(feed: Argv, { output, exitWith }: CommandContext): Argv {
+export function addCheckSchemaCommand(feed: Argv, { output, exitWith }: CommandContext): Argv {
   return feed.command(
     'check-schema [file]',
     'Compare the tables of the regions with those of the global database',

@@ -4,7 +4,7 @@ import type { CommandContext } from '../../context.ts';
 import { formatExitCodes } from '../../help.ts';
 import { readConfigOption } from './config-option.ts';
 
-export function addFailover(sites: Argv, { terminal, exitWith }: CommandContext): Argv {
+export function addFailoverCommand(sites: Argv, { terminal, exitWith }: CommandContext): Argv {
   return sites.command(
     'failover',
     'Make this standby the primary after the other site is lost and no automatic failover follows',

@@ -3,7 +3,7 @@ import type { Argv } from 'yargs';
 import type { CommandContext } from '../../context.ts';
 import { formatExitCodes } from '../../help.ts';
 
-export function addImport(sites: Argv, { terminal, exitWith }: CommandContext): Argv {
+export function addImportCommand(sites: Argv, { terminal, exitWith }: CommandContext): Argv {
   return sites.command(
     'import [file]',
     'Convert /etc/sysconfig/pgsql-replication to a global.yaml and print it',

@@ -1,26 +1,26 @@
-// cfha sites. `cfha global`, its former name, stays valid: units, cron tables and archive_command on hosts contain it.
+// cfha sites. `cfha global`, its former name, stays valid: units, cron tables and archive_command on installed hosts still use that name.
 import type { Argv } from 'yargs';
 import type { CommandContext } from '../../context.ts';
-import { addFailover } from './failover.ts';
-import { addImport } from './import.ts';
-import { addInstall } from './install.ts';
-import { addJobs } from './jobs.ts';
-import { addPartnerCalls } from './partner-calls.ts';
-import { addRejoin } from './rejoin.ts';
-import { addRemove } from './remove.ts';
-import { addServices } from './services.ts';
-import { addStatus } from './status.ts';
-import { addSwitchover } from './switchover.ts';
-import { addVerify } from './verify.ts';
-import { addWitnessSecret } from './witness-secret.ts';
+import { addFailoverCommand } from './failover.ts';
+import { addImportCommand } from './import.ts';
+import { addInstallCommand } from './install.ts';
+import { addJobCommands } from './jobs.ts';
+import { addOtherSiteCommands } from './partner-calls.ts';
+import { addRejoinCommand } from './rejoin.ts';
+import { addRemoveCommand } from './remove.ts';
+import { addServiceCommands } from './services.ts';
+import { addStatusCommand } from './status.ts';
+import { addSwitchoverCommand } from './switchover.ts';
+import { addVerifyCommand } from './verify.ts';
+import { addWitnessSecretCommand } from './witness-secret.ts';
 
 const sitesCommands = [
-  ...[addStatus, addSwitchover, addFailover, addRejoin, addVerify],
-  ...[addImport, addInstall, addWitnessSecret, addRemove],
-  ...[addJobs, addServices, addPartnerCalls],
+  ...[addStatusCommand, addSwitchoverCommand, addFailoverCommand, addRejoinCommand, addVerifyCommand],
+  ...[addImportCommand, addInstallCommand, addWitnessSecretCommand, addRemoveCommand],
+  ...[addJobCommands, addServiceCommands, addOtherSiteCommands],
 ];
 
-export function addSites(program: Argv, context: CommandContext): Argv {
+export function addSitesCommands(program: Argv, context: CommandContext): Argv {
   return program.command(['sites', 'global'], 'Manage a pair of sites without a cluster manager', (sites) =>
     sitesCommands
       .reduce((all, add) => add(all, context), sites)

@@ -4,7 +4,7 @@ import type { CommandContext } from '../../context.ts';
 import { formatExitCodes } from '../../help.ts';
 import { readConfigOption } from './config-option.ts';
 
-export function addInstall(sites: Argv, { terminal, exitWith }: CommandContext): Argv {
+export function addInstallCommand(sites: Argv, { terminal, exitWith }: CommandContext): Argv {
   return sites.command(
     'install',
     'Check global.yaml, then install units, log rotation and job names on this host; a second run updates these files',

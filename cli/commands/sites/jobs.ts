@@ -14,7 +14,7 @@ const jobs = {
   'primary-initialize': 'Failback, step 2, on the first site: restore the sent data and start',
 } as const;
 
-export function addJobs(sites: Argv, { terminal, exitWith }: CommandContext): Argv {
+export function addJobCommands(sites: Argv, { terminal, exitWith }: CommandContext): Argv {
   return Object.entries(jobs).reduce(
     (all, [name, description]) =>
       all.command(

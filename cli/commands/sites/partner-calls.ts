@@ -5,14 +5,14 @@ import { readConfigOption } from './config-option.ts';
 
 const backupOptions = { bytes: { type: 'number' }, about: { type: 'string' } } as const;
 
-export function addPartnerCalls(sites: Argv, { terminal, exitWith }: CommandContext): Argv {
+export function addOtherSiteCommands(sites: Argv, { terminal, exitWith }: CommandContext): Argv {
   return sites
     .command('receive-backup', false, backupOptions, async ({ bytes, about, ...options }) => {
       const { receiveBackupCommand: receiveCommand } = await import('../../../sites/role-commands.ts');
       exitWith(await receiveCommand({ bytes, about, config: readConfigOption(options) }, terminal()));
     })
     .command(['hand-over', 'take-back'], false, {}, async ({ _, ...options }) => {
-      const { otherSiteCommand: partnerCommand } = await import('../../../sites/role-commands.ts');
+      const { switchoverStepCommand: partnerCommand } = await import('../../../sites/role-commands.ts');
       exitWith(await partnerCommand(String(_.at(-1)), { config: readConfigOption(options) }, terminal()));
     });
 }

@@ -4,7 +4,7 @@ import type { CommandContext } from '../../context.ts';
 import { formatExitCodes } from '../../help.ts';
 import { readConfigOption } from './config-option.ts';
 
-export function addRejoin(sites: Argv, { terminal, exitWith }: CommandContext): Argv {
+export function addRejoinCommand(sites: Argv, { terminal, exitWith }: CommandContext): Argv {
   return sites.command(
     'rejoin',
     'Make this site a standby of the other again: by rewind if possible, otherwise by a new base backup',

@@ -4,7 +4,7 @@ import type { CommandContext } from '../../context.ts';
 import { formatExitCodes } from '../../help.ts';
 import { readConfigOption } from './config-option.ts';
 
-export function addRemove(sites: Argv, { terminal, exitWith }: CommandContext): Argv {
+export function addRemoveCommand(sites: Argv, { terminal, exitWith }: CommandContext): Argv {
   return sites.command(
     'remove',
     'Remove the units and files of cfha sites install from this host; PostgreSQL and its data stay',

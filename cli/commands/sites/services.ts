@@ -10,7 +10,7 @@ const services = {
   'gate <what>': 'Create the gate, closed, before the port opens at boot; an existing gate stays (gate make)',
 } as const;
 
-export function addServices(sites: Argv, { terminal, exitWith }: CommandContext): Argv {
+export function addServiceCommands(sites: Argv, { terminal, exitWith }: CommandContext): Argv {
   return Object.entries(services).reduce((all, [declared, description]) => {
     const name = declared.replace('<what>', 'make');
     return all.command(

@@ -4,7 +4,7 @@ import type { CommandContext } from '../../context.ts';
 import { formatExitCodes } from '../../help.ts';
 import { readConfigOption } from './config-option.ts';
 
-export function addStatus(sites: Argv, { terminal, exitWith }: CommandContext): Argv {
+export function addStatusCommand(sites: Argv, { terminal, exitWith }: CommandContext): Argv {
   return sites.command(
     'status',
     'Show both sites: whether clients can write, the lag of the standby, and what to repair',

@@ -4,7 +4,7 @@ import type { CommandContext } from '../../context.ts';
 import { formatExitCodes } from '../../help.ts';
 import { readConfigOption } from './config-option.ts';
 
-export function addSwitchover(sites: Argv, { terminal, exitWith }: CommandContext): Argv {
+export function addSwitchoverCommand(sites: Argv, { terminal, exitWith }: CommandContext): Argv {
   return sites.command(
     'switchover',
     'Make this standby the primary without data loss, and the primary its standby',

@@ -5,7 +5,7 @@ import { formatExitCodes } from '../../help.ts';
 import { addDrillOptions, parseSeconds, addReportOptions } from '../../verify-options.ts';
 import { readConfigOption } from './config-option.ts';
 
-export function addVerify(sites: Argv, { terminal, exitWith }: CommandContext): Argv {
+export function addVerifyCommand(sites: Argv, { terminal, exitWith }: CommandContext): Argv {
   return sites.command(
     'verify',
     'Test the failover between the sites: by static checks, and by drills. Run the command on a third host that reaches both sites by ssh',

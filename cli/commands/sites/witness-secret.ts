@@ -4,7 +4,7 @@ import type { CommandContext } from '../../context.ts';
 import { formatExitCodes } from '../../help.ts';
 import { readConfigOption } from './config-option.ts';
 
-export function addWitnessSecret(sites: Argv, { terminal, exitWith }: CommandContext): Argv {
+export function addWitnessSecretCommand(sites: Argv, { terminal, exitWith }: CommandContext): Argv {
   return sites.command(
     'witness-secret <address>',
     'Print the secret of one witness; works on a site only',

@@ -1,10 +1,10 @@
-// cfha wal archive. In the executable, cli/entry.ts runs it without this file, if its arguments are valid.
+// cfha wal archive. If the arguments are valid, the executable runs this command directly from cli/entry.ts, without this file.
 import type { Argv } from 'yargs';
 import type { CommandContext } from '../../context.ts';
 import { formatExitCodes } from '../../help.ts';
 import { directoryOption } from './options.ts';
 
-export function addArchive(wal: Argv, { exitWith }: CommandContext): Argv {
+export function addArchiveCommand(wal: Argv, { exitWith }: CommandContext): Argv {
   return wal.command(
     'archive <path> <name>',
     'Copy one WAL file into the archive, completely or not at all; never replace another file',
@@ -21,7 +21,7 @@ export function addArchive(wal: Argv, { exitWith }: CommandContext): Argv {
           }),
         ),
     async ({ path, name, directory }) => {
-      const { runWalFileCall: runFileCall } = await import('../../../wal/file-call.ts');
+      const { runWalFileCommand: runFileCall } = await import('../../../wal/file-call.ts');
       exitWith(runFileCall({ action: 'archive', arguments: [path, name], directory }));
     },
   );

@@ -1,15 +1,15 @@
 // cfha wal
 import type { Argv } from 'yargs';
 import type { CommandContext } from '../../context.ts';
-import { addArchive } from './archive.ts';
-import { addInit } from './init.ts';
-import { addPrune } from './prune.ts';
-import { addRestore } from './restore.ts';
-import { addStatus } from './status.ts';
+import { addArchiveCommand } from './archive.ts';
+import { addInitCommand } from './init.ts';
+import { addPruneCommand } from './prune.ts';
+import { addRestoreCommand } from './restore.ts';
+import { addStatusCommand } from './status.ts';
 
-const walCommands = [addInit, addStatus, addPrune, addArchive, addRestore];
+const walCommands = [addInitCommand, addStatusCommand, addPruneCommand, addArchiveCommand, addRestoreCommand];
 
-export function addWal(program: Argv, context: CommandContext): Argv {
+export function addWalCommands(program: Argv, context: CommandContext): Argv {
   return program.command('wal', 'Manage the WAL archive: store, restore, prune and inspect its files', (wal) =>
     walCommands
       .reduce((all, add) => add(all, context), wal)

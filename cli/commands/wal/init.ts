@@ -4,7 +4,7 @@ import type { CommandContext } from '../../context.ts';
 import { formatExitCodes } from '../../help.ts';
 import { dataOption, directoryOption } from './options.ts';
 
-export function addInit(wal: Argv, { terminal, exitWith }: CommandContext): Argv {
+export function addInitCommand(wal: Argv, { terminal, exitWith }: CommandContext): Argv {
   return wal.command(
     'init',
     'Mark a directory as the WAL archive of one database cluster; files are archived only into a marked directory',

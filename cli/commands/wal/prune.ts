@@ -4,7 +4,7 @@ import type { CommandContext } from '../../context.ts';
 import { formatExitCodes } from '../../help.ts';
 import { dataOption, directoryOption, jsonOption } from './options.ts';
 
-export function addPrune(wal: Argv, { terminal, exitWith }: CommandContext): Argv {
+export function addPruneCommand(wal: Argv, { terminal, exitWith }: CommandContext): Argv {
   return wal.command(
     'prune',
     'Remove old files that no server and no base backup needs; works on the primary only',

@@ -1,10 +1,10 @@
-// cfha wal restore. In the executable, cli/entry.ts runs it without this file, if its arguments are valid.
+// cfha wal restore. If the arguments are valid, the executable runs this command directly from cli/entry.ts, without this file.
 import type { Argv } from 'yargs';
 import type { CommandContext } from '../../context.ts';
 import { formatExitCodes } from '../../help.ts';
 import { directoryOption } from './options.ts';
 
-export function addRestore(wal: Argv, { exitWith }: CommandContext): Argv {
+export function addRestoreCommand(wal: Argv, { exitWith }: CommandContext): Argv {
   return wal.command(
     'restore <name> <path>',
     'Copy one WAL file out of the archive, completely or not at all',
@@ -22,7 +22,7 @@ export function addRestore(wal: Argv, { exitWith }: CommandContext): Argv {
           }),
         ),
     async ({ name, path, directory }) => {
-      const { runWalFileCall: runFileCall } = await import('../../../wal/file-call.ts');
+      const { runWalFileCommand: runFileCall } = await import('../../../wal/file-call.ts');
       exitWith(runFileCall({ action: 'restore', arguments: [name, path], directory }));
     },
   );

@@ -4,7 +4,7 @@ import type { CommandContext } from '../../context.ts';
 import { formatExitCodes } from '../../help.ts';
 import { dataOption, directoryOption, jsonOption } from './options.ts';
 
-export function addStatus(wal: Argv, { terminal, exitWith }: CommandContext): Argv {
+export function addStatusCommand(wal: Argv, { terminal, exitWith }: CommandContext): Argv {
   return wal.command(
     'status',
     'Show size, gaps and growth of the archive, when its disk is full, and whether archiving fails',

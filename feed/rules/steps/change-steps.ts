@@ -5,8 +5,8 @@ import type { Candidate } from '../findings.ts';
 import type { Step } from './init-steps.ts';
 import { formatRecordSql } from '../continuity.ts';
 
-/** Returns the steps that disable or enable a subscription; none if it is in that state. */
-export function planSwitch(region: number, subscription: Subscription, enabled: boolean): readonly Step[] {
+/** Returns the steps that disable or enable a subscription; no steps if the subscription already has the wanted state. */
+export function planEnabledState(region: number, subscription: Subscription, enabled: boolean): readonly Step[] {
   if (subscription.isEnabled === enabled) return [];
   return [
     {
@@ -19,8 +19,9 @@ export function planSwitch(region: number, subscription: Subscription, enabled: 
 }
 
 /**
- * Returns the steps after which a subscription continues behind a transaction, which ends at `position` in the WAL of the region. All versions
- * of PostgreSQL can do it by the subscription's origin. A worker that has applied the transaction meanwhile keeps its progress.
+ * Returns the steps that make a subscription skip a transaction. `position`: the LSN at which the transaction ends in the region's WAL. The
+ * steps advance the replication origin, which works with all PostgreSQL versions. If the worker has applied the transaction meanwhile, the
+ * origin stays unchanged.
  */
 export function planSkip(region: number, { name, isEnabled, record }: Subscription, position: string): readonly Step[] {
   const subscription = quoteIdentifier(name);
@@ -41,7 +42,10 @@ export function planSkip(region: number, { name, isEnabled, record }: Subscripti
   ];
 }
 
-/** The worker of a subscription that was just disabled may still use the origin. So the block first takes it for itself. */
+/**
+ * The worker of a subscription that was just disabled may still use the origin. So the DO block first waits until it can acquire the
+ * origin.
+ */
 function formatSkipSql(name: string, position: string): string {
   const target = quoteLiteral(position);
   return `do $do$ declare
@@ -63,20 +67,20 @@ begin
 end $do$`;
 }
 
-/** Returns the steps that drop a subscription without its slot, for a region that does not answer or has lost the slot. */
-export function planAbandonment(region: number, { name }: Subscription): readonly Step[] {
+/** Returns the steps that drop a subscription but not its slot, for a region that is unreachable or has lost the slot. */
+export function planDropWithoutSlot(region: number, { name }: Subscription): readonly Step[] {
   return [
     {
       on: 'global',
       region,
       summary: `drop the subscription ${name} in the global database; its rows stay`,
-      statements: listAbandonmentSql(name),
+      statements: listDropWithoutSlotSql(name),
     },
   ];
 }
 
-/** Returns the statements that drop a subscription and leave its slot. */
-export function listAbandonmentSql(name: string): readonly string[] {
+/** Returns the statements that drop a subscription without dropping its slot. */
+export function listDropWithoutSlotSql(name: string): readonly string[] {
   const subscription = quoteIdentifier(name);
   return [
     `alter subscription ${subscription} disable`,
@@ -95,9 +99,9 @@ export function planRemoval(region: Candidate, global: GlobalFacts): readonly St
   ];
 }
 
-/** Drops a subscription and its slot, if the region still has the slot. */
+/** Drops a subscription. Also drops the slot if the region still has it. */
 function planDrop(region: number, subscription: Subscription, { slots }: RegionFacts): readonly Step[] {
-  if (!slots.some((slot) => slot.name === subscription.slot)) return planAbandonment(region, subscription);
+  if (!slots.some((slot) => slot.name === subscription.slot)) return planDropWithoutSlot(region, subscription);
   return [
     {
       on: 'global',
@@ -131,7 +135,7 @@ function planRegionCleanup(region: Candidate, ownSlot: string | undefined): read
   }));
 }
 
-/** Drops the role if cfha has created it. A role of the administrator only loses its right to read the tables. */
+/** Drops the role if cfha has created it. A role that an administrator created only loses its right to read the tables. */
 function planRoleRemoval({ facts, tables, login, user }: Candidate): readonly Pick<Step, 'summary' | 'statements'>[] {
   if (facts.login === undefined || login === user) return [];
   const role = quoteIdentifier(login);

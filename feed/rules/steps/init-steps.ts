@@ -1,33 +1,34 @@
-// Decides the statements that create the feed of a region. A run that was interrupted continues when it is called again: each step leaves a
-// state that the next look recognises.
+// // Decides the statements that create the feed of a region. The next run continues an interrupted run, because each step leaves a state
+// that cfha recognises from the facts.
 import { formatConninfo } from '../../../lib/postgres/client/conninfo.ts';
 import { quoteIdentifier, quoteLiteral } from '../../../lib/postgres/sql/quoting.ts';
-import { withoutRecordsSql } from '../../../lib/postgres/sql/secret-statements.ts';
-import { formatOwnRows } from '../comparison.ts';
-import { confirmsEarly, findSubscription, type GlobalFacts, type Subscription } from '../facts.ts';
+import { disableStatementLoggingSql } from '../../../lib/postgres/sql/secret-statements.ts';
+import { formatOnlyTable } from '../comparison.ts';
+import { confirmsBeforeStandbys, findSubscription, type GlobalFacts, type Subscription } from '../facts.ts';
 import { formatNames, type Candidate } from '../findings.ts';
 import { formatPublicationSql } from '../publication.ts';
 import { formatIdCondition } from '../region-ids.ts';
 import { createFeedRecord, formatRecordSql } from '../continuity.ts';
 
-/** Statements for one server, each sent alone. */
+/** A group of statements for one server. Each statement is sent as a separate query. */
 export type Step = {
   readonly on: 'global' | 'region';
   readonly region: number;
   readonly summary: string;
   readonly statements: readonly string[];
-  /** Statements that follow the others, also after an error. */
+  /** Statements that run after `statements`, even after an error. */
   readonly lastly?: readonly string[];
 };
 
-/** Marks what `cfha feed remove` may drop. */
+/** The SQL comment on roles and publications that cfha has created. `cfha feed remove` drops only objects with this comment. */
 export const creationComment = 'created by cfha feed';
 
-/** The options of a connection by which the global server notices a failover of the region within seconds. */
+/** The connection options with which the global server notices a failover of the region within seconds. */
 export const failoverOptions = {
-  // After a failover the virtual IP leads to another server, which resets the old connection at the first packet.
+  // // After a failover the virtual IP is on another node. That node resets the old connection when the first keepalive arrives.
   ...{ connect_timeout: '5', keepalives_idle: '2', keepalives_interval: '2', keepalives_count: '5' },
-  // No keepalive is sent while a packet is unacknowledged, and TCP doubles the pause before each repetition.
+  // // TCP sends no keepalive while a packet is unacknowledged, and doubles the pause before each retransmission. This timeout covers that
+  // case.
   tcp_user_timeout: '8000',
 } as const;
 
@@ -45,21 +46,25 @@ export function planFeed(region: Candidate, global: GlobalFacts, secrets: Secret
       ? [
           ...planLogin(region, secrets),
           ...planPublication(region),
-          ...planReplacement(region),
+          ...planRegionRowDeletion(region),
           planSubscription(region, global, secrets),
         ]
-      : [...planFailoverSlot(region, existing), ...planConfirmation(existing, global), ...planKeepalives(existing)];
+      : [
+          ...planFailoverSlot(region, existing),
+          ...planSynchronousCommit(existing, global),
+          ...planKeepalives(existing),
+        ];
   return steps.map((step) => ({ ...step, region: region.number }));
 }
 
 type PlannedStep = Omit<Step, 'region'>;
 
-/** Deletes the rows of the region in the global database. As in replication itself, neither triggers nor foreign keys act. */
-export function planReplacement({ merge, number, tables }: Candidate): readonly PlannedStep[] {
+/** Deletes the region's rows in the global database. As in logical replication, triggers do not fire and foreign keys are not checked. */
+export function planRegionRowDeletion({ merge, number, tables }: Candidate): readonly PlannedStep[] {
   if (merge.occupied.length === 0) return [];
   const deletions = tables
     .filter(({ name }) => merge.occupied.includes(name))
-    .map((table) => `delete from ${formatOwnRows(table)} where ${formatIdCondition(number)}`);
+    .map((table) => `delete from ${formatOnlyTable(table)} where ${formatIdCondition(number)}`);
   return [
     {
       on: 'global',
@@ -77,7 +82,7 @@ function planLogin({ facts, login, number }: Candidate, { verifier }: Secrets): 
       on: 'region',
       summary: `create the role ${login} in region ${number}`,
       statements: [
-        withoutRecordsSql,
+        disableStatementLoggingSql,
         'begin',
         `create role ${role} login replication password ${quoteLiteral(verifier)}`,
         `comment on role ${role} is ${quoteLiteral(creationComment)}`,
@@ -107,8 +112,8 @@ function planPublication(region: Candidate): readonly PlannedStep[] {
 }
 
 /**
- * By default PostgreSQL confirms a change to the region when the global server itself has it. After a failover of the global database the
- * region would not send it again. https://www.postgresql.org/docs/current/sql-createsubscription.html
+ * By default the global server confirms a change to the region before the global standbys have that change. After a failover of the global
+ * database, the region would not send the change again. https://www.postgresql.org/docs/current/sql-createsubscription.html
  */
 const confirmedByStandbys = "synchronous_commit = 'on'";
 
@@ -133,11 +138,11 @@ function planSubscription(region: Candidate, global: GlobalFacts, secrets: Secre
   return {
     on: 'global',
     summary: `create the subscription ${region.name} in the global database, which copies all rows of region ${region.number}`,
-    statements: [withoutRecordsSql, formatSubscriptionSql(region, global, secrets)],
+    statements: [disableStatementLoggingSql, formatSubscriptionSql(region, global, secrets)],
   };
 }
 
-/** Returns the step that records where a feed begins; none if its subscription has a record. */
+/** Returns the step that writes the first `FeedRecord` of a feed; no step if the subscription already has a record. */
 export function planFirstRecord({ name, number, facts }: Candidate, global: GlobalFacts): readonly Step[] {
   if (findSubscription(global, name)?.record !== undefined) return [];
   const summary = `record the timeline of region ${number} in the comment on the subscription ${name}`;
@@ -147,8 +152,8 @@ export function planFirstRecord({ name, number, facts }: Candidate, global: Glob
 }
 
 /**
- * Takes an existing subscription over without a new copy. From PostgreSQL 17 on, its slot must be marked to survive a failover. PostgreSQL
- * marks it only while the subscription is disabled, and not in a transaction.
+ * Returns the step that sets `failover = true` on an existing subscription, without a new copy. From PostgreSQL 17 on, a slot needs this
+ * option to survive a failover. PostgreSQL sets the option only while the subscription is disabled, and not in a transaction.
  */
 function planFailoverSlot({ facts, number }: Candidate, existing: Subscription): readonly PlannedStep[] {
   if (existing.failover !== false || facts.version < 170000) return [];
@@ -163,8 +168,8 @@ function planFailoverSlot({ facts, number }: Candidate, existing: Subscription):
   ];
 }
 
-function planConfirmation({ name, synchronousCommit }: Subscription, global: GlobalFacts): readonly PlannedStep[] {
-  if (global.standbys === 'none' || !confirmsEarly(synchronousCommit)) return [];
+function planSynchronousCommit({ name, synchronousCommit }: Subscription, global: GlobalFacts): readonly PlannedStep[] {
+  if (global.standbys === 'none' || !confirmsBeforeStandbys(synchronousCommit)) return [];
   return [
     {
       on: 'global',
@@ -174,11 +179,13 @@ function planConfirmation({ name, synchronousCommit }: Subscription, global: Glo
   ];
 }
 
-/** The server appends the options, so the password in the connection string does not leave it. */
+/**
+ * Adds keepalives to a subscription's connection string. PostgreSQL itself appends the options, so the password never leaves the server.
+ */
 function planKeepalives({ name, lacksKeepalives }: Subscription): readonly PlannedStep[] {
   if (!lacksKeepalives) return [];
   const block = `begin execute (select format('alter subscription %I connection %L', subname, subconninfo || ${quoteLiteral(` ${formatConninfo(failoverOptions)}`)})
  from pg_subscription where subname = ${quoteLiteral(name)} and subdbid = (select oid from pg_database where datname = current_database())); end`;
   const summary = `add keepalives to the connection of ${name}, so that it follows a failover within seconds`;
-  return [{ on: 'global', summary, statements: [withoutRecordsSql, `do ${quoteLiteral(block)}`] }];
+  return [{ on: 'global', summary, statements: [disableStatementLoggingSql, `do ${quoteLiteral(block)}`] }];
 }

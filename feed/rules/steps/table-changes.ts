@@ -1,11 +1,14 @@
-// Decides how the published tables of a region become those of the feed file.
+// // Decides the statements that make a region's publication contain the tables that the feed file selects.
 import { quoteIdentifier } from '../../../lib/postgres/sql/quoting.ts';
 import type { Subscription } from '../facts.ts';
 import { formatNames, type Candidate } from '../findings.ts';
-import { planReplacement, type Step } from './init-steps.ts';
+import { planRegionRowDeletion, type Step } from './init-steps.ts';
 import { formatPublishedTable } from '../publication.ts';
 
-/** `region.tables` and `region.merge` are those of the added tables. An interrupted run continues with the refresh. */
+/**
+ * Returns the steps that add and remove tables. `region.tables` and `region.merge` must describe only the added tables. After an
+ * interruption, the next run still refreshes the subscription.
+ */
 export function planTableChanges(
   region: Candidate,
   removed: readonly string[],
@@ -21,9 +24,11 @@ export function planTableChanges(
     summary: `refresh the subscription ${subscription.name}, which copies the rows of added tables; rows of removed tables stay`,
     statements: [`alter subscription ${quoteIdentifier(subscription.name)} refresh publication`],
   };
-  return [...planReplacement(region), ...planPublicationChange(region, removed), ...(isCurrent ? [] : [refresh])].map(
-    (step) => ({ ...step, region: number }),
-  );
+  return [
+    ...planRegionRowDeletion(region),
+    ...planPublicationChange(region, removed),
+    ...(isCurrent ? [] : [refresh]),
+  ].map((step) => ({ ...step, region: number }));
 }
 
 function planPublicationChange(region: Candidate, removed: readonly string[]): readonly Omit<Step, 'region'>[] {

@@ -1,6 +1,6 @@
-// Accesses files below a directory that another user can write. docs/decisions/0019. Such a directory can change between any two system
-// calls: a name may then lead to a file of root, to a pipe, or to nothing. So a check before the access proves nothing. Instead the access
-// itself has only the rights of the user who owns the directory.
+// Accesses files below a directory that another user can write. docs/decisions/0019. That user can change the directory between any two
+// system calls. A name may then lead to a file of root, to a pipe, or to nothing. So a check before the access proves nothing. Instead the
+// access itself has only the rights of the user who owns the directory.
 import { lstatSync, readlinkSync, realpathSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { listGroups, type User } from '../identity.ts';
@@ -9,29 +9,29 @@ const maxLinks = 40; // as the kernel: https://man7.org/linux/man-pages/man7/pat
 
 /**
  * Returns true if only root can change the target of the path: root owns each directory above it, and neither a group nor others may write
- * there. Missing directories are created in the last existing one, and count like it.
+ * there. A missing directory counts like its nearest existing ancestor, in which it would be created.
  */
 export function isWritableByRootOnly(path: string): boolean {
-  return isDirectoryOfRootOnly(dirname(resolve(path)), maxLinks);
+  return isRootControlledDirectory(dirname(resolve(path)), maxLinks);
 }
 
-/** Checks the directories from the root of the file system on, so that it follows a symbolic link only if root alone can have made it. */
-function isDirectoryOfRootOnly(directory: string, links: number): boolean {
-  if (directory !== '/' && !isDirectoryOfRootOnly(dirname(directory), links)) return false;
+/** Checks each directory of the path, starting at `/`. So a symbolic link is followed only if no user but root can have created it. */
+function isRootControlledDirectory(directory: string, links: number): boolean {
+  if (directory !== '/' && !isRootControlledDirectory(dirname(directory), links)) return false;
   const entry = lstatSync(directory, { throwIfNoEntry: false });
   if (entry === undefined) return true;
   if (entry.isSymbolicLink()) {
     if (links === 0) return false;
-    return isDirectoryOfRootOnly(resolve(dirname(directory), readlinkSync(directory)), links - 1);
+    return isRootControlledDirectory(resolve(dirname(directory), readlinkSync(directory)), links - 1);
   }
   return entry.isDirectory() && entry.uid === 0 && (entry.mode & 0o022) === 0;
 }
 
 /**
- * Calls `work` with the rights of the user: effective uid and gid, and the user's groups, before the first system call of `work`.
- * Returns the result of `work`, and throws its exceptions. `work` must be synchronous: a promise would continue as root.
- * No process is started: the kernel uses the effective identity for every file. The real uid remains root's, so the user can
- * neither signal nor trace this process meanwhile. https://man7.org/linux/man-pages/man7/credentials.7.html
+ * Sets the effective uid, the effective gid and the groups to those of the user, then calls `work`. Returns the result of `work`, and
+ * throws its exceptions. `work` must be synchronous: a promise would continue as root. No process is started: the kernel uses the effective
+ * identity for every file. The real uid remains root's, so the user can neither signal nor trace this process meanwhile.
+ * https://man7.org/linux/man-pages/man7/credentials.7.html
  */
 export function asServiceUser<T>(user: User, work: () => T): T {
   if (process.geteuid?.() !== 0 || user.uid === 0) return expectSynchronousResult(work());
@@ -53,8 +53,8 @@ function setEffectiveIdentity({ uid, gid }: Pick<User, 'uid' | 'gid'>, groups: r
 }
 
 /**
- * Calls `work` as root if only root can change the path, otherwise with the rights of the user. For a directory, the directories above it
- * count.
+ * Calls `work` as root if only root can change the path, otherwise with the rights of the user. If the path is a directory, only the
+ * directories above it are checked.
  */
 export function asPathOwner<T>(path: string, user: User, work: () => T): T {
   return isWritableByRootOnly(path) ? expectSynchronousResult(work()) : asServiceUser(user, work);
@@ -91,14 +91,17 @@ function expectSynchronousResult<T>(result: T): T {
   return result;
 }
 
-/** Throws if other users than root can change the target of the path. Root writes nowhere else with its own rights. */
+/**
+ * Throws if other users than root can change the target of the path. With its own rights, root must write only where no other user can
+ * change the path.
+ */
 export function expectWritableByRootOnly(path: string): void {
   if (process.geteuid?.() !== 0 || isWritableByRootOnly(path)) return;
   throw new Error(`${path} is in a directory that other users than root can change: root writes nothing there`);
 }
 
 /** Returns true for a file that only root can change or replace, so that root may execute it. */
-export function isRootsProgram(path: string): boolean {
+export function isRootControlledFile(path: string): boolean {
   const target = resolveTarget(path);
   const file = lstatSync(target, { throwIfNoEntry: false });
   return file?.uid === 0 && (file.mode & 0o022) === 0 && isWritableByRootOnly(path) && isWritableByRootOnly(target);

@@ -1,5 +1,5 @@
-// Reads files that another user can write. A read reads no pipes and no devices, has a size limit, and as root follows no link that this
-// user can have made.
+// Reads files that another user can write. Every read has a size limit, and refuses pipes and devices. As root, a read follows no symbolic
+// link that the other user could have created.
 import { type Stats, closeSync, constants, fstatSync, openSync, readSync, statSync } from 'node:fs';
 import { isWritableByRootOnly } from './as-owner.ts';
 
@@ -49,7 +49,7 @@ export function readBoundedText(file: string, maxBytes: number): BoundedText {
 }
 
 /** Returns the text of a regular file of at most `maxBytes`; undefined if there is none. */
-export function readTextWithin(file: string, maxBytes: number): string | undefined {
+export function readTextIfSmall(file: string, maxBytes: number): string | undefined {
   const found = readBoundedText(file, maxBytes);
   return 'text' in found ? found.text : undefined;
 }

@@ -12,7 +12,7 @@ export function createTemporaryDirectory(prefix: string, as: FileOwner & { reado
   return directory;
 }
 
-/** Calls a function with the rights that are needed to change a name in a certain directory. */
+/** Calls a function with the rights that are needed to create, rename or remove an entry of a certain directory. */
 type RunWithRights = <T>(work: () => T) => T;
 
 /**

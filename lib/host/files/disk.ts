@@ -35,7 +35,7 @@ export function readText(file: string): string | undefined {
   return 'text' in found ? found.text : undefined;
 }
 
-/** Replaces a file by one that is written beside it. `fill` writes the content and returns the mode. */
+/** Writes a temporary file in the same directory, then renames it to `file`. `fill` writes the content and returns the mode. */
 function replaceAtomically(file: string, { uid, gid }: FileOwner, fill: (handle: number) => number): void {
   const part = `${file}.cfpgsql-new`;
   rmSync(part, { force: true });
@@ -120,7 +120,7 @@ export function createFile(file: string, content: string, as: FileOwner & { read
   }
 }
 
-/** Replaces a file by a symbolic link. Between both steps the name is missing. */
+/** Replaces a file by a symbolic link. The replacement is not atomic: for a moment the path does not exist. */
 export function replaceLink(link: string, target: string): void {
   deleteFile(link);
   symlinkSync(target, link);
@@ -149,7 +149,10 @@ export function makeDirectory(directory: string, as: FileOwner & { readonly mode
   setOwnerAndMode(directory, as);
 }
 
-/** Sets owner and mode of a directory by a handle, so that the change cannot affect another directory that has got its name. */
+/**
+ * Sets owner and mode of a directory through a file descriptor. So the change cannot affect another directory that is renamed to this path
+ * meanwhile.
+ */
 export function setOwnerAndMode(directory: string, { uid, gid, mode }: FileOwner & { readonly mode: number }): void {
   const place = realpathSync(directory);
   const handle = openSync(place, constants.O_RDONLY | constants.O_DIRECTORY | constants.O_NOFOLLOW);
@@ -218,7 +221,7 @@ export function exists(path: string): boolean {
   return existsSync(path);
 }
 
-/** Returns true if the path certainly does not exist. Returns false if this process may not find out. */
+/** Returns true if the path certainly does not exist. Returns false also if this process lacks the permission to check. */
 export function isMissing(path: string): boolean {
   try {
     statSync(path);

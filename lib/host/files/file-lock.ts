@@ -14,7 +14,7 @@ import { getOwnIdentity } from '../identity.ts';
 import { findProcess, getOwnPid } from '../processes/processes.ts';
 import { expectWritableByRootOnly } from './as-owner.ts';
 
-/** The function that releases the lock. If another process holds it: that process (command, pid and start time) as text for a message. */
+/** `release` releases the lock. `holder` describes the other process that holds the lock (command, pid and time), for a message. */
 export type LockResult = { readonly release: () => void } | { readonly holder: string };
 
 /** The exit code of flock if the lock is held. All other exit codes of flock are errors. */

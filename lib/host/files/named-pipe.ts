@@ -1,12 +1,13 @@
-// Creates named pipes, through which a shell script talks to a service without starting a program. https://man7.org/linux/man-pages/man7/fifo.7.html
+// Creates named pipes, through which a shell script exchanges messages with a service without starting a program.
+// https://man7.org/linux/man-pages/man7/fifo.7.html
 import { constants, openSync, rmSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { OperationalError, type Exec } from '../processes/exec.ts';
 import { expectWritableByRootOnly } from './as-owner.ts';
 
 /**
- * Replaces a file by a named pipe that only its owner can use, and returns one end of it. The pipe stays open between two scripts, and no
- * call on it blocks. Throws if mkfifo fails, and if other users than root can change the directory.
+ * Replaces a file by a named pipe that only its owner can use, and returns the reading or the writing end. The pipe stays open while no
+ * script has it open. Reads and writes never block. Throws if mkfifo fails, and if other users than root can change the directory.
  */
 export async function createNamedPipe(file: string, end: 'read' | 'write', exec: Exec): Promise<Socket> {
   expectWritableByRootOnly(file);

@@ -3,15 +3,14 @@
 import type { Argv } from '../processes/exec.ts';
 
 /**
- * Shell functions for a program that runs as root. If it runs as another user, each function works with the rights of that user.
+ * Shell functions for a program that runs as root. If the program runs as another user, each function has that user's rights.
  *
  * - `roots_alone PATH`: exits with 0 if only root can change the target of the path, by the rule of `isWritableByRootOnly`.
  * - `as_user USER PROGRAM …`: runs the program as the user, without a terminal and with empty standard input. The rest of a script
  *   that `sh -s` reads may contain passwords.
- * - `feed_user USER PROGRAM …`: the same with the caller's standard input.
- * - `as_owner PATH USER PROGRAM …`: runs the program as root if only root can change the path, else as the user. The function refuses a
- * file
- *   of root in a directory that belongs to neither. Keeps standard input.
+ * - `feed_user USER PROGRAM …`: like `as_user`, but the program gets the caller's standard input.
+ * - `as_owner PATH USER PROGRAM …`: runs the program as root if only root can change the path, else as the user. The function fails
+ *   if USER is root and another user can change the path. The program gets the caller's standard input.
  * - `make_directory PATH USER MODE`: makes a missing directory for the user. Root changes the owner only of a directory that it has
  *   made where only root can write.
  */

@@ -44,8 +44,8 @@ export function readSmallFile(path: string, maxBytes = 1024 * 1024): { text: str
 }
 
 /**
- * Returns the text of a file with a secret, or why it cannot be used. If other users may read it, the problem includes the command that
- * forbids it.
+ * Returns the text of a file with a secret, or why it cannot be used. If other users can read the file, `expected` has the chmod command
+ * that corrects the mode.
  */
 export function readPrivateFile(path: string): { text: string } | { problem: string; expected?: string | undefined } {
   const read = readSmallFile(path);
@@ -67,8 +67,8 @@ function explainReadError(error: unknown): string {
 }
 
 // A shell script that writes its standard input to a file atomically. The file gets its name only when it is complete, so a broken
-// connection leaves the old file. The script compares the size instead of a hash, because every user could read the hash of a password in
-// the list of processes. O_EXCL neither follows a link nor waits for the reader of a pipe.
+// connection leaves the old file. The script checks the size and not a hash, because every user could read the hash of a password in the
+// process list. O_EXCL neither follows a link nor waits for the reader of a pipe.
 const writeFileScript = `umask 077
 new=$1.cfha-new
 rm -f -- "$new"

@@ -1,4 +1,4 @@
-// Sends one HTTP request, with limits for its whole time and for the size of the answer. Redirects are not followed.
+// Sends one HTTP request, with limits for the total duration and for the size of the response. Redirects are not followed.
 import { request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { isIP, type Socket } from 'node:net';
@@ -13,7 +13,7 @@ export type ClientTls = {
 
 type HttpRequest = {
   readonly timeoutMs: number;
-  /** A shorter limit for the TCP handshake, which the kernel of a running host completes whatever its load. */
+  /** A shorter time limit for the TCP handshake. The kernel of a running host completes the handshake even under high load. */
   readonly connectMs?: number;
   /** The body of a POST; undefined for a GET. */
   readonly json?: string;
@@ -24,7 +24,10 @@ export type HttpAnswer = { readonly text: string } | { readonly problem: string 
 
 const maxAnswerChars = 1024 * 1024;
 
-/** Returns the body of an answer with a status of 2xx, or the problem. A problem never has the URL, which may contain a token. */
+/**
+ * Returns the body of an answer with a status of 2xx, or the problem. The text of a problem never includes the URL, because the URL may
+ * contain a token.
+ */
 export function sendRequest(url: string, { timeoutMs, connectMs, json, tls }: HttpRequest): Promise<HttpAnswer> {
   const signal = AbortSignal.timeout(timeoutMs);
   const post = json === undefined ? {} : { method: 'POST', headers: { 'content-type': 'application/json' } };
@@ -58,7 +61,10 @@ export function sendRequest(url: string, { timeoutMs, connectMs, json, tls }: Ht
 
 const describeSilence = (ms: number): string => `no answer within ${ms / 1000} s`;
 
-/** Each address of a name has the whole time. The event loop polls once more before the end, because this process may have been the slow one. */
+/**
+ * Limits the TCP handshake to `ms` for each address of a host name. After the time limit the event loop polls once more, because the delay
+ * may have been in this process.
+ */
 function limitHandshake(socket: Socket, host: string, ms: number): void {
   const endIfSilent = (): void => {
     if (socket.connecting) socket.destroy(new Error(describeSilence(ms)));
@@ -69,6 +75,6 @@ function limitHandshake(socket: Socket, host: string, ms: number): void {
     timer = setTimeout(() => setImmediate(endIfSilent), ms).unref();
   };
   socket.on('connectionAttempt', restartTimer);
-  // Without a name to resolve, the attempt has started already.
+  // An IP address needs no DNS lookup, so the connection attempt has started already.
   if (isIP(host) !== 0) restartTimer();
 }

@@ -1,7 +1,7 @@
 // Builds and reads the nftables rules that admit clients to a site's PostgreSQL port (the gate). The rules are in a table of their own, and
-// other rules do not change. https://www.netfilter.org/projects/nftables/manpage.html The port is open while it is in a set. An element of
-// a set can have a timeout, so the kernel closes the gate even if cfha does not run. The rules apply to every packet, so a closed gate also
-// ends existing connections.
+// other rules do not change. https://www.netfilter.org/projects/nftables/manpage.html
+// The port is open while its number is in the nftables set `open`. An element of a set can have a timeout, so the kernel closes the gate
+// even if cfha does not run. The rules apply to every packet, so a closed gate also ends existing connections.
 import { OperationalError, type Argv, type Result } from '../processes/exec.ts';
 
 const gateTable = 'inet cfha_global';
@@ -12,7 +12,7 @@ export type GateRules = {
 };
 
 /** Returns the input for `nft -f -` that creates the gate in one transaction. The gate is closed at first. */
-export function gateText({ port, always }: GateRules): string {
+export function buildGateRuleset({ port, always }: GateRules): string {
   return `add table ${gateTable}
 delete table ${gateTable}
 table ${gateTable} {

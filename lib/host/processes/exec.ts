@@ -23,7 +23,7 @@ export type Command = {
   readonly onErrorOutput?: (text: string) => void;
 };
 
-/** The result of a program. A non-zero exit code is no exception. */
+/** The result of a program. A non-zero exit code does not throw an exception. */
 export type Result = {
   /** The exit code; undefined if the program was killed or could not be started. */
   readonly code: number | undefined;

@@ -40,7 +40,7 @@ export const localExec: ExecWithInputFile = async (command) => {
   const stderr = cleanOutputEnd(result.stderr);
   if (result.isMaxBuffer) return { code: undefined, stdout, stderr, failure: 'wrote too much output' };
   if (result.exitCode !== undefined) return { code: result.exitCode, stdout, stderr };
-  return { code: undefined, stdout, stderr, failure: selectFailure(result) };
+  return { code: undefined, stdout, stderr, failure: classifyFailure(result) };
 };
 
 function selectInput({
@@ -53,7 +53,7 @@ function selectInput({
   return inputFile === undefined ? { input: input ?? '' } : { inputFile };
 }
 
-function selectFailure(result: { timedOut: boolean; code?: string | undefined }): NonNullable<Result['failure']> {
+function classifyFailure(result: { timedOut: boolean; code?: string | undefined }): NonNullable<Result['failure']> {
   if (result.timedOut) return 'timed out';
   return result.code === 'ENOENT' || result.code === 'EACCES' ? 'not found' : 'killed';
 }

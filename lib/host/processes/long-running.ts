@@ -1,12 +1,12 @@
-// Runs a program beside cfha until cfha needs it no more. The program ends when its standard input is closed.
+// Runs a program in the background for as long as cfha needs it. The program ends when its standard input is closed.
 import { execa } from 'execa';
 import { programPath, type Argv } from './exec.ts';
 import { cleanOutputEnd } from '../foreign-text.ts';
 
-export type LongRunningStart = { readonly release: () => Promise<void> } | { readonly refused: string };
+export type LongRunningStartResult = { readonly release: () => Promise<void> } | { readonly refused: string };
 
-/** Starts a program and waits until it prints the line `held`. If the program ends before, its output is returned as `refused`. */
-export async function startLongRunning(argv: Argv): Promise<LongRunningStart> {
+/** Starts a program and waits until it prints the line `held`. If the program exits first, its output is returned as `refused`. */
+export async function startLongRunning(argv: Argv): Promise<LongRunningStartResult> {
   const child = startWithPipe(argv);
   const started = new Promise<'started'>((resolve) => {
     let said = '';
@@ -28,7 +28,9 @@ export async function startLongRunning(argv: Argv): Promise<LongRunningStart> {
 /** `end` waits for the program, and returns its error; undefined after a success. */
 type LineReader = { readonly write: (line: string) => void; readonly end: () => Promise<string | undefined> };
 
-/** Starts a program that reads lines. The program has the present rights of this process, also after the process has given them up. */
+/**
+ * Starts a program that reads lines. The program keeps the present privileges of this process, even after this process has dropped them.
+ */
 export function startLineReader(argv: Argv): LineReader {
   const child = startWithPipe(argv);
   return {

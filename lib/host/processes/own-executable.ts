@@ -1,4 +1,4 @@
-// Finds the executable that cfha installs on nodes: itself if it is a single executable, or the built one if cfha runs from source.
+// Finds the executable that cfha installs on nodes: the running single executable, or dist/cfha if cfha runs from source.
 import { existsSync } from 'node:fs';
 import { isAbsolute } from 'node:path';
 import { isSea } from 'node:sea';

@@ -38,7 +38,7 @@ export function isProgramRunning(name: string): boolean {
   });
 }
 
-/** Returns true while this process runs. A later one with the same pid does not count. */
+/** Returns true while the given process runs. A later process with the same pid does not count. */
 export function isAlive(process: Process): boolean {
   return findProcess(process.pid)?.startTicks === process.startTicks;
 }
@@ -46,7 +46,7 @@ export function isAlive(process: Process): boolean {
 /** The unit of times in /proc: ticks per second. https://man7.org/linux/man-pages/man5/proc_pid_stat.5.html */
 const ticksPerSecond = 100;
 
-/** Returns the age of a process in ms. In a container with its own uptime it may be too low, but never too high. */
+/** Returns the age of a process in ms. In a container with its own uptime the result may be too low, but never too high. */
 export function calculateAgeMs({ startTicks }: Process): number {
   const uptime = Number(readOrUndefined(() => readFileSync('/proc/uptime', 'utf8'))?.split(' ')[0] ?? 0);
   return Math.max(0, (uptime - Number(startTicks) / ticksPerSecond) * 1000);
@@ -59,7 +59,10 @@ export function listChildren({ pid }: Pick<Process, 'pid'>): readonly Process[] 
     .filter(({ parent }) => parent === pid);
 }
 
-/** Returns the command line of a process as text; empty if it has ended. PostgreSQL's processes write their purpose there. */
+/**
+ * Returns the command line of a process as text; empty if the process has ended. For PostgreSQL's processes the command line is the process
+ * title.
+ */
 export function readCommandLine({ pid }: Pick<Process, 'pid'>): string {
   return (readOrUndefined(() => readFileSync(`/proc/${pid}/cmdline`, 'utf8')) ?? '').replaceAll('\0', ' ').trimEnd();
 }
@@ -97,9 +100,9 @@ export type ServerIdentity = {
 
 /**
  * Returns true if a process belongs to this PostgreSQL server: it runs as the service user, its program is called `postgres`, and its
- * working directory is the data directory. If the data directory cannot be compared any more (its disk fails, or it was moved, removed or
- * unmounted), its former name and `-D DIRECTORY` are compared. Any user can choose these, so the program must then be in the directory of
- * the server's programs.
+ * working directory is the data directory. The directories cannot be compared if the disk has failed, or if the data directory was moved,
+ * removed or unmounted. In that case the former name of the working directory and the option `-D DIRECTORY` are compared. Any user can
+ * choose these two values, so the program must then also be in PostgreSQL's bindir.
  */
 export function isServerProcess(pid: number, server: ServerIdentity): boolean {
   if (!isUserProcess(pid, server.uid)) return false;
@@ -107,11 +110,11 @@ export function isServerProcess(pid: number, server: ServerIdentity): boolean {
   if (program === undefined || basename(program) !== 'postgres') return false;
   return (
     hasWorkingDirectory(pid, server.data) ||
-    (isInDirectory(program, server.programs) && hasFormerDataDirectory(pid, server.data))
+    (isInDirectory(program, server.programs) && hasFormerDataDirectoryName(pid, server.data))
   );
 }
 
-/** Returns true if the real, effective and saved uid of a process are this one. An undefined uid matches every user. */
+/** Returns true if the real, effective and saved uid of a process all equal `uid`. An undefined uid matches every user. */
 function isUserProcess(pid: number, uid: number | undefined): boolean {
   if (uid === undefined) return true;
   const ids = /^Uid:\s+(\d+)\s+(\d+)\s+(\d+)\s/m.exec(
@@ -121,8 +124,8 @@ function isUserProcess(pid: number, uid: number | undefined): boolean {
 }
 
 /**
- * Returns the path of the program that a process runs. The kernel appends " (deleted)" after an upgrade has replaced the program; this is
- * removed.
+ * Returns the path of the program that a process runs. The function removes the suffix " (deleted)", which the kernel appends after an
+ * upgrade has replaced the program.
  */
 function readProgramPath(pid: number): string | undefined {
   return readOrUndefined(() => readlinkSync(`/proc/${pid}/exe`))?.replace(/ \(deleted\)$/, '');
@@ -142,7 +145,7 @@ export function hasWorkingDirectory(pid: number, directory: string): boolean {
  * Returns true if a process was started with the name of a data directory that now cannot be read. The mount namespaces are compared,
  * because the same name in a container is another directory.
  */
-function hasFormerDataDirectory(pid: number, directory: string): boolean {
+function hasFormerDataDirectoryName(pid: number, directory: string): boolean {
   const named = directory.replace(/(?<=.)\/+$/, '');
   const cwd = readOrUndefined(() => readlinkSync(`/proc/${pid}/cwd`));
   const mounts = (of: number | string) => readOrUndefined(() => readlinkSync(`/proc/${of}/ns/mnt`));

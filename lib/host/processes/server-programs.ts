@@ -1,5 +1,5 @@
-// Prevents root from running PostgreSQL's programs with its own rights: they read files that another user can write, and some execute their
-// content.
+// Prevents root from running PostgreSQL's programs with root's rights. These programs read files that another user can write, and some of
+// the programs run commands from those files.
 import { basename } from 'node:path';
 import type { Command } from './exec.ts';
 

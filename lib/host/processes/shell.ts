@@ -1,4 +1,4 @@
-// Quotes text for POSIX shells. Only this file converts arguments to a command line, which ssh needs.
+// Quotes text for POSIX shells. ssh needs a command as one string, and only this file converts arguments to such a string.
 import { programPath, type Command } from './exec.ts';
 
 /** Quotes a text, so that a POSIX shell reads it as one word. */
@@ -23,7 +23,10 @@ export function formatExecStart(argv: readonly string[]): string {
   return formatCommandLine(argv).replaceAll('%', '%%').replaceAll('$', '$$$$');
 }
 
-/** Returns the arguments of a command that sets its own environment with env(1), for hosts where nothing else can. */
+/**
+ * Returns the arguments of a command that sets its own environment with env(1), for a command whose caller cannot pass variables, as over
+ * ssh.
+ */
 export function buildEnvArgv(command: Command): [string, ...string[]] {
   const env = { PATH: programPath, LC_ALL: 'C', ...command.env };
   return ['env', ...Object.entries(env).map(([name, value]) => `${name}=${value}`), ...command.argv];

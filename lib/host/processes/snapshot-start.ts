@@ -4,9 +4,9 @@ import { defectReportAdvice } from '../../../meta/defect-report.ts';
 import { cleanLines } from '../foreign-text.ts';
 
 /**
- * Repairs the timers of Node.js after a start from a snapshot. The snapshot contains the time of the next timer of the build, although the
- * new process has no timers (`nextExpiry` in lib/internal/timers.js, Node 26). Node then never sets a timer that ends later, so no time
- * limit works. After the first timer has fired, Node calculates the time again.
+ * Repairs the timers of Node.js after a start from a snapshot. The snapshot still has the expiry time of a timer from the build, although
+ * the new process has no timers (`nextExpiry` in lib/internal/timers.js, Node 26). Node then never schedules a timer that expires later, so
+ * no time limit works. After the first timer has fired, Node calculates the time again.
  */
 function repairTimers(): void {
   setTimeout(() => undefined, 1);

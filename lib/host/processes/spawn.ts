@@ -1,5 +1,5 @@
-// Runs programs on this host for the agent, with node:child_process alone. Loading execa takes 20 ms, as much as the rest of a monitor
-// (docs/decisions/0003). The other programs use local.ts.
+// Runs programs on this host for the agent, with node:child_process alone. Loading execa takes 20 ms, as long as all other work of a
+// monitor action (docs/decisions/0003). cfha uses local.ts for most other programs.
 import { spawn, type ChildProcess } from 'node:child_process';
 import { expectNoServerProgram } from './server-programs.ts';
 import { programPath, type Command, type Exec, type Result } from './exec.ts';
@@ -8,17 +8,20 @@ import { cleanOutputEnd } from '../foreign-text.ts';
 /** The size limit of the output in characters. Every expected output is much smaller, and more could fill the memory. */
 const defaultMaxOutputChars = 64 * 1024 * 1024;
 
-/** Returns an Exec for this host. The programs get PATH, LC_ALL and the variables that `env` returns, which is called for each of them. */
-export function spawnExec(env: () => Readonly<Record<string, string>> = () => ({})): Exec {
+/**
+ * Returns an Exec for this host. The programs get PATH, LC_ALL and the variables that `env` returns. `env` is called again for each
+ * program.
+ */
+export function createSpawnExec(env: () => Readonly<Record<string, string>> = () => ({})): Exec {
   return (command) => runCommand(command, env());
 }
 
 /**
- * Runs long work. The program and its children get SIGINT when `signal` is aborted, when this process dies, and after `hours`.
- * timeout(1) passes the signal to the whole process group: the child of pg_basebackup would otherwise stream WAL for ever.
- * setsid(1) takes the administrator's terminal away, into which the program could otherwise type.
+ * Runs a long-running program that must not outlive this process. The program and its children get SIGINT when `signal` is aborted, when
+ * this process dies, and after `hours`. timeout(1) passes the signal to the whole process group: the child of pg_basebackup would otherwise
+ * stream WAL for ever. setsid(1) detaches the program from the administrator's terminal, so that the program cannot inject input there.
  */
-export function runTied(command: Command, signal: AbortSignal, hours: number): Promise<Result> {
+export function runTiedToProcess(command: Command, signal: AbortSignal, hours: number): Promise<Result> {
   expectNoServerProgram(command);
   signal.throwIfAborted();
   const tie = [
@@ -50,7 +53,7 @@ function runCommand(
       cwd: command.cwd ?? '/',
       ...command.as,
     };
-    // Without input no pipe is created, which saves a monitor one millisecond.
+    // Without input no pipe is created, which saves one millisecond in a monitor action.
     const child =
       command.input === undefined
         ? spawn(program, args, { ...options, stdio: ['ignore', 'pipe', 'pipe'] })
@@ -103,8 +106,9 @@ const isOutputTooLong = ({ stdout, stderr }: { stdout: string; stderr: string },
   Math.max(stdout.length, stderr.length) >= most;
 
 /**
- * Calls `call` after the present content of the pipes has been read. If several programs end together, Node reports all of them in the turn
- * of the event loop that reads the pipes of the first. The other pipes are read in the next turn, before its setImmediate.
+ * Calls `call` after the present content of the pipes has been read. If several programs exit together, Node reports all exits in the turn
+ * of the event loop that reads the first program's pipes. Node reads the other pipes in the next turn, before the setImmediate callbacks of
+ * that turn.
  * https://nodejs.org/en/learn/asynchronous-work/event-loop-timers-and-nexttick
  */
 function callAfterOutputIsRead(call: () => void): void {

@@ -55,8 +55,8 @@ const forwardingOptions = {
 } as const;
 
 /**
- * Returns the ssh command line that runs a command on a host. The function runs `ssh -G` once for each host, because ssh_config may be
- * stricter.
+ * Returns the ssh command line that runs a command on a host. The function runs `ssh -G` once for each host, because ssh_config may require
+ * a stricter check of host keys.
  */
 export function sshArgv(target: SshTarget, controlPath: string, remote: readonly string[]): Argv {
   const options = {
@@ -88,22 +88,22 @@ function buildDestinationOptions({ configFile, port, user, address }: SshTarget)
   return [...(configFile === undefined ? [] : ['-F', configFile]), '-p', String(port), '-l', user, '--', address];
 }
 
-const hostKeyCheckings = new Map<string, 'yes' | 'accept-new'>();
+const hostKeyCheckingCache = new Map<string, 'yes' | 'accept-new'>();
 
 /**
- * Returns how ssh checks a host's key: by ssh_config if that is stricter than accept-new. ssh's default `ask` counts as not set, because
- * cfha cannot answer.
+ * Returns the value for StrictHostKeyChecking: `yes` with a known_hosts file or if ssh_config requires it, otherwise `accept-new`. ssh's
+ * default `ask` counts as not set, because cfha cannot answer a prompt.
  */
 function selectHostKeyChecking(target: SshTarget): 'yes' | 'accept-new' {
   if (target.knownHosts !== undefined) return 'yes';
   const words = buildDestinationOptions(target);
   const key = words.join(' ');
-  const found = hostKeyCheckings.get(key) ?? readConfiguredChecking(words);
-  hostKeyCheckings.set(key, found);
+  const found = hostKeyCheckingCache.get(key) ?? readHostKeyChecking(words);
+  hostKeyCheckingCache.set(key, found);
   return found;
 }
 
-function readConfiguredChecking(words: readonly string[]): 'yes' | 'accept-new' {
+function readHostKeyChecking(words: readonly string[]): 'yes' | 'accept-new' {
   const { stdout } = spawnSync('ssh', ['-G', ...words], {
     cwd: '/',
     encoding: 'utf8',

@@ -16,7 +16,8 @@ export function hasSystemd(): boolean {
 
 /**
  * Returns the command that starts a program in a systemd unit, and does not wait for its end. With KillMode=process, as in
- * pacemaker.service, a PostgreSQL server that the unit has started continues after the unit. The number of its processes is not limited.
+ * pacemaker.service, a PostgreSQL server that the unit has started keeps running after the unit has stopped. The number of the unit's
+ * processes is not limited.
  */
 export function startUnitArgv(unit: string, argv: Argv): Argv {
   const properties = ['KillMode=process', 'TasksMax=infinity', 'TimeoutStopSec=10'].map((one) => `--property=${one}`);
@@ -42,7 +43,7 @@ export function isUnitActive({ stdout, failure }: Result): boolean {
   );
 }
 
-/** Returns the commands that stop all processes of the unit, then the unit. The commands return when it has ended. */
+/** Returns the commands that stop all processes of the unit, then the unit. The last command returns when the unit has stopped. */
 export function stopUnitArgvs(unit: string): readonly Argv[] {
   return [
     ['systemctl', 'kill', '--signal=SIGTERM', `${unit}.service`],
@@ -50,7 +51,10 @@ export function stopUnitArgvs(unit: string): readonly Argv[] {
   ];
 }
 
-/** Returns the command that runs a program outside the caller's sandbox, with the caller's input and output, and waits for its exit code. */
+/**
+ * Returns the command that runs a program outside the caller's sandbox, and waits for its exit code. The program gets the caller's input
+ * and output.
+ */
 export function runInOwnUnitArgv(argv: Argv, seconds: number): Argv {
   return [
     'systemd-run',

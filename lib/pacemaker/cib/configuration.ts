@@ -1,7 +1,7 @@
 // Reads the parts of a CIB's configuration that cfha writes: resources, constraints, properties and defaults. state.ts reads the state of
 // the nodes from the same document.
 import { OperationalError } from '../../host/processes/exec.ts';
-import { renameProperties, renameRoles } from '../dialect.ts';
+import { normalizePropertyNames, normalizeRoleNames } from '../dialect.ts';
 import { child, children, getElementId, readNvpairs, type Element, type Values } from './element.ts';
 import { parseCib, readPrimitive } from './sections.ts';
 import { readScore } from './values.ts';
@@ -57,20 +57,20 @@ export function readConfiguration(xml: string): Configuration {
       const { id: _, ...rest } = attributes;
       return {
         constraint: name.replace('rsc_', ''),
-        ...renameRoles(name === 'rsc_order' ? addConstraintKind(rest) : rest),
+        ...normalizeRoleNames(name === 'rsc_order' ? normalizeOrderKind(rest) : rest),
       };
     }),
     levels: children(child(configuration, 'fencing-topology'), 'fencing-level').map(({ attributes }) => {
       const { target = '', index = '', devices = '' } = attributes;
       return { target, index, devices };
     }),
-    properties: renameProperties(properties),
+    properties: normalizePropertyNames(properties),
     resourceDefaults,
   };
 }
 
 /** Returns an order constraint with its kind. Without a kind, a score of 0 means Optional (pcmk_sched_ordering.c, get_ordering_type). */
-function addConstraintKind({ score, kind, ...rest }: Values): Values {
+function normalizeOrderKind({ score, kind, ...rest }: Values): Values {
   return { ...rest, kind: kind ?? (score !== undefined && readScore(score) === 0 ? 'Optional' : 'Mandatory') };
 }
 
@@ -78,6 +78,6 @@ function readConfiguredResource(element: Element): ConfiguredResource {
   const { agent, attributes, meta, operations } = readPrimitive(element);
   return {
     ...{ agent, attributes, meta },
-    operations: operations.map((operation) => ({ name: '', interval: '0s', ...renameRoles(operation) })),
+    operations: operations.map((operation) => ({ name: '', interval: '0s', ...normalizeRoleNames(operation) })),
   };
 }

@@ -1,4 +1,4 @@
-// Replaces the agent of a running resource: builds the commands, and reads from the CIB how far the replacement is.
+// Replaces the agent of a running resource: builds the commands, and reads the progress of the replacement from the CIB.
 import type { Argv } from '../../host/processes/exec.ts';
 import { children, descendants, getElementId, readNvpairs, type Element, type Values } from './element.ts';
 import { selectFinishedOperations, listHistoryEntries, isMonitored, listOperations } from './operations.ts';
@@ -27,22 +27,22 @@ export function setAgentArgv(resource: string, agent: AgentName): Argv {
   return ['cibadmin', '--modify', '--scope=resources', `--xml-text=${xml}`];
 }
 
-/** Returns the command that does the same in a CIB file. */
+/** Returns the command that replaces the agent of a resource in a CIB file. */
 export function setAgentInFileArgv(file: string, resource: string, agent: AgentName): Argv {
   return ['env', `CIB_file=${file}`, ...setAgentArgv(resource, agent)];
 }
 
-/** Two CIB files: `cfha migrate` pushes their difference together with the agent. */
+/** The CIB before and after `cfha adopt`, as two files. `cfha migrate` pushes their difference when it replaces the agent. */
 export type CibPair = { readonly former: string; readonly adopted: string };
 
 /** Returns the names of the two CIB files that `cfha adopt` keeps in a folder. */
-export function listCibPair(folder: string): CibPair {
+export function buildCibPairPaths(folder: string): CibPair {
   return { former: `${folder}/former.xml`, adopted: `${folder}/adopted.xml` };
 }
 
 /**
- * Returns the command that deletes a resource's operation history on a node, so that Pacemaker probes it again. With --force it would probe
- * one instance only. crm_resource(8)
+ * Returns the command that deletes a resource's operation history on a node, so that Pacemaker probes it again. With --force, Pacemaker
+ * would probe only one instance. crm_resource(8)
  */
 export function refreshResourceArgv(resource: string, node: string): Argv {
   return ['crm_resource', '--refresh', `--resource=${resource}`, `--node=${node}`];
@@ -64,7 +64,7 @@ export type ResourceState = {
   readonly agent: AgentName | undefined;
   readonly parameters: Values;
   readonly maintenance: boolean;
-  /** The last operation on each online node, by its name; undefined if the resource has not been probed there yet. */
+  /** The last operation on each online node, by node name; undefined if the resource has not been probed there yet. */
   readonly probes: Readonly<Record<string, LastOperation | undefined>>;
 };
 
@@ -93,10 +93,10 @@ function findLastOperation(nodeState: Element, resource: string): LastOperation 
   const operations = listOperations(nodeState, resource);
   const finished = selectFinishedOperations(operations).filter((one) => one['operation'] !== 'notify');
   const recurring = isMonitored(operations);
-  return { type: entry.attributes['type'] ?? '', code: findMonitorCode(finished.at(-1)), recurring };
+  return { type: entry.attributes['type'] ?? '', code: deriveMonitorCode(finished.at(-1)), recurring };
 }
 
-function findMonitorCode(operation: Values | undefined): number | undefined {
+function deriveMonitorCode(operation: Values | undefined): number | undefined {
   const code = Number(operation?.['rc-code'] ?? NaN);
   if (Number.isNaN(code)) return undefined;
   switch (operation?.['operation']) {

@@ -25,7 +25,7 @@ export function selectFinishedOperations(operations: readonly Values[]): readonl
   return operations.filter((one) => readCallId(one) >= 0).toSorted((a, b) => readCallId(a) - readCallId(b));
 }
 
-/** Returns true for an operation without an interval. Pacemaker records only the last of these, besides failures. */
+/** Returns true for an operation without an interval. Pacemaker records only the last such operation and the last failure. */
 export function hasNoInterval({ interval }: Values): boolean {
   return (Number(interval ?? '0') || 0) === 0;
 }
@@ -33,8 +33,8 @@ export function hasNoInterval({ interval }: Values): boolean {
 const hasFailureCode = (operation: Values, successCodes: readonly string[]): boolean =>
   !successCodes.includes(operation['rc-code'] ?? '');
 
-/** Returns true for Pacemaker's copy of the last failure, which remains after the operation has succeeded again. */
-const isFailureCopy = (operation: Values): boolean => /_last_failure_\d+$/.test(operation['id'] ?? '');
+/** Returns true for Pacemaker's extra record of the last failure. That record remains after the operation has succeeded again. */
+const isLastFailureRecord = (operation: Values): boolean => /_last_failure_\d+$/.test(operation['id'] ?? '');
 
 /** Returns the exit reason of the last failed operation. */
 export function findLastExitReason(nodeState: Element | undefined, resource: string): string | undefined {
@@ -48,13 +48,18 @@ export function hasFailed(
   resource: string,
   successCodes: readonly string[] = ['0', '7'],
 ): boolean {
-  const last = selectFinishedOperations(listOperations(nodeState, resource)).findLast((one) => !isFailureCopy(one));
+  const last = selectFinishedOperations(listOperations(nodeState, resource)).findLast(
+    (one) => !isLastFailureRecord(one),
+  );
   return last !== undefined && hasFailureCode(last, successCodes);
 }
 
-/** Returns true if a failed start is on record. The stop that follows it succeeds, so `hasFailed` does not show it. */
+/**
+ * Returns true if a failed start is on record. `hasFailed` does not show a failed start, because Pacemaker then runs a stop, which
+ * succeeds.
+ */
 export function hasFailedStart(nodeState: Element, resource: string): boolean {
-  return listOperations(nodeState, resource).some((one) => isFailureCopy(one) && one['operation'] === 'start');
+  return listOperations(nodeState, resource).some((one) => isLastFailureRecord(one) && one['operation'] === 'start');
 }
 
 /** Returns the name of the operation that Pacemaker waits for: start, promote, demote or stop. */
@@ -92,7 +97,7 @@ export function isResourceRunning(nodeState: Element, resource: string): boolean
   return started && findPendingOperation(nodeState, resource) === undefined;
 }
 
-/** Returns the sum of a resource's fail counts on a node. Each operation has its own: `fail-count-postgresql#monitor_3000`. */
+/** Returns the sum of a resource's fail counts on a node. Each operation has its own fail count: `fail-count-postgresql#monitor_3000`. */
 export function sumFailCounts(transient: Values, resource: string): number {
   const counts = Object.entries(transient).filter(([name]) => name.startsWith(`fail-count-${resource}#`));
   return counts.reduce((sum, [, count]) => sum + (readScore(count) ?? 0), 0);

@@ -1,6 +1,6 @@
-// Reads and writes a pause: maintenance mode with an end. A pause is a set of cluster options with a time rule, which Pacemaker evaluates.
-// So it ends even if no program of cfha runs, and after all nodes have restarted. Pacemaker Explained, "Using Rules to Control Cluster
-// Options".
+// Reads and writes a pause: maintenance mode with an end time. A pause is a set of cluster options with a time rule, which Pacemaker
+// evaluates. So the pause ends on time even if no cfha process runs, and even if all nodes have restarted. Pacemaker Explained, "Using
+// Rules to Control Cluster Options".
 import { escapeXml } from '../../../meta/metadata-xml.ts';
 import type { Argv } from '../../host/processes/exec.ts';
 import { child, children, descendants, getElementId, readNvpairs, type Element } from './element.ts';
@@ -10,9 +10,9 @@ import { isTrue } from './values.ts';
 export type Pause = { readonly since: number; readonly until: number; readonly by: string; readonly why: string };
 
 export type Maintenance = {
-  /** True if the cluster is in maintenance mode, with or without an end. */
+  /** True if the cluster is in maintenance mode, with or without an end time. */
   readonly maintenance: boolean;
-  /** The present pause; undefined if there is none, if it has ended, or if maintenance mode has no end. */
+  /** The present pause; undefined if there is none, if it has ended, or if maintenance mode has no end time. */
   readonly pause?: Pause;
   /** The ids of the options `maintenance-mode` without a time rule. These options take precedence over a pause. */
   readonly permanent: readonly string[];

@@ -1,7 +1,7 @@
 // Reads the state of a region for the administrator's commands, from one CIB and for one PostgreSQL resource. Pure.
 import { isSameNode } from '../node-name.ts';
 import { attributes, type AttributeKey } from '../../../meta/attributes.ts';
-import { reportedFailure } from '../../../meta/watcher.ts';
+import { asyncFailureExplanation } from '../../../meta/watcher.ts';
 import { OperationalError, type Result } from '../../host/processes/exec.ts';
 import { children, descendants, getElementId, readNvpairs, type Element, type Values } from './element.ts';
 import {
@@ -60,16 +60,19 @@ export type Constraint = {
 
 export type View = {
   readonly resource: string;
-  /** The id of the resource's clone; that of the resource itself if it has none. */
+  /** The id of the resource's clone; the id of the resource itself if it is not cloned. */
   readonly clone: string;
   readonly parameters: Values;
-  /** The effective meta attributes: defaults, those of the clone, and those of the resource, which take precedence. */
+  /** The effective meta attributes. The resource's values override the clone's values, and these override the resource defaults. */
   readonly meta: Values;
   readonly nodes: readonly NodeView[];
   readonly quorate: boolean;
   readonly maintenance: boolean;
   readonly pause?: Pause;
-  /** The agent that last ran on an online node, if the resource has another one now: `pgsql`. Pacemaker would restart PostgreSQL for that. */
+  /**
+   * The agent in the operation history of an online node, such as `pgsql`, if it differs from the configured agent. Pacemaker would restart
+   * PostgreSQL because of this difference.
+   */
   readonly formerAgent?: string | undefined;
   /** The last scheduled switchover. */
   readonly schedule?: ScheduledSwitchover | undefined;
@@ -92,8 +95,8 @@ export function readRegionView(result: Result, resource: string | undefined, now
 }
 
 /**
- * Returns the state of a region for a PostgreSQL resource. `wanted` may be undefined if the cluster has only one. Throws `OperationalError`
- * if there is no such resource.
+ * Returns the state of a region for a PostgreSQL resource. `wanted` may be undefined if the cluster has only one PostgreSQL resource.
+ * Throws `OperationalError` if there is no such resource.
  */
 export function buildRegionView(cib: Cib, wanted: string | undefined, now = 0): View {
   const { resources, constraints, options, resourceDefaults, status } = cib;
@@ -116,7 +119,7 @@ export function buildRegionView(cib: Cib, wanted: string | undefined, now = 0): 
     meta: { ...resourceDefaults, ...readNvpairs(children(clone, 'meta_attributes')), ...own.meta },
     nodes,
     quorate: cluster.quorate,
-    ...convertMaintenance(options, nodes, now),
+    ...readEffectiveMaintenance(options, nodes, now),
     formerAgent: formerAgent(states, own),
     schedule: readSchedule(options),
     stonith: cluster.fencing,
@@ -132,17 +135,20 @@ function hasDeviceFailed(states: readonly Element[], id: string): boolean {
   return states.some((state) => hasFailed(state, id) || (!runs && hasFailedStart(state, id)));
 }
 
-const clockDifferenceMs = 3_600_000;
+const maxClockSkewMs = 3_600_000;
 
-/** A pause lasts until Pacemaker monitors again: its end follows the clock of another node. */
-function convertMaintenance(
+/**
+ * Returns the state of maintenance mode. An expired pause still counts, for up to an hour, until Pacemaker runs monitors again. The reason
+ * is that Pacemaker ends the pause by the clock of another node.
+ */
+function readEffectiveMaintenance(
   options: Element | undefined,
   nodes: readonly NodeView[],
   now: number,
 ): Pick<View, 'maintenance' | 'pause' | 'permanentMaintenance'> {
   const running = nodes.filter(({ online, role }) => online && role !== undefined);
   const isUnmonitored = running.length > 0 && running.every(({ monitored }) => !monitored);
-  const former = readMaintenance(options, now - clockDifferenceMs);
+  const former = readMaintenance(options, now - maxClockSkewMs);
   const { permanent, ...rest } = isUnmonitored && former.pause ? former : readMaintenance(options, now);
   return { ...rest, permanentMaintenance: permanent };
 }
@@ -175,7 +181,7 @@ function buildNodeView(node: ClusterNode, states: readonly Element[], resource: 
     ...(!online && node.expected === 'member' ? { lost: true } : {}),
     standby: isTrue(all['standby']),
     failures: sumFailCounts(of.reboot, resource),
-    reason: reason === 'Simulated failure' ? reportedFailure : reason,
+    reason: reason === 'Simulated failure' ? asyncFailureExplanation : reason,
     failing: hasFailed(state, resource, ['0', '7', '8']),
     failedAt: findLastFailureTime(of.reboot, resource),
     pendingOperation: findPendingOperation(state, resource),
@@ -199,8 +205,8 @@ export function nameOf(node: NodeView | undefined): string {
 }
 
 /**
- * Returns the node with the promoted instance. If there are several, which Pacemaker will correct, it is the one that the agent has
- * recorded as the primary.
+ * Returns the node with the promoted instance. If several instances are promoted, returns the node that the agent has recorded as the
+ * primary.
  */
 export function primaryOf(view: View): NodeView | undefined {
   const promoted = view.nodes.filter((node) => node.role === 'Promoted');

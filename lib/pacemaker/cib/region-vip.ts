@@ -5,7 +5,7 @@ import { children, readNvpairs, type Element } from './element.ts';
 
 export type VirtualIp = { readonly id: string; readonly address: string };
 
-type VipSearch = {
+type VipSearchInput = {
   readonly resources: Element | undefined;
   readonly constraints: Element | undefined;
   /** The ids of the database in constraints: the resource and its clone. */
@@ -15,12 +15,15 @@ type VipSearch = {
 };
 
 /**
- * Returns the first address that must be on the primary's node and is not the one for standbys. If one address serves both, returns that
- * one. In a region built by the documentation of the pgsql agent, the two are vip-master and vip-rep.
+ * Returns the first virtual IP that is colocated with the primary and is not master_ip. If there is none, returns the virtual IP of
+ * master_ip, which then serves both clients and standbys. The documentation of the pgsql agent calls the clients' address vip-master and
+ * the standbys' address vip-rep.
  */
-export function findClientVip({ resources, constraints, database, masterIp }: VipSearch): VirtualIp | undefined {
+export function findClientVip({ resources, constraints, database, masterIp }: VipSearchInput): VirtualIp | undefined {
   const all = listVirtualIps(resources, []);
-  const withPrimary = new Set(children(constraints, 'rsc_colocation').flatMap((one) => listFollowers(one, database)));
+  const withPrimary = new Set(
+    children(constraints, 'rsc_colocation').flatMap((one) => listColocatedWithPrimary(one, database)),
+  );
   const own = all.find(
     ({ address, names }) => !isSameAddress(address, masterIp) && names.some((name) => withPrimary.has(name)),
   );
@@ -42,7 +45,7 @@ function listVirtualIps(
   });
 }
 
-function listFollowers({ attributes }: Element, database: readonly string[]): readonly string[] {
+function listColocatedWithPrimary({ attributes }: Element, database: readonly string[]): readonly string[] {
   const { rsc, 'with-rsc': withRsc = '', 'with-rsc-role': role, score = 'INFINITY' } = attributes;
   const follows = database.includes(withRsc) && isPromotedRole(role) && !score.startsWith('-');
   return follows && rsc !== undefined ? [rsc] : [];

@@ -1,5 +1,5 @@
-// Reads and writes a scheduled switchover. The schedule is a set of cluster options that Pacemaker ignores: every node can read it, and it
-// survives all restarts.
+// Reads and writes a scheduled switchover. The schedule is stored as cluster options that Pacemaker ignores. So every node can read the
+// schedule, and it survives all restarts.
 import { escapeXml } from '../../../meta/metadata-xml.ts';
 import type { Argv } from '../../host/processes/exec.ts';
 import { children, getElementId, readNvpairs, type Element } from './element.ts';
@@ -10,11 +10,11 @@ export type ScheduledSwitchover = {
   readonly at: number;
   /** The node to promote; undefined for the only standby. */
   readonly to: string | undefined;
-  /** The user and host that scheduled it. */
+  /** The user who scheduled the switchover, and that user's host. */
   readonly by: string;
   /** The node whose systemd starts the switchover. */
   readonly node: string;
-  /** The result of the switchover; undefined before it. */
+  /** The result of the switchover; undefined until the switchover has run. */
   readonly result: string | undefined;
 };
 

@@ -1,4 +1,4 @@
-// Parses a CIB into its sections. Every reader of the cluster's configuration or state uses this.
+// Parses a CIB into its sections. Every reader of the cluster's configuration or state uses this file.
 // https://clusterlabs.org/projects/pacemaker/doc/2.1/Pacemaker_Explained/html/
 import { OperationalError, type Result } from '../../host/processes/exec.ts';
 import { child, children, getElementId, readNvpairs, type Element, type Values } from './element.ts';

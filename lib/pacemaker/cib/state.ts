@@ -1,5 +1,5 @@
-// Reads the state of the cluster from one CIB: nodes, roles and node attributes at the same time. The CIB changes far less between releases
-// than the output of crm_mon. Pacemaker Explained, "Status -- Here be dragons": node_state, transient_attributes.
+// Reads the state of the cluster from one CIB: a consistent snapshot of nodes, roles and node attributes. The format of the CIB changes far
+// less between releases than the output of crm_mon. Pacemaker Explained, "Status -- Here be dragons": node_state, transient_attributes.
 import type { AttributeLifetime } from '../../../meta/attributes.ts';
 import { OperationalError, type Argv, type Result } from '../../host/processes/exec.ts';
 import { child, children, readNvpairs, type Element, type Values } from './element.ts';
@@ -9,10 +9,12 @@ import { expectCibadminSuccess, readCibadminOutput, type Cib } from './sections.
 import { isFencingEnabled } from './values.ts';
 
 export type ClusterNode = {
-  /** The name as the cluster has it. The keys of `Cluster.nodes` are in lower case, because pgsql compares names in lower case. */
+  /**
+   * The name as the cluster has it. The keys of `Cluster.nodes` are in lower case, because the pgsql agent compares names in lower case.
+   */
   readonly name: string;
   readonly online: boolean;
-  /** True if the node is a member for Corosync. Such a node is offline if its Pacemaker does not run or does not answer. */
+  /** True if the node is in Corosync's membership. Such a node is offline if its Pacemaker does not run or does not answer. */
   readonly inMembership: boolean;
   /** The state that Pacemaker expects: `down` after a shutdown or a successful fencing, `member` if the node was lost. */
   readonly expected: 'member' | 'down' | undefined;
@@ -96,7 +98,7 @@ function readClusterNode(node: Element, state: Element | undefined, resource: st
   return {
     name: node.attributes['uname'] ?? '',
     online,
-    inMembership: state !== undefined && isWordOrTime(state.attributes['in_ccm'], 'true'),
+    inMembership: state !== undefined && isWordOrTimestamp(state.attributes['in_ccm'], 'true'),
     expected: readExpectedState(state?.attributes['expected']),
     attributes: { forever: readNodeAttributes(node), reboot: readNodeAttributes(child(state, 'transient_attributes')) },
     role: online ? findInstanceRole(listOperations(state, resource)) : undefined,
@@ -104,14 +106,18 @@ function readClusterNode(node: Element, state: Element | undefined, resource: st
 }
 
 /**
- * Returns true if the node is a member for Corosync, for its process group and for the controller. Since Pacemaker 2.1.7 two of these
- * values are times, and 0 means no.
+ * Returns true if the node is in Corosync's membership and in Pacemaker's process group, and has joined the controller. Since Pacemaker
+ * 2.1.7, `in_ccm` and `crmd` are timestamps, and 0 means false.
  */
 function isOnline(state: Values): boolean {
-  return isWordOrTime(state['in_ccm'], 'true') && isWordOrTime(state['crmd'], 'online') && state['join'] === 'member';
+  return (
+    isWordOrTimestamp(state['in_ccm'], 'true') &&
+    isWordOrTimestamp(state['crmd'], 'online') &&
+    state['join'] === 'member'
+  );
 }
 
-function isWordOrTime(value: string | undefined, word: string): boolean {
+function isWordOrTimestamp(value: string | undefined, word: string): boolean {
   return value === word || (value !== undefined && /^[1-9]\d*$/.test(value));
 }
 

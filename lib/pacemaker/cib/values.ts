@@ -1,20 +1,20 @@
-// Reads values as Pacemaker does, in a CIB of any release from 2.0 to 3.0. No other file may compare such text, which
-// test/unit/lib/pacemaker/cib/values.test.ts checks. Sources in Pacemaker: lib/common/strings.c, crm_str_to_boolean (booleans); utils.c,
-// crm_get_msec, and iso8601.c (times); scores.c, char2score (scores). Pacemaker 3.0.2 calls the options stonith-… fencing-…, and prefers
-// the new name.
+// Reads values as Pacemaker does, in a CIB of any release from 2.0 to 3.0. No other file may compare such values as text;
+// test/unit/lib/pacemaker/cib/values.test.ts checks this rule. Sources in Pacemaker: lib/common/strings.c, crm_str_to_boolean (booleans);
+// utils.c, crm_get_msec, and iso8601.c (times); scores.c, char2score (scores). Pacemaker 3.0.2 has renamed the options `stonith-…` to
+// `fencing-…`, and prefers the new names.
 import type { Values } from './element.ts';
 
 const trueWords = new Set(['true', 'on', 'yes', 'y', '1']);
 const falseWords = new Set(['false', 'off', 'no', 'n', '0']);
 
-/** Returns the boolean that a text means; undefined if it is none. */
+/** Returns the boolean that a text means; undefined if the text is not a boolean. */
 export function readBoolean(value: string | undefined): boolean | undefined {
   const word = value?.toLowerCase() ?? '';
   if (trueWords.has(word)) return true;
   return falseWords.has(word) ? false : undefined;
 }
 
-/** Returns the value of a boolean option; its default if the text is missing or invalid. */
+/** Returns the value of a boolean option; `otherwise` if the text is missing or invalid. */
 export function isTrue(value: string | undefined, otherwise = false): boolean {
   return readBoolean(value) ?? otherwise;
 }
@@ -47,7 +47,7 @@ const scoreWords: Readonly<Record<string, number>> = {
   ...{ infinity: Infinity, '+infinity': Infinity, '-infinity': -Infinity, red: -Infinity, yellow: 0, green: 0 },
 };
 
-/** Returns a score; undefined if the text is none. A score of a million or more is infinite. */
+/** Returns a score; undefined if the text is not a score. A score of a million or more is infinite. */
 export function readScore(value: string | undefined): number | undefined {
   const text = value?.trim().toLowerCase() ?? '';
   const word = scoreWords[text];
@@ -77,7 +77,7 @@ export const renamedOptions: Values = Object.fromEntries(
   ]),
 );
 
-/** Returns the value of a cluster option, whose present or former name may be set. `name` is the former one. */
+/** Returns the value of a cluster option, whether it is set under its present or its former name. `name`: the former name. */
 export function findClusterOption(properties: Values, name: string): string | undefined {
   return properties[renamedOptions[name] ?? name] ?? properties[name];
 }
@@ -98,7 +98,10 @@ export function isSameValue(wanted: string, found: string | undefined): boolean 
   );
 }
 
-/** Returns after how many failures Pacemaker bans a resource from a node; undefined if never. `meta`: its meta attributes, with the defaults. */
+/**
+ * Returns after how many failures Pacemaker bans a resource from a node; undefined if never. `meta`: the resource's meta attributes,
+ * including the defaults.
+ */
 export function readFailureLimit(meta: Readonly<Record<string, string | undefined>>): number | undefined {
   const limit = readScore(meta['migration-threshold']) ?? 0;
   return limit > 0 && limit < 1_000_000 ? limit : undefined;

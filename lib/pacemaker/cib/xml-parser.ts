@@ -1,6 +1,6 @@
-// Parses XML into plain elements. The CIB of two nodes (15 kB) takes less than 1 ms. xml2js would take 8 ms, a fifth of a monitor. This
-// parser accepts what libxml2 writes: elements, attributes, white space and comments. The parser refuses anything else, and every
-// incomplete document. test/unit/lib/pacemaker/cib/xml-parser.test.ts compares it with xml2js.
+// Parses XML into plain elements. Parsing the CIB of two nodes (15 kB) takes less than 1 ms. xml2js would take 8 ms, a fifth of the time of
+// a monitor action. This parser accepts what libxml2 writes: elements, attributes, white space and comments. The parser refuses anything
+// else, and every incomplete document. test/unit/lib/pacemaker/cib/xml-parser.test.ts compares this parser with xml2js.
 import { OperationalError } from '../../host/processes/exec.ts';
 import type { Element } from './element.ts';
 
@@ -46,10 +46,10 @@ function scanDocument(reader: ScanPosition): Element {
       inner.children.push(element);
       if (!empty) path.push(element);
     } else if (close[1] === inner.name) path.pop();
-    else refuseXml(reader, `</${inner.name}>`);
+    else throwInvalidXml(reader, `</${inner.name}>`);
   }
   skipBlank(reader);
-  if (reader.at < reader.text.length) refuseXml(reader, 'the end');
+  if (reader.at < reader.text.length) throwInvalidXml(reader, 'the end');
   return root.element;
 }
 
@@ -66,7 +66,7 @@ function skipBlank(reader: ScanPosition): void {
 }
 
 function readOpeningTag(reader: ScanPosition): { readonly element: UnfinishedElement; readonly empty: boolean } {
-  const name = matchPattern(reader, openingPattern)?.[1] ?? refuseXml(reader, 'an element');
+  const name = matchPattern(reader, openingPattern)?.[1] ?? throwInvalidXml(reader, 'an element');
   const attributes: Record<string, string> = {};
   for (
     let pair = matchPattern(reader, attributePattern);
@@ -75,7 +75,7 @@ function readOpeningTag(reader: ScanPosition): { readonly element: UnfinishedEle
   ) {
     attributes[pair[1] ?? ''] = decodeEntities(pair[2] ?? pair[3] ?? '');
   }
-  const end = matchPattern(reader, openingEndPattern) ?? refuseXml(reader, 'the end of an element');
+  const end = matchPattern(reader, openingEndPattern) ?? throwInvalidXml(reader, 'the end of an element');
   return { element: { name, attributes, children: [] }, empty: end[1] === '/' };
 }
 
@@ -89,6 +89,6 @@ function decodeEntity(all: string, ...[decimal, hexadecimal, name]: readonly (st
   return name === undefined && code <= 0x10ffff ? String.fromCodePoint(code) : (namedEntities[name ?? ''] ?? all);
 }
 
-function refuseXml({ text, at }: ScanPosition, expected: string): never {
+function throwInvalidXml({ text, at }: ScanPosition, expected: string): never {
   throw new OperationalError(`not XML: ${expected} expected at ${at} of ${text.length} characters`);
 }

@@ -1,5 +1,5 @@
-// Checks the authentication requests of a server. Any program at its address can request a password in clear text. So each request is read
-// here before the client receives it, and a request for a forbidden method ends the connection.
+// Checks the authentication requests of a server. Any program that listens at the server's address can request a password in clear text. So
+// each request is read here before the client receives it, and a request for a forbidden method ends the connection.
 // https://www.postgresql.org/docs/current/protocol-message-formats.html (AuthenticationOk and the others)
 
 /** The values of `password_auth`, the weakest permitted authentication method. `md5` also permits SCRAM, and `password` permits all. */
@@ -7,7 +7,7 @@ export const passwordMethods = ['scram-sha-256', 'md5', 'password'] as const;
 export type PasswordMethod = (typeof passwordMethods)[number];
 
 /**
- * The values of libpq's `require_auth` for each method. The values forbid weaker methods.
+ * The values of libpq's `require_auth` for each method. Each value forbids the methods that are weaker than its key.
  * https://www.postgresql.org/docs/current/libpq-connect.html#LIBPQ-CONNECT-REQUIRE-AUTH
  */
 export const authRequirements: Readonly<Record<PasswordMethod, string | undefined>> = {

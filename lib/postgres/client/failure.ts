@@ -5,8 +5,8 @@ import { BadServer, InsecureServer } from './guarded-socket.ts';
 
 /**
  * Why a session failed. `absent`: no server listens. `starting`: the server refuses connections while it starts, recovers or shuts down;
- * postmaster.pid shows which. `full`: it has no free connection. `hung`: it accepts connections and does not answer. `insecure`: it
- * requested a password by a forbidden method, and received none.
+ * postmaster.pid shows which of the three. `full`: the server has no free connection slot. `hung`: the server accepts connections and does
+ * not answer. `insecure`: the server requested a password by a forbidden method, and received none.
  */
 export type SessionFailure = {
   readonly kind: 'absent' | 'starting' | 'full' | 'hung' | 'refused' | 'insecure' | 'failed';

@@ -1,5 +1,5 @@
-// Limits what a server can send in a session, because any program may answer at its address. Each answer has a size limit, and data that
-// are not PostgreSQL's protocol end the connection instead of this process.
+// Limits what a server can send in a session, because any program may listen at the server's address. Each answer has a size limit. Data
+// that violate PostgreSQL's protocol close the connection, and do not crash this process.
 import type { EventEmitter } from 'node:events';
 import { Socket } from 'node:net';
 import { AuthenticationReader, formatRefusal, type PasswordMethod } from './authentication.ts';
@@ -9,7 +9,7 @@ export class BadServer extends Error {
   override readonly name = 'BadServer';
 }
 
-/** The error of a session that was ended because the server requested a password by a forbidden method. None was sent. */
+/** The error of a session that was ended because the server requested a password by a forbidden method. No password was sent. */
 export class InsecureServer extends Error {
   override readonly name = 'InsecureServer';
 }
@@ -39,7 +39,7 @@ export class GuardedSocket extends Socket {
     this.#bytes = 0;
   }
 
-  /** Applies the limits to the decrypted data of this connection. After the start of TLS this socket itself receives none. */
+  /** Applies the limits to the decrypted data of this connection. After TLS has started, this socket itself emits no more data. */
   guardDecrypted(secure: EventEmitter): void {
     this.#authentication = new AuthenticationReader(this.#guard.passwords);
     const emit = secure.emit.bind(secure);

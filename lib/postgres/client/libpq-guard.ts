@@ -39,7 +39,7 @@ export type ServiceGuard = {
 
 /**
  * Writes the service file, and returns a function that runs programs with it. If a program's libpq is older than 16, the program connects
- * through relays, which start when the first one needs them.
+ * through relays. The relays start when the first such program needs them.
  */
 export function guardServices(options: GuardOptions): ServiceGuard {
   const { folder, passwords, services } = options;
@@ -195,7 +195,7 @@ function removeRelayedSettings(pairs: Conninfo): Conninfo {
 }
 
 /**
- * The memory limit of psql in bytes. psql has a complete answer in memory, and a server may send a column of 1 GB.
+ * The memory limit of psql in bytes. psql holds the whole result in memory, and a server may send a column of 1 GB.
  * https://man7.org/linux/man-pages/man1/prlimit.1.html
  */
 const maxMemoryBytes = 512 * 1024 * 1024;

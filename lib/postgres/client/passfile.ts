@@ -1,5 +1,5 @@
-// Finds a password in a password file of libpq. https://www.postgresql.org/docs/current/libpq-pgpass.html The package pg can do so only by
-// an environment variable, which child processes would inherit.
+// Finds a password in a password file of libpq. https://www.postgresql.org/docs/current/libpq-pgpass.html
+// The package pg accepts the path of a password file only in an environment variable, which child processes would inherit.
 
 type PasswordQuery = { readonly host: string; readonly port: string; readonly database: string; readonly user: string };
 

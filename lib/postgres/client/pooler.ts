@@ -1,4 +1,4 @@
-// Talks to the console of PgBouncer. https://www.pgbouncer.org/usage.html#admin-console
+// Connects to the admin console of PgBouncer. https://www.pgbouncer.org/usage.html#admin-console
 import * as z from 'zod';
 import { readText } from '../../host/files/disk.ts';
 import { getOwnIdentity } from '../../host/identity.ts';
@@ -22,8 +22,8 @@ export type Poolers = z.infer<typeof poolersSchema>;
 /** Returns undefined in a region without poolers. */
 export const readPoolers = (): Poolers | undefined => poolersSchema.safeParse(parseJson(readText(poolersFile))).data;
 
-/** Calls `work` with a session of the console. Each command has `wait` seconds. */
-export async function withConsole<T>(
+/** Calls `work` with a session of the console. Each command has a time limit of `wait` seconds. */
+export async function withPoolerConsole<T>(
   { port, user, password, wait }: Poolers,
   host: string,
   work: (session: Session) => Promise<T>,

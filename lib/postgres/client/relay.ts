@@ -12,8 +12,8 @@ export type UpstreamServer = {
   readonly host: string;
   readonly port: number;
   /**
-   * `possible`: the relay uses TLS if the server has it. The relay does not verify the certificate, because no relay is used where libpq
-   * does that.
+   * `possible`: the relay uses TLS if the server has it. The relay does not verify the certificate, because a connection that requires
+   * verification never uses a relay.
    */
   readonly tls: 'never' | 'possible' | 'required';
   /** The client's certificate and key. */
@@ -61,8 +61,8 @@ function listenOnSocket(server: Server, path: string, user: User): Promise<void>
 }
 
 /**
- * Relays one connection. Returns when the server has accepted the client or the connection has ended: why the relay has ended it, or
- * undefined.
+ * Relays one connection. Returns when the server has accepted the client or the connection has closed. The result is the reason if the
+ * relay has closed the connection, otherwise undefined.
  */
 async function relayConnection(
   client: Socket,
@@ -84,7 +84,9 @@ async function relayConnection(
 
 type ForwardOptions = { readonly passwords: PasswordMethod; readonly where: string };
 
-/** Checks the server's data before it forwards them. After the server has accepted the client, it forwards all data unchecked. */
+/**
+ * Checks the server's data, then forwards them to the client. After the server has accepted the client, all data are forwarded unchecked.
+ */
 function forwardAuthentication(
   client: Socket,
   server: Socket,
@@ -103,7 +105,7 @@ function forwardAuthentication(
     };
     server.once('close', () => end());
     server.on('data', function first(data: Buffer): void {
-      const problem = (bytes += data.length) > maxUnacceptedBytes ? excessDataProblem : reader.read(data);
+      const problem = (bytes += data.length) > maxBytesBeforeLogin ? excessDataProblem : reader.read(data);
       if (problem !== undefined)
         return end('insecure' in problem ? formatRefusal(where, problem.insecure, passwords) : problem.unreadable);
       client.write(isEncrypted ? offer.take(data) : data);
@@ -118,12 +120,12 @@ function forwardAuthentication(
 }
 
 /** The size limit of all that a server sends before it accepts the client: its requests, and possibly an error. */
-const maxUnacceptedBytes = 1024 * 1024;
+const maxBytesBeforeLogin = 1024 * 1024;
 const excessDataProblem = {
-  unreadable: `the server sent more than ${String(maxUnacceptedBytes)} bytes before it accepted a client`,
+  unreadable: `the server sent more than ${String(maxBytesBeforeLogin)} bytes before it accepted a client`,
 };
 
-/** Connects to the server, with TLS if that is required or possible. The connection ends with that of the client. */
+/** Connects to the server, with TLS if that is required or possible. The connection is closed when the client's connection closes. */
 async function connectUpstream(client: Socket, { host, port, tls, identity }: UpstreamServer): Promise<Socket> {
   const plain = createConnection({ host, port });
   client.once('close', () => plain.destroy());

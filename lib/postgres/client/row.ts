@@ -11,32 +11,32 @@ export function requireRow(row: Row | undefined): Row {
   return row;
 }
 
-export function refuseColumn(column: string, value: unknown): never {
+export function throwInvalidColumn(column: string, value: unknown): never {
   throw new OperationalError(`the server returned ${JSON.stringify(value ?? null).slice(0, 100)} for ${column}`);
 }
 
 export function readBoolean(row: Row, column: string): boolean {
   const value = row[column];
-  return typeof value === 'boolean' ? value : refuseColumn(column, value);
+  return typeof value === 'boolean' ? value : throwInvalidColumn(column, value);
 }
 
 /** Returns the text of a column. Throws also if `form` does not match it. */
 export function readText(row: Row, column: string, form?: RegExp): string {
   const value = row[column];
-  return typeof value === 'string' && form?.test(value) !== false ? value : refuseColumn(column, value);
+  return typeof value === 'string' && form?.test(value) !== false ? value : throwInvalidColumn(column, value);
 }
 
 /** Returns a number of a column. Throws also for a negative number. */
 export function readCount(row: Row, column: string): number {
   const value = row[column];
-  return typeof value === 'number' && value >= 0 ? value : refuseColumn(column, value);
+  return typeof value === 'number' && value >= 0 ? value : throwInvalidColumn(column, value);
 }
 
 /** Returns undefined for NULL. */
 export function readOptionalNumber(row: Row, column: string): number | undefined {
   const value = row[column] ?? null;
   if (value === null) return undefined;
-  return typeof value === 'number' && Number.isFinite(value) ? value : refuseColumn(column, value);
+  return typeof value === 'number' && Number.isFinite(value) ? value : throwInvalidColumn(column, value);
 }
 
 /** Returns undefined for NULL. */
@@ -46,11 +46,11 @@ export function readOptionalLsn(row: Row, column: string): Lsn | undefined {
 
 export function readLsn(row: Row, column: string): Lsn {
   const value = row[column];
-  return (typeof value === 'string' ? parseLsn(value) : undefined) ?? refuseColumn(column, value);
+  return (typeof value === 'string' ? parseLsn(value) : undefined) ?? throwInvalidColumn(column, value);
 }
 
 /** Returns the elements of a JSON array that the query has cast to text. */
 export function readList(row: Row, column: string): readonly unknown[] {
   const value = parseJson(readText(row, column));
-  return Array.isArray(value) ? value : refuseColumn(column, value);
+  return Array.isArray(value) ? value : throwInvalidColumn(column, value);
 }

@@ -1,11 +1,11 @@
 // Removes channel binding from the SASL mechanisms that a server offers. Channel binding proves that both ends use the same TLS connection,
-// but a relay has two. https://www.postgresql.org/docs/current/sasl-authentication.html
+// but a relay splits the connection into two. https://www.postgresql.org/docs/current/sasl-authentication.html
 
 const boundMechanism = 'SCRAM-SHA-256-PLUS';
 const requestType = 'R'.charCodeAt(0);
 const saslRequest = 10;
 
-/** Receives a server's data in parts, and returns complete messages without channel binding. Each connection needs its own. */
+/** Receives a server's data in parts, and returns complete messages without channel binding. Each connection needs its own filter. */
 export class ChannelBindingFilter {
   #rest = Buffer.alloc(0);
 

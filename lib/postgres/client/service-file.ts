@@ -33,8 +33,8 @@ export type ServiceOptions = {
 const maxOutputChars = 16 * 1024 * 1024;
 
 /**
- * Calls `ask` with a client that runs programs with these services. Passwords are only in the service file, which only its owner may read
- * and which is removed at the end.
+ * Calls `ask` with a client that runs programs with these services. Passwords are only in the service file. Only the owner can read that
+ * file, and the file is removed afterwards.
  */
 export async function withServiceClient<T>(
   { prefix, user, exec, services, passwords, env }: ServiceOptions,
@@ -72,7 +72,7 @@ export async function withServiceClient<T>(
 type Services = ServiceOptions['services'];
 
 /**
- * Returns the services without `options`, and the value of PGOPTIONS that replaces it: the options of all services, then the fixed settings.
+ * Moves the parameter `options` out of the services into a value for PGOPTIONS: first the options of all services, then the fixed settings.
  * The libpq of PostgreSQL 13 refuses lines of more than 253 bytes in a service file (fe-connect.c, parseServiceFile).
  */
 function separateSessionOptions(services: Services): { readonly services: Services; readonly options: string } {
@@ -99,7 +99,7 @@ function removeAbandonedFolders(prefix: string, user: User): void {
   }
 }
 
-/** Returns the directories whose creator has ended. The name of each has the pid of the process that created it. */
+/** Returns the directories whose creator has ended. The name of each directory has the pid of the process that created it. */
 function findAbandonedFolders(prefix: string): readonly string[] {
   const [folder, beginning] = [dirname(prefix), basename(prefix)];
   const isAbandoned = (name: string): boolean => {

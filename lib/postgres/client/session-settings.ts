@@ -1,12 +1,12 @@
-// Sets the settings of a session on which the results of its queries depend. The start-up packet sends them as `options`, which override
-// postgresql.conf, `alter role` and `alter database`, and need no round trip.
+// Defines the session settings on which query results depend. The startup packet sends these settings as `options`, which needs no extra
+// round trip. The settings override postgresql.conf, `alter role` and `alter database`.
 // https://www.postgresql.org/docs/current/protocol-message-formats.html (StartupMessage), libpq-connect.html#LIBPQ-CONNECT-OPTIONS
 
 export type SessionSettings = Readonly<Record<string, string | undefined>>;
 
 /**
- * The settings of every session. PostgreSQL 12 and later has all of them, and any role may set them. An unknown one would end the session.
- * With an empty search path, all names and operators are those of pg_catalog.
+ * The settings of every session. PostgreSQL 12 and later has all of them, and any role may set them. The server would refuse a session with
+ * an unknown setting. With an empty search path, all names and operators are those of pg_catalog.
  */
 export const fixedSettings: SessionSettings = {
   search_path: '',
@@ -28,8 +28,8 @@ export const fixedSettings: SessionSettings = {
 };
 
 /**
- * The language of error messages. Only a superuser may set lc_messages (PGC_SUSET), and the server refuses the session of any other role.
- * No decision depends on the text of a message.
+ * The language of error messages. Only a superuser may set lc_messages (PGC_SUSET), and the server refuses the session of any other role
+ * that sets it. No decision depends on the text of a message.
  */
 export const messageLanguage: SessionSettings = { lc_messages: 'C' };
 
@@ -45,8 +45,8 @@ function escapeBlanks(value: string): string {
 }
 
 /**
- * Returns `PGOPTIONS=…` for env(1), before a psql that connects to the local server as a superuser. `settings` override the defaults;
- * undefined: the server's own value.
+ * Returns `PGOPTIONS=…` for env(1), before a psql that connects to the local server as a superuser. `settings` override the defaults. For a
+ * setting that is undefined, the server's own value applies.
  */
 export function buildPgOptions(settings: SessionSettings = {}): string {
   return `PGOPTIONS=${formatSessionOptions({ ...fixedSettings, statement_timeout: '0', ...messageLanguage, ...settings })}`;

@@ -1,6 +1,6 @@
 // Opens every SQL session of this project (eslint.config.js forbids any other way). Each session has fixed settings, a time limit and a
 // size limit for each answer, and fixed column types. docs/decisions/0017. pg is loaded for the first connection, so that an action without
-// a query does not load it. The agent's startup snapshot already has it.
+// a query does not load it. The agent's startup snapshot already contains pg.
 import type pg from 'pg';
 import type { Client } from 'pg';
 import { withEffectiveUser } from '../../host/identity.ts';
@@ -26,7 +26,7 @@ export type ConnectionTarget = {
   readonly prefersTls?: boolean;
   /** The application_name of the session. */
   readonly application?: string;
-  /** The user as whom this process connects, which peer authentication checks. */
+  /** The operating system user that opens the connection. Peer authentication checks this user. */
   readonly as: { readonly uid: number; readonly gid: number };
   /** The time limit of each query, and of connecting unless `connectMs` is set. */
   readonly timeoutMs: number;
@@ -34,8 +34,9 @@ export type ConnectionTarget = {
   /** True for sessions with long queries: TCP keepalives end a query whose server has lost its power, after 15 seconds. */
   readonly keepsAlive?: boolean;
   /**
-   * Settings that override those of every session; undefined: the server's own value. `'of the server'`: the session has only the server's
-   * settings, for an administrator's query. `'none'`: for the console of PgBouncer, which refuses every setting.
+   * Settings that override the fixed settings. For a setting that is undefined, the server's own value applies. `'of the server'`: the
+   * session has only the server's settings, for an administrator's query. `'none'`: for the console of PgBouncer, which refuses every
+   * setting.
    */
   readonly settings?: SessionSettings | 'of the server' | 'none';
   /** True if the user is a superuser, who may set the language of messages. */
@@ -47,7 +48,7 @@ export type ConnectionTarget = {
 export type Row = Readonly<Record<string, unknown>>;
 export type QueryResult = { readonly rows: readonly Row[] } | { readonly failure: SessionFailure };
 
-/** Returns the next SQL statement from the rows of all earlier ones; undefined after the last one. */
+/** Receives the rows of all earlier statements, and returns the next SQL statement; undefined if there is none. */
 export type QueryPlan = (answers: readonly (readonly Row[])[]) => string | undefined;
 
 export type Session = {
@@ -82,16 +83,16 @@ export async function openSession(
 }
 
 /**
- * The SQLSTATEs after which another database may help: no such database, a database without connections, no entry in pg_hba.conf, a missing
- * privilege.
+ * The SQLSTATEs after which a connection to another database may succeed: no such database, a database without connections, no entry in
+ * pg_hba.conf, a missing privilege.
  */
-const refusedStates = ['3D000', '55000', '28000', '42501'];
+const otherDatabaseSqlStates = ['3D000', '55000', '28000', '42501'];
 
 /** Returns the next connection parameters to try after a refused session; undefined if none are left. */
 function findNextTarget(target: ConnectionTarget, state = ''): ConnectionTarget | undefined {
   if (state === '42501' && target.owner === true) return { ...target, owner: false };
   const { otherDatabase: database, ...rest } = target;
-  return database !== undefined && refusedStates.includes(state) ? { ...rest, database } : undefined;
+  return database !== undefined && otherDatabaseSqlStates.includes(state) ? { ...rest, database } : undefined;
 }
 
 function buildOptions({ settings = {}, owner, timeoutMs }: ConnectionTarget): string {
@@ -104,7 +105,7 @@ function buildOptions({ settings = {}, owner, timeoutMs }: ConnectionTarget): st
 const triesTls = ({ prefersTls, ca, host }: ConnectionTarget): boolean =>
   prefersTls === true && ca === undefined && !host.startsWith('/');
 
-/** Connects once more in clear text if TLS was only preferred, and the server has none or pg_hba.conf refuses it. */
+/** Connects once more in clear text if TLS was only preferred, and the server does not support TLS or pg_hba.conf refuses TLS. */
 async function connectAsPreferred(
   library: typeof pg,
   target: ConnectionTarget,

@@ -6,12 +6,12 @@ import { OperationalError, type Result } from '../../host/processes/exec.ts';
 /** Returns the error messages of a program with their details, at most 300 characters. */
 export function readErrors(stderr: string): string {
   const lines = stderr.split('\n').filter((line) => line.includes('error:') || line.includes('DETAIL:'));
-  // The progress report in the same line is removed, because an exit reason has little space.
+  // The progress report in the same line is removed, because Pacemaker shows only a short exit reason.
   const errors = lines.map(removeErrorPrefix);
   return (errors.length > 0 ? errors : stderr.trim().split('\n').slice(-1)).join(' ').slice(0, 300);
 }
 
-/** Removes the program's prefix, and that of the server whose message the program repeats. */
+/** Removes the program's prefix from an error line. If the line quotes a server's message, also removes the server's prefix. */
 function removeErrorPrefix(line: string): string {
   return line.replace(/^.*?\berror: (?:[\w ]+: (?:ERROR|FATAL|PANIC): +)?/, '');
 }
@@ -22,8 +22,8 @@ export function expectSuccess(program: string, { code, stderr, failure }: Result
 }
 
 /**
- * Returns the warnings and errors of a program, or the last lines without progress. A server's warning has the name of the file that caused
- * an error.
+ * Returns the warnings and errors of a program, or the last lines without progress. Warnings are included, because a server's warning can
+ * name the file that caused the error.
  */
 export function readErrorDetails(stderr: string): string {
   const lines = stderr.split(/[\r\n]+/).filter((line) => line.trim() !== '' && !/\d kB \(/.test(line));

@@ -5,7 +5,10 @@ import { connect, type SecureContextOptions, type TLSSocket } from 'node:tls';
 /** The client's SSLRequest. A server answers with the byte S if it has TLS, and with N if it has none. */
 export const sslRequest = Buffer.from([0, 0, 0, 8, 0x04, 0xd2, 0x16, 0x2f]);
 
-/** Returns the encrypted connection, or undefined if the server has no TLS. The certificate is not verified. Throws if the connection ends. */
+/**
+ * Returns the encrypted connection, or undefined if the server has no TLS. The certificate is not verified. Throws if the connection
+ * closes.
+ */
 export async function upgradeToTls(plain: Socket, identity: SecureContextOptions = {}): Promise<TLSSocket | undefined> {
   plain.write(sslRequest);
   const answer = await readByte(plain);

@@ -10,7 +10,7 @@ export function baseBackupArgv(pgctl: string, service: string, into: string): Ar
   return [program, '-D', into, '-d', `service=${service}`, '-X', 'stream', '-c', 'fast', '-w', '--progress'];
 }
 
-/** Returns the command that prints the version of pg_controldata, which all programs in the directory of pg_ctl have. */
+/** Returns the command that prints the version of pg_controldata. All programs in the directory of pg_ctl have the same version. */
 export function serverVersionArgv(pgctl: string): Argv {
   return [`${dirname(pgctl)}/pg_controldata`, '--version'];
 }
@@ -23,9 +23,9 @@ export function hasManifest({ stdout }: Result): boolean {
 }
 
 /**
- * Returns the command that compares each file of a base backup with its manifest, and reads the WAL that the backup needs. The command ends
- * at the first difference. Without pg_waldump, which some distributions have in a package of its own, the WAL is not checked: PostgreSQL
- * reads it when it starts.
+ * Returns the command that compares each file of a base backup with its manifest, and reads the WAL that the backup needs. The command
+ * exits at the first difference. Some distributions ship pg_waldump in a separate package. Without pg_waldump the WAL is not checked until
+ * PostgreSQL starts and reads it.
  */
 export function verifyBackupArgv(pgctl: string, copy: string, hasWalDump: boolean): Argv {
   return [`${dirname(pgctl)}/pg_verifybackup`, '--exit-on-error', ...(hasWalDump ? [] : ['--no-parse-wal']), copy];
@@ -34,8 +34,8 @@ export function verifyBackupArgv(pgctl: string, copy: string, hasWalDump: boolea
 export type CopiedBytes = { readonly done: number; readonly total: number };
 
 /**
- * Returns the progress in bytes from the output of `pg_basebackup --progress` or `pg_rewind --progress`, whose last line is like `
- * 1234/5678 kB (21%), …`.
+ * Returns the progress in bytes from the output of `pg_basebackup --progress` or `pg_rewind --progress`. A progress line has the form
+ * `1234/5678 kB (21%), …`.
  */
 export function readProgress(text: string): CopiedBytes | undefined {
   const found = [...text.matchAll(/(\d+)\/\s*(\d+) kB \(/g)].at(-1);
@@ -63,5 +63,5 @@ export function readSourceSize({ code, stdout, stderr, failure }: Result): Sourc
   return { bytes: Number(bytes), tablespaces: names.split(' ').filter(Boolean) };
 }
 
-/** The label of a base backup that `cfha scan` discards. No restore can start from it. */
-export const discardedLabel = 'cfha scan';
+/** The label of a base backup that `cfha scan` discards. No restore can start from such a backup. */
+export const discardedBackupLabel = 'cfha scan';

@@ -13,18 +13,21 @@ export type ControlData = {
   /** The LSN up to which a standby's data files may have changes; 0 on a primary. */
   readonly minRecoveryEnd: Lsn;
   readonly minRecoveryTimeline: number;
-  /** True if wal_log_hints or checksums are on. Without both, pg_rewind could miss changed blocks. */
+  /** True if wal_log_hints or checksums are on. If both are off, pg_rewind could miss changed blocks. */
   readonly rewindable: boolean;
   readonly segmentBytes: number;
   readonly blockBytes: number;
 };
 
-/** Returns the command that prints the content of pg_control. `pgctl`: the path of pg_ctl, whose directory has the program too. */
+/** Returns the command that prints the content of pg_control. `pgctl`: the path of pg_ctl, whose directory also contains pg_controldata. */
 export function controlDataArgv(pgctl: string, data: string): Argv {
   return [`${dirname(pgctl)}/pg_controldata`, '-D', data];
 }
 
-/** The path of pg_ctl, whose directory has the other programs too, and the service user as whom they run. */
+/**
+ * `pgctl`: the path of pg_ctl, whose directory also contains PostgreSQL's other programs. `user`: the service user, who runs these
+ * programs.
+ */
 export type ServerPrograms = { readonly pgctl: string; readonly user: User; readonly exec: Exec };
 
 /** Returns the content of pg_control in a data directory. Throws `OperationalError`. */
@@ -48,9 +51,9 @@ export function readControlData(result: Result): ControlData {
     throw new OperationalError('pg_controldata: the control file is damaged');
   const number = (label: string): number => {
     const value = Number(readField(result, label, /^\d{1,10}$/));
-    return Number.isSafeInteger(value) ? value : refuseField(label);
+    return Number.isSafeInteger(value) ? value : throwInvalidField(label);
   };
-  const lsn = (label: string): Lsn => parseLsn(readField(result, label, /^\S+$/)) ?? refuseField(label);
+  const lsn = (label: string): Lsn => parseLsn(readField(result, label, /^\S+$/)) ?? throwInvalidField(label);
   return {
     systemId: readField(result, 'Database system identifier', /^\d{1,20}$/),
     state: readField(result, 'Database cluster state', /^[a-z ]+$/),
@@ -60,18 +63,18 @@ export function readControlData(result: Result): ControlData {
     minRecoveryTimeline: number("Min recovery ending loc's timeline"),
     rewindable:
       readField(result, 'wal_log_hints setting', /^(on|off)$/) === 'on' || number('Data page checksum version') > 0,
-    segmentBytes: number('Bytes per WAL segment') || refuseField('Bytes per WAL segment'),
-    blockBytes: number('WAL block size') || refuseField('WAL block size'),
+    segmentBytes: number('Bytes per WAL segment') || throwInvalidField('Bytes per WAL segment'),
+    blockBytes: number('WAL block size') || throwInvalidField('WAL block size'),
   };
 }
 
 function readField({ stdout }: Result, label: string, pattern: RegExp): string {
   const line = stdout.split('\n').find((text) => text.startsWith(`${label}:`));
   const value = line?.slice(label.length + 1).trim();
-  return value !== undefined && pattern.test(value) ? value : refuseField(label);
+  return value !== undefined && pattern.test(value) ? value : throwInvalidField(label);
 }
 
-function refuseField(label: string): never {
+function throwInvalidField(label: string): never {
   throw new OperationalError(`pg_controldata printed no usable "${label}"`);
 }
 

@@ -1,4 +1,5 @@
-// Replaces a data directory by a copy. All paths are beside the data directory, on the same file system, so that a rename is enough.
+// Replaces a data directory by a copy. All paths are in the parent of the data directory, on the same file system, so that a rename is
+// enough.
 import { lstatSync, readdirSync, readlinkSync, realpathSync, statfsSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { removeDirectoryTree } from '../../host/files/directories.ts';
@@ -18,7 +19,7 @@ export type DataPaths = {
   readonly old: string;
 };
 
-/** Returns the paths for a data directory. For a symbolic link, these paths are beside its target. */
+/** Returns the paths for a data directory. For a symbolic link, the paths are in the parent directory of the link's target. */
 export function buildDataPaths(pgdata: string): DataPaths {
   const data = exists(pgdata) ? realpathSync(pgdata) : resolveTarget(pgdata);
   return {
@@ -30,7 +31,10 @@ export function buildDataPaths(pgdata: string): DataPaths {
   };
 }
 
-/** Returns the target of a symbolic link, even if it does not exist: between the two renames of `swapData` it is missing. */
+/**
+ * Returns the target of a symbolic link, even if the target does not exist. The target does not exist between the two renames of
+ * `swapDataDirectory`.
+ */
 function resolveTarget(path: string): string {
   try {
     return resolve(dirname(path), readlinkSync(path));
@@ -58,15 +62,21 @@ function listNames(directory: string): readonly string[] | undefined {
   }
 }
 
-/** Returns the free space beside the data directory, and why a rename cannot replace it, if there is an obstacle. */
-export function checkSwapSpace(pgdata: string): { readonly freeBytes: number; readonly obstacle: string | undefined } {
+/**
+ * Returns the free space in the parent of the data directory. `obstacle`: why a rename cannot replace the data directory; undefined if it
+ * can.
+ */
+export function checkReplacementSpace(pgdata: string): {
+  readonly freeBytes: number;
+  readonly obstacle: string | undefined;
+} {
   const { data } = buildDataPaths(pgdata);
   const parent = dirname(data);
   const { bavail, bsize } = statfsSync(parent);
-  return { freeBytes: bavail * bsize, obstacle: findSwapObstacle(data, parent) };
+  return { freeBytes: bavail * bsize, obstacle: findRenameObstacle(data, parent) };
 }
 
-function findSwapObstacle(data: string, parent: string): string | undefined {
+function findRenameObstacle(data: string, parent: string): string | undefined {
   if (exists(data) && statSync(data).dev !== statSync(parent).dev)
     return `${data} is a file system of its own, so no copy can take its place from beside it`;
   if (exists(`${data}/pg_wal`) && lstatSync(`${data}/pg_wal`).isSymbolicLink())
@@ -75,11 +85,12 @@ function findSwapObstacle(data: string, parent: string): string | undefined {
 }
 
 /** Replaces the data directory by the complete copy. After an interruption between two renames, the next call continues. */
-export function swapData(paths: DataPaths, user: User): void {
+export function swapDataDirectory(paths: DataPaths, user: User): void {
   const { data, unfinished, complete, old } = paths;
   const at = <T>(work: () => T): T => withDataPathRights(paths, user, work);
   if (at(() => exists(data))) {
-    // Data that an earlier copy has replaced remain, because no other place may have their transactions.
+    // If the old data of an earlier replacement still exist, they are not overwritten. These data may have transactions that exist nowhere
+    // else.
     const target = at(() => exists(old)) ? unfinished : old;
     if (target !== old) removeDirectoryTree(target, user, at);
     at(() => renameFile(data, target));

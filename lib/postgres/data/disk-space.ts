@@ -9,7 +9,7 @@ type CopySpace = {
   /** The size of the primary's data in bytes. */
   readonly bytes: number;
   readonly tablespaces?: readonly string[];
-  /** The free space beside the data directory, in bytes. */
+  /** The free space in the parent of the data directory, in bytes. */
   readonly freeBytes: number;
   /** Why a rename cannot replace the data directory, if there is an obstacle. */
   readonly obstacle: string | undefined;

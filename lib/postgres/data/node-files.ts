@@ -3,10 +3,10 @@
 // preserve links.
 import type { Argv } from '../../host/processes/exec.ts';
 
-/** The size limit for saved files. Larger ones are logs, not configuration. */
+/** The size limit for saved files. Larger files are logs, not configuration. */
 const maxFileKilobytes = 1024;
 
-// A shell function that lists the node's own files. The function leaves out those of PostgreSQL:
+// A shell function that lists the node's own files. The function leaves out the files that PostgreSQL manages:
 // https://www.postgresql.org/docs/current/storage-file-layout.html
 const listFilesFunction = `list() {
   find . -xdev -mindepth 1 \\( -path ./base -o -path ./global -o -path ./log -o -path ./lost+found -o -path './pg_*' ! -name 'pg_*.conf*' \\) -prune -o \\
@@ -43,7 +43,10 @@ export function restoreNodeFilesArgv(data: string, archive: string): Argv {
   return ['sh', '-c', restoreScript, 'restore', data, archive];
 }
 
-/** Returns the command that prints the first file or directory which the service user cannot write. pg_rewind would fail there half-way. */
+/**
+ * Returns the command that prints the first file or directory which the service user cannot write. At such a file, pg_rewind would fail
+ * after it has changed other files.
+ */
 export function findUnwritableArgv(data: string): Argv {
   return ['find', data, '-xdev', '(', '-type', 'f', '-o', '-type', 'd', ')', '!', '-writable', '-print', '-quit'];
 }

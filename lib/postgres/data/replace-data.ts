@@ -1,6 +1,6 @@
-// Replaces a data directory by a base backup, for the agent and for a pair of sites. All directories lie beside the data directory.
+// Replaces a data directory by a base backup, for the agent and for a pair of sites. All directories have the same parent as PGDATA.
 //   1. PGDATA.cfpgsql-copying: the unfinished copy. A repeated run removes it and starts again.
-//   2. PGDATA.cfpgsql-new: the complete and verified copy. The name is the mark, so it is given last.
+//   2. PGDATA.cfpgsql-new: the complete and verified copy. The copy gets this name last, because the name shows that it is complete.
 //   3. PGDATA becomes PGDATA.cfpgsql-old, and PGDATA.cfpgsql-new becomes PGDATA.
 //   4. PGDATA.cfpgsql-old is removed when the new server streams.
 // An interruption after any step loses nothing: the names show which step is next. docs/decisions/0010.
@@ -13,7 +13,7 @@ import { OperationalError, type Argv, type Result } from '../../host/processes/e
 import { expectSuccess } from '../client/stderr.ts';
 import { baseBackupArgv, hasManifest, verifyBackupArgv, serverVersionArgv } from './base-backup.ts';
 import { runControlData, type ServerPrograms } from './controldata.ts';
-import { withDataPathRights, swapData, type DataPaths } from './data-directory.ts';
+import { withDataPathRights, swapDataDirectory, type DataPaths } from './data-directory.ts';
 
 export type DataReplacement = ServerPrograms & { readonly paths: DataPaths };
 
@@ -44,7 +44,7 @@ export async function takeVerifiedBackup(
   replacement: DataReplacement,
   { run, leftMs }: BackupRun,
 ): Promise<FailedProgram | undefined> {
-  const isVerified = await expectVerifier(replacement);
+  const isVerified = await checkVerifyBackupSupport(replacement);
   const unfinished = createUnfinishedCopy(replacement);
   try {
     const copied = await run(baseBackupArgv(replacement.pgctl, 'replication', unfinished));
@@ -66,7 +66,7 @@ export async function takeVerifiedBackup(
  * Throws if pg_verifybackup is missing. The program is checked before the base backup, which may take hours. Returns false for PostgreSQL
  * 12, whose base backups have no manifest.
  */
-async function expectVerifier({ pgctl, user, exec }: DataReplacement): Promise<boolean> {
+async function checkVerifyBackupSupport({ pgctl, user, exec }: DataReplacement): Promise<boolean> {
   const version = await execAs(user, exec)({ argv: serverVersionArgv(pgctl), timeoutMs: 10_000 });
   expectSuccess('pg_controldata --version', version);
   if (!hasManifest(version)) return false;
@@ -85,14 +85,16 @@ async function verifyCopy(
   return result.code === 0 ? undefined : { program: 'pg_verifybackup', result };
 }
 
-/** Renames a verified copy, whose new name marks it as complete. */
+/** Renames a verified copy. The new name shows that the copy is complete. */
 export function markCopyComplete({ paths, user }: Pick<DataReplacement, 'paths' | 'user'>): void {
   const at = <T>(work: () => T): T => withDataPathRights(paths, user, work);
   removeDirectoryTree(paths.complete, user, at);
   at(() => renameFile(paths.unfinished, paths.complete));
 }
 
-/** Replaces the data directory by the complete copy. Throws `OperationalError` if the two are of different database systems. */
+/**
+ * Replaces the data directory by the complete copy. Throws `OperationalError` if the data and the copy have different system identifiers.
+ */
 export async function replaceData(replacement: DataReplacement): Promise<void> {
   const { paths, user } = replacement;
   if (asServiceUser(user, () => exists(`${paths.data}/global/pg_control`))) {
@@ -103,7 +105,7 @@ export async function replaceData(replacement: DataReplacement): Promise<void> {
         `${paths.data} is of system ${ours}, the copy in ${paths.complete} of ${theirs}: move one of them away`,
       );
   }
-  swapData(paths, user);
+  swapDataDirectory(paths, user);
 }
 
 /** Removes the old data, which the copy has replaced. */

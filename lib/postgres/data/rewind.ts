@@ -1,7 +1,7 @@
 // Runs pg_rewind, which makes a former primary's data equal to the new primary's and copies only changed blocks.
-// https://www.postgresql.org/docs/current/app-pgrewind.html The agent and a pair of sites use these functions in different orders. The
-// agent preserves all WAL that pg_rewind reads, with pg_control, so that an interrupted rewind can start again. A site preserves only
-// diverged WAL, and takes a base backup after an interruption.
+// https://www.postgresql.org/docs/current/app-pgrewind.html
+// The agent and a pair of sites use these functions in different orders. The agent preserves all WAL that pg_rewind reads, with pg_control,
+// so that an interrupted rewind can start again. A site preserves only diverged WAL, and takes a base backup after an interruption.
 import { dirname, join } from 'node:path';
 import { asServiceUser } from '../../host/files/as-owner.ts';
 import { copyFile } from '../../host/files/disk.ts';
@@ -16,8 +16,8 @@ import { parseLsn, type Lsn } from '../wal/lsn.ts';
 type RewindTarget = { readonly pgctl: string; readonly data: string };
 
 /**
- * Returns the command that runs pg_rewind. `service`: the name of the connection in a service file, because every user can read a command
- * line.
+ * Returns the command that runs pg_rewind. `service`: the name of the connection in a service file. The connection parameters are not
+ * arguments, because every user can read a command line.
  */
 export function rewindArgv({ pgctl, data }: RewindTarget, service: string): Argv {
   return [`${dirname(pgctl)}/pg_rewind`, '-D', data, `--source-server=service=${service}`, '--progress'];
@@ -29,8 +29,8 @@ export function rewindDryRunArgv(where: RewindTarget, service: string): Argv {
 }
 
 /**
- * Returns the last common checkpoint of both servers, from the output of pg_rewind. pg_rewind reads all WAL of the former primary after it
- * to find the changed blocks.
+ * Returns the last common checkpoint of both servers, from the output of pg_rewind. pg_rewind reads all WAL of the former primary after
+ * that checkpoint to find the changed blocks.
  */
 export function readLastCommonCheckpoint({ code, stdout, stderr }: Result): {
   readonly at: Lsn;

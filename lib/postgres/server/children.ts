@@ -11,7 +11,7 @@ import {
 type Postmaster = Pick<Process, 'pid'>;
 
 /**
- * The titles of server processes, without the name of the server. The whole title must match, because a database role can have the name of
+ * The titles of PostgreSQL's processes, without the cluster_name. The whole title must match, because a database role can have the name of
  * a server process.
  */
 const titlePatterns = {

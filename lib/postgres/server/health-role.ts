@@ -3,7 +3,7 @@
 export const healthRole = 'cfha_health';
 export const healthDatabase = 'postgres';
 
-/** The line for this role in pg_hba.conf: it may connect only from this host, as the system user of the same name. */
+/** The line for this role in pg_hba.conf. The role can connect only from this host, as the system user of the same name. */
 export const healthHbaLine = `local ${healthDatabase} ${healthRole} peer`;
 
 export const proveWriteFunction = `${healthRole}.prove_write()`;

@@ -52,7 +52,7 @@ export type ServerIdentity = {
   readonly restartPending: boolean;
 };
 
-/** LSNs as numbers of bytes. A primary has `written`, a standby the others. */
+/** LSNs as numbers of bytes. A primary has `written`; a standby has `received` and `replayed`. */
 export type WalPositions = {
   readonly written: number | undefined;
   readonly received: number | undefined;
@@ -71,15 +71,16 @@ export type ConnectedStandby = {
   /** async, potential, sync or quorum. */
   readonly sync: string | null;
   readonly priority: number | null;
-  /** How many bytes the standby has not on disk, and has not replayed. */
+  /** `missingBytes`: the WAL that the standby has not flushed to disk. `lagBytes`: the WAL that the standby has not replayed. */
   readonly missingBytes: number | null;
   readonly lagBytes: number | null;
   /** The time from a commit until the standby has replayed it, in seconds; null if nothing was written lately. */
   readonly lagSeconds: number | null;
 };
 
-// A standby learns the end of its primary's WAL from the last message. After a longer silence than this, its lag is unknown.
-const maxSilenceSeconds = 30;
+// A standby gets the end of its primary's WAL from the primary's last message. If that message is older than this limit, the lag is
+// unknown.
+const maxMessageAgeSeconds = 30;
 
 const utcFormat = `'YYYY-MM-DD HH24:MI:SS.US"+00:00"'`;
 
@@ -88,7 +89,7 @@ export const healthStateSql = `with s as (select pg_is_in_recovery() as in_recov
  case when not pg_is_in_recovery() then pg_current_wal_lsn() end as written,
  extract(epoch from clock_timestamp() - pg_last_xact_replay_timestamp())::float8 as age),
  r as (select latest_end_lsn as latest, received_tli as timeline from pg_stat_wal_receiver
- where status = 'streaming' and last_msg_receipt_time > clock_timestamp() - interval '${maxSilenceSeconds} s')
+ where status = 'streaming' and last_msg_receipt_time > clock_timestamp() - interval '${maxMessageAgeSeconds} s')
  select in_recovery, current_setting('transaction_read_only') = 'off' as may_write,
  case when in_recovery and r.latest is not null then greatest(pg_wal_lsn_diff(r.latest, replayed), 0)::float8 end as lag_bytes,
  case when not in_recovery then null when r.latest <= replayed then 0 else age end as lag_seconds,
@@ -115,10 +116,13 @@ export const healthStateSql = `with s as (select pg_is_in_recovery() as in_recov
    from pg_stat_archiver) as archive
  from s left join r on true`;
 
-/** The test write: commits a transaction that waits only for this server's disk. Logical decoding shows it with the prefix 'cfha'. */
+/**
+ * The test write: commits a transaction that waits only for this server's disk. Logical decoding shows the write as a message with the
+ * prefix 'cfha'.
+ */
 export const testWriteSql = `select pg_logical_emit_message(true, 'cfha', '')`;
 
-/** Returns the SQL of the test write for a role. cfha_health may only call its own function for it. */
+/** Returns the SQL of the test write for a role. The role cfha_health can write only by calling its own function. */
 export const selectTestWriteSql = (role: string): string =>
   role === healthRole ? `select ${proveWriteFunction}` : testWriteSql;
 
@@ -152,7 +156,7 @@ export function readHealthState(answer: Row | undefined): HealthState {
 }
 
 /** Returns functions that read the elements of a JSON array; null for an element of another type. */
-function readElements(entry: unknown) {
+function createElementReaders(entry: unknown) {
   const values = Array.isArray(entry) ? (entry as readonly unknown[]) : [];
   return {
     text: (n: number): string | null => (typeof values[n] === 'string' ? values[n] : null),
@@ -162,7 +166,7 @@ function readElements(entry: unknown) {
 }
 
 function readConnectedStandby(entry: unknown): ConnectedStandby {
-  const { text, number } = readElements(entry);
+  const { text, number } = createElementReaders(entry);
   return {
     ...{ user: text(0), name: text(1), address: text(2), state: text(3), sync: text(4), priority: number(5) },
     ...{ missingBytes: number(6), lagBytes: number(7), lagSeconds: number(8) },
@@ -170,7 +174,7 @@ function readConnectedStandby(entry: unknown): ConnectedStandby {
 }
 
 function readSlotState(entry: unknown): SlotState {
-  const { text, number, flag } = readElements(entry);
+  const { text, number, flag } = createElementReaders(entry);
   return {
     name: text(0) ?? '',
     active: flag(1),
@@ -182,6 +186,6 @@ function readSlotState(entry: unknown): SlotState {
 }
 
 function readArchiveState(entry: unknown): ArchiveState {
-  const { number } = readElements(entry);
+  const { number } = createElementReaders(entry);
   return { archived: number(0) ?? 0, failed: number(1) ?? 0, archivedAt: number(2), failedAt: number(3) };
 }

@@ -1,13 +1,14 @@
-// Waits for the first checkpoint of a primary after its promotion. Until then its pg_control has the previous timeline, which pg_rewind up
-// to version 15 uses (getTimelineHistory and minRecoveryPointTLI in src/bin/pg_rewind/pg_rewind.c). A former primary that is rewound too
-// early never starts. https://www.postgresql.org/docs/15/app-pgrewind.html, "Notes".
+// Waits for the first checkpoint of a primary after its promotion. Until that checkpoint, the primary's pg_control has the previous
+// timeline. pg_rewind up to version 15 reads the timeline from pg_control (getTimelineHistory and minRecoveryPointTLI in
+// src/bin/pg_rewind/pg_rewind.c). A former primary that is rewound too early never starts.
+// https://www.postgresql.org/docs/15/app-pgrewind.html, "Notes".
 import { setTimeout as sleep } from 'node:timers/promises';
 import { OperationalError, type Argv, type Result } from '../../host/processes/exec.ts';
 import type { ServiceClient } from '../client/service-file.ts';
 
 /**
- * Returns the command that prints the primary's present timeline and the one in pg_control. `service`: an ordinary connection to the
- * primary, in a service file.
+ * Returns the command that prints the primary's present timeline and the timeline in its pg_control. `service`: an ordinary connection to
+ * the primary, in a service file.
  */
 function queryTimelinesArgv(psql: string, service: string): Argv {
   const sql =
@@ -40,7 +41,7 @@ type CheckpointWait = {
   readonly pause?: (ms: number) => Promise<void>;
 };
 
-/** Waits until pg_rewind can use the primary. Throws `OperationalError` when the time is over; a repetition may succeed. */
+/** Waits until pg_rewind can use the primary. Throws `OperationalError` at the time limit; a later call may succeed. */
 export async function waitForCheckpoint(
   primary: Pick<ServiceClient, 'run'>,
   { psql, left, pause = sleep }: CheckpointWait,
@@ -50,7 +51,7 @@ export async function waitForCheckpoint(
       await primary.run(queryTimelinesArgv(psql, 'database'), { timeoutMs: Math.min(10_000, left()) }),
     );
   if (await isRecorded()) return;
-  await primary.run(checkpointArgv(psql, 'database'), { timeoutMs: left() }); // without the privilege, the loop waits for the next regular checkpoint
+  await primary.run(checkpointArgv(psql, 'database'), { timeoutMs: left() }); // if refused, the loop waits for a regular checkpoint
   while (!(await isRecorded())) {
     if (left() < 2000) throw new OperationalError('the primary has made no checkpoint since its promotion');
     await pause(1000);

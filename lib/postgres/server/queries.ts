@@ -1,9 +1,17 @@
-// Defines the query of a monitor, and reads its result. One row has everything that a monitor needs.
+// Defines the query of the agent's monitor action, and reads the result. One row has everything that the monitor needs.
 import { OperationalError } from '../../host/processes/exec.ts';
 import { parseJson } from '../../json.ts';
 import { limitNames, readLimits, type StandbyLimits } from '../settings/standby-limits.ts';
 import { parseLsn, type Lsn } from '../wal/lsn.ts';
-import { requireRow, readBoolean, readList, readOptionalLsn, readText, refuseColumn, type Row } from '../client/row.ts';
+import {
+  requireRow,
+  readBoolean,
+  readList,
+  readOptionalLsn,
+  readText,
+  throwInvalidColumn,
+  type Row,
+} from '../client/row.ts';
 
 /** One standby in pg_stat_replication. `state` is undefined if monitor_user may not read it (without the role pg_monitor). */
 export type StandbySender = {
@@ -14,15 +22,15 @@ export type StandbySender = {
   readonly flushed: Lsn | undefined;
 };
 
-/** What logical_slots=synchronised needs to know of the slots, from PostgreSQL 17 on. */
+/** The state of the replication slots, for logical_slots=synchronised. Needs PostgreSQL 17 or later. */
 export type LogicalSlotStatus = {
   /** The setting synchronized_standby_slots. */
   readonly awaited: string;
   /** The physical slots that a standby uses now. */
   readonly active: readonly string[];
-  /** The logical slots with `failover` with which subscribers can continue here: on a standby, those that it has synchronised. */
+  /** The logical failover slots that subscribers can continue to use on this server. On a standby, only synchronised slots count. */
   readonly failover: readonly string[];
-  /** The logical slots that this server does not synchronise with its primary, also those that a client reads. */
+  /** The logical slots that this server does not synchronise with its primary, including slots that a client is reading. */
   readonly own: readonly string[];
 };
 
@@ -44,13 +52,13 @@ export type ServerStatus = {
   readonly timeline: number;
   readonly systemIdentifier: string;
   /**
-   * True if the checkpointer has processed all signals, with synchronous replication. The checkpointer tells the backends whether commits
-   * wait.
+   * True if this is a primary with synchronous replication whose checkpointer has processed all signals. After a reload, the checkpointer
+   * sets the shared flag that makes commits wait for a standby.
    */
   readonly checkpointerIdle: boolean;
   /** The limits of a standby whose replay is paused, such as max_connections. The limits must be at least those of its primary. */
   readonly pausedWith?: StandbyLimits | undefined;
-  /** Undefined: not queried. */
+  /** Undefined unless the row comes from `slotStatusSql`. */
   readonly logicalSlots?: LogicalSlotStatus;
 };
 
@@ -62,7 +70,7 @@ const limitsSql = `json_build_object(${limitNames.map((name) => `'${name}', curr
 
 // Works on PostgreSQL 12 and later. The CASE avoids functions that fail in recovery. Each query runs in a new session, whose caches are
 // empty. So the query calls the functions behind the views pg_stat_replication, pg_stat_activity, pg_stat_wal_receiver and
-// pg_replication_slots, which take a third of the time of the views (`src/backend/catalog/system_views.sql`; docs/decisions/0011).
+// pg_replication_slots. The functions take a third of the time of the views (`src/backend/catalog/system_views.sql`; docs/decisions/0011).
 const statusColumns = `pg_is_in_recovery() as in_recovery,
  current_setting('synchronous_standby_names') as sync_names,
  pg_last_wal_receive_lsn()::text as received, pg_last_wal_replay_lsn()::text as replayed,
@@ -86,7 +94,7 @@ const statusColumns = `pg_is_in_recovery() as in_recovery,
 
 export const serverStatusSql = `select ${statusColumns}`;
 
-/** The same query, and what `LogicalSlotStatus` has. */
+/** The query `serverStatusSql` with additional columns for `LogicalSlotStatus`. */
 export const slotStatusSql = `select current_setting('synchronized_standby_slots') as awaited_slots,
  (select json_build_object('active', coalesce(json_agg(slot_name) filter (where slot_type = 'physical' and active), '[]'),
  'failover', coalesce(json_agg(slot_name) filter (where failover and not temporary
@@ -123,7 +131,7 @@ function readLogicalSlots(row: Row): Pick<ServerStatus, 'logicalSlots'> {
   if (row['logical_slots'] === undefined) return {};
   const found = parseJson(readText(row, 'logical_slots')) as Readonly<Record<string, unknown>> | null;
   const readNames = (names: unknown) =>
-    Array.isArray(names) ? names.map(String) : refuseColumn('logical_slots', found);
+    Array.isArray(names) ? names.map(String) : throwInvalidColumn('logical_slots', found);
   return {
     logicalSlots: {
       awaited: readText(row, 'awaited_slots'),
@@ -153,5 +161,7 @@ function readSender(entry: unknown): StandbySender {
 
 function readServerTimeline(row: Row): number {
   const value = row['timeline'];
-  return typeof value === 'number' && Number.isInteger(value) && value > 0 ? value : refuseColumn('timeline', value);
+  return typeof value === 'number' && Number.isInteger(value) && value > 0
+    ? value
+    : throwInvalidColumn('timeline', value);
 }

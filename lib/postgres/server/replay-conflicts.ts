@@ -1,8 +1,9 @@
-// Ends the sessions of a standby that block WAL replay. With some values of max_standby_streaming_delay they can block it without limit.
+// Ends the sessions of a standby that block WAL replay. With some values of max_standby_streaming_delay such sessions can block replay for
+// ever.
 // https://www.postgresql.org/docs/current/hot-standby.html#HOT-STANDBY-CONFLICT
 
-// PostgreSQL does not report the session for every kind of conflict, so this ends all sessions in a transaction, if recovery waits.
-// PostgreSQL 13 and later report that.
+// PostgreSQL does not report the blocking session for every kind of conflict. So if recovery is waiting, this statement terminates all
+// sessions that are in a transaction. PostgreSQL 13 and later report that recovery is waiting.
 export const endConflictsSql = `select count(pg_terminate_backend(pid))::int as ended from pg_stat_activity
  where backend_type = 'client backend' and pid <> pg_backend_pid() and xact_start is not null
  and exists (select from pg_stat_activity where backend_type = 'startup'

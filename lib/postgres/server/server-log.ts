@@ -28,7 +28,7 @@ function listLogs(directory: string): readonly string[] {
   }
 }
 
-/** Returns the last errors of the log in one line. Without a log, returns how to get one. */
+/** Returns the last errors of the log in one line. Without a log, returns advice on how to enable the log. */
 export function readLastErrors(logfile: string, data: string): string {
   const file = findNewestLog(logfile, data);
   if (file === undefined) return `(no log: ${logfile} stores nothing; set the parameter logfile to see the reason)`;
@@ -40,13 +40,14 @@ export function readLastErrors(logfile: string, data: string): string {
     .join(' | ');
 }
 
-/** Removes time and process from a log line, because an exit reason has 127 bytes. A line in another language remains complete. */
+/** Removes time and process from a log line, because an exit reason has at most 127 bytes. A line in another language remains complete. */
 function removeLogPrefix(line: string): string {
   return line.replace(/^.*?(?=\b(?:FATAL|PANIC|ERROR|HINT|DETAIL): )/, '');
 }
 
 /**
- * Returns the tablespace directories that the server has tried to create, by the end of its log. PostgreSQL does not translate these lines.
+ * Returns the tablespace directories that the server has tried to create, according to the last part of its log. PostgreSQL does not
+ * translate these lines.
  */
 export function readTablespaceDirectories(logfile: string, data: string): readonly string[] {
   const file = findNewestLog(logfile, data);

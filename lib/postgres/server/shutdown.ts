@@ -1,4 +1,4 @@
-// Shuts a PostgreSQL server down by signals, which need no intact program or configuration.
+// Shuts a PostgreSQL server down by signals. Signals work even if pg_ctl or the configuration is damaged.
 // https://www.postgresql.org/docs/current/server-shutdown.html: SIGINT fast, SIGQUIT immediate.
 import { monotonicMs } from '../../host/clock.ts';
 import {
@@ -16,7 +16,7 @@ export type ShutdownSchedule = {
   readonly fastMs: number;
   /** The time until SIGKILL, in ms. */
   readonly killMs: number;
-  /** Functions that run once each if the fast shutdown has lasted for `ms`. */
+  /** Each `call` runs once, when the fast shutdown has lasted for its `ms`. */
   readonly meanwhile?: readonly { readonly ms: number; readonly call: () => void }[];
 };
 
@@ -25,11 +25,11 @@ export type ShutdownResult = 'fast' | 'immediate' | 'killed' | 'still alive';
 
 const pollMs = 10;
 /** How long to wait after SIGKILL. A process in uninterruptible sleep may never end. */
-const maxEndMs = 3000;
+const maxWaitAfterKillMs = 3000;
 
 /**
- * Shuts the server down. Returns when the postmaster and all its children have ended, or when the schedule is over. The logger and busy
- * backends end after the postmaster, and a remaining child would be mistaken for a running server.
+ * Shuts the server down. Returns when the postmaster and all its children have ended, or when the last time limit has passed. The logger
+ * and busy backends end after the postmaster, and a remaining child would be mistaken for a running server.
  */
 export async function shutDown(
   postmaster: Process,
@@ -44,7 +44,7 @@ export async function shutDown(
   };
   const children = () => listServerProcesses(server);
   const gone = () => !isAlive(postmaster) && children().length === 0;
-  /** Signals the postmaster, which forwards the signal. For an ended postmaster, signals the remaining children. */
+  /** Signals the postmaster, which forwards the signal. If the postmaster has exited, signals the remaining children. */
   const signalServer = (name: NodeJS.Signals) =>
     (isAlive(postmaster) ? [postmaster] : children()).forEach((process) => sendSignal(process, name));
   if (fastMs > 0) {
@@ -57,11 +57,11 @@ export async function shutDown(
   }
   signalServer('SIGQUIT');
   if (await until(gone, killMs)) return 'immediate';
-  // The postmaster comes first, so that it starts no new children.
+  // The postmaster is killed first, so that it starts no new children.
   [postmaster, ...children()].forEach((process) => sendSignal(process, 'SIGKILL'));
-  if (!(await until(gone, killMs + maxEndMs))) return 'still alive';
+  if (!(await until(gone, killMs + maxWaitAfterKillMs))) return 'still alive';
   // The server's lock files remain, and the next server considers them valid while a process has that pid.
-  await until(() => !isPidInUse(postmaster.pid), killMs + maxEndMs);
+  await until(() => !isPidInUse(postmaster.pid), killMs + maxWaitAfterKillMs);
   return 'killed';
 }
 

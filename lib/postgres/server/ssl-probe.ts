@@ -1,4 +1,5 @@
-// Tests whether a postmaster accepts connections. A listening socket is no proof, because the kernel accepts for a stopped process.
+// Tests whether a postmaster accepts connections. A successful connect is no proof, because the kernel also accepts connections for a
+// process that a signal has stopped.
 // https://www.postgresql.org/docs/current/protocol-message-formats.html
 import { createConnection, type Socket } from 'node:net';
 import { sslRequest, upgradeToTls } from '../client/tls-upgrade.ts';
@@ -6,8 +7,8 @@ import { sslRequest, upgradeToTls } from '../client/tls-upgrade.ts';
 type ServerAddress = { readonly host: string; readonly port: number };
 
 /**
- * Returns 'answers' or the code of the error; 'ETIMEDOUT' without an answer in time. A new process of the postmaster answers an SSLRequest:
- * the server logs nothing and uses no connection slot.
+ * Sends an SSLRequest. Returns 'answers', the code of the error, or 'ETIMEDOUT' if no answer arrives in time. A new child of the postmaster
+ * answers the request; the server logs nothing and uses no connection slot.
  */
 export function probeServer(where: ServerAddress, limitMs: number): Promise<string> {
   // The answer is N or S. An E begins an error message, which also proves that the server runs.
@@ -15,9 +16,9 @@ export function probeServer(where: ServerAddress, limitMs: number): Promise<stri
 }
 
 /**
- * Returns the SQLSTATE by which a server refuses a session before authentication (57P03: it accepts none now); 'answers' if it starts
- * authentication or its answer is unreadable; otherwise as `probeServer`. The probe sends no password. `encrypted`: it sends nothing in
- * clear text, and a server without TLS 'answers'.
+ * Returns the SQLSTATE with which a server refuses a session before authentication, such as 57P03 (cannot_connect_now). Returns 'answers'
+ * if the server starts authentication or its answer is unreadable. Other results are those of `probeServer`. The probe sends no password.
+ * With `encrypted`, the probe sends nothing in clear text, and returns 'answers' for a server without TLS.
  */
 export function probeSession(
   { user, encrypted = false, ...where }: ServerAddress & { readonly user: string; readonly encrypted?: boolean },

@@ -1,4 +1,5 @@
-// Finds the warnings in the state of a server. `cfha status` and the endpoint both use this, with the limits of the alerts. Pure.
+// Finds the warnings in the state of a server. `cfha status` and the endpoint both use this file. The thresholds are the same as those of
+// the alerts. Pure.
 import { warningLimits, type Warning } from '../../../meta/status-problems.ts';
 import { formatSize } from '../../host/size-text.ts';
 import type { HealthState, SlotState } from './health-state.ts';

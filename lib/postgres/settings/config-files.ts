@@ -16,7 +16,10 @@ export type SettingSource = {
 
 export type Settings = Readonly<Record<string, SettingSource>>;
 
-/** The functions that read files and directories. Tests replace them, and so does a check of files that a start is about to write. */
+/**
+ * The functions that read files and directories. Tests pass their own functions. So does the check of configuration files that a start of
+ * the server is about to write.
+ */
 export type ConfigReader = {
   readonly read: (file: string) => BoundedText;
   /** Returns the names in a directory; undefined if it cannot be read. */
@@ -30,14 +33,14 @@ export class UnreadableSettings extends Error {
 
 /** PostgreSQL's own limit for nested includes. */
 const maxDepth = 10;
-/** The limit for all files together, because a file can be included repeatedly. */
+/** The limit for the total number of files that are read, because a file can be included repeatedly. */
 const maxFiles = 1000;
 
 type ReadProgress = { readonly disk: ConfigReader; readonly found: Map<string, SettingSource>; files: number };
 
 /**
- * Returns the settings in a server's configuration files. Throws `UnreadableSettings`. Skips lines and missing files with which the server
- * would not start.
+ * Returns the settings in a server's configuration files. Throws `UnreadableSettings`. Skips invalid lines and missing files, although the
+ * server would not start with them.
  */
 export function readConfigFiles(config: string, data: string, disk: ConfigReader): Settings {
   const reading: ReadProgress = { disk, found: new Map(), files: 0 };
@@ -79,7 +82,7 @@ const shortOptions: Readonly<Record<string, string>> = {
   k: 'unix_socket_directories',
 };
 
-/** Returns the settings in the options of a server, which are one text for a shell. `file`: a description of their source. */
+/** Returns the settings in the options of a server, which are one text for a shell. `file`: describes where the options come from. */
 export function readServerOptions(options: string, file: string): Settings {
   const args = [...options.matchAll(/(?:"(?:\\.|[^"\\])*"|'[^']*'|\\.|[^\s'"\\])+/gs)].map(([arg]) => unquote(arg));
   return Object.fromEntries(

@@ -15,7 +15,7 @@ const settingPattern = new RegExp(
   's',
 );
 
-/** Returns the settings in the text of a configuration file. Skips invalid lines, with which the server would not start. */
+/** Returns the settings in the text of a configuration file. Skips invalid lines, although the server would not start with them. */
 export function readConfigText(text: string): readonly ConfigLine[] {
   return text.split('\n').flatMap((content, index) => {
     const [, key, quoted, plain] = settingPattern.exec(content) ?? [];

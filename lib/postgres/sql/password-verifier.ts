@@ -5,7 +5,7 @@ import { createHash, createHmac, pbkdf2Sync, randomBytes } from 'node:crypto';
 
 const scramIterations = 4096;
 
-/** Whether a text is a SCRAM verifier. PostgreSQL never takes such a text for a password. */
+/** Whether a text is a SCRAM verifier. PostgreSQL never treats such a text as a plain password. */
 export const isVerifier = (text: string): boolean =>
   /^SCRAM-SHA-256\$\d+:[\w+/=]+\$[\w+/=]{44}:[\w+/=]{44}$/.test(text);
 

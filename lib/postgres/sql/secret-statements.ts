@@ -1,10 +1,11 @@
-// Keeps statements with a password out of everything that the server records.
+// Keeps statements with a password out of the server's log and statistics views.
 
 /**
- * A superuser sends these statements alone, before one with a password or its verifier: the server records a text before it runs it. Without
- * them, the log would have the text with an error, a duration or a termination, and roles with `pg_read_all_stats`, such as that of
- * `cfha serve`, could read it in `pg_stat_activity` and `pg_stat_statements`.
+ * A superuser sends these statements before a statement with a password or a verifier. The statements need a query of their own, because
+ * the server records the text of a query before running it. Without them, the log would show the password after an error, a slow statement
+ * or a termination. Roles with `pg_read_all_stats`, such as the role of `cfha serve`, could also read the password in `pg_stat_activity`
+ * and `pg_stat_statements`.
  * https://www.postgresql.org/docs/current/runtime-config-logging.html
  */
-export const withoutRecordsSql =
+export const disableStatementLoggingSql =
   'set log_min_messages = panic; set log_min_error_statement = panic; set track_activities = off; set pg_stat_statements.track_utility = off';

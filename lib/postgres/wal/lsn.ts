@@ -16,7 +16,10 @@ export function formatLsn(lsn: Lsn): string {
   return `${(lsn >> 32n).toString(16)}/${(lsn & 0xffffffffn).toString(16)}`.toUpperCase();
 }
 
-/** Returns an LSN as 16 upper-case hexadecimal digits, the form of pgsql's attribute xlog-loc. A later LSN is also the greater text. */
+/**
+ * Returns an LSN as 16 upper-case hexadecimal digits, the form of the pgsql agent's attribute xlog-loc. These texts sort in the same order
+ * as the LSNs.
+ */
 export function formatLsnDigits(lsn: Lsn): string {
   return lsn.toString(16).toUpperCase().padStart(16, '0');
 }

@@ -6,7 +6,8 @@ import { formatLsn, type Lsn } from './lsn.ts';
 /**
  * Returns the command that receives WAL into a directory, up to an LSN. pg_receivewal starts with the newest file there, so an empty
  * `.partial` file selects the segment (PostgreSQL: pg_receivewal.c, FindStreamingStart; receivelog.c, open_walfile). pg_receivewal exits
- * when it has received more than `--endpos` (stop_streaming), and an idle primary sends not one byte more. So `--endpos` is one byte less.
+ * when it has received more than `--endpos` (stop_streaming), but an idle primary sends nothing beyond `to`. So `--endpos` is one byte
+ * before `to`.
  */
 export function receiveWalArgv(pgctl: string, service: string, { into, to }: { into: string; to: Lsn }): Argv {
   const program = `${dirname(pgctl)}/pg_receivewal`;
@@ -25,8 +26,9 @@ export function receiveWalArgv(pgctl: string, service: string, { into, to }: { i
 
 /**
  * Returns an error message if the primary has removed the requested segment; undefined otherwise. pg_receivewal prints no SQLSTATE, and the
- * messages can be in any language. So this searches for what no translation changes: only this error has a segment name without a path and
- * no other number (walsender.c, WalSndSegmentOpen; xlogreader.c adds a path or an offset). libpq writes two blanks after the severity.
+ * messages can be in any language. So the function searches for a form that no translation changes. Only this error has a segment name
+ * without a path and no other number (walsender.c, WalSndSegmentOpen; xlogreader.c adds a path or an offset). libpq writes two blanks after
+ * the severity.
  */
 export function describeMissingSegment(stderr: string): string | undefined {
   const [, message = ''] = /: [^\s:]+: {2}([^\n]*)/.exec(stderr) ?? [];

@@ -3,12 +3,12 @@ import type { Argv } from '../../host/processes/exec.ts';
 import { formatLsn, parseLsn, type Lsn } from './lsn.ts';
 import { buildSegmentName, listSpansAfter, type TimelineHistory, type WalSpan } from './timeline-history.ts';
 
-/** WAL whose files all have the name of one timeline. */
+/** A range of WAL, and the names of its segments, which are all on one timeline. */
 export type SegmentRun = WalSpan & { readonly names: readonly string[] };
 
 /**
- * Returns the runs from an LSN to the end of a history. The segment with a promotion belongs to the new timeline: the promotion has copied
- * it, and the former primary may never have archived its own.
+ * Returns the segments from an LSN to the end of a history, as one run for each timeline. The segment in which a promotion happened counts
+ * for the new timeline. The promotion has copied that segment, and the former primary may never have archived the original.
  */
 export function listSegmentRuns(history: TimelineHistory, start: Lsn, segmentBytes: number): readonly SegmentRun[] {
   const size = BigInt(segmentBytes);
@@ -24,7 +24,7 @@ export function listSegmentRuns(history: TimelineHistory, start: Lsn, segmentByt
 }
 
 /** Returns the command that compares each record of a run with its checksum. */
-export function readRunArgv(waldump: string, directory: string, { timeline, from, to }: WalSpan): Argv {
+export function verifySegmentRunArgv(waldump: string, directory: string, { timeline, from, to }: WalSpan): Argv {
   return [
     waldump,
     '--quiet',
@@ -35,7 +35,7 @@ export function readRunArgv(waldump: string, directory: string, { timeline, from
   ];
 }
 
-/** Returns the name of the segment at which that command has failed, by the last LSN of its error. */
+/** Returns the name of the segment at which pg_waldump has failed, from the segment name or the last LSN in its error message. */
 export function findFailedSegment(stderr: string, { timeline, from }: WalSpan, segmentBytes: number): string {
   const at = parseLsn(stderr.match(/\b[\dA-F]+\/[\dA-F]+\b/g)?.at(-1) ?? '') ?? from;
   return /\b[\dA-F]{24}\b/.exec(stderr)?.[0] ?? buildSegmentName(timeline, at, segmentBytes);

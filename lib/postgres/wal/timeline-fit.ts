@@ -1,5 +1,5 @@
-// Tests whether a server's data can follow a timeline. PostgreSQL makes the same test when it starts, and does not start if they cannot.
-// Source: PostgreSQL src/backend/access/transam/xlogrecovery.c, "is not a child of this server's history".
+// Tests whether recovery can lead from a server's data to a timeline. PostgreSQL makes the same test at startup, and does not start if the
+// test fails. Source: PostgreSQL src/backend/access/transam/xlogrecovery.c, "is not a child of this server's history".
 import { findTimelineAt, type EarlierTimeline, type TimelineHistory } from './timeline-history.ts';
 import { formatLsn, parseLsn } from './lsn.ts';
 import type { TimelinePosition, ControlPositions } from '../data/control-file.ts';
@@ -7,8 +7,8 @@ import type { TimelinePosition, ControlPositions } from '../data/control-file.ts
 /** The content of a timeline history file. */
 export type HistoryFile = { readonly timeline: number; readonly ancestors: readonly EarlierTimeline[] };
 
-/** Returns why a server's data cannot follow a timeline; undefined if they can. */
-export function findTimelineMisfit(
+/** Returns why recovery cannot lead from a server's data to a timeline; undefined if it can. */
+export function findTimelineMismatch(
   { timeline, ancestors }: HistoryFile,
   { checkpoint, minRecovery }: ControlPositions,
 ): string | undefined {
@@ -16,10 +16,10 @@ export function findTimelineMisfit(
   // The end of WAL belongs to the timeline of the byte before it.
   const positions = [checkpoint, ...(minRecovery === undefined ? [] : [{ ...minRecovery, at: minRecovery.at - 1n }])];
   const position = positions.find((one) => findTimelineAt(line, one.at) !== one.timeline);
-  return position && describeMisfit({ timeline, ancestors }, position);
+  return position && describeMismatch({ timeline, ancestors }, position);
 }
 
-function describeMisfit({ ancestors }: HistoryFile, { timeline, at }: TimelinePosition): string {
+function describeMismatch({ ancestors }: HistoryFile, { timeline, at }: TimelinePosition): string {
   const left = ancestors.find((branch) => branch.timeline === timeline);
   const past =
     left === undefined
@@ -29,7 +29,7 @@ function describeMisfit({ ancestors }: HistoryFile, { timeline, at }: TimelinePo
 }
 
 /** Returns a description if the timeline is not in the primary's history; undefined if it is. */
-export function findForeignTimeline(primary: TimelineHistory, { timeline }: HistoryFile): string | undefined {
+export function describeForeignTimeline(primary: TimelineHistory, { timeline }: HistoryFile): string | undefined {
   const own = timeline === primary.timeline || primary.ancestors.some((branch) => branch.timeline === timeline);
   return own
     ? undefined
@@ -37,15 +37,15 @@ export function findForeignTimeline(primary: TimelineHistory, { timeline }: Hist
 }
 
 /**
- * Returns a description if the timeline can never become part of the primary's history, because the primary has WAL beyond the LSN where
- * the timeline begins; undefined otherwise.
+ * Returns a description if the timeline can never become part of the primary's history; undefined otherwise. That is the case if the
+ * primary has WAL on the parent timeline beyond the LSN where this timeline forks.
  */
-export function findPassedTimeline(primary: TimelineHistory, history: HistoryFile): string | undefined {
+export function describeBypassedTimeline(primary: TimelineHistory, history: HistoryFile): string | undefined {
   const others = [...primary.ancestors, { timeline: primary.timeline, until: primary.end }];
   const parent = history.ancestors.at(-1);
   const theirs = others.find((branch) => branch.timeline === parent?.timeline);
   return parent !== undefined && theirs !== undefined && theirs.until > parent.until
-    ? findForeignTimeline(primary, history)
+    ? describeForeignTimeline(primary, history)
     : undefined;
 }
 

@@ -1,4 +1,4 @@
-// Reads timeline histories, and compares those of two servers to find a divergence.
+// Reads timeline histories, and compares the histories of two servers to find a divergence.
 // https://www.postgresql.org/docs/current/continuous-archiving.html#BACKUP-TIMELINES
 import { OperationalError } from '../../host/processes/exec.ts';
 import { parseLsn, type Lsn } from './lsn.ts';
@@ -84,9 +84,9 @@ export function listSpansAfter(lineage: TimelineHistory, fork: Lsn): readonly Wa
     .map((span) => ({ ...span, from: span.from > fork ? span.from : fork }));
 }
 
-export function compareLineages(local: TimelineHistory, other: TimelineHistory): HistoryRelation {
+export function compareTimelineHistories(local: TimelineHistory, other: TimelineHistory): HistoryRelation {
   const last = findLastSharedTimeline(local, other);
-  return last === undefined ? { relation: 'unrelated' } : relateSpans(last, last.ends);
+  return last === undefined ? { relation: 'unrelated' } : classifySpanEnds(last, last.ends);
 }
 
 /** Returns the last range of WAL that both servers have, by timelines and LSNs; undefined if they have none in common. */
@@ -108,10 +108,10 @@ function findLastSharedTimeline(local: TimelineHistory, other: TimelineHistory):
 
 type CurrentTimelines = { readonly ours: boolean; readonly theirs: boolean };
 
-/** Compares the ends of the last common timeline. `ends`: whether it is also the current timeline of each server. */
-function relateSpans({ mine, yours }: { mine: WalSpan; yours: WalSpan }, ends: CurrentTimelines): HistoryRelation {
+/** Compares the ends of the last common timeline. `ends`: whether that timeline is also the current timeline of each server. */
+function classifySpanEnds({ mine, yours }: { mine: WalSpan; yours: WalSpan }, ends: CurrentTimelines): HistoryRelation {
   if (ends.ours && mine.to <= yours.to) return { relation: 'within' };
-  // Either the other server has lost WAL, or two servers have written this timeline. A rewind cannot repair either.
+  // Either the other server has lost WAL, or two servers have written this timeline. A rewind repairs neither case.
   if (ends.ours && ends.theirs) return { relation: 'ahead' };
   return { relation: 'diverged', timeline: mine.timeline, fork: mine.to < yours.to ? mine.to : yours.to };
 }

@@ -12,12 +12,12 @@ import { isSegmentName } from './wal-files.ts';
  * WAL switch.
  */
 const checksumRangeBytes = 16 * 1024 * 1024;
-/** If the last segment has less WAL than this, the previous one is included. */
+/** If the last segment has less WAL than this, the checksum also covers the previous segment. */
 const minBytes = 1024 * 1024;
 
 /**
  * Returns the checksum of the WAL before an LSN as 32 hexadecimal digits; undefined if pg_wal lacks a part of that WAL, or if it is all
- * zeroes. A promotion copies the last segment to the new timeline, and either file may be used.
+ * zeroes. A promotion copies the last segment to the new timeline, so the function can read the file of either timeline.
  */
 export function calculateChecksumBefore(data: string, lineage: TimelineHistory, at: Lsn): string | undefined {
   const bytes = readBytesBefore(join(data, 'pg_wal'), lineage, at);
@@ -30,7 +30,7 @@ function readBytesBefore(folder: string, lineage: TimelineHistory, at: Lsn): Buf
   const first = listDirectory(folder).find(isSegmentName);
   const segmentBytes = first === undefined ? undefined : readFileSize(join(folder, first));
   if (segmentBytes === undefined || segmentBytes < minBytes || at <= 0n) return undefined;
-  const read = (to: Lsn): Buffer | undefined => readSegmentEnd(folder, lineage, { to, segmentBytes });
+  const read = (to: Lsn): Buffer | undefined => readWalBeforeLsn(folder, lineage, { to, segmentBytes });
   const inLast = Number((at - 1n) % BigInt(segmentBytes)) + 1;
   const isShort = inLast < minBytes && at > BigInt(inLast);
   const parts = isShort ? [read(at - BigInt(inLast)), read(at)] : [read(at)];
@@ -41,7 +41,7 @@ function readBytesBefore(folder: string, lineage: TimelineHistory, at: Lsn): Buf
 type SegmentEnd = { readonly to: Lsn; readonly segmentBytes: number };
 
 /** Reads the WAL of one segment up to an LSN. */
-function readSegmentEnd(
+function readWalBeforeLsn(
   folder: string,
   lineage: TimelineHistory,
   { to: at, segmentBytes }: SegmentEnd,

@@ -9,8 +9,7 @@ export const isSegmentName = (name: string): boolean => /^[0-9A-F]{24}$/.test(na
 type WalRange = { readonly from: Lsn; readonly to: Lsn; readonly segmentBytes: number };
 
 /**
- * Returns the names of the segments in a range, of any timeline. Files after the range are old ones that PostgreSQL has renamed for new
- * WAL.
+ * Returns the names of the segments in a range, of any timeline. Files after the range are recycled segments, which still contain old WAL.
  */
 export function selectSegments(names: readonly string[], { from, to, segmentBytes }: WalRange): readonly string[] {
   const formatSegmentPosition = (at: Lsn): string => buildSegmentName(1, at, segmentBytes).slice(8);
@@ -20,19 +19,19 @@ export function selectSegments(names: readonly string[], { from, to, segmentByte
 }
 
 /**
- * Returns true if a segment contains the WAL that its name promises. PostgreSQL renames old segments for new WAL, and such a file still
- * begins with its old page. A new file is all zeroes. The timeline in the page may be an earlier one, because a promotion copies the last
- * segment.
+ * Returns true if the address in a segment's first page matches the segment's name. A recycled segment has a new name, but still begins
+ * with its old page. A new file is all zeroes. The timeline is not compared: the page may have an earlier timeline, because a promotion
+ * copies the last segment.
  */
-export function hasNamedWal(name: string, beginning: Buffer | undefined): boolean {
+export function matchesSegmentName(name: string, beginning: Buffer | undefined): boolean {
   const header = beginning === undefined ? undefined : readWalHeader(beginning);
   return header !== undefined && buildSegmentName(1, header.address, header.segmentBytes).slice(8) === name.slice(8);
 }
 
 /**
  * Returns the newest timeline that has WAL, by the names in pg_wal; undefined if there is none. A standby without a primary reports only
- * the timeline of its last restartpoint. A timeline counts only with its history file and a segment: the history file arrives before the
- * WAL, and pg_rewind removes the history file but leaves segments.
+ * the timeline of its last restartpoint. A timeline counts only if both its history file and a segment exist. The reason is that the
+ * history file arrives before the WAL, and pg_rewind removes the history file but leaves segments.
  */
 export function findNewestWalTimeline(names: readonly string[]): number | undefined {
   const all = new Set(names);

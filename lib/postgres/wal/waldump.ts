@@ -12,7 +12,7 @@ function buildWaldumpArgv({ pgctl, data }: WalSource): readonly [string, ...stri
   return [`${dirname(pgctl)}/pg_waldump`, '-p', `${data}/pg_wal`];
 }
 
-/** Returns the command that reads all records and prints only why it has ended. */
+/** Returns the command that reads all records, and prints only the error that stops pg_waldump. */
 export function scanWalArgv(wal: WalSource, { timeline, from }: ScanStart): Argv {
   return [...buildWaldumpArgv(wal), '--quiet', `--timeline=${timeline}`, `--start=${formatLsn(from)}`];
 }
@@ -25,7 +25,8 @@ export type ScanResult =
   | 'to the last file';
 
 /**
- * Returns where `scanWalArgv` has ended. The first unreadable record ends the WAL. Recovery ends there too, because it uses the same reader.
+ * Returns where the command of `scanWalArgv` has stopped reading. The first unreadable record ends the WAL. Recovery ends there too,
+ * because it uses the same reader.
  */
 export function readScanResult({ stderr, failure }: Result): ScanResult {
   if (failure !== undefined) throw new OperationalError(`pg_waldump ${failure}`);

@@ -1,7 +1,8 @@
 // Queries the primary's system identifier and timeline history with psql, over the replication protocol.
-// https://www.postgresql.org/docs/current/protocol-replication.html The queries use psql instead of the package pg, because a standby's
-// connection may need features that only libpq has (sslmode, certificates, channel binding, GSSAPI). psql sends each argument unchanged. No
-// answer is stored in a psql variable, through which a malicious server could start programs.
+// https://www.postgresql.org/docs/current/protocol-replication.html
+// The queries use psql instead of the package pg, because a standby's connection may need features that only libpq has (sslmode,
+// certificates, channel binding, GSSAPI). psql sends each argument unchanged. No answer is stored in a psql variable, because a malicious
+// server could start programs through such a variable.
 import { OperationalError, type Argv, type Result } from '../../host/processes/exec.ts';
 import type { ServiceClient } from '../client/service-file.ts';
 import { parseHistoryFile, type EarlierTimeline, type TimelineHistory } from './timeline-history.ts';
@@ -20,8 +21,8 @@ type HistoryQuery = {
 };
 
 /**
- * Returns the primary's system identifier and timeline history, or why it does not answer. Throws `OperationalError` if the answer is not
- * that of a PostgreSQL server.
+ * Returns the primary's system identifier and timeline history, or why the primary does not answer. Throws `OperationalError` if the answer
+ * is not that of a PostgreSQL server.
  */
 export async function queryTimelineHistory(
   primary: Pick<ServiceClient, 'run'>,
@@ -44,9 +45,9 @@ export function identifySystemArgv(from: Pick<HistoryQuery, 'psql' | 'service'>)
 }
 
 /**
- * Returns the command that queries the timeline history, and whether the server is a standby. Before PostgreSQL 14, which has
- * in_hot_standby, read-only transactions show that. IDENTIFY_SYSTEM is repeated, because another server may answer by now. Timeline 1 has
- * no history.
+ * Returns the command that queries the timeline history, and whether the server is a standby. in_hot_standby exists since PostgreSQL 14; in
+ * older versions, transaction_read_only shows a standby. IDENTIFY_SYSTEM is repeated, because another server may answer by now. Timeline 1
+ * has no history.
  */
 export function queryHistoryArgv(from: Pick<HistoryQuery, 'psql' | 'service'>, timeline: number): Argv {
   const titled = [
@@ -82,10 +83,10 @@ async function describeSilence(result: Result, { notReady }: HistoryQuery): Prom
     return { silent: selectFirstLine(result.stderr) };
   const silent = await notReady();
   if (silent !== undefined) return { silent };
-  return refuseAnswer(result);
+  return throwInvalidAnswer(result);
 }
 
-function refuseAnswer({ failure, stderr }: Result): never {
+function throwInvalidAnswer({ failure, stderr }: Result): never {
   const message = selectFirstLine(stderr) === '' ? 'nothing readable' : selectFirstLine(stderr);
   throw new OperationalError(`the primary's address answered: ${failure ?? message}`);
 }
@@ -103,13 +104,13 @@ const historyAnswerPattern = new RegExp(
 
 function readTimeline(result: Result): number {
   const found = result.code === 0 ? systemRowPattern.exec(result.stdout)?.groups?.['timeline'] : undefined;
-  return found === undefined ? refuseAnswer(result) : Number(found);
+  return found === undefined ? throwInvalidAnswer(result) : Number(found);
 }
 
 /** Returns the answer of the primary. `timeline`: the timeline whose history was requested. */
 export function readHistoryAnswer(result: Result, timeline: number): HistoryAnswer {
   const sections = result.code === 0 ? historyAnswerPattern.exec(result.stdout)?.groups : undefined;
-  if (sections === undefined) return refuseAnswer(result);
+  if (sections === undefined) return throwInvalidAnswer(result);
   const answers = buildTimelineHistory(sections);
   if (answers.timeline !== timeline)
     throw new OperationalError(`the primary's timeline was ${timeline} and is ${answers.timeline}: it has changed`);
@@ -137,7 +138,7 @@ function buildTimelineHistory(sections: Sections): TimelineHistory {
   return { systemId, timeline, end, ancestors };
 }
 
-/** Returns true if a history is complete: only timeline 1 has no earlier ones, and all earlier ones have lower numbers. */
+/** Returns true if a history is complete: every timeline except 1 has ancestors, and all ancestors have lower numbers. */
 function isCompleteHistory(timeline: number, ancestors: readonly EarlierTimeline[]): boolean {
   const parent = ancestors.at(-1)?.timeline ?? 0;
   return parent < timeline && (parent === 0) === (timeline === 1);

@@ -2,13 +2,13 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { formatServerFactsSql } from '../../../bootstrap/look/look-script.ts';
-import { rolesSql } from '../../../bootstrap/files/roles.ts';
+import { formatRolesSql } from '../../../bootstrap/files/roles.ts';
 import { shutdownBlockersSql } from '../../../operate/switchover/shutdown-blockers.ts';
 import { localReplicationSql } from '../../../operate/status/local-server.ts';
 import { primaryTimelineSql } from '../../../operate/status/timeline-records.ts';
 import { retentionSql } from '../../../sites/wal-retention/policy.ts';
 import { watchServer } from '../../../health/watch.ts';
-import { spawnExec } from '../../../lib/host/processes/spawn.ts';
+import { createSpawnExec } from '../../../lib/host/processes/spawn.ts';
 import { withServiceClient } from '../../../lib/postgres/client/service-file.ts';
 import { sourceSizeArgv } from '../../../lib/postgres/data/base-backup.ts';
 import { healthRole, healthRoleSql } from '../../../lib/postgres/server/health-role.ts';
@@ -69,7 +69,7 @@ async function serve({ folder, user }: HostileDatabase, mayWrite = true): Promis
 
 /** psql by the scripts of bootstrap and verify: as the server's owner, with the settings in PGOPTIONS. */
 function scripts({ folder }: HostileDatabase): void {
-  const texts = { 'cfha bootstrap': formatServerFactsSql(aSpec()), 'roles of a region': rolesSql(aSpec(), verifiers), 'cfha verify': serverFactsQuery, collations: collationQuery }; // prettier-ignore
+  const texts = { 'cfha bootstrap': formatServerFactsSql(aSpec()), 'roles of a region': formatRolesSql(aSpec(), verifiers), 'cfha verify': serverFactsQuery, collations: collationQuery }; // prettier-ignore
   for (const [name, input] of Object.entries(texts)) {
     const psql = [join(postgresPrograms(), 'psql'), '-XAtq', '-v', 'ON_ERROR_STOP=1', '-h', folder, '-d', 'postgres', '-f', '-']; // prettier-ignore
     const out = execFileSync('runuser', ['-u', 'postgres', '--', 'env', buildPgOptions(), ...psql], { cwd: '/', input, encoding: 'utf8' }); // prettier-ignore
@@ -82,7 +82,7 @@ async function services({ folder, user }: HostileDatabase): Promise<void> {
   const psql = join(postgresPrograms(), 'psql');
   const database = { host: folder, port: String(port), user: 'postgres', dbname: 'postgres' };
   const prefix = `${folder}/ask-`;
-  await withServiceClient({ prefix, user, exec: spawnExec(), services: { database }, passwords: 'scram-sha-256' }, async (other) => {
+  await withServiceClient({ prefix, user, exec: createSpawnExec(), services: { database }, passwords: 'scram-sha-256' }, async (other) => {
     const { code, stderr } = await other.run(sourceSizeArgv(psql, 'database'), { timeoutMs: 10_000 });
     expectThat(code === 0, `how large a server is: ${stderr}`);
     await waitForCheckpoint(other, { psql, left: () => 10_000 });

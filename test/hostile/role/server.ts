@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { chownSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { findUser, type User } from '../../../lib/host/identity.ts';
-import { spawnExec } from '../../../lib/host/processes/spawn.ts';
+import { createSpawnExec } from '../../../lib/host/processes/spawn.ts';
 import { buildPgOptions } from '../../../lib/postgres/client/session-settings.ts';
 import { postgresPrograms } from '../../differential/programs.ts';
 
@@ -87,7 +87,7 @@ const settings = ['role postgres', 'role cfha_health', 'database postgres'].flat
 );
 
 export async function hostileDatabase(setUp: string): Promise<HostileDatabase> {
-  const user = await findUser('postgres', spawnExec());
+  const user = await findUser('postgres', createSpawnExec());
   if (user === undefined) throw new Error('there is no user postgres');
   const folder = mkdtempSync('/var/tmp/hostile-role-');
   chownSync(folder, user.uid, user.gid);

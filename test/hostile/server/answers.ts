@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { localReplicationSql, readLocalReplication } from '../../../operate/status/local-server.ts';
 import { watchServer } from '../../../health/watch.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
-import { spawnExec } from '../../../lib/host/processes/spawn.ts';
+import { createSpawnExec } from '../../../lib/host/processes/spawn.ts';
 import { withServiceClient, type ServiceClient } from '../../../lib/postgres/client/service-file.ts';
 import { readSourceSize, sourceSizeArgv } from '../../../lib/postgres/data/base-backup.ts';
 import { healthRoleSql } from '../../../lib/postgres/server/health-role.ts';
@@ -152,7 +152,7 @@ const program = (name: string, ask: (other: ServiceClient) => Promise<unknown>):
   ask: ({ folder, database: { user, folder: own } }) => {
     const base = { host: folder, port: '5432', user: 'postgres' };
     const services = { replication: { ...base, dbname: 'replication', replication: 'true' }, database: { ...base, dbname: 'postgres' } };
-    return withServiceClient({ prefix: `${own}/ask-`, user, exec: spawnExec(), services, passwords: 'scram-sha-256' }, ask);
+    return withServiceClient({ prefix: `${own}/ask-`, user, exec: createSpawnExec(), services, passwords: 'scram-sha-256' }, ask);
   },
 }); // prettier-ignore
 

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { appendFileSync, chownSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { findUser, getOwnIdentity, type User } from '../../../lib/host/identity.ts';
-import { spawnExec } from '../../../lib/host/processes/spawn.ts';
+import { createSpawnExec } from '../../../lib/host/processes/spawn.ts';
 import { withServiceClient } from '../../../lib/postgres/client/service-file.ts';
 import { postgresPrograms } from '../../differential/programs.ts';
 import { expectThat, type Case } from './case.ts';
@@ -11,7 +11,7 @@ import { selfSigned } from './certificate.ts';
 import { query } from '../../../lib/postgres/client/session.ts';
 import { askingServer, manners } from './asking-server.ts';
 
-const exec = spawnExec();
+const exec = createSpawnExec();
 const port = '15432';
 
 /** A server with a password for postgres, on 127.0.0.1 and in the folder. */

@@ -7,7 +7,7 @@ import { lookAtOtherServer } from '../../../sites/site/site-facts.ts';
 import { pairSchema } from '../../../sites/config/schema.ts';
 import { monotonicMs } from '../../../lib/host/clock.ts';
 import { findUser, type User } from '../../../lib/host/identity.ts';
-import { spawnExec } from '../../../lib/host/processes/spawn.ts';
+import { createSpawnExec } from '../../../lib/host/processes/spawn.ts';
 import type { PasswordMethod } from '../../../lib/postgres/client/authentication.ts';
 import { baseBackupArgv } from '../../../lib/postgres/data/base-backup.ts';
 import { receiveWalArgv } from '../../../lib/postgres/wal/receivewal.ts';
@@ -31,7 +31,7 @@ type Client = {
 };
 type Place = { readonly folder: string; readonly user: User; readonly passfile: string };
 
-const exec = spawnExec();
+const exec = createSpawnExec();
 
 /** As a standby’s agent asks the primary. */
 function whereFor({

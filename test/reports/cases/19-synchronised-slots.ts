@@ -1,5 +1,5 @@
 // Logical slots that PostgreSQL 17 keeps in step on standbys, which need a database in primary_conninfo.
-import { desiredConfiguration } from '../../../bootstrap/plan/cib/desired-configuration.ts';
+import { buildDesiredConfiguration } from '../../../bootstrap/plan/cib/desired-configuration.ts';
 import { formatServerSettings } from '../../../bootstrap/files/server-settings.ts';
 import { expect, waitUntil } from '../../scenarios/waiting.ts';
 import { aContext, aSpec } from '../../unit/bootstrap/pretend-hosts.ts';
@@ -10,7 +10,7 @@ function configured(logical_slots: 'local' | 'synchronised') {
   const { spec, layout } = aContext(aSpec());
   const replication = { ...spec.postgres.replication, logical_slots };
   const wanted = aSpec({ postgres: { ...spec.postgres, replication } });
-  const found = desiredConfiguration(wanted, layout).resources.find(({ id }) => id === 'postgresql');
+  const found = buildDesiredConfiguration(wanted, layout).resources.find(({ id }) => id === 'postgresql');
   return { parameters: found?.attributes ?? {}, settings: formatServerSettings(wanted, layout) };
 }
 

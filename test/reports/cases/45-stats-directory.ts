@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { monotonicMs } from '../../../lib/host/clock.ts';
 import { findUser } from '../../../lib/host/identity.ts';
-import { spawnExec } from '../../../lib/host/processes/spawn.ts';
+import { createSpawnExec } from '../../../lib/host/processes/spawn.ts';
 import { makeStatsDirectory } from '../../../agent/act/stats-directory.ts';
 import { expect } from '../../scenarios/waiting.ts';
 import { aCall } from '../../unit/agent/pretend-region.ts';
@@ -12,7 +12,7 @@ import type { FunctionCase } from '../case.ts';
 
 /** What comes of it where the server's configuration, with all that it includes, names this directory. */
 async function making(data: string, directory: string): Promise<string | undefined> {
-  const run = spawnExec();
+  const run = createSpawnExec();
   const user = await findUser('postgres', run);
   expect(user !== undefined, 'there is no user postgres');
   const exec: typeof run = (command) =>
@@ -38,7 +38,7 @@ export const cases: readonly FunctionCase[] = [
     play: async () => {
       const place = mkdtempSync(join(tmpdir(), 'cfha-stats-'));
       try {
-        const { uid, gid } = (await findUser('postgres', spawnExec())) ?? { uid: 0, gid: 0 };
+        const { uid, gid } = (await findUser('postgres', createSpawnExec())) ?? { uid: 0, gid: 0 };
         const [data, open, closed] = ['data', 'open', 'closed'].map((name) => join(place, name)) as [string, string, string];
         for (const folder of [data, open, closed]) mkdirSync(folder, { mode: 0o755 });
         for (const folder of [place, open]) chownSync(folder, uid, gid);

@@ -1,6 +1,6 @@
 // Random histories of backups, failovers and prunes: each time of the last days can be restored, and the archive does not grow for ever.
 import { expect, it } from '@jest/globals';
-import { dayMs, planExpiry, selectParent } from '../../../backup/rules/retention.ts';
+import { dayMs, planExpiry, selectParentBackup } from '../../../backup/rules/retention.ts';
 import { selectBackup, type Lineage } from '../../../backup/rules/target.ts';
 import { buildSegmentName } from '../../../lib/postgres/wal/timeline-history.ts';
 import type { Backup } from '../../../wal/archive-contents/backups.ts';
@@ -37,7 +37,7 @@ function writeSegment(world: World): WalFile {
 
 function takeBackup(world: World, source: WalFile): void {
   const { backups, lineage, nowMs } = world;
-  const parent = selectParent(backups, lineage, nowMs - 5 * dayMs)?.id;
+  const parent = selectParentBackup(backups, lineage, nowMs - 5 * dayMs)?.id;
   const backup = {
     id: String(nowMs),
     parent,

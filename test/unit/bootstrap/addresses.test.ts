@@ -6,7 +6,7 @@ import { listPortOpenings } from '../../../bootstrap/files/firewall.ts';
 import { listRouteFiles } from '../../../bootstrap/files/storage.ts';
 import { listFenceDevices } from '../../../bootstrap/inventory/fence-devices.ts';
 import { formatPortTest, describeFirstRing } from '../../../bootstrap/look/port-test.ts';
-import { desiredConfiguration } from '../../../bootstrap/plan/cib/desired-configuration.ts';
+import { buildDesiredConfiguration } from '../../../bootstrap/plan/cib/desired-configuration.ts';
 import { findPrimary } from '../../../bootstrap/plan/goals/region.ts';
 import { listGoals } from '../../../bootstrap/plan/plan.ts';
 import { aFile, aContext, aSpec, PretendHosts } from './pretend-hosts.ts';
@@ -55,7 +55,7 @@ describe('a region with IPv6 addresses alone', () => {
 
   it('keeps a former primary from waiting for a connection to itself', () => {
     expect(aContext(six).accessFile.content).toContain('host replication replicator fd00:77::100/128 reject');
-    const { resources } = desiredConfiguration(six, aContext(six).layout);
+    const { resources } = buildDesiredConfiguration(six, aContext(six).layout);
     expect(resources.at(-1)?.attributes['primary_conninfo_opt']).toContain('tcp_user_timeout=10000');
   });
 
@@ -73,12 +73,12 @@ describe('a region with IPv6 addresses alone', () => {
   });
 
   it('has virtual IPs that no node uses for its own connections', () => {
-    const { resources } = desiredConfiguration(both, aContext(both).layout);
+    const { resources } = buildDesiredConfiguration(both, aContext(both).layout);
     expect(resources.filter(({ agent }) => agent.endsWith('IPaddr2')).map(({ attributes }) => attributes)).toEqual([
       { ip: '10.77.0.100', cidr_netmask: '24', iflabel: 'pgvip' },
       { ip: 'fd00:77::100', cidr_netmask: '64', preferred_lft: '0', arp_bg: 'true', nodad: 'true' },
     ]);
-    const old = desiredConfiguration(both, { ...aContext(both).layout, vipSkipsDetection: false }).resources;
+    const old = buildDesiredConfiguration(both, { ...aContext(both).layout, vipSkipsDetection: false }).resources;
     expect(old.find(({ id }) => id === 'pgvip-2')?.attributes['nodad']).toBeUndefined();
   });
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import { parse } from 'yaml';
 import { findCibDifferences } from '../../../bootstrap/plan/cib/configuration-differences.ts';
-import { desiredConfiguration } from '../../../bootstrap/plan/cib/desired-configuration.ts';
+import { buildDesiredConfiguration } from '../../../bootstrap/plan/cib/desired-configuration.ts';
 import { buildRegionFile, findInvalidAnswers, type Answers } from '../../../bootstrap/region-file/init/questions.ts';
 import { formatCommentedFile } from '../../../bootstrap/region-file/init/commented-file.ts';
 import { selectPresentSettings } from '../../../bootstrap/region-file/init/present-settings.ts';
@@ -181,7 +181,7 @@ describe('the recorded cluster of the reference architecture', () => {
     const made = deriveRegionFile(running({ configuration }));
     if ('problem' in made) throw new Error(made.problem);
     const { spec, layout } = aContext(regionFileSchema.parse(made.file));
-    const differences = findCibDifferences(desiredConfiguration(spec, layout), configuration);
+    const differences = findCibDifferences(buildDesiredConfiguration(spec, layout), configuration);
     const text = differences.flatMap(({ descriptions }) => descriptions).join('\n');
     expect(differences.flatMap(({ restarts = [] }) => restarts)).toEqual(['PostgreSQL on every node']);
     expect(text).not.toMatch(/^no |clone|constraint|pgvip: (?!meta)/m);

@@ -8,7 +8,7 @@ import {
 } from '../../../bootstrap/plan/cib/configuration-differences.ts';
 import {
   hasPostgresResource,
-  desiredConfiguration,
+  buildDesiredConfiguration,
   type DesiredConfiguration,
 } from '../../../bootstrap/plan/cib/desired-configuration.ts';
 import { derivedParameters, settableParameterNames } from '../../../bootstrap/region-file/schema/agent.ts';
@@ -19,7 +19,7 @@ import { aContext, aSpec, three } from './pretend-hosts.ts';
 import { edit } from './pretend-pcs.ts';
 
 const { spec, layout } = aContext();
-const wanted = desiredConfiguration(spec, layout);
+const wanted = buildDesiredConfiguration(spec, layout);
 const { dialect } = aContext();
 const configureCommands = (all: DesiredConfiguration) =>
   listEditCommands(findCibDifferences(all, emptyConfiguration), createCibEditor('/f', dialect));
@@ -53,7 +53,9 @@ describe('the configuration wanted', () => {
       .replaceAll('kind="Optional"', 'score="0"');
     const cluster = { resources: { clone: 'postgresql-ms', vip: 'vip_db' } };
     expect(text).toContain('score="0"');
-    expect(findCibDifferences(desiredConfiguration(aSpec({ cluster }), layout), readConfiguration(text))).toEqual([]);
+    expect(findCibDifferences(buildDesiredConfiguration(aSpec({ cluster }), layout), readConfiguration(text))).toEqual(
+      [],
+    );
     expect(findCibDifferences(wanted, readConfiguration(text))).not.toEqual([]);
   });
 
@@ -65,7 +67,7 @@ describe('the configuration wanted', () => {
 
   it('has the defaults that the file chooses', () => {
     const chosen = aSpec({ cluster: { stickiness: 7, migration_threshold: 3, failure_timeout: 0 } });
-    const { defaults, resources } = desiredConfiguration(chosen, layout);
+    const { defaults, resources } = buildDesiredConfiguration(chosen, layout);
     expect(defaults).toEqual({ 'resource-stickiness': '7' });
     const meta = resources.find(({ id }) => id === 'postgresql')?.meta;
     expect(meta).toMatchObject({ 'migration-threshold': '3', 'failure-timeout': '0s' });
@@ -79,7 +81,7 @@ describe('the configuration wanted', () => {
       settableParameterNames.map((name) => [name, parameters[name as keyof typeof parameters].default]),
     );
     const file = aSpec({ agent: { parameters: given } });
-    const made = desiredConfiguration(file, layout).resources.find(({ id }) => id === 'postgresql');
+    const made = buildDesiredConfiguration(file, layout).resources.find(({ id }) => id === 'postgresql');
     expect(made?.attributes).toMatchObject(given);
     const taken = Object.keys(made?.attributes ?? {}).filter((name) => name in derivedParameters);
     expect(taken.length).toBeGreaterThan(8);
@@ -90,13 +92,13 @@ describe('the configuration wanted', () => {
     { postgres: { ...spec.postgres, parameters: { stop_escalate: '30' } } },
   ])('takes parameters of the file, under the former name of the key too', (changes) => {
     const changed = aSpec(changes);
-    const commands = configureCommands(desiredConfiguration(changed, layout)).map((argv) => argv.join(' '));
+    const commands = configureCommands(buildDesiredConfiguration(changed, layout)).map((argv) => argv.join(' '));
     expect(commands.filter((line) => line.includes('stop_escalate=30'))).toHaveLength(1);
   });
 
   it('of three nodes has an instance on each, and a quorum of standbys where the file says so', () => {
     const { spec: of, layout: at } = aContext(aSpec(three));
-    const made = desiredConfiguration(of, at);
+    const made = buildDesiredConfiguration(of, at);
     expect(made.clone.meta).toMatchObject({ 'clone-max': '3' });
     const database = made.resources.find((resource) => resource.id === 'postgresql');
     expect(database?.attributes).toMatchObject({
@@ -111,7 +113,7 @@ describe('the configuration wanted', () => {
   it('has what synchronised slots need, where the file says so', () => {
     const database = (logical_slots: 'local' | 'synchronised') => {
       const replication = { ...spec.postgres.replication, logical_slots };
-      const made = desiredConfiguration(aSpec({ postgres: { ...spec.postgres, replication } }), layout);
+      const made = buildDesiredConfiguration(aSpec({ postgres: { ...spec.postgres, replication } }), layout);
       return made.resources.find((resource) => resource.id === 'postgresql')?.attributes ?? {};
     };
     const made = database('synchronised');
@@ -175,7 +177,7 @@ describe('a difference', () => {
   });
 
   it('is no parameter that the region file sets to nothing and the cluster does not have', () => {
-    const desired = desiredConfiguration(aSpec({ agent: { parameters: { start_opt: '' } } }), layout);
+    const desired = buildDesiredConfiguration(aSpec({ agent: { parameters: { start_opt: '' } } }), layout);
     expect(findCibDifferences(desired, readConfiguration(recorded))).toEqual([]);
   });
 
@@ -193,7 +195,7 @@ describe('a difference', () => {
   });
 
   it('of both intervals removes both monitors first: pcs refuses a second one with the same interval', () => {
-    const desired = desiredConfiguration(aSpec({ agent: { intervals: { primary: 2, standby: 3 } } }), layout);
+    const desired = buildDesiredConfiguration(aSpec({ agent: { intervals: { primary: 2, standby: 3 } } }), layout);
     const all = listEditCommands(
       findCibDifferences(desired, readConfiguration(recorded)),
       createCibEditor('/f', dialect),
@@ -220,7 +222,7 @@ describe('a difference', () => {
       return readConfiguration(xml);
     };
     const commandsFor = (timeouts: object, timeout: string) => {
-      const desired = desiredConfiguration(aSpec({ agent: { timeouts } }), layout);
+      const desired = buildDesiredConfiguration(aSpec({ agent: { timeouts } }), layout);
       const all = listEditCommands(findCibDifferences(desired, inCluster(timeout)), createCibEditor('/f', dialect));
       return all.map((argv) => argv.slice(3).join(' ')).filter((line) => line.includes(' add '));
     };

@@ -4,9 +4,9 @@ import { readScriptOutput } from '../../../bootstrap/inventory/script-output.ts'
 import { formatLookScript, formatServerFactsSql } from '../../../bootstrap/look/look-script.ts';
 import { formatProbeScript, readProbe } from '../../../bootstrap/look/probe.ts';
 import { readFacts } from '../../../bootstrap/look/facts-reader.ts';
-import { readSurvey, surveyScript } from '../../../bootstrap/inventory/survey.ts';
+import { readSurvey, formatSurveyScript } from '../../../bootstrap/inventory/survey.ts';
 import { OperationalError, type Result } from '../../../lib/host/processes/exec.ts';
-import { spawnExec } from '../../../lib/host/processes/spawn.ts';
+import { createSpawnExec } from '../../../lib/host/processes/spawn.ts';
 import { aContext, aSpec } from './pretend-hosts.ts';
 
 const printed = (stdout: string, code = 0): Result => ({ code, stdout, stderr: '' });
@@ -62,7 +62,10 @@ describe('the survey', () => {
   });
 
   it('runs on this host', async () => {
-    const result = await spawnExec()({ argv: ['sh', '-s'], input: surveyScript(['sh', 'no-such-program']) });
+    const result = await createSpawnExec()({
+      argv: ['sh', '-s'],
+      input: formatSurveyScript(['sh', 'no-such-program']),
+    });
     expect(readSurvey(result).programs).toEqual(['sh']);
   });
 });
@@ -106,7 +109,10 @@ describe('a look', () => {
   it('runs on this host, whatever is missing here', async () => {
     const { spec, layout } = aContext();
     const nowhere = { ...layout, data: '/no/such/data' };
-    const result = await spawnExec()({ argv: ['sh', '-s'], input: formatLookScript(spec, nowhere, { known: "a'b" }) });
+    const result = await createSpawnExec()({
+      argv: ['sh', '-s'],
+      input: formatLookScript(spec, nowhere, { known: "a'b" }),
+    });
     expect(result.stderr).not.toMatch(/cannot open|No such file/); // it would be quoted as why a connection was lost
     const { host } = readFacts(result, 'postgresql');
     expect(host.data).toEqual({ state: 'absent' });
@@ -132,7 +138,7 @@ describe('a probe', () => {
 
   it('runs on this host and finds the room for a directory that is not there yet', async () => {
     const context = aContext(aSpec({ postgres: { ...aSpec().postgres, data: '/no/such/data' } }));
-    const result = await spawnExec()({ argv: ['sh', '-s'], input: formatProbeScript(context) });
+    const result = await createSpawnExec()({ argv: ['sh', '-s'], input: formatProbeScript(context) });
     const { space: room, fencing } = readProbe(result);
     expect(room).toMatchObject({ at: '/', readOnly: false });
     expect(room.free).toBeGreaterThan(0);

@@ -1,9 +1,9 @@
 import { describe, expect, it } from '@jest/globals';
-import { consistencyProblems } from '../../../bootstrap/region-file/consistency.ts';
+import { findConsistencyProblems } from '../../../bootstrap/region-file/consistency.ts';
 import { listPortOpenings } from '../../../bootstrap/files/firewall.ts';
-import { desiredConfiguration } from '../../../bootstrap/plan/cib/desired-configuration.ts';
+import { buildDesiredConfiguration } from '../../../bootstrap/plan/cib/desired-configuration.ts';
 import { listGoals } from '../../../bootstrap/plan/plan.ts';
-import { regionFindings } from '../../../bootstrap/preflight/preflight.ts';
+import { listRegionFindings } from '../../../bootstrap/preflight/preflight.ts';
 import { reachGoals } from '../../../bootstrap/apply/goal-loop.ts';
 import { formatNewAccessFile } from '../../../bootstrap/access/region-rules.ts';
 import { readCorosyncConf } from '../../../lib/pacemaker/corosync-conf.ts';
@@ -68,7 +68,7 @@ describe('a region with two rings, several addresses and a quorum device', () =>
     hosts.host('db1').names = { ...hosts.host('db1').names, arbiter: ['10.77.0.3', 'fd00:77::3'] };
     hosts.host('db2').names = { ...hosts.host('db2').names, arbiter: ['fd00:77::4'] };
     expect(goal?.lacks(hosts.facts)).toEqual([]);
-    const found = regionFindings(six, { facts: hosts.facts, probes: {}, ports: {} }).filter(
+    const found = listRegionFindings(six, { facts: hosts.facts, probes: {}, ports: {} }).filter(
       ({ code }) => code === 'NAME_ELSEWHERE',
     );
     expect(found).toEqual([
@@ -88,7 +88,7 @@ describe('a region with two rings, several addresses and a quorum device', () =>
   }); // prettier-ignore
 
   it('has a resource for each address, all with the primary, and standbys that use theirs', () => {
-    const { resources, constraints } = desiredConfiguration(spec, context.layout);
+    const { resources, constraints } = buildDesiredConfiguration(spec, context.layout);
     expect(resources.flatMap(({ id, attributes }) => (id.startsWith('pgvip') ? [[id, attributes['ip']]] : []))).toEqual(
       [
         ['pgvip', '10.77.0.100'],
@@ -115,7 +115,7 @@ describe('a region with two rings, several addresses and a quorum device', () =>
     await run(hosts);
     const moved = nodes.map((node) => ({ ...node, second_address: node.second_address.replace('88', '89') }));
     const other = aContext(aSpec({ ...everything, nodes: moved, vip: aFile.vip, postgres: aFile.postgres }));
-    const found = regionFindings(other, { facts: hosts.facts, probes: {}, ports: {} }).map(({ code }) => code);
+    const found = listRegionFindings(other, { facts: hosts.facts, probes: {}, ports: {} }).map(({ code }) => code);
     expect(found.filter((code) => code !== 'ADDRESS_ELSEWHERE')).toEqual(['RING_DIFFERS', 'RING_DIFFERS']);
   });
 });
@@ -126,7 +126,7 @@ describe('the votes of two nodes', () => {
     await run(hosts, of);
     for (const host of of.spec.nodes.map(({ name }) => hosts.host(name)))
       host.corosync = { name: '', nodes: [], ...host.corosync, ...votes };
-    const reports = regionFindings(of, { facts: hosts.facts, probes: {}, ports: {} });
+    const reports = listRegionFindings(of, { facts: hosts.facts, probes: {}, ports: {} });
     return reports.flatMap((one) => (one.code === 'QUORUM_UNSAFE' ? [`${one.host} ${one.found}`] : []));
   };
 
@@ -153,7 +153,7 @@ describe('addresses in the file', () => {
     ['that are the same', { vip: { ...aFile.vip, more: [aFile.vip] } }, ['vip.more[0].address']],
     ['that are a node’s second', { nodes, vip: { ...aFile.vip, more: [{ address: '10.88.0.11', prefix: 24 }] } }, ['vip.more[0].address']],
   ])('%s are checked', (_, file, expected) => {
-    expect(consistencyProblems({ ...aFile, ...file }).map(({ path }) => path)).toEqual(expected);
+    expect(findConsistencyProblems({ ...aFile, ...file }).map(({ path }) => path)).toEqual(expected);
   }); // prettier-ignore
 });
 

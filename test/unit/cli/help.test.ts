@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import yargs from 'yargs';
-import { addSites } from '../../../cli/commands/sites/index.ts';
+import { addSitesCommands } from '../../../cli/commands/sites/index.ts';
 import { listCommands, recordProgram, type Parameter } from '../../../scripts/share/commands.ts';
 
 const recorded = listCommands(recordProgram()).slice(1);
@@ -15,7 +15,7 @@ describe('the help', () => {
   it('of cfha sites is there by the former name of the command', async () => {
     const outside = { terminal: () => undefined, output: {}, exitWith: () => undefined } as never;
     const help = async (name: string) => {
-      const program = addSites(yargs().scriptName('cfha'), outside);
+      const program = addSitesCommands(yargs().scriptName('cfha'), outside);
       return new Promise<string>(
         (resolve) =>
           void program.parse([name, '--help'], {}, (_e, _argv, text) =>

@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals';
-import { findWrongSource, readLink } from '../../../feed/rules/region-identity.ts';
+import { findWrongSource, parseConnectionTarget } from '../../../feed/rules/region-identity.ts';
 import { aCandidate } from './pretend-feed.ts';
 
 it.each([
@@ -11,7 +11,9 @@ it.each([
   ['postgresql://feed@/vmdb?host=db', 'db port 5432, database vmdb', false],
   ['postgresql://a:5432,b:5432/vmdb', 'an unknown host port 5432, database unknown', false],
   ["host=db password=it's", 'an unknown host port 5432, database unknown', false],
-])('the link of %s', (conninfo, address, isVerified) => expect(readLink(conninfo)).toEqual({ address, isVerified }));
+])('the link of %s', (conninfo, address, isVerified) =>
+  expect(parseConnectionTarget(conninfo)).toEqual({ address, isVerified }),
+);
 
 it.each([
   ['its own rows', {}, false],

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
-import { planRemoval, planSkip, planSwitch } from '../../../feed/rules/steps/change-steps.ts';
+import { planRemoval, planSkip, planEnabledState } from '../../../feed/rules/steps/change-steps.ts';
 import { planFeed } from '../../../feed/rules/steps/init-steps.ts';
-import { withoutRecordsSql } from '../../../lib/postgres/sql/secret-statements.ts';
+import { disableStatementLoggingSql } from '../../../lib/postgres/sql/secret-statements.ts';
 import { aCandidate, aGlobal, aSubscription } from './pretend-feed.ts';
 
 const secrets = { conninfo: 'host=db password=geheim', verifier: 'SCRAM-SHA-256$…' };
@@ -26,7 +26,7 @@ describe('cfha feed init', () => {
 
   it('keeps statements with a password out of the server’s records', () => {
     const secret = planFeed(aCandidate(), aGlobal, secrets).filter((one) => /SCRAM|geheim/.test(statements([one])));
-    expect(secret.map((step) => step.statements[0])).toEqual([withoutRecordsSql, withoutRecordsSql]);
+    expect(secret.map((step) => step.statements[0])).toEqual([disableStatementLoggingSql, disableStatementLoggingSql]);
   });
 
   it('deletes the rows of this region alone', () => {
@@ -112,8 +112,8 @@ describe('cfha feed remove', () => {
 
 describe('cfha feed pause and resume', () => {
   it('change only a subscription in another state', () => {
-    expect(planSwitch(10, aSubscription, true)).toEqual([]);
-    expect(statements(planSwitch(10, aSubscription, false))).toBe(
+    expect(planEnabledState(10, aSubscription, true)).toEqual([]);
+    expect(statements(planEnabledState(10, aSubscription, false))).toBe(
       'alter subscription "region_10_subscription" disable',
     );
   });

@@ -1,12 +1,12 @@
 import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
-import { buildAnswer, type HealthFinding } from '../../../health/answer.ts';
-import { parseQuestion, type HealthQuestion } from '../../../health/paths.ts';
+import { buildHealthAnswer, type HealthCheckResult } from '../../../health/answer.ts';
+import { parseHealthRequest, type HealthRequest } from '../../../health/paths.ts';
 import { readHealthState } from '../../../lib/postgres/server/health-state.ts';
 import { findingWith, primaryState, regionRecord, standbyState } from './states.ts';
 
-const question = (url: string): HealthQuestion => {
-  const read = parseQuestion(url);
+const question = (url: string): HealthRequest => {
+  const read = parseHealthRequest(url);
   if ('status' in read) throw new Error(`${url}: ${read.status}`);
   return read;
 };
@@ -14,7 +14,7 @@ const hung = { code: 'HUNG', says: 'the session has not answered for 0.8 s' } as
 const recordOn = (node: string, maintenance: boolean) => ({ at: 0, region: { ...regionRecord, node, maintenance } });
 
 describe('the answer', () => {
-  const cases: readonly { url: string; of: string; found: HealthFinding; status: number; body: object }[] = [
+  const cases: readonly { url: string; of: string; found: HealthCheckResult; status: number; body: object }[] = [
     { url: '/primary', of: 'a primary', found: findingWith(primaryState), status: 200, body: { ok: true, role: 'primary', writable: true, gate: 'open' } },
     { url: '/', of: 'a primary', found: findingWith(primaryState), status: 200, body: { ok: true } },
     { url: '/primary', of: 'a standby', found: findingWith(standbyState), status: 503, body: { reason: 'STANDBY', role: 'replica', writable: false } },
@@ -47,7 +47,7 @@ describe('the answer', () => {
     { url: '/patroni', of: 'no server', found: findingWith(undefined, { failure: { code: 'ABSENT', says: 'no' } }), status: 200, body: { state: 'stopped' } },
   ]; // prettier-ignore
   it.each(cases)('of $of to $url is $status', ({ url, found, status, body }) => {
-    expect(buildAnswer(question(url), found)).toMatchObject({ status, body });
+    expect(buildHealthAnswer(question(url), found)).toMatchObject({ status, body });
   });
 
   it('is never 200 for a primary unless every proof is there', () => {
@@ -58,7 +58,7 @@ describe('the answer', () => {
     fc.assert(
       fc.property(all, (found) => {
         const proven = found.state === primaryState && found.failure === undefined && found.written && found.gateOpen;
-        expect(buildAnswer(question('/primary'), found).status).toBe(proven ? 200 : 503);
+        expect(buildHealthAnswer(question('/primary'), found).status).toBe(proven ? 200 : 503);
       }),
     );
   });
@@ -82,7 +82,7 @@ it('the server’s row is read, or it is no answer', () => {
 });
 
 it('the answer has the fields of Patroni’s documentation', () => {
-  expect(buildAnswer(question('/patroni'), findingWith(primaryState)).body).toMatchObject({
+  expect(buildHealthAnswer(question('/patroni'), findingWith(primaryState)).body).toMatchObject({
     ...{ state: 'running', role: 'primary', server_version: 150014, timeline: 3, xlog: { location: 50_398_408 } },
     replication: [
       {
@@ -91,7 +91,7 @@ it('the answer has the fields of Patroni’s documentation', () => {
       },
     ],
   });
-  expect(buildAnswer(question('/patroni'), findingWith(standbyState)).body).toMatchObject({
+  expect(buildHealthAnswer(question('/patroni'), findingWith(standbyState)).body).toMatchObject({
     ...{ role: 'replica', replication_state: 'streaming' },
     xlog: { received_location: 50_398_360, replayed_location: 50_396_360, paused: false },
   });

@@ -1,7 +1,7 @@
 // What check_patroni requests, and the fields that it reads: https://github.com/dalibo/check_patroni
 import { describe, expect, it } from '@jest/globals';
-import { buildAnswer, type HealthFinding } from '../../../health/answer.ts';
-import { parseQuestion } from '../../../health/paths.ts';
+import { buildHealthAnswer, type HealthCheckResult } from '../../../health/answer.ts';
+import { parseHealthRequest } from '../../../health/paths.ts';
 import type { RegionRecord } from '../../../lib/pacemaker/status-record.ts';
 import { findingWith, primaryState, regionRecord, standbyState } from './states.ts';
 
@@ -14,16 +14,16 @@ type Member = Readonly<{
 }>;
 type Body = Readonly<Record<string, unknown>> & { readonly members: readonly Member[] };
 
-function ask(path: string, finding: HealthFinding): { readonly status: number; readonly body: Body } {
-  const question = parseQuestion(path);
-  return ('status' in question ? question : buildAnswer(question, finding)) as { status: number; body: Body };
+function ask(path: string, finding: HealthCheckResult): { readonly status: number; readonly body: Body } {
+  const question = parseHealthRequest(path);
+  return ('status' in question ? question : buildHealthAnswer(question, finding)) as { status: number; body: Body };
 }
 
 /** The services of check_patroni: each returns whether it is OK. An HTTP status other than 200 is an error for the plugin. */
 const services = {
-  cluster_has_leader: (of: HealthFinding) =>
+  cluster_has_leader: (of: HealthCheckResult) =>
     ask('/cluster', of).body.members.some(({ role, state }) => role === 'leader' && state === 'running'),
-  cluster_has_replica: (of: HealthFinding) => {
+  cluster_has_replica: (of: HealthCheckResult) => {
     const { members } = ask('/cluster', of).body;
     const leader = members.find(({ role }) => role === 'leader');
     const standbys = members.filter(({ role }) => ['replica', 'sync_standby', 'quorum_standby'].includes(role));
@@ -35,19 +35,19 @@ const services = {
         timeline === leader?.timeline,
     );
   },
-  cluster_node_count: (of: HealthFinding) =>
+  cluster_node_count: (of: HealthCheckResult) =>
     ask('/cluster', of).body.members.filter(({ state }) => ['running', 'streaming'].includes(state)).length >= 2,
-  cluster_is_in_maintenance: (of: HealthFinding) => ask('/cluster', of).body['pause'] !== true,
-  node_is_primary: (of: HealthFinding) => ask('/primary', of).status === 200,
-  node_is_leader: (of: HealthFinding) => ask('/leader', of).status === 200,
-  node_is_replica: (of: HealthFinding) => ask('/replica?lag=1MB', of).status === 200,
-  node_is_sync_replica: (of: HealthFinding) => {
+  cluster_is_in_maintenance: (of: HealthCheckResult) => ask('/cluster', of).body['pause'] !== true,
+  node_is_primary: (of: HealthCheckResult) => ask('/primary', of).status === 200,
+  node_is_leader: (of: HealthCheckResult) => ask('/leader', of).status === 200,
+  node_is_replica: (of: HealthCheckResult) => ask('/replica?lag=1MB', of).status === 200,
+  node_is_sync_replica: (of: HealthCheckResult) => {
     const { status, body } = ask('/replica', of);
     return status === 200 && 'sync_standby' in body;
   },
-  node_is_alive: (of: HealthFinding) => ask('/liveness', of).status === 200,
-  node_is_pending_restart: (of: HealthFinding) => ask('/patroni', of).body['pending_restart'] !== true,
-  node_tl_has_changed: (of: HealthFinding) => ask('/patroni', of).body['timeline'] === 3,
+  node_is_alive: (of: HealthCheckResult) => ask('/liveness', of).status === 200,
+  node_is_pending_restart: (of: HealthCheckResult) => ask('/patroni', of).body['pending_restart'] !== true,
+  node_tl_has_changed: (of: HealthCheckResult) => ask('/patroni', of).body['timeline'] === 3,
 };
 
 const inRegion = (more: Partial<RegionRecord> = {}) => ({ record: { at: 0, region: { ...regionRecord, ...more } } });
@@ -56,7 +56,7 @@ if (db1 === undefined || db2 === undefined) throw new Error('the region has two 
 const absent = { state: undefined, failure: { code: 'ABSENT', says: 'no server answers' } } as const;
 
 /** The services that are not OK in each state. */
-const states: readonly (readonly [name: string, finding: HealthFinding, alarms: readonly string[]])[] = [
+const states: readonly (readonly [name: string, finding: HealthCheckResult, alarms: readonly string[]])[] = [
   ['a healthy primary', findingWith(primaryState, inRegion()), ['node_is_replica', 'node_is_sync_replica']],
   ['its standby', findingWith(standbyState, inRegion({ node: 'db2' })), ['node_is_primary', 'node_is_leader']],
   [

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
-import { parseQuestion } from '../../../health/paths.ts';
+import { parseHealthRequest } from '../../../health/paths.ts';
 
 const primary = { asks: 'role', primary: true, standby: undefined };
 const standby = (condition: object) => ({ asks: 'role', primary: false, standby: condition });
@@ -41,7 +41,7 @@ describe('what is asked', () => {
     ['/liveness', { asks: 'liveness' }],
     ['/patroni', { asks: 'patroni' }],
     ['/standby?lag=10s', standby({ lag: { unit: 'seconds', atMost: 10 } })],
-  ])('%s', (url, asks) => expect(parseQuestion(url)).toEqual(asks));
+  ])('%s', (url, asks) => expect(parseHealthRequest(url)).toEqual(asks));
 
   it.each([
     ['/Primary', 404],
@@ -60,9 +60,9 @@ describe('what is asked', () => {
     ['/readiness?mode=x', 400],
     ['/standby?lag=1?', 400],
     [`/standby?lag=${'9'.repeat(400)}`, 400],
-  ])('%s is answered with %i', (url, status) => expect(parseQuestion(url)).toMatchObject({ status }));
+  ])('%s is answered with %i', (url, status) => expect(parseHealthRequest(url)).toMatchObject({ status }));
 
   it('whatever it is, it is answered', () => {
-    fc.assert(fc.property(fc.webPath(), fc.string(), (path, query) => void parseQuestion(`${path}?${query}`)));
+    fc.assert(fc.property(fc.webPath(), fc.string(), (path, query) => void parseHealthRequest(`${path}?${query}`)));
   });
 });

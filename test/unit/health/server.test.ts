@@ -3,10 +3,10 @@ import { connect, type AddressInfo } from 'node:net';
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
 import { createHealthServer } from '../../../health/server.ts';
 import { buildServeUnit } from '../../../health/systemd-unit.ts';
-import type { HealthFinding } from '../../../health/answer.ts';
+import type { HealthCheckResult } from '../../../health/answer.ts';
 import { findingWith, primaryState, standbyState } from './states.ts';
 
-let finding: () => Promise<HealthFinding>;
+let finding: () => Promise<HealthCheckResult>;
 let server: Server;
 const port = () => (server.address() as AddressInfo).port;
 beforeEach(async () => {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import { cacheResult, shareRun } from '../../../health/shared-answer.ts';
+import { cacheResult, shareConcurrentCalls } from '../../../health/shared-answer.ts';
 
 /** Work that the test ends. */
 function controlled() {
@@ -11,7 +11,7 @@ function controlled() {
 describe('once', () => {
   it('does for many what they ask at the same time once, and again when it has ended', async () => {
     const { work, ends } = controlled();
-    const ask = shareRun(work, () => 0);
+    const ask = shareConcurrentCalls(work, () => 0);
     const all = [ask(1000), ask(1000), ask(1000)];
     ends[0]?.resolve(7);
     expect(await Promise.all(all)).toEqual([{ value: 7 }, { value: 7 }, { value: 7 }]);
@@ -24,7 +24,7 @@ describe('once', () => {
   it('limits each wait, and starts no second run meanwhile', async () => {
     let now = 100;
     const { work, ends } = controlled();
-    const ask = shareRun(work, () => now);
+    const ask = shareConcurrentCalls(work, () => now);
     const first = ask(5);
     now = 900;
     expect(await first).toEqual({ sinceMs: 800 });
@@ -40,7 +40,7 @@ describe('once', () => {
 
   it('hands a failure on, and is not stuck after it', async () => {
     const { work, ends } = controlled();
-    const ask = shareRun(work, () => 0);
+    const ask = shareConcurrentCalls(work, () => 0);
     const failing = ask(1000);
     ends[0]?.reject(new Error('broken'));
     await expect(failing).rejects.toThrow('broken');

@@ -1,5 +1,5 @@
 // States of a server, as cfha serve reads them.
-import type { HealthFinding } from '../../../health/answer.ts';
+import type { HealthCheckResult } from '../../../health/answer.ts';
 import type { HealthState } from '../../../lib/postgres/server/health-state.ts';
 import type { RegionRecord } from '../../../lib/pacemaker/status-record.ts';
 
@@ -36,7 +36,7 @@ export const standbyState: HealthState = {
 };
 
 /** Returns the result of a check that has found this state. A primary has proved that it writes. */
-export function findingWith(state: HealthState | undefined, more: Partial<HealthFinding> = {}): HealthFinding {
+export function findingWith(state: HealthState | undefined, more: Partial<HealthCheckResult> = {}): HealthCheckResult {
   return { state, failure: undefined, written: state?.inRecovery === false, gateOpen: true, ...more };
 }
 

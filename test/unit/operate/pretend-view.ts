@@ -1,5 +1,5 @@
 // Regions as data, and a simulated cluster that executes the commands of a verb.
-import type { Move, CommandProgress, RegionCommand } from '../../../operate/region-command.ts';
+import type { CommandStep, CommandProgress, RegionCommand } from '../../../operate/region-command.ts';
 import type { NodeView, View } from '../../../lib/pacemaker/cib/region-view.ts';
 
 type Changes = Partial<Omit<NodeView, 'attributes'>> & { readonly attributes?: Readonly<Record<string, string>> };
@@ -51,7 +51,7 @@ export function play(
   verb: RegionCommand,
   before: View,
   { act, time = (view) => view, stopAfter = Infinity }: World,
-): { marks: string[]; end: Extract<Move, { do: 'end' }> | undefined } {
+): { marks: string[]; end: Extract<CommandStep, { do: 'end' }> | undefined } {
   const marks: string[] = [];
   let view = before;
   let progress: CommandProgress = {

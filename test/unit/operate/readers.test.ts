@@ -7,7 +7,7 @@ import { readRegionView } from '../../../lib/pacemaker/cib/region-view.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import { readUnreachableNodes } from '../../../lib/pacemaker/corosync-links.ts';
 import { readFenceHistory } from '../../../lib/pacemaker/fence-history.ts';
-import { describeClusterSilence } from '../../../operate/command-run.ts';
+import { describeCibQueryFailure } from '../../../operate/command-run.ts';
 
 const recorded = readFileSync(join(import.meta.dirname, '../../recordings/cibadmin/2.1.5/region.xml'), 'utf8');
 const answer = (stdout: string) => ({ code: 0, stdout, stderr: '' });
@@ -186,6 +186,6 @@ describe('a cluster that does not answer', () => {
     ['a host without Pacemaker', { failure: 'not found' }, 0, /not installed.*on a node/],
     ['a stopped cluster', {}, 0, /systemctl status pacemaker/],
   ] as const)('is reported as %s', (...[, result, uid, expected]) => {
-    expect(describeClusterSilence(result, uid)).toMatch(expected);
+    expect(describeCibQueryFailure(result, uid)).toMatch(expected);
   });
 });

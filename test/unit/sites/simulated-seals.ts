@@ -1,7 +1,7 @@
 // What an attacker on the line, and a witness that lies, can do with messages. The real seals decide it.
 import { deriveVoterKey, createWitnessSecret } from '../../../sites/lease/voter-keys.ts';
 import type { LeaseRequest } from '../../../sites/lease/voter.ts';
-import { sealLine, unsealLine, unsealRequest, toWireRequest } from '../../../sites/lease/protocol.ts';
+import { signLine, verifyLine, verifyRequest, toWireRequest } from '../../../sites/lease/protocol.ts';
 
 const secret = 'the secret of simulated sites';
 const [one, another] = ['1'.repeat(32), '2'.repeat(32)];
@@ -12,7 +12,7 @@ type Sealed = { readonly request: LeaseRequest; readonly from?: string; readonly
 function lineOf({ request, from, meant }: Sealed, nonce: string): string {
   const voter = addresses[meant] ?? '';
   const key = deriveVoterKey(secret, addresses[from ?? meant] ?? '') ?? Buffer.alloc(0);
-  return sealLine(
+  return signLine(
     { key, voter: voter, direction: 'request', site: request.site, nonce },
     { nonce: one, request: toWireRequest(request) },
   );
@@ -21,7 +21,7 @@ function lineOf({ request, from, meant }: Sealed, nonce: string): string {
 function opens(line: string, at: string, nonce: string): boolean {
   const voter = addresses[at] ?? '';
   const key = deriveVoterKey(secret, voter) ?? Buffer.alloc(0);
-  return unsealRequest({ key, voter: voter, nonce }, line) !== undefined;
+  return verifyRequest({ key, voter: voter, nonce }, line) !== undefined;
 }
 
 export type Seals = {
@@ -42,7 +42,7 @@ export const seals: Seals = {
     const voter = addresses[at] ?? '';
     const terms = { key: deriveVoterKey(secret, voter) ?? Buffer.alloc(0), voter, direction: 'answer', site } as const;
     return (
-      unsealLine({ ...terms, nonce: `${another} ${one}` }, sealLine({ ...terms, nonce: `${one} ${one}` }, {})) !==
+      verifyLine({ ...terms, nonce: `${another} ${one}` }, signLine({ ...terms, nonce: `${one} ${one}` }, {})) !==
       undefined
     );
   },

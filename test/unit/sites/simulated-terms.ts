@@ -1,7 +1,7 @@
 // What a simulated pair is made of: its rules, its nodes, its times.
 import type { Facts, SiteState, ServerState } from '../../../sites/rules/facts.ts';
 import { restartVoter, type FalseWitnessLimit, type VoterReports } from '../../../sites/lease/voter.ts';
-import { acquisitionSteps } from '../../../sites/rules/situations.ts';
+import { planAcquisition } from '../../../sites/rules/situations.ts';
 import {
   requestTimeoutMs,
   removeImplausibleReports,
@@ -18,7 +18,7 @@ import { seals } from './simulated-seals.ts';
 const always = (): boolean => true;
 
 /** The rules that carry the promise; a variant breaks one of them. */
-export const rules = { isAcquisitionGranted, isRenewalGranted, holderLeaseMs, started: restartVoter, begins: acquisitionSteps, isStaleRequest, explained: removeImplausibleReports, nextEpoch: calculateNextEpoch, ...seals, lying: 1 as FalseWitnessLimit, givesWayToSql: false }; // prettier-ignore
+export const rules = { isAcquisitionGranted, isRenewalGranted, holderLeaseMs, started: restartVoter, begins: planAcquisition, isStaleRequest, explained: removeImplausibleReports, nextEpoch: calculateNextEpoch, ...seals, lying: 1 as FalseWitnessLimit, givesWayToSql: false }; // prettier-ignore
 export type Rules = typeof rules;
 
 const highest = ({ reports, state }: Pick<Facts, 'reports' | 'state'>): number => {

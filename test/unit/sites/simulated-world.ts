@@ -9,7 +9,7 @@ import {
   type Voter,
   type LeaseRequest,
 } from '../../../sites/lease/voter.ts';
-import { isLookCounted, calculateNextLookMs } from '../../../sites/rules/look-schedule.ts';
+import { countsFailures, calculateNextLookMs } from '../../../sites/rules/look-schedule.ts';
 import { hasOtherSiteLaterTimeline } from '../../../sites/rules/step-down.ts';
 import { decideSiteSteps } from '../../../sites/rules/situations.ts';
 import { requestLifetimeMs } from '../../../sites/lease/majority.ts';
@@ -103,7 +103,7 @@ export class World {
         site.working = true;
         const facts = yield* this.look(site);
         const looks = { beganMs, countedMs };
-        const counted = isLookCounted(failover, looks);
+        const counted = countsFailures(failover, looks);
         if (counted) countedMs = looks.beganMs;
         const steps = this.stepsOf(facts, counted);
         if (steps.some((step) => step.do === 'stop server')) this.expectNotHolder(site);

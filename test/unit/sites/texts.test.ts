@@ -6,7 +6,12 @@ import { summarizePairStatus, formatPairStatus, calculateLagBytes } from '../../
 import { listPossibleHostFiles, listObsoleteHostFiles, listHostFiles } from '../../../sites/rules/host-files.ts';
 import { pairSchema } from '../../../sites/config/schema.ts';
 import { buildRestoreCommand, replaceStandbySettings } from '../../../sites/commands/standby-files.ts';
-import { endConnectionsArgv, gateText, buildGateOpening, readGate } from '../../../lib/host/network/nftables.ts';
+import {
+  endConnectionsArgv,
+  buildGateRuleset,
+  buildGateOpening,
+  readGate,
+} from '../../../lib/host/network/nftables.ts';
 import type { Facts } from '../../../sites/rules/facts.ts';
 import { aGlobalFile, allSay, aPrimary, aStandby, silent } from './pretend-sites.ts';
 
@@ -38,7 +43,7 @@ describe('the gate', () => {
     expect(() => readGate(ok('garbage'), 5432)).toThrow('nft');
   });
   it('touches one port only', () => {
-    const lines = gateText({ port: 5432, always: ['10.0.0.2'] }).split('\n');
+    const lines = buildGateRuleset({ port: 5432, always: ['10.0.0.2'] }).split('\n');
     expect(lines.filter((line) => /drop|reject/.test(line)).every((line) => line.includes('5432'))).toBe(true);
     expect(buildGateOpening(5432, 2250.7)).toContain('{ 5432 timeout 2250ms }');
     expect(endConnectionsArgv({ port: 5432, always: ['10.0.0.2'] }).at(-1)).toContain('not dst 10.0.0.2');

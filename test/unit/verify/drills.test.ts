@@ -3,14 +3,14 @@ import { describe, expect, it, test } from '@jest/globals';
 import { selectRegionDrills, regionDrills } from '../../../verify/region/drills/order.ts';
 import type { RegionDrill, RegionSituation } from '../../../verify/region/drill.ts';
 import { judgeDrill, type ClientLimits, type DrillMeasurements } from '../../../verify/drills/result.ts';
-import { describeSituation } from '../../../verify/region/situation.ts';
-import { isPrimaryOnAnyNode, findRegionProblems } from '../../../verify/region/observation.ts';
+import { buildRegionSituation } from '../../../verify/region/situation.ts';
+import { isPrimaryInAnyCib, findRegionProblems } from '../../../verify/region/observation.ts';
 import { joinUndoScripts } from '../../../verify/drills/undo.ts';
 import { aView, primary, standby } from '../operate/pretend-view.ts';
 import { facts } from './pretend-nodes.ts';
 
 function aSituation(changes: Partial<RegionSituation> = {}): RegionSituation {
-  const made = describeSituation({ ...facts(), database: 'vmdb_production', onNode: undefined });
+  const made = buildRegionSituation({ ...facts(), database: 'vmdb_production', onNode: undefined });
   if (made === undefined) throw new Error('the recorded region is healthy');
   return { ...made, ...changes };
 }
@@ -251,7 +251,7 @@ describe('the observation of a region', () => {
 
   it('has a second primary if one node reports it', () => {
     const other = { boot: 'a', view: aView({ nodes: [standby('db1'), primary('db2')] }) };
-    expect(isPrimaryOnAnyNode({ states: { db1: { view: aView(), boot: 'a' }, db2: other } }, 'db2')).toBe(true);
-    expect(isPrimaryOnAnyNode({ states: { db1: { view: aView(), boot: 'a' } } }, 'db2')).toBe(false);
+    expect(isPrimaryInAnyCib({ states: { db1: { view: aView(), boot: 'a' }, db2: other } }, 'db2')).toBe(true);
+    expect(isPrimaryInAnyCib({ states: { db1: { view: aView(), boot: 'a' } } }, 'db2')).toBe(false);
   });
 });

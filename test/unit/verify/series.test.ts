@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { playDrills } from '../../../verify/drills/series.ts';
+import { runDrills } from '../../../verify/drills/series.ts';
 import type { DrillSystem } from '../../../verify/drills/system.ts';
 import type { RegionDrill, RegionSituation, NodeState } from '../../../verify/region/drill.ts';
 import { selectRegionDrills } from '../../../verify/region/drills/order.ts';
@@ -17,5 +17,5 @@ test.each([
 ])('an impossible drill %s', async (_name, only, verdict) => {
   const drills = (selectRegionDrills(only) as readonly RegionDrill[]).filter(({ name }) => name === 'panic');
   const series = { first, limits: { maxGapSeconds: undefined, noLoss: false }, progress: () => undefined };
-  expect(await playDrills(drills, system, series)).toMatchObject([{ verdict }]);
+  expect(await runDrills(drills, system, series)).toMatchObject([{ verdict }]);
 });

@@ -2,7 +2,7 @@ import { type PathLike, mkdirSync, readFileSync, readdirSync, rmSync, writeFileS
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
 import { buildSegmentName } from '../../../lib/postgres/wal/timeline-history.ts';
-import { archiveFile, type ArchiveRequest } from '../../../wal/archive.ts';
+import { archiveFile, type ArchiveCommandArguments } from '../../../wal/archive.ts';
 import { nodeFileSystem } from '../../../wal/disk.ts';
 import type { WalOutcome } from '../../../wal/outcome.ts';
 import { failing, fault, first, place, remove, seen, segment, segmentBytes, type Place } from './archive-of.ts';
@@ -11,7 +11,7 @@ let at: Place;
 beforeEach(() => void (at = place()));
 afterEach(() => remove(at));
 
-const request = (name = first): ArchiveRequest => ({
+const request = (name = first): ArchiveCommandArguments => ({
   ...{ path: join(at.data, name), name, directory: at.directory, writer: 'db1.1' },
 });
 const put = (folder: string, name: string, content: Buffer | string) => writeFileSync(join(folder, name), content);

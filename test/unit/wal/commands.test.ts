@@ -3,17 +3,17 @@ import { existsSync, mkdirSync, readFileSync, utimesSync, writeFileSync, type Pa
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
 import { findUser } from '../../../lib/host/identity.ts';
-import { spawnExec } from '../../../lib/host/processes/spawn.ts';
+import { createSpawnExec } from '../../../lib/host/processes/spawn.ts';
 import { walInitCommand, walPruneCommand, walStatusCommand } from '../../../wal/administration.ts';
 import { readStandbyNotes } from '../../../wal/archive-contents/standby-notes.ts';
 import { nodeFileSystem, type FileSystem } from '../../../wal/disk.ts';
-import { runWalFileCall } from '../../../wal/file-call.ts';
+import { runWalFileCommand } from '../../../wal/file-call.ts';
 import { settingsFile } from '../../../wal/settings.ts';
 import { servePostgres, type Answer } from '../lib/postgres/client/pretend-server.ts';
 import { first, place, remove, systemId, type Place } from './archive-of.ts';
 
 const isRoot = process.geteuid?.() === 0;
-const postgres = await findUser('postgres', spawnExec());
+const postgres = await findUser('postgres', createSpawnExec());
 /** /etc/cfha/wal.conf of this machine would be read, too. */
 const asPostgres = isRoot && postgres !== undefined && !existsSync(settingsFile) ? describe : describe.skip;
 
@@ -42,27 +42,27 @@ describe('the commands of PostgreSQL', () => {
   const restore = (directory?: string) => ({ action: 'restore', arguments: [first, join(at.data, 'copy')], directory }) as const;
 
   it('use the directory of the command line, or of wal.conf', () => {
-    expect(runWalFileCall(archive(at.directory), configured())).toBe(0);
-    expect(runWalFileCall(restore(), configured(`directory = ${at.directory}`))).toBe(0);
+    expect(runWalFileCommand(archive(at.directory), configured())).toBe(0);
+    expect(runWalFileCommand(restore(), configured(`directory = ${at.directory}`))).toBe(0);
     expect(readFileSync(join(at.data, 'copy')).equals(readFileSync(join(at.data, first)))).toBe(true);
   });
 
   it('fail without one: a recovery stops, and a standby asks again', () => {
-    expect([runWalFileCall(archive(), configured()), runWalFileCall(restore(), configured())]).toEqual([1, 255]);
-    expect([runWalFileCall(archive(), standby(configured())), runWalFileCall(restore(), standby(configured()))]).toEqual([1, 1]);
+    expect([runWalFileCommand(archive(), configured()), runWalFileCommand(restore(), configured())]).toEqual([1, 255]);
+    expect([runWalFileCommand(archive(), standby(configured())), runWalFileCommand(restore(), standby(configured()))]).toEqual([1, 1]);
   });
 
   it('print the cause for the log of the server', () => {
     const [write, printed] = [process.stderr.write.bind(process.stderr), [] as string[]];
     process.stderr.write = (text) => printed.push(String(text)) > 0;
-    runWalFileCall(archive(), configured());
+    runWalFileCommand(archive(), configured());
     process.stderr.write = write;
     expect(printed.join()).toContain('no archive directory is configured');
   });
 
   (isRoot ? it : it.skip)('are refused to root', () => {
     process.seteuid?.(0);
-    expect([runWalFileCall(archive(at.directory), configured()), runWalFileCall(restore(at.directory), configured())]).toEqual([1, 255]);
+    expect([runWalFileCommand(archive(at.directory), configured()), runWalFileCommand(restore(at.directory), configured())]).toEqual([1, 255]);
     expect(existsSync(join(at.directory, first))).toBe(false);
   });
 }); // prettier-ignore

@@ -15,7 +15,7 @@ import {
 } from '../../../wal/disk.ts';
 import { formatError, ExpectedError } from '../../../wal/outcome.ts';
 import { parseWalSettings } from '../../../wal/settings.ts';
-import { planPruning, removeArchivedFiles, noteRequiredWal } from '../../../wal/archive-changes.ts';
+import { planPruning, removeArchivedFiles, writeStandbyNote } from '../../../wal/archive-changes.ts';
 import { fault, first, place, remove, systemId, type Place } from './archive-of.ts';
 
 let at: Place;
@@ -135,7 +135,7 @@ describe('the changes of an archive', () => {
     const other = { ...server, systemId: '8' };
     const why = `is the archive of system ${systemId}, and the server here is of system 8`;
     expect(() => planPruning(at.directory, other, limits)).toThrow(why);
-    expect(() => noteRequiredWal(at.directory, other)).toThrow(why);
+    expect(() => writeStandbyNote(at.directory, other)).toThrow(why);
   });
 
   it('are planned by the clock of the archive, which leaves no file there', () => {
@@ -146,7 +146,7 @@ describe('the changes of an archive', () => {
   });
 
   it('begin with unfinished files, and end with the own note', () => {
-    noteRequiredWal(at.directory, server);
+    writeStandbyNote(at.directory, server);
     expect(readStandbyNotes(at.directory)).toMatchObject([{ from: 0x900000n }]);
     put('.x.cfha-new', '');
     removeArchivedFiles(at.directory, [], ['.x.cfha-new', '.gone.cfha-new']);

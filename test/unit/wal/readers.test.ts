@@ -5,7 +5,7 @@ import fc from 'fast-check';
 import { readWalHeader } from '../../../lib/postgres/wal/wal-header.ts';
 import { parseWalName, calculateSegmentNumber } from '../../../lib/postgres/wal/wal-names.ts';
 import { listArchive } from '../../../wal/archive-contents/listing.ts';
-import { parseWalFileCall } from '../../../wal/command-line.ts';
+import { parseWalFileCommand } from '../../../wal/command-line.ts';
 import { readWalServer } from '../../../wal/required-wal.ts';
 import { readStandbyNotes, removeNoteFile, writeNoteFile } from '../../../wal/archive-contents/standby-notes.ts';
 import { defaultSettings, parseWalSettings } from '../../../wal/settings.ts';
@@ -21,7 +21,7 @@ describe('the command line', () => {
     [['wal', 'archive', 'pg_wal/X', 'X'], { action: 'archive', arguments: ['pg_wal/X', 'X'], directory: undefined }],
     [['wal', 'restore', 'X', 'p', '--directory', '/a'], { action: 'restore', arguments: ['X', 'p'], directory: '/a' }],
     [['wal', 'archive', '--directory=/a', 'p', 'X'], { action: 'archive', arguments: ['p', 'X'], directory: '/a' }],
-  ])('%j is PostgreSQL’s', (argv, call) => expect(parseWalFileCall(argv)).toEqual(call));
+  ])('%j is PostgreSQL’s', (argv, call) => expect(parseWalFileCommand(argv)).toEqual(call));
 
   it.each([
     [['wal', 'archive', 'one']],
@@ -31,7 +31,7 @@ describe('the command line', () => {
     [['wal', 'prune']],
     [['status']],
     [[]],
-  ])('%j is cfha’s to explain', (argv) => expect(parseWalFileCall(argv)).toBeUndefined());
+  ])('%j is cfha’s to explain', (argv) => expect(parseWalFileCommand(argv)).toBeUndefined());
 });
 
 describe('wal.conf', () => {

@@ -1,16 +1,16 @@
 // Drills in which PostgreSQL or its agent fails, and the node does not.
 import { quoted } from '../../../lib/host/processes/shell.ts';
 import type { RegionDrill, RegionSituation, RegionStep } from '../drill.ts';
-import { hasRebooted, isPrimaryOnAnyNode } from '../observation.ts';
-import { runAsServiceUser, signalServerCommand, waitForFailover, waitForWrites } from './steps.ts';
+import { hasRebooted, isPrimaryInAnyCib } from '../observation.ts';
+import { wrapAsServiceUser, buildSignalCommand, waitForFailover, waitForWrites } from './steps.ts';
 
-export function killPostmaster(s: RegionSituation): RegionStep {
+export function buildKillPostmasterStep(s: RegionSituation): RegionStep {
   return {
     do: 'run',
     on: s.primary,
     says: `the postmaster of ${s.primary} is killed (SIGKILL)`,
     breaks: true,
-    script: signalServerCommand(s, 'KILL', 'postmaster'),
+    script: buildSignalCommand(s, 'KILL', 'postmaster'),
   };
 }
 
@@ -29,7 +29,7 @@ export const serverFailureDrills: readonly RegionDrill[] = [
     source: 'SAPHanaSR-tester (kill instance); fault 6',
     faults: [6],
     steps: (s) => [
-      { do: 'run', on: s.primary, says: `pg_ctl stop on ${s.primary}`, breaks: true, seconds: 90, script: runAsServiceUser(s, `${s.place.bindir}/pg_ctl -D ${quoted(s.place.pgdata)} -w -t 60 -m fast stop`) },
+      { do: 'run', on: s.primary, says: `pg_ctl stop on ${s.primary}`, breaks: true, seconds: 90, script: wrapAsServiceUser(s, `${s.place.bindir}/pg_ctl -D ${quoted(s.place.pgdata)} -w -t 60 -m fast stop`) },
       { do: 'wait', says: 'clients cannot write', seconds: 30, until: ({ sinceAcknowledgedMs }) => sinceAcknowledgedMs > 1000 },
       waitForWrites(),
     ],
@@ -44,7 +44,7 @@ export const serverFailureDrills: readonly RegionDrill[] = [
     undone: 'the cluster starts the server again as a standby, after failure-timeout (60 s)',
     source: 'SAPHanaSR-tester; fault 1; measured upstream: 16.1 s',
     faults: [1],
-    steps: (s) => [killPostmaster(s), waitForFailover(s), waitForWrites()],
+    steps: (s) => [buildKillPostmasterStep(s), waitForFailover(s), waitForWrites()],
     undo: () => [],
     expected: { primary: 'moves', rebooted: () => [], loss: 'async', gapSeconds: 60 },
   },
@@ -58,8 +58,8 @@ export const serverFailureDrills: readonly RegionDrill[] = [
     faults: [3, 14],
     losesNode: true,
     steps: (s) => [
-      { do: 'run', on: s.primary, says: `the server of ${s.primary} is frozen (SIGSTOP)`, breaks: true, script: signalServerCommand(s, 'STOP', 'all') },
-      { do: 'wait', says: `another node than ${s.primary} is the primary`, seconds: 300, until: (observation) => s.standbys.some((name) => isPrimaryOnAnyNode(observation, name)) },
+      { do: 'run', on: s.primary, says: `the server of ${s.primary} is frozen (SIGSTOP)`, breaks: true, script: buildSignalCommand(s, 'STOP', 'all') },
+      { do: 'wait', says: `another node than ${s.primary} is the primary`, seconds: 300, until: (observation) => s.standbys.some((name) => isPrimaryInAnyCib(observation, name)) },
       waitForWrites(),
     ],
     undo: (s) => [{ on: s.primary, script: `pkill -CONT -u ${quoted(s.place.pgdba)} postgres || true` }],

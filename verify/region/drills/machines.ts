@@ -1,9 +1,9 @@
 // Drills in which a node fails: it is fenced, loses its power, panics or reboots; or the whole cluster is stopped.
 import type { RegionDrill, RegionSituation, RegionStep } from '../drill.ts';
 import { findAgreedPrimary } from '../observation.ts';
-import { bootLimitSeconds, fenceCommand, waitForFailover, waitForReboot, waitForWrites } from './steps.ts';
+import { bootLimitSeconds, buildFenceCommand, waitForFailover, waitForReboot, waitForWrites } from './steps.ts';
 
-function fenceNode(from: string, target: string): readonly RegionStep[] {
+function buildFencingSteps(from: string, target: string): readonly RegionStep[] {
   return [
     {
       do: 'run',
@@ -21,15 +21,14 @@ function fenceNode(from: string, target: string): readonly RegionStep[] {
 const powerOffExitCode = 2;
 
 /**
- * Returns the steps that prove the fence device’s map before the first fencing: a standby shuts down, and the device must report
- * that node’s machine as off. If the map swaps two machines, fencing would cut the power of the node that requested it, and then of
- * the surviving node.
+ * Returns the steps that verify `pcmk_host_map` before the first fencing. A standby shuts down, and the fence device must report that
+ * node’s machine as off. If the map swapped two machines, fencing would power off the node that requested it, and then the surviving node.
  */
-function proveFenceMap(s: RegionSituation, target: string): readonly RegionStep[] {
+function buildHostMapTestSteps(s: RegionSituation, target: string): readonly RegionStep[] {
   const [status, ownStatus, on] = [
-    fenceCommand(s, target, 'status'),
-    fenceCommand(s, s.primary, 'status'),
-    fenceCommand(s, target, 'on'),
+    buildFenceCommand(s, target, 'status'),
+    buildFenceCommand(s, s.primary, 'status'),
+    buildFenceCommand(s, target, 'on'),
   ];
   if (status === undefined || ownStatus === undefined || on === undefined) return [];
 
@@ -54,14 +53,14 @@ function proveFenceMap(s: RegionSituation, target: string): readonly RegionStep[
       on: s.primary,
       says: `the fence device reports ${target}’s machine as off`,
       seconds: 240,
-      script: waitForPowerOffScript(status, ownStatus),
+      script: buildWaitForPowerOffScript(status, ownStatus),
     },
     {
       do: 'run',
       on: s.primary,
       says: `the fence device switches ${target} on`,
       seconds: 240,
-      script: switchOnScript(on, status),
+      script: buildPowerOnScript(on, status),
     },
     waitForReboot(target),
     { do: 'healthy' },
@@ -69,9 +68,10 @@ function proveFenceMap(s: RegionSituation, target: string): readonly RegionStep[
 }
 
 /**
- * Returns a script that waits up to a minute until the fence device reports a machine as off. The script fails if another machine is off.
+ * Returns a script that waits up to a minute until the fence device reports a machine as off. The script fails at once if the device
+ * reports the machine of the querying node as off.
  */
-function waitForPowerOffScript(status: string, ownStatus: string): string {
+function buildWaitForPowerOffScript(status: string, ownStatus: string): string {
   return `n=0
 while [ $n -lt 60 ]; do
   ${status} >/dev/null 2>&1; [ $? -eq ${powerOffExitCode} ] && exit 0
@@ -85,7 +85,7 @@ echo 'the fence device reports the machine as on: pcmk_host_map names another ma
  * Returns a script that switches a machine on. The script fails after a minute if the machine is still off: some devices wrongly report
  * success.
  */
-function switchOnScript(on: string, status: string): string {
+function buildPowerOnScript(on: string, status: string): string {
   return `${on} 2>&1
 n=0
 while [ $n -lt 60 ]; do
@@ -95,22 +95,24 @@ done
 echo 'the fence device reported success, and the machine is still off: switch it on by hand'; exit 1`;
 }
 
-/** Starts Pacemaker on a node that was reported as fenced and still runs: Pacemaker has stopped there and does not restart. */
+/**
+ * Starts Pacemaker if it is stopped. On a node that was reported as fenced but still runs, Pacemaker stops and does not restart by itself.
+ */
 const startPacemakerCommand = 'systemctl --quiet is-active pacemaker || systemctl start pacemaker';
 
-function cutPower(s: RegionSituation, from: string, target: string): RegionStep {
+function buildPowerOffStep(s: RegionSituation, from: string, target: string): RegionStep {
   return {
     do: 'run',
     on: from,
     says: `the fence device cuts the power of ${target}, without Pacemaker`,
     breaks: true,
     seconds: 90,
-    script: `${fenceCommand(s, target, 'off') ?? 'false'} 2>&1`,
+    script: `${buildFenceCommand(s, target, 'off') ?? 'false'} 2>&1`,
   };
 }
 
 function describeMissingFencing(s: RegionSituation): string | undefined {
-  const isMissing = s.nodes.some((node) => fenceCommand(s, node, 'off') === undefined);
+  const isMissing = s.nodes.some((node) => buildFenceCommand(s, node, 'off') === undefined);
   return isMissing ? 'not every node has a fence device whose agent can be called directly' : undefined;
 }
 
@@ -126,15 +128,15 @@ export const nodeFailureDrills: readonly RegionDrill[] = [
     faults: [33],
     losesNode: true,
     steps: (s) => [
-      ...s.standbys.flatMap((target) => proveFenceMap(s, target)),
-      ...s.standbys.flatMap((target): RegionStep[] => [...fenceNode(s.primary, target), { do: 'healthy' }]),
-      ...fenceNode(s.standby, s.primary),
+      ...s.standbys.flatMap((target) => buildHostMapTestSteps(s, target)),
+      ...s.standbys.flatMap((target): RegionStep[] => [...buildFencingSteps(s.primary, target), { do: 'healthy' }]),
+      ...buildFencingSteps(s.standby, s.primary),
       waitForFailover(s),
       waitForWrites(),
     ],
     undo: (s) => [
       // Switches all machines on, because a wrong pcmk_host_map may have switched off any of them.
-      { on: s.primary, script: s.nodes.map((node) => `${fenceCommand(s, node, 'on') ?? 'true'} >/dev/null 2>&1 || true`).join('; ') },
+      { on: s.primary, script: s.nodes.map((node) => `${buildFenceCommand(s, node, 'on') ?? 'true'} >/dev/null 2>&1 || true`).join('; ') },
       ...s.nodes.map((on) => ({ on, script: startPacemakerCommand })),
     ],
     expected: { primary: 'moves', rebooted: ({ nodes }) => nodes, loss: 'async', gapSeconds: 60 },
@@ -150,16 +152,16 @@ export const nodeFailureDrills: readonly RegionDrill[] = [
     losesNode: true,
     refuse: describeMissingFencing,
     steps: (s) => [
-      cutPower(s, s.standby, s.primary),
+      buildPowerOffStep(s, s.standby, s.primary),
       waitForFailover(s),
       waitForWrites(),
       waitForReboot(s.primary),
       { do: 'healthy' },
-      cutPower(s, s.standby, s.primary),
+      buildPowerOffStep(s, s.standby, s.primary),
       { do: 'wait', says: `${s.primary} does not answer`, seconds: 90, until: ({ states }) => states[s.primary] === undefined },
       { do: 'wait', says: `${s.primary} answers, and clients write`, seconds: bootLimitSeconds, until: ({ states, sinceAcknowledgedMs }) => states[s.primary] !== undefined && sinceAcknowledgedMs < 500 },
     ],
-    undo: (s) => [{ on: s.standby, script: `${fenceCommand(s, s.primary, 'on') ?? 'true'} >/dev/null 2>&1 || true` }],
+    undo: (s) => [{ on: s.standby, script: `${buildFenceCommand(s, s.primary, 'on') ?? 'true'} >/dev/null 2>&1 || true` }],
     expected: { primary: 'moves', rebooted: ({ primary }) => [primary], loss: 'async', gapSeconds: 60 },
   },
   {

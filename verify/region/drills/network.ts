@@ -1,44 +1,44 @@
 // Drills with failures of the cluster network and of the WAL disk, and drills under load.
-import { enclosingNetwork } from '../../../lib/host/network/address.ts';
+import { findEnclosingNetwork } from '../../../lib/host/network/address.ts';
 import { quoted } from '../../../lib/host/processes/shell.ts';
 import type { RegionDrill, RegionObservation, RegionSituation, RegionStep } from '../drill.ts';
-import { hasRebooted, isPrimaryOnAnyNode } from '../observation.ts';
-import { killPostmaster } from './failures.ts';
-import { removeSwitchoverConstraint, switchoverStep } from './planned.ts';
+import { hasRebooted, isPrimaryInAnyCib } from '../observation.ts';
+import { buildKillPostmasterStep } from './failures.ts';
+import { buildSwitchoverUndoScripts, buildSwitchoverStep } from './planned.ts';
 import {
   bootLimitSeconds,
   listFenceDeviceAddresses,
-  blockCorosyncCommand,
+  buildBlockCorosyncCommand,
   unblockCorosyncCommand,
-  psqlCommand,
+  buildPsqlCommand,
   waitForFailover,
   waitForAnyReboot,
   waitForReboot,
   waitForWrites,
 } from './steps.ts';
 
-function cutClusterTraffic(s: RegionSituation, directions: readonly ('in' | 'out')[]): RegionStep {
+function buildPartitionStep(s: RegionSituation, directions: readonly ('in' | 'out')[]): RegionStep {
   return {
     do: 'run',
     on: s.standby,
     says: `cluster traffic of ${s.standby} is dropped (${directions.join(' and ')})`,
     breaks: true,
-    script: blockCorosyncCommand(directions),
+    script: buildBlockCorosyncCommand(directions),
   };
 }
 
 /** Returns a condition that holds while no standby is promoted and no node has rebooted. */
 function hasNoFailover(s: RegionSituation): (observation: RegionObservation) => boolean {
   return (observation) =>
-    s.standbys.every((name) => !isPrimaryOnAnyNode(observation, name)) &&
+    s.standbys.every((name) => !isPrimaryInAnyCib(observation, name)) &&
     s.nodes.every((name) => !hasRebooted(observation, name));
 }
 
-const blockRouteCommand = (address: string) => `ip route add unreachable ${enclosingNetwork(address)}`;
-const unblockRouteCommand = (address: string) =>
-  `ip route delete unreachable ${enclosingNetwork(address)} 2>/dev/null || true`;
+const buildBlockRouteCommand = (address: string) => `ip route add unreachable ${findEnclosingNetwork(address)}`;
+const buildUnblockRouteCommand = (address: string) =>
+  `ip route delete unreachable ${findEnclosingNetwork(address)} 2>/dev/null || true`;
 
-const fillerPath = ({ place }: RegionSituation) =>
+const buildFillerFilePath = ({ place }: RegionSituation) =>
   `"$(readlink -f ${quoted(`${place.pgdata}/pg_wal`)})/cfha-verify.filler"`;
 
 // prettier-ignore
@@ -53,8 +53,8 @@ export const networkDrills: readonly RegionDrill[] = [
     faults: [25, 27, 34],
     losesNode: true,
     steps: (s) => [
-      cutClusterTraffic(s, ['in', 'out']), waitForReboot(s.standby), { do: 'healthy' },
-      cutClusterTraffic(s, ['in']), { do: 'wait', says: `${s.standby} does not answer`, seconds: 60, until: ({ states }) => states[s.standby] === undefined },
+      buildPartitionStep(s, ['in', 'out']), waitForReboot(s.standby), { do: 'healthy' },
+      buildPartitionStep(s, ['in']), { do: 'wait', says: `${s.standby} does not answer`, seconds: 60, until: ({ states }) => states[s.standby] === undefined },
       { do: 'wait', says: `${s.standby} answers`, seconds: bootLimitSeconds, until: ({ states }) => states[s.standby] !== undefined },
       waitForWrites(),
     ],
@@ -72,14 +72,14 @@ export const networkDrills: readonly RegionDrill[] = [
     losesNode: true,
     refuse: (s) => (listFenceDeviceAddresses(s).length === 0 ? 'no fence device has an address (instead of a host name) that could be made unreachable' : undefined),
     steps: (s) => [
-      ...s.nodes.map((on): RegionStep => ({ do: 'run', on, says: `${on} cannot reach the fence device`, script: listFenceDeviceAddresses(s).map(blockRouteCommand).join('; ') })),
-      cutClusterTraffic(s, ['in', 'out']),
+      ...s.nodes.map((on): RegionStep => ({ do: 'run', on, says: `${on} cannot reach the fence device`, script: listFenceDeviceAddresses(s).map(buildBlockRouteCommand).join('; ') })),
+      buildPartitionStep(s, ['in', 'out']),
       { do: 'stays', says: 'no standby is promoted, no node is fenced', seconds: 30, while: hasNoFailover(s) },
-      ...s.nodes.map((on): RegionStep => ({ do: 'run', on, says: `${on} reaches the fence device again`, script: listFenceDeviceAddresses(s).map(unblockRouteCommand).join('; ') })),
+      ...s.nodes.map((on): RegionStep => ({ do: 'run', on, says: `${on} reaches the fence device again`, script: listFenceDeviceAddresses(s).map(buildUnblockRouteCommand).join('; ') })),
       waitForAnyReboot(s),
       waitForWrites(),
     ],
-    undo: (s) => s.nodes.map((on) => ({ on, script: [...listFenceDeviceAddresses(s).map(unblockRouteCommand), ...(on === s.standby ? [unblockCorosyncCommand] : [])].join('; ') })),
+    undo: (s) => s.nodes.map((on) => ({ on, script: [...listFenceDeviceAddresses(s).map(buildUnblockRouteCommand), ...(on === s.standby ? [unblockCorosyncCommand] : [])].join('; ') })),
     // All nodes retry the fencing. priority-fencing-delay does not decide which retry comes first when the device answers.
     expected: { primary: 'either', rebooted: () => 'any', loss: 'async', gapSeconds: 240 },
     seconds: 240,
@@ -94,12 +94,12 @@ export const networkDrills: readonly RegionDrill[] = [
     faults: [38],
     refuse: ({ walOnRoot, primary }) => (walOnRoot[primary] === false ? undefined : `the WAL of ${primary} is on the root file system: to fill it would stop more than PostgreSQL`),
     steps: (s) => [
-      { do: 'run', on: s.primary, says: 'a file fills the WAL disk', breaks: true, seconds: 120, script: `cat /dev/zero >${fillerPath(s)} 2>/dev/null; df ${fillerPath(s)}` },
-      { do: 'run', on: s.primary, says: 'WAL is written until the disk is full', seconds: 120, mayFail: true, script: `for n in $(seq 60); do ${psqlCommand(s, 'select pg_switch_wal()')} >/dev/null || break; ${psqlCommand(s, 'checkpoint')} >/dev/null || break; done` },
+      { do: 'run', on: s.primary, says: 'a file fills the WAL disk', breaks: true, seconds: 120, script: `cat /dev/zero >${buildFillerFilePath(s)} 2>/dev/null; df ${buildFillerFilePath(s)}` },
+      { do: 'run', on: s.primary, says: 'WAL is written until the disk is full', seconds: 120, mayFail: true, script: `for n in $(seq 60); do ${buildPsqlCommand(s, 'select pg_switch_wal()')} >/dev/null || break; ${buildPsqlCommand(s, 'checkpoint')} >/dev/null || break; done` },
       waitForFailover(s, 180),
       waitForWrites(),
     ],
-    undo: (s) => [{ on: s.primary, script: `rm -f ${fillerPath(s)}; sleep 1; crm_resource --cleanup --resource=${s.cib.view.clone} >/dev/null 2>&1 || true` }],
+    undo: (s) => [{ on: s.primary, script: `rm -f ${buildFillerFilePath(s)}; sleep 1; crm_resource --cleanup --resource=${s.cib.view.clone} >/dev/null 2>&1 || true` }],
     expected: { primary: 'moves', rebooted: () => 'any', loss: 'async', gapSeconds: 120 },
     seconds: 240,
   },
@@ -113,13 +113,13 @@ export const networkDrills: readonly RegionDrill[] = [
     faults: [47],
     steps: (s) => [
       { do: 'load', turn: 'on' },
-      switchoverStep(s.standby), waitForFailover(s), waitForWrites(), { do: 'healthy' },
-      { ...killPostmaster({ ...s, primary: s.standby }), says: `the postmaster of ${s.standby} is killed (SIGKILL)` },
-      { do: 'wait', says: `${s.primary} is the primary again`, seconds: 120, until: (observation) => isPrimaryOnAnyNode(observation, s.primary) && !isPrimaryOnAnyNode(observation, s.standby) },
+      buildSwitchoverStep(s.standby), waitForFailover(s), waitForWrites(), { do: 'healthy' },
+      { ...buildKillPostmasterStep({ ...s, primary: s.standby }), says: `the postmaster of ${s.standby} is killed (SIGKILL)` },
+      { do: 'wait', says: `${s.primary} is the primary again`, seconds: 120, until: (observation) => isPrimaryInAnyCib(observation, s.primary) && !isPrimaryInAnyCib(observation, s.standby) },
       waitForWrites(),
       { do: 'load', turn: 'off' },
     ],
-    undo: removeSwitchoverConstraint,
+    undo: buildSwitchoverUndoScripts,
     expected: { primary: 'either', rebooted: () => [], loss: 'async', gapSeconds: 90 },
     seconds: 240,
   },

@@ -1,4 +1,5 @@
-// All drills of a region in the order in which they are played: harmless ones first, and fencing before the drills that rely on it.
+// All drills of a region in the order in which they run. Harmless drills come first, and the drill `fence` precedes those that rely on
+// fencing.
 import type { RegionDrill } from '../drill.ts';
 import { serverFailureDrills } from './failures.ts';
 import { nodeFailureDrills } from './machines.ts';
@@ -6,24 +7,24 @@ import { networkDrills } from './network.ts';
 import { plannedDrills } from './planned.ts';
 
 // prettier-ignore
-const playOrder = [
+const drillOrder = [
   'replication', 'archive', 'switchover', 'vip', 'standby', 'fence', 'stop', 'crash', 'agent', 'power', 'reboot',
   'partition', 'fence-unreachable', 'freeze', 'restart', 'disk', 'load', 'panic',
 ] as const;
 
-const playPositions: ReadonlyMap<string, number> = new Map(playOrder.map((name, place) => [name, place]));
+const drillPositions: ReadonlyMap<string, number> = new Map(drillOrder.map((name, place) => [name, place]));
 
-/** Returns the position of a drill in `playOrder`. A drill that is not in the list is played last. */
-const findPlayPosition = ({ name }: RegionDrill): number => playPositions.get(name) ?? playOrder.length;
+/** Returns the position of a drill in `drillOrder`. A drill that is not in the list runs last. */
+const findDrillPosition = ({ name }: RegionDrill): number => drillPositions.get(name) ?? drillOrder.length;
 
 export const regionDrills: readonly RegionDrill[] = [
   ...plannedDrills,
   ...serverFailureDrills,
   ...nodeFailureDrills,
   ...networkDrills,
-].sort((one, other) => findPlayPosition(one) - findPlayPosition(other));
+].sort((one, other) => findDrillPosition(one) - findDrillPosition(other));
 
-/** Returns the drills with these names, in the order in which they are played; all drills if there are no names. */
+/** Returns the drills with these names, in the order in which they run; all drills if there are no names. */
 export function selectRegionDrills(names: readonly string[]): readonly RegionDrill[] | { readonly unknown: string } {
   const unknown = names.find((name) => !regionDrills.some((drill) => drill.name === name));
   if (unknown !== undefined) return { unknown };

@@ -1,39 +1,42 @@
 // Drills without a failure: replication, WAL archiving, and planned changes of the primary.
 import { quoted } from '../../../lib/host/processes/shell.ts';
-import { losslessProof } from '../../../operate/switchover/switchover.ts';
+import { losslessMessage } from '../../../operate/switchover/switchover.ts';
 import type { RegionDrill, RegionSituation, RegionStep } from '../drill.ts';
 import { buildPgOptions } from '../../../lib/postgres/client/session-settings.ts';
 import { findAgreedPrimary } from '../observation.ts';
-import { runAsServiceUser, psqlCommand, waitForFailover, waitForWrites } from './steps.ts';
+import { wrapAsServiceUser, buildPsqlCommand, waitForFailover, waitForWrites } from './steps.ts';
 
 /** Returns a step that runs `cfha switchover` on the node that becomes the primary. */
-export function switchoverStep(node: string): RegionStep {
+export function buildSwitchoverStep(node: string): RegionStep {
   return {
     do: 'run',
     on: node,
     says: `cfha switchover --to ${node}`,
     script: `cfha switchover --to ${node} --yes 2>&1`,
-    expects: new RegExp(losslessProof),
+    expects: new RegExp(losslessMessage),
     seconds: 240,
     breaks: true,
   };
 }
 
-export function removeSwitchoverConstraint({ nodes }: RegionSituation) {
+export function buildSwitchoverUndoScripts({ nodes }: RegionSituation) {
   const script = `cibadmin --delete --xml-text='<rsc_location id="cfha-switchover"/>' >/dev/null 2>&1 || true`;
   return nodes.map((on) => ({ on, script }));
 }
 
-/** Returns a script that restores a WAL segment on a standby, and compares its hash with the one that the primary wrote into a table. */
-function compareRestoredWalScript(situation: RegionSituation): string {
+/**
+ * Returns a script that restores a WAL segment on a standby, and checks the segment's hash. The primary has written the expected hash into
+ * a table.
+ */
+function buildRestoredWalCheckScript(situation: RegionSituation): string {
   const { restoreCommand } = situation.archive;
   const command = restoreCommand.replaceAll('%f', '$wal').replaceAll('%p', '$place/restored').replaceAll('%r', '$wal');
-  const row = psqlCommand(situation, "select wal || ' ' || hash from cfha_verify.archived");
+  const row = buildPsqlCommand(situation, "select wal || ' ' || hash from cfha_verify.archived");
   const program = `wal=$1; place=$(mktemp -d)
 ( ${command} ) >&2
 sha256sum "$place/restored"; rm -rf -- "$place"`;
   return `row=$( ${row} ); wal=\${row%% *}; hash=\${row#* }
-said=$( ${runAsServiceUser(situation, `timeout 25 sh -c ${quoted(program)} restore "$wal"`)} 2>&1 )
+said=$( ${wrapAsServiceUser(situation, `timeout 25 sh -c ${quoted(program)} restore "$wal"`)} 2>&1 )
 [ "$(printf '%s\\n' "$said" | sed -n 's/^\\([0-9a-f]\\{64\\}\\) .*/\\1/p' | tail -n 1)" = "$hash" ] && echo 'restored unchanged' || printf '%s\\n' "$said"`;
 }
 
@@ -51,12 +54,12 @@ export const plannedDrills: readonly RegionDrill[] = [
     source: 'reference architecture, C.1',
     faults: [56],
     steps: (s) => [
-      { do: 'run', on: s.primary, says: 'the primary accepts a row', script: psqlCommand(s, 'drop table if exists cfha_verify.readwrite; create table cfha_verify.readwrite (ts timestamp); insert into cfha_verify.readwrite values (current_timestamp)') },
+      { do: 'run', on: s.primary, says: 'the primary accepts a row', script: buildPsqlCommand(s, 'drop table if exists cfha_verify.readwrite; create table cfha_verify.readwrite (ts timestamp); insert into cfha_verify.readwrite values (current_timestamp)') },
       ...s.standbys.flatMap((on): RegionStep[] => [
-        { do: 'poll', on, says: `${on} has the row`, script: psqlCommand(s, 'select count(*) from cfha_verify.readwrite'), expects: /^1$/m, seconds: 30 },
-        { do: 'run', on, says: `${on} refuses a row`, script: `${psqlCommand(s, 'insert into cfha_verify.readwrite values (current_timestamp)')} || true`, expects: /read-only transaction/ },
+        { do: 'poll', on, says: `${on} has the row`, script: buildPsqlCommand(s, 'select count(*) from cfha_verify.readwrite'), expects: /^1$/m, seconds: 30 },
+        { do: 'run', on, says: `${on} refuses a row`, script: `${buildPsqlCommand(s, 'insert into cfha_verify.readwrite values (current_timestamp)')} || true`, expects: /read-only transaction/ },
       ]),
-      { do: 'run', on: s.primary, says: 'the table is dropped', script: psqlCommand(s, 'drop table cfha_verify.readwrite') },
+      { do: 'run', on: s.primary, says: 'the table is dropped', script: buildPsqlCommand(s, 'drop table cfha_verify.readwrite') },
     ],
     undo: () => [],
     expected: expectedNoSwitchover,
@@ -73,14 +76,14 @@ export const plannedDrills: readonly RegionDrill[] = [
     steps: (s) => [
       {
         do: 'run', on: s.primary, says: 'a WAL segment is completed and archived', seconds: 90, expects: /archived/,
-        script: `wal=$( ${psqlCommand(s, 'select pg_walfile_name(pg_current_wal_lsn())')} | tr -cd '0-9A-F' ); ${psqlCommand(s, 'select pg_switch_wal()')} >/dev/null
-hash=$( ${runAsServiceUser(s, `timeout 20 sha256sum ${quoted(s.place.pgdata)}/pg_wal/"$wal"`)} | cut -d ' ' -f 1 )
+        script: `wal=$( ${buildPsqlCommand(s, 'select pg_walfile_name(pg_current_wal_lsn())')} | tr -cd '0-9A-F' ); ${buildPsqlCommand(s, 'select pg_switch_wal()')} >/dev/null
+hash=$( ${wrapAsServiceUser(s, `timeout 20 sha256sum ${quoted(s.place.pgdata)}/pg_wal/"$wal"`)} | cut -d ' ' -f 1 )
 ( cd /; runuser -u ${quoted(s.place.pgdba)} -- env ${quoted(buildPgOptions())} ${s.place.bindir}/psql -XAtq ${s.place.socket} -p ${s.place.port} -d ${quoted(s.database)} -v ON_ERROR_STOP=1 -c "drop table if exists cfha_verify.archived; create table cfha_verify.archived as select '$wal'::text as wal, '$hash'::text as hash" ) || exit 1
-for n in $(seq 60); do [ "$( ${psqlCommand(s, 'select last_archived_wal from pg_stat_archiver')} )" \\< "$wal" ] || { echo "$wal is archived"; exit 0; }; sleep 1; done
+for n in $(seq 60); do [ "$( ${buildPsqlCommand(s, 'select last_archived_wal from pg_stat_archiver')} )" \\< "$wal" ] || { echo "$wal is archived"; exit 0; }; sleep 1; done
 echo "$wal is not archived after 60 s"`,
       },
-      ...s.standbys.map((on): RegionStep => ({ do: 'poll', on, says: `${on} restores it`, script: compareRestoredWalScript(s), expects: /restored unchanged/, seconds: 30 })),
-      { do: 'run', on: s.primary, says: 'the table is dropped', script: psqlCommand(s, 'drop table cfha_verify.archived') },
+      ...s.standbys.map((on): RegionStep => ({ do: 'poll', on, says: `${on} restores it`, script: buildRestoredWalCheckScript(s), expects: /restored unchanged/, seconds: 30 })),
+      { do: 'run', on: s.primary, says: 'the table is dropped', script: buildPsqlCommand(s, 'drop table cfha_verify.archived') },
     ],
     undo: () => [],
     expected: expectedNoSwitchover,
@@ -93,8 +96,8 @@ echo "$wal is not archived after 60 s"`,
     undone: 'a switchover back, after all drills',
     source: 'docs/day-two.md',
     faults: [],
-    steps: (s) => [switchoverStep(s.standby), waitForFailover(s), waitForWrites()],
-    undo: removeSwitchoverConstraint,
+    steps: (s) => [buildSwitchoverStep(s.standby), waitForFailover(s), waitForWrites()],
+    undo: buildSwitchoverUndoScripts,
     expected: expectedSwitchover,
   },
   {
@@ -112,13 +115,13 @@ echo "$wal is not archived after 60 s"`,
         { do: 'run', on: s.primary, says: `${address} is deleted on ${s.primary}`, breaks: true, script: `set -- $(ip -o address show to ${address} | awk '{ print $4, $2 }'); ip address delete "$1" dev "$2"` },
         { do: 'wait', says: 'clients cannot write', seconds: 10, until: ({ sinceAcknowledgedMs }) => sinceAcknowledgedMs > 1000 },
         waitForWrites(60),
-        switchoverStep(s.standby),
+        buildSwitchoverStep(s.standby),
         waitForFailover(s),
         waitForWrites(),
         { do: 'poll', on: s.primary, says: `${s.primary} resolves ${address} to ${s.standby}’s MAC address`, seconds: 30, script: `ping -c 1 -W 1 ${address} >/dev/null; ip neigh show ${address}`, expects: new RegExp(s.macs[s.standby] ?? 'unknown', 'i') },
       ];
     },
-    undo: removeSwitchoverConstraint,
+    undo: buildSwitchoverUndoScripts,
     expected: expectedSwitchover,
   },
   {

@@ -1,11 +1,11 @@
 // The steps and commands that the drills of a region share.
-import { readFamily } from '../../../lib/host/network/address.ts';
+import { findAddressFamily } from '../../../lib/host/network/address.ts';
 import { quoted } from '../../../lib/host/processes/shell.ts';
 import { buildPgOptions } from '../../../lib/postgres/client/session-settings.ts';
 import { listFenceDevices } from '../../static/cib-queries.ts';
 import type { RegionSituation, RegionStep } from '../drill.ts';
 import { findAgreedPrimary, hasRebooted } from '../observation.ts';
-import { findNodeInDevice, formatFenceOptions } from '../../../lib/pacemaker/fence-device.ts';
+import { findFirstPlug, formatFenceOptions } from '../../../lib/pacemaker/fence-device.ts';
 
 export function waitForFailover({ primary }: RegionSituation, seconds = 120): RegionStep {
   return {
@@ -23,7 +23,10 @@ export function waitForWrites(seconds = 120): RegionStep {
 /** How long a step waits for a reboot: a physical server takes minutes. */
 export const bootLimitSeconds = 600;
 
-/** Waits until the node has rebooted. `leaves`: a node that must reboot or stop answering within 30 s, or the step fails. */
+/**
+ * Returns a step that waits until the node has rebooted. `leaves` names a node that must reboot or stop answering within 30 s, or the step
+ * fails.
+ */
 export function waitForReboot(node: string, leaves?: string): RegionStep {
   return {
     do: 'wait',
@@ -34,7 +37,7 @@ export function waitForReboot(node: string, leaves?: string): RegionStep {
   };
 }
 
-/** Waits until any node has rebooted: after a partition, each node may fence the others. */
+/** Returns a step that waits until any node has rebooted. After a partition it is not known which node fences first. */
 export function waitForAnyReboot({ nodes }: RegionSituation): RegionStep {
   return {
     do: 'wait',
@@ -44,24 +47,24 @@ export function waitForAnyReboot({ nodes }: RegionSituation): RegionStep {
   };
 }
 
-/** Returns the command, run as the service user in a directory that this user can enter. */
-export function runAsServiceUser({ place }: RegionSituation, command: string): string {
+/** Wraps a shell command so that it runs as the service user. The working directory is /, which that user can enter. */
+export function wrapAsServiceUser({ place }: RegionSituation, command: string): string {
   return `cd /; runuser -u ${quoted(place.pgdba)} -- ${command}`;
 }
 
-export function psqlCommand(situation: RegionSituation, text: string, database = situation.database): string {
+export function buildPsqlCommand(situation: RegionSituation, text: string, database = situation.database): string {
   const { bindir, port, socket } = situation.place;
-  return runAsServiceUser(
+  return wrapAsServiceUser(
     situation,
     `env ${quoted(buildPgOptions())} ${bindir}/psql -XAtq -v ON_ERROR_STOP=1 ${socket} -p ${port} -d ${quoted(database)} -c ${quoted(text)} 2>&1`,
   );
 }
 
 /**
- * Returns a command that signals the postmaster, or all processes of its server. The command runs as the service user, who can signal no
+ * Returns a command that signals the postmaster, or all processes of its server. The command runs as the service user, who cannot signal
  * processes of other users.
  */
-export function signalServerCommand(
+export function buildSignalCommand(
   situation: RegionSituation,
   name: 'KILL' | 'STOP',
   to: 'postmaster' | 'all',
@@ -69,31 +72,34 @@ export function signalServerCommand(
   const program = `postmaster=$(head -c 20 "$1/postmaster.pid" | head -n 1)
 case $postmaster in '' | *[!0-9]*) echo "there is no postmaster" >&2; exit 1 ;; esac
 kill -${name} "$postmaster"${to === 'all' ? ' $(pgrep -P "$postmaster")' : ''}`;
-  return runAsServiceUser(situation, `timeout 20 sh -c ${quoted(program)} signal ${quoted(situation.place.pgdata)}`);
+  return wrapAsServiceUser(situation, `timeout 20 sh -c ${quoted(program)} signal ${quoted(situation.place.pgdata)}`);
 }
 
-/** Returns a command that calls the fence agent directly, so that Pacemaker has no record of it; undefined: no device fences the node. */
-export function fenceCommand(
+/**
+ * Returns a command that calls the fence agent directly, so that Pacemaker has no record of the action. Returns undefined if no device
+ * fences the node.
+ */
+export function buildFenceCommand(
   { cib }: RegionSituation,
   node: string,
   action: 'on' | 'off' | 'status',
 ): string | undefined {
-  const found = listFenceDevices(cib).find((one) => findNodeInDevice(one, node) !== undefined);
-  const plug = found && findNodeInDevice(found, node);
+  const found = listFenceDevices(cib).find((one) => findFirstPlug(one, node) !== undefined);
+  const plug = found && findFirstPlug(found, node);
   if (found === undefined || plug === undefined) return undefined;
   return `printf %s ${quoted(formatFenceOptions(found, plug, action))} | timeout 60 ${found.agent.replace('stonith:', '')}`;
 }
 
-/** Returns the addresses of the fence devices, without those that have a host name. */
+/** Returns the IP addresses of the fence devices. Devices that are configured by host name are left out. */
 export function listFenceDeviceAddresses({ cib }: RegionSituation): readonly string[] {
   const hosts = listFenceDevices(cib).map(({ attributes: a }) => a['ip'] ?? a['ipaddr'] ?? '');
-  // Some agents have an IPv6 address in brackets.
+  // Some fence agents take an IPv6 address in brackets.
   const all = hosts.map((host) => host.replace(/^\[(.*)\]$/, '$1'));
-  return [...new Set(all.filter((address) => readFamily(address) !== undefined))];
+  return [...new Set(all.filter((address) => findAddressFamily(address) !== undefined))];
 }
 
 /** Returns a command that drops corosync's incoming packets, its outgoing packets, or both. */
-export function blockCorosyncCommand(directions: readonly ('in' | 'out')[]): string {
+export function buildBlockCorosyncCommand(directions: readonly ('in' | 'out')[]): string {
   const chain = (way: 'in' | 'out') =>
     `nft add chain inet cfha_verify ${way} '{ type filter hook ${way}put priority -300; }'; nft add rule inet cfha_verify ${way} udp dport 5405-5412 drop`;
   return `nft add table inet cfha_verify; ${directions.map(chain).join('; ')}`;

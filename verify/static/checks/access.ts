@@ -1,4 +1,4 @@
-// Checks of access to the server: SCRAM passwords, and a health endpoint that is no superuser.
+// Checks of access to the server: passwords must use SCRAM, and the health endpoint must not connect as a superuser.
 import { parameters } from '../../../meta/parameters.ts';
 import type { WeakPasswords } from '../facts.ts';
 import { passCheck, createUnknownJudgement, failIfProblems, type Check } from '../check.ts';
@@ -10,7 +10,7 @@ const methodProblems: Readonly<Record<string, string>> = {
   trust: 'admits other hosts without a password',
 };
 
-/** Returns the roles and the lines of pg_hba.conf that are weaker than SCRAM, with the consequence. */
+/** Returns the roles and the lines of pg_hba.conf that are weaker than SCRAM, each with its risk. */
 function describeWeakPasswords({ roles, lines }: WeakPasswords): readonly string[] {
   return [
     ...(roles.length === 0 ? [] : [`roles with an md5 hash, which cannot log in with SCRAM: ${roles.join(', ')}`]),

@@ -1,6 +1,6 @@
 // Checks of the virtual IP, and of the constraints that bind it to the primary.
 import { isPromotedRole } from '../../../lib/pacemaker/dialect.ts';
-import { findMasterIp, listConstraintNames, findVip } from '../cib-queries.ts';
+import { findMasterIp, listConstraintTargetIds, findVip } from '../cib-queries.ts';
 import type { CibFacts } from '../facts.ts';
 import {
   passCheck,
@@ -19,7 +19,7 @@ function judgeVip(cib: CibFacts, judge: (names: readonly string[]) => Judgement)
   const vip = findVip(cib);
   return vip === undefined
     ? createInapplicableJudgement('there is no virtual IP in the cluster')
-    : judge(listConstraintNames(vip));
+    : judge(listConstraintTargetIds(vip));
 }
 
 function listCloneNames({ view }: CibFacts): readonly string[] {

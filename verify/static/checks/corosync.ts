@@ -17,7 +17,9 @@ function findTotemDifferences({ node, corosync, corosyncConf }: NodeFacts): read
   });
 }
 
-/** Returns the running token timeout in milliseconds. The timeout includes the coefficient for more than two nodes. */
+/**
+ * Returns the running token timeout in milliseconds. With more than two nodes, the value includes the time that `token_coefficient` adds.
+ */
 function readTokenTimeout({ corosync }: NodeFacts): number | undefined {
   const value = corosync['runtime.config.totem.token'] ?? corosync['totem.token'];
   return value === undefined ? undefined : Number(value);

@@ -3,7 +3,7 @@ import { isTrue, readScore, readSeconds } from '../../../lib/pacemaker/cib/value
 import { listFenceDevices, readFencingProperty } from '../cib-queries.ts';
 import type { CibFacts } from '../facts.ts';
 import { passIf, failIfProblems, createInapplicableJudgement, type Check } from '../check.ts';
-import { findNodeInDevice } from '../../../lib/pacemaker/fence-device.ts';
+import { findFirstPlug } from '../../../lib/pacemaker/fence-device.ts';
 
 const redHatPolicies = 'Red Hat, Support Policies for RHEL High Availability Clusters (articles/2881341)';
 
@@ -11,7 +11,7 @@ function listNodeNames({ view }: CibFacts): readonly string[] {
   return view.nodes.map(({ name }) => name);
 }
 
-/** Describes the delay with which one of two nodes fences later than the other; undefined: there is none. */
+/** Describes the configured delay that keeps two nodes from fencing each other at the same time; undefined if there is no delay. */
 function describeFencingDelay(cib: CibFacts): string | undefined {
   const priority = readSeconds(cib.properties['priority-fencing-delay']) ?? 0;
   if (priority > 0 && (readScore(cib.postgres.meta['priority']) ?? 0) > 0)
@@ -22,7 +22,7 @@ function describeFencingDelay(cib: CibFacts): string | undefined {
   return delayed && `${delayed.id} has a pcmk_delay`;
 }
 
-// A fence device that fails at once uses up this many attempts in about a day.
+// This many attempts count as unlimited. Even a fence device that fails immediately needs about a day to use them up.
 const unlimitedAttempts = 50_000;
 
 export const fencingChecks: readonly Check[] = [
@@ -47,7 +47,7 @@ export const fencingChecks: readonly Check[] = [
     judge: ({ cib }) =>
       failIfProblems(
         listNodeNames(cib)
-          .filter((node) => listFenceDevices(cib).every((device) => findNodeInDevice(device, node) === undefined))
+          .filter((node) => listFenceDevices(cib).every((device) => findFirstPlug(device, node) === undefined))
           .map((node) => `no device fences ${node}`),
         ...listFenceDevices(cib).map(({ id, agent }) => `${id} (${agent})`),
       ),
@@ -63,7 +63,7 @@ export const fencingChecks: readonly Check[] = [
       failIfProblems(
         listFenceDevices(cib).flatMap((device) => {
           const plugs = listNodeNames(cib)
-            .map((node) => findNodeInDevice(device, node))
+            .map((node) => findFirstPlug(device, node))
             .filter((plug) => plug !== undefined);
           return new Set(plugs).size < plugs.length ? [`${device.id}: ${plugs.join(', ')}`] : [];
         }),

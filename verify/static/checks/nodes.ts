@@ -27,7 +27,7 @@ function findVipDevice(node: NodeFacts, vip: string): string | undefined {
   return found?.device.replace(/[:@].*$/, '');
 }
 
-/** Returns the network device that has the address of the node’s name. */
+/** Returns the network device that has the IP address to which the node’s name resolves. */
 export function findOwnDevice(node: NodeFacts): string | undefined {
   const own = node.names[node.node] ?? [];
   return node.addresses.find(({ address }) => own.includes(address.split('/')[0] ?? ''))?.device.replace(/[:@].*$/, '');

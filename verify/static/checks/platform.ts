@@ -1,4 +1,5 @@
-// Checks of the operating system: sorting libraries, tablespace directories, and programs that start or restart services without the cluster.
+// Checks of the operating system: collation libraries, tablespace directories, and programs that start or restart services without the
+// cluster.
 import { listAutomaticInstallations, listAutomaticRestarts } from '../../../bootstrap/look/automatic-updates.ts';
 import { selectStartersForData } from '../../../bootstrap/look/postgres-starters.ts';
 import { parameters } from '../../../meta/parameters.ts';
@@ -52,7 +53,7 @@ export const platformChecks: readonly Check[] = [
     judge: ({ nodes, cib }) => {
       const all = nodes.flatMap(({ node, platform }) => platform.tablespaces.map((one) => ({ node, ...one })));
       if (all.length === 0) return listNodesWithServer(nodes).some(({ server }) => !server.standby) ? createInapplicableJudgement('the primary has no tablespaces') : createUnknownJudgement('the primary does not answer');
-      // An empty tablespace directory is right on every node but the primary's.
+      // An empty tablespace directory is acceptable on a standby, but not on the primary.
       const isPrimary = (name: string) => cib.view.nodes.find((node) => node.name === name)?.role === 'Promoted';
       const bad = all.filter(({ node, state }) => state !== 'ours' && (state !== 'empty' || isPrimary(node)));
       return failIfProblems(bad.map(({ node, directory, state }) => `${node}: ${directory} is ${state}`), ...all.map(({ node, directory }) => `${node}: ${directory}`));

@@ -1,8 +1,8 @@
-// Checks of quorum, which decides which partition continues.
+// Checks of quorum, which decides which partition keeps running resources.
 import type { NodeFacts } from '../facts.ts';
 import { passIf, failIfProblems, type Check } from '../check.ts';
 
-/** Returns wrong numbers of votes. With a quorum device the votes are not judged, because the device has votes of its own. */
+/** Returns the problems in corosync's vote settings. With a quorum device nothing is checked, because the device has votes of its own. */
 function findVoteProblems({ node, corosync }: NodeFacts, count: number): readonly string[] {
   if (corosync['quorum.device.model'] !== undefined) return [];
   const votes = corosync['runtime.votequorum.expected_votes'] ?? corosync['quorum.expected_votes'] ?? String(count);
@@ -12,7 +12,7 @@ function findVoteProblems({ node, corosync }: NodeFacts, count: number): readonl
   ];
 }
 
-/** Returns wrong quorum settings of two nodes. two_node implies wait_for_all, unless corosync.conf disables it. */
+/** Returns the problems in the quorum settings of a two-node cluster. two_node implies wait_for_all, unless corosync.conf disables it. */
 function findTwoNodeProblems(node: string, corosync: NodeFacts['corosync']): readonly string[] {
   const two = corosync['runtime.votequorum.two_node'] ?? corosync['quorum.two_node'];
   return [

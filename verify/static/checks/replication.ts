@@ -1,4 +1,4 @@
-// Checks of replication, the WAL archive, certificates and disks, which the configuration alone does not show.
+// Checks of replication, the WAL archive, certificates and disks. These checks need facts from the running nodes.
 import { limitNames } from '../../../lib/postgres/settings/standby-limits.ts';
 import type { NodeFacts, ServerFacts, ConnectionTest } from '../facts.ts';
 import {
@@ -23,7 +23,9 @@ function judgeConnections(nodes: readonly NodeFacts[], of: (node: NodeFacts) => 
 
 const bytesPerGib = 1024 ** 3;
 
-/** Returns the standby's settings that are lower than the primary’s: PostgreSQL pauses replay because of them. */
+/**
+ * Returns the standby's settings that are lower than the primary’s, as text. PostgreSQL pauses replay if one of these settings is lower.
+ */
 function describeLowerSettings({ settings }: ServerFacts, nodes: readonly NodeFacts[]): string {
   const primary = listNodesWithServer(nodes).find(({ server }) => !server.standby)?.server.settings;
   const below = limitNames.filter((name) => Number(settings[name]) < Number(primary?.[name]));

@@ -9,12 +9,12 @@ import { parameterTypes } from '../../../meta/parameter-types.ts';
 
 const promotableSource = 'Pacemaker Explained, promotable clones; the agents elect a primary in their notifications';
 
-const judgedOperations = ['start', 'stop', 'promote', 'demote', 'notify', 'monitor'];
+const checkedOperations = ['start', 'stop', 'promote', 'demote', 'notify', 'monitor'];
 /** Pacemaker's default for an operation without a timeout. */
 const defaultOperationTimeout = '20s';
 
 function findTimeoutProblems({ postgres }: CibFacts): readonly string[] {
-  return judgedOperations.flatMap((name) => {
+  return checkedOperations.flatMap((name) => {
     const found = postgres.operations.filter((op) => op.name === name);
     const judged: readonly PrimitiveOperation[] = found.length > 0 ? found : [{ name }];
     return judged.flatMap((op) => {

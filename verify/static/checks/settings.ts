@@ -1,6 +1,6 @@
 // Checks of PostgreSQL's settings: the running values, the files, and differences between the nodes.
 import type { NodeFacts, ServerFacts } from '../facts.ts';
-import { commonSettings } from '../setting-names.ts';
+import { settingsEqualOnAllNodes } from '../setting-names.ts';
 import {
   passIfEqual,
   passCheck,
@@ -59,11 +59,11 @@ function createSettingCheck(
   };
 }
 
-/** The assumed speed of crash recovery: a third of the measured one, for old disks. */
+/** The assumed speed of crash recovery: a third of the measured speed, to allow for slow disks. */
 const replayBytesPerSecond = 32 * 1024 * 1024;
 
 function estimateRecoverySeconds(server: ServerFacts): number {
-  // Recovery replays up to max_wal_size since the last complete checkpoint, and half as much from the checkpoint after it.
+  // Recovery replays up to max_wal_size since the last complete checkpoint. The estimate adds half of that for the unfinished checkpoint.
   return (1.5 * Number(readSetting(server, 'max_wal_size')) * 1024 * 1024) / replayBytesPerSecond;
 }
 
@@ -150,11 +150,11 @@ export const settingChecks: readonly Check[] = [
     judge: ({ nodes }) => {
       const served = listNodesWithServer(nodes);
       if (served.length < 2) return createUnknownJudgement('fewer than two servers answer');
-      const different = commonSettings.flatMap((name) => {
+      const different = settingsEqualOnAllNodes.flatMap((name) => {
         const judged = passIfEqual(name, served.map(({ node, server }) => [node, readSetting(server, name)]));
         return judged.verdict === 'broken' ? [`${name}: ${judged.evidence.join(', ')}`] : [];
       });
-      return failIfProblems(different, `${String(commonSettings.length)} settings`);
+      return failIfProblems(different, `${String(settingsEqualOnAllNodes.length)} settings`);
     },
     remedy: 'write the same postgresql.conf on all nodes; then reload or restart',
   },

@@ -1,4 +1,4 @@
-// Checks of the region’s present state, which must be healthy before a drill.
+// Checks of the region’s current state. The region must be healthy before a drill.
 import { isTrue, readRole } from '../../../lib/pacemaker/cib/values.ts';
 import { passIf, failIfProblems, type Check } from '../check.ts';
 import { findStalePromotions } from '../../../operate/status/timeline-records.ts';

@@ -1,7 +1,13 @@
 // The goal that the primary has the roles, databases and extensions of the region file.
 import { healthRole } from '../../../../lib/postgres/server/health-role.ts';
 import type { RegionContext } from '../../../context.ts';
-import { listDatabases, findRoleDifferences, listRolePasswords, listRoles, rolesSql } from '../../../files/roles.ts';
+import {
+  listDatabases,
+  findRoleDifferences,
+  listRolePasswords,
+  listRoles,
+  formatRolesSql,
+} from '../../../files/roles.ts';
 import { matchesVerifier } from '../../../../lib/postgres/sql/password-verifier.ts';
 import { getHostFacts, type Facts, type HostFacts, type ServerFacts } from '../../../look/facts.ts';
 import { listAgentParameters } from '../../../region-file/schema.ts';
@@ -11,7 +17,10 @@ import { runSqlAsServiceUser } from './standby-data.ts';
 
 type PrimaryFacts = Extract<ServerFacts, { state: 'primary' }>;
 
-function missingRoles({ roles, attributes }: PrimaryFacts, { spec, passwords }: RegionContext): readonly string[] {
+function findRoleMismatches(
+  { roles, attributes }: PrimaryFacts,
+  { spec, passwords }: RegionContext,
+): readonly string[] {
   const secrets = listRolePasswords(spec, passwords);
   return [
     ...listRoles(spec).flatMap((role) => {
@@ -28,7 +37,7 @@ function missingRoles({ roles, attributes }: PrimaryFacts, { spec, passwords }: 
   ];
 }
 
-function missingDatabases(
+function findDatabaseMismatches(
   server: PrimaryFacts,
   { extensions = {} }: HostFacts,
   { spec }: RegionContext,
@@ -40,7 +49,7 @@ function missingDatabases(
   });
 }
 
-export function databasesPresent(context: RegionContext): Goal {
+export function buildDatabasesPresentGoal(context: RegionContext): Goal {
   const { spec, layout, verifiers } = context;
   const { port, databases: more } = spec.postgres;
   const { socketdir } = listAgentParameters(spec);
@@ -70,14 +79,14 @@ export function databasesPresent(context: RegionContext): Goal {
       const host = getHostFacts(facts, primary(facts) ?? layout.first.name);
       // Without a primary nothing is compared: a new instance gets its roles and databases when it is created.
       if (host.server.state !== 'primary') return [];
-      return [...missingRoles(host.server, context), ...missingDatabases(host.server, host, context)];
+      return [...findRoleMismatches(host.server, context), ...findDatabaseMismatches(host.server, host, context)];
     },
     commands: (facts) => [
       {
         on: primary(facts) ?? layout.first.name,
         summary: 'create roles and databases',
         run: runSqlAsServiceUser(...psql),
-        input: rolesSql(spec, verifiers),
+        input: formatRolesSql(spec, verifiers),
       },
     ],
   };

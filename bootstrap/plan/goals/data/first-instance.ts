@@ -14,7 +14,7 @@ import {
   startServerArgv,
   stopServerArgv,
 } from './standby-data.ts';
-import { rolesSql } from '../../../files/roles.ts';
+import { formatRolesSql } from '../../../files/roles.ts';
 import { findSourcePlace } from '../../../region-file/schema.ts';
 import { analyzeArgv, listDumpPrograms, restoreFileArgv } from '../../../files/source-dump.ts';
 import { unpackTarArgv } from '../../../files/source-tar.ts';
@@ -23,68 +23,71 @@ import { upgradeArgv } from '../../../files/source-upgrade.ts';
 // Reads a password from standard input and passes it to pg_basebackup as PGPASSWORD, so that no command line contains it.
 const passwordFromInputScript = `IFS= read -r PGPASSWORD; PGREQUIREAUTH='!password'; export PGPASSWORD PGREQUIREAUTH; exec "$@"`;
 
-function firstInstanceCommands(context: RegionContext): Command[] {
+function listFirstInstanceCommands(context: RegionContext): Command[] {
   const { source } = context.spec.postgres;
-  return source?.in_place === true ? adoptInstanceCommands(context) : createInstanceCommands(context);
+  return source?.in_place === true ? listInPlaceCommands(context) : listNewInstanceCommands(context);
 }
 
-function firstNodeCommand({ layout }: RegionContext, summary: string, run: Command['run']): Command {
+function buildFirstNodeCommand({ layout }: RegionContext, summary: string, run: Command['run']): Command {
   return { on: layout.first.name, summary, run };
 }
 
 /** Returns the commands that create the instance in DATA.cfha-new and rename this directory when it is complete. */
-function createInstanceCommands(context: RegionContext): Command[] {
+function listNewInstanceCommands(context: RegionContext): Command[] {
   const { layout, serverFiles, accessFile } = context;
   const { building, data, first } = layout;
   return [
     prepareDirectoryCommand(context, first.name),
-    ...fillDataCommands(context),
+    ...listFillDataCommands(context),
     ...[...serverFiles, accessFile].map((file) =>
       writeFileCommand(first.name, { ...file, path: file.path.replace(data, building) }),
     ),
-    firstNodeCommand(context, 'include cfha.conf in postgresql.conf', includeSettingsArgv(building)),
-    ...databaseCommands(context, building),
+    buildFirstNodeCommand(context, 'include cfha.conf in postgresql.conf', includeSettingsArgv(building)),
+    ...listDatabaseCommands(context, building),
     renameDirectoryCommand(context, first.name),
   ];
 }
 
-/** Returns the commands that take over an existing data directory. cfha.conf is written last, so that an interrupted run repeats all commands. */
-function adoptInstanceCommands(context: RegionContext): Command[] {
+/**
+ * Returns the commands that take over an existing data directory. cfha.conf is written last, so that an interrupted run repeats all
+ * commands.
+ */
+function listInPlaceCommands(context: RegionContext): Command[] {
   const { layout, serverFiles, accessFile } = context;
   const { data, first, version } = layout;
   const mark = serverFiles.filter(({ path }) => path.endsWith('/cfha.conf'));
   const others = serverFiles.filter(({ path }) => !path.endsWith('/cfha.conf'));
   return [
-    firstNodeCommand(
+    buildFirstNodeCommand(
       context,
       'save the present pg_hba.conf, and adapt the settings',
       adaptForeignDataArgv(data, version),
     ),
     ...[...others, accessFile].map((file) => writeFileCommand(first.name, file)),
-    firstNodeCommand(context, 'include cfha.conf in postgresql.conf', includeSettingsArgv(data)),
-    ...databaseCommands(context, data),
+    buildFirstNodeCommand(context, 'include cfha.conf in postgresql.conf', includeSettingsArgv(data)),
+    ...listDatabaseCommands(context, data),
     ...mark.map((file) => writeFileCommand(first.name, file)),
   ];
 }
 
-function fillDataCommands(context: RegionContext): Command[] {
+function listFillDataCommands(context: RegionContext): Command[] {
   const { spec, layout, passwords } = context;
   const { building, bindir, version } = layout;
   const { source, locale } = spec.postgres;
-  const settled = firstNodeCommand(
+  const settled = buildFirstNodeCommand(
     context,
     'adapt the settings of the copied instance',
     adaptForeignDataArgv(building, version),
   );
   if (source?.tar !== undefined)
-    return [firstNodeCommand(context, `unpack ${source.tar}`, unpackTarArgv(source.tar, building)), settled];
+    return [buildFirstNodeCommand(context, `unpack ${source.tar}`, unpackTarArgv(source.tar, building)), settled];
   if (source?.clone !== undefined) {
     const from = formatConnectionString(source.clone);
     const copy = [`${bindir}/pg_basebackup`, '-D', building, '-d', from, '-X', 'stream', '-c', 'fast', '-w'] as const;
     const argv = runAsServiceUser('sh', '-euc', passwordFromInputScript, 'clone', ...copy);
     return [
       {
-        ...firstNodeCommand(context, `copy the server at ${source.clone.address}`, argv),
+        ...buildFirstNodeCommand(context, `copy the server at ${source.clone.address}`, argv),
         input: `${passwords.source}\n`,
       },
       settled,
@@ -93,7 +96,7 @@ function fillDataCommands(context: RegionContext): Command[] {
   if (source?.upgrade !== undefined) {
     const argv = upgradeArgv(source.upgrade, { bindir, data: building });
     const summary = `check ${source.upgrade.data} with pg_upgrade, and upgrade a copy`;
-    return [firstNodeCommand(context, summary, runAsServiceUser(...argv))];
+    return [buildFirstNodeCommand(context, summary, runAsServiceUser(...argv))];
   }
   const initdb = [
     `${bindir}/initdb`,
@@ -105,11 +108,11 @@ function fillDataCommands(context: RegionContext): Command[] {
     '--auth-local=peer',
     '--auth-host=scram-sha-256',
   ] as const;
-  return [firstNodeCommand(context, 'initdb', runAsServiceUser(...initdb))];
+  return [buildFirstNodeCommand(context, 'initdb', runAsServiceUser(...initdb))];
 }
 
-/** Returns the commands that create roles and databases. The server accepts no TCP connections meanwhile. */
-function databaseCommands(context: RegionContext, folder: string): Command[] {
+/** Returns the commands that create roles and databases. The server accepts no TCP connections while these commands run. */
+function listDatabaseCommands(context: RegionContext, folder: string): Command[] {
   const { spec, layout, verifiers } = context;
   const options = [
     'listen_addresses=',
@@ -118,7 +121,7 @@ function databaseCommands(context: RegionContext, folder: string): Command[] {
     'archive_mode=off',
     `port=${spec.postgres.port}`,
   ];
-  const { before, after } = sourceCommands(context, folder);
+  const { before, after } = listSourceCommands(context, folder);
   const psql = [
     `${layout.bindir}/psql`,
     '-XAtq',
@@ -134,29 +137,32 @@ function databaseCommands(context: RegionContext, folder: string): Command[] {
     '-',
   ] as const;
   return [
-    firstNodeCommand(
+    buildFirstNodeCommand(
       context,
       'start the new instance with a private socket and no address',
       startServerArgv(context, folder, options),
     ),
     ...before,
     {
-      ...firstNodeCommand(context, 'create roles and databases', runSqlAsServiceUser(...psql)),
-      input: rolesSql(spec, verifiers),
+      ...buildFirstNodeCommand(context, 'create roles and databases', runSqlAsServiceUser(...psql)),
+      input: formatRolesSql(spec, verifiers),
     },
     ...after,
-    firstNodeCommand(context, 'stop the new instance', stopServerArgv(context, folder)),
+    buildFirstNodeCommand(context, 'stop the new instance', stopServerArgv(context, folder)),
   ];
 }
 
 type SourceCommands = { readonly before: readonly Command[]; readonly after: readonly Command[] };
 
-/** Returns the commands that bring another version's data into the running new instance, before and after its roles are created. */
-function sourceCommands(context: RegionContext, data: string): SourceCommands {
+/**
+ * Returns the commands that load `postgres.source` into the running new instance, or analyze the loaded data. `before` and `after` run
+ * before and after the region's roles are created.
+ */
+function listSourceCommands(context: RegionContext, data: string): SourceCommands {
   const { spec, layout, passwords } = context;
   const { source, port, database } = spec.postgres;
   const server = { bindir: layout.bindir, data, port };
-  const analyze = firstNodeCommand(
+  const analyze = buildFirstNodeCommand(
     context,
     'collect statistics for the planner',
     runAsServiceUser(...analyzeArgv(server)),
@@ -165,7 +171,7 @@ function sourceCommands(context: RegionContext, data: string): SourceCommands {
     const from = source.dump.address;
     const programs = listDumpPrograms({ server, source: formatConnectionString(source.dump) });
     const copies = programs.map(({ summary, argv }) => ({
-      ...firstNodeCommand(context, `${summary} of ${from}`, runAsServiceUser(...argv)),
+      ...buildFirstNodeCommand(context, `${summary} of ${from}`, runAsServiceUser(...argv)),
       input: `${passwords.source}\n`,
     }));
     return { before: [...copies, analyze], after: [] };
@@ -174,7 +180,10 @@ function sourceCommands(context: RegionContext, data: string): SourceCommands {
     const restored = { file: source.dump_file, database: database.name, owner: database.owner };
     return {
       before: [],
-      after: [firstNodeCommand(context, `restore ${source.dump_file}`, restoreFileArgv(server, restored)), analyze],
+      after: [
+        buildFirstNodeCommand(context, `restore ${source.dump_file}`, restoreFileArgv(server, restored)),
+        analyze,
+      ],
     };
   }
   return { before: source?.upgrade === undefined ? [] : [analyze], after: [] };
@@ -195,13 +204,13 @@ function describeDataSource({ spec }: RegionContext): string {
   return verb === undefined ? 'initialised' : `${verb} from ${findSourcePlace(source) ?? ''}`;
 }
 
-export function instanceInitialised(context: RegionContext): Goal {
+export function buildInstanceInitialisedGoal(context: RegionContext): Goal {
   const { data, first, version } = context.layout;
   return {
     id: 'postgres/initialised',
     title: `PostgreSQL ${String(version)} is ${describeDataSource(context)} on ${first.name} in ${data}`,
     lacks: (facts) =>
       getHostFacts(facts, first.name).data.state === 'ours' ? [] : [`${first.name}: no instance in ${data}`],
-    commands: () => firstInstanceCommands(context),
+    commands: () => listFirstInstanceCommands(context),
   };
 }

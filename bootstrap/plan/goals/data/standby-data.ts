@@ -55,8 +55,11 @@ export function renameDirectoryCommand({ layout }: RegionContext, name: string):
   };
 }
 
-/** Returns the commands that fill the prepared directory of a node from the server at `address`, and put it in place. */
-export function copyDataCommands(context: RegionContext, name: string, address: string): Command[] {
+/**
+ * Returns the commands that take a base backup from `address` into the node's prepared directory, and rename that directory to the data
+ * directory.
+ */
+export function listCopyDataCommands(context: RegionContext, name: string, address: string): Command[] {
   const { spec, layout } = context;
   const { building, bindir, passfile } = layout;
   const from = `host=${address} port=${String(spec.postgres.port)} user=${spec.postgres.replication.user} passfile=${passfile} connect_timeout=10${formatTlsConninfo(spec, layout)}`;
@@ -70,7 +73,7 @@ export function copyDataCommands(context: RegionContext, name: string, address: 
   ];
 }
 
-export function standbysCloned(context: RegionContext): Goal {
+export function buildStandbysClonedGoal(context: RegionContext): Goal {
   const { data, first, others } = context.layout;
   const without = (facts: Facts) => others.filter(({ name }) => getHostFacts(facts, name).data.state !== 'ours');
   const opened: Command = {
@@ -85,7 +88,7 @@ export function standbysCloned(context: RegionContext): Goal {
     commands: (facts) => [
       ...without(facts).map(({ name }) => prepareDirectoryCommand(context, name)),
       ...(getHostFacts(facts, first.name).server.state === 'stopped' ? [opened] : []),
-      ...without(facts).flatMap(({ name }) => copyDataCommands(context, name, first.address)),
+      ...without(facts).flatMap(({ name }) => listCopyDataCommands(context, name, first.address)),
     ],
   };
 }
@@ -96,9 +99,10 @@ export function isManagedByPacemaker({ spec }: RegionContext, facts: Facts): boo
   return found !== undefined && hasPostgresResource(spec, found);
 }
 
-export function serversManagedByCluster(context: RegionContext): Goal {
+export function buildServersManagedByClusterGoal(context: RegionContext): Goal {
   const all = listNodeNames(context);
-  // A Pacemaker that runs and has not answered this look may manage a primary with clients.
+  // Pacemaker might be running although it did not answer the last query. That Pacemaker might manage a primary with clients, so the server
+  // is not stopped.
   const mayBeManaged = (facts: Facts, { units, corosync }: HostFacts) =>
     findClusterFacts(facts) === undefined &&
     units['pacemaker.service']?.active === true &&

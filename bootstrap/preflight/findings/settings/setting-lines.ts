@@ -5,8 +5,11 @@ import type { Message } from '../../../messages/messages.ts';
 import { classifyForeignSettings, listRemovedSettings } from '../../../plan/foreign-settings.ts';
 import type { LocateKey } from './settings.ts';
 
-/** Returns configuration lines that PostgreSQL refuses or that contradict the region file, and a note for each file with other settings. */
-export function settingLineFindings(context: RegionContext, facts: Facts, locateKey: LocateKey): Message[] {
+/**
+ * Returns a finding for each configuration line that PostgreSQL refuses or that contradicts the region file. Also returns one note per file
+ * with other settings of an administrator.
+ */
+export function listSettingLineFindings(context: RegionContext, facts: Facts, locateKey: LocateKey): Message[] {
   const locate = (name: string) =>
     name in context.spec.postgres.settings ? locateKey(`postgres.settings.${name}`) : 'in cfha.conf';
   return Object.entries(facts.hosts).flatMap(([host, found]) => {
@@ -32,12 +35,12 @@ export function settingLineFindings(context: RegionContext, facts: Facts, locate
         wanted,
         at: locate(name),
       })),
-      ...listByFile(host, others.filter(stays)),
+      ...listManualSettingNotes(host, others.filter(stays)),
     ];
   });
 }
 
-function listByFile(host: string, all: readonly SettingLine[]): Message[] {
+function listManualSettingNotes(host: string, all: readonly SettingLine[]): Message[] {
   return [...new Set(all.map(({ file }) => file))].map((file) => {
     const lines = all.filter((one) => one.file === file).map(({ name, line }) => `${name} (line ${String(line)})`);
     return { code: 'SETTINGS_BY_HAND', host, file, settings: lines.join(', ') };

@@ -1,4 +1,4 @@
-// Findings about limits that are too low for what uses them: replication slots, connected receivers, origins of subscriptions.
+// Findings about limits that are too low for the existing replication slots, connected receivers, origins of subscriptions.
 import { readConfigText } from '../../../../lib/postgres/settings/config-text.ts';
 import { readInteger } from '../../../../lib/postgres/settings/standby-limits.ts';
 import type { RegionContext } from '../../../context.ts';
@@ -7,29 +7,29 @@ import type { Facts, HostFacts, ReplicationSlot } from '../../../look/facts.ts';
 import type { Message } from '../../../messages/messages.ts';
 import type { LocateKey } from './settings.ts';
 
-/** PostgreSQL's default of max_active_replication_origins, the only one of these settings that cfha.conf may not have. */
+/** PostgreSQL's default of max_active_replication_origins. cfha.conf sets all other settings that this file checks. */
 const defaultOriginLimit = '10';
 
 /** A setting that the next start uses: its value, and the place that determines it. */
 type NextSetting = { readonly setting: string; readonly value: string; readonly at: string };
 
-/** Returns each setting of the region file with which PostgreSQL would not start again, or with which a receiver could not connect again. */
-export function settingUseFindings(context: RegionContext, facts: Facts, locateKey: LocateKey): Message[] {
+/** Returns a finding for each setting with which PostgreSQL would not start again, or with which a receiver could not connect again. */
+export function listSettingUseFindings(context: RegionContext, facts: Facts, locateKey: LocateKey): Message[] {
   const originLimit = context.layout.version < 18 ? 'max_replication_slots' : 'max_active_replication_origins';
   return Object.entries(facts.hosts).flatMap(([host, found]) => {
     if (found.replicationUse === undefined) return [];
     const { slots, receivers, origins } = found.replicationUse;
     const next = (name: string) => findNextSetting(context, name, { found, locateKey });
     return [
-      ...slotLimitFinding(host, slots, next('max_replication_slots')),
-      ...logicalSlotFinding(host, slots, next('wal_level')),
-      ...originLimitFinding(host, origins, next(originLimit)),
-      ...receiverLimitFinding(host, receivers, next('max_wal_senders')),
+      ...listSlotLimitFindings(host, slots, next('max_replication_slots')),
+      ...listLogicalSlotFindings(host, slots, next('wal_level')),
+      ...listOriginLimitFindings(host, origins, next(originLimit)),
+      ...listReceiverLimitFindings(host, receivers, next('max_wal_senders')),
     ];
   });
 }
 
-/** Returns the value for the next start: that of a line after cfha.conf, or that of cfha.conf. */
+/** Returns the value for the next start: from the last line that overrides cfha.conf, or else from cfha.conf. */
 function findNextSetting(
   { spec, layout }: RegionContext,
   setting: string,
@@ -60,28 +60,28 @@ function buildFinding(
   return { code: 'SETTING_TOO_LOW', host, ...next, used, consequence, needed, or };
 }
 
-function slotLimitFinding(host: string, slots: readonly ReplicationSlot[], next: NextSetting): Message[] {
+function listSlotLimitFindings(host: string, slots: readonly ReplicationSlot[], next: NextSetting): Message[] {
   if (!isBelow(next, slots.length)) return [];
   const needed = String(slots.length);
   const used = `${needed} replication slots: ${listNames(slots)}`;
-  return [buildFinding(host, next, { used, needed, or: dropSlotAdvice(slots) })];
+  return [buildFinding(host, next, { used, needed, or: formatDropSlotAdvice(slots) })];
 }
 
-function logicalSlotFinding(host: string, all: readonly ReplicationSlot[], next: NextSetting): Message[] {
+function listLogicalSlotFindings(host: string, all: readonly ReplicationSlot[], next: NextSetting): Message[] {
   const slots = all.filter(({ logical }) => logical);
   if (slots.length === 0 || next.value.toLowerCase() === 'logical') return [];
   const used = `logical replication slots: ${listNames(slots)}`;
-  return [buildFinding(host, next, { used, needed: 'logical', or: dropSlotAdvice(slots) })];
+  return [buildFinding(host, next, { used, needed: 'logical', or: formatDropSlotAdvice(slots) })];
 }
 
-function originLimitFinding(host: string, origins: readonly string[], next: NextSetting): Message[] {
+function listOriginLimitFindings(host: string, origins: readonly string[], next: NextSetting): Message[] {
   if (!isBelow(next, origins.length)) return [];
   const needed = String(origins.length);
   const used = `${needed} replication origins of subscriptions: ${origins.join(', ')}`;
   return [buildFinding(host, next, { used, needed })];
 }
 
-function receiverLimitFinding(host: string, receivers: readonly string[], next: NextSetting): Message[] {
+function listReceiverLimitFindings(host: string, receivers: readonly string[], next: NextSetting): Message[] {
   if (!isBelow(next, receivers.length)) return [];
   const needed = String(receivers.length);
   const used = `${needed} connected receivers: ${receivers.join(', ')}`;
@@ -92,8 +92,8 @@ const isBelow = ({ value }: NextSetting, used: number): boolean => (readInteger(
 
 const listNames = (slots: readonly ReplicationSlot[]): string => slots.map(({ name }) => name).join(', ');
 
-/** Returns the command that drops a slot without a receiver; an empty text if all slots have one. */
-function dropSlotAdvice(slots: readonly ReplicationSlot[]): string {
+/** Returns the advice to drop an unused slot, with the command; an empty text if all slots are in use. */
+function formatDropSlotAdvice(slots: readonly ReplicationSlot[]): string {
   const unused = slots.find(({ inUse }) => !inUse);
   if (unused === undefined) return '';
   return `, or drop a slot that no receiver needs any more: psql -c "SELECT pg_drop_replication_slot('${unused.name}')"`;

@@ -10,20 +10,24 @@ export type SettingChecksByHost = Readonly<Record<string, SettingCheck>>;
 /** Returns where a key is in the region file, such as `line 31, column 15`. */
 export type LocateKey = (path: string) => string;
 
-/** Returns each refused setting once, and the missing libraries of every node. */
-export function settingFindings(context: RegionContext, answers: SettingChecksByHost, locateKey: LocateKey): Message[] {
+/** Returns one finding for each setting that PostgreSQL refuses, and one for each library that a node lacks. */
+export function listSettingFindings(
+  context: RegionContext,
+  answers: SettingChecksByHost,
+  locateKey: LocateKey,
+): Message[] {
   const all = Object.values(answers);
   const refused = new Map(all.flatMap((answer) => answer.refused.map((one) => [one.name, one])));
   const known = all.flatMap((answer) => answer.known);
   return [
-    ...[...refused.values()].map((one) => refusedSettingFinding(context, one, { known, locateKey })),
+    ...[...refused.values()].map((one) => buildRefusedSettingFinding(context, one, { known, locateKey })),
     ...Object.entries(answers).flatMap(([host, { missingLibraries }]) =>
       missingLibraries.map((library): Message => ({ code: 'LIBRARY_MISSING', host, library })),
     ),
   ];
 }
 
-function refusedSettingFinding(
+function buildRefusedSettingFinding(
   { spec, layout }: RegionContext,
   { name, error }: SettingCheck['refused'][number],
   { known, locateKey }: { readonly known: readonly string[]; readonly locateKey: LocateKey },

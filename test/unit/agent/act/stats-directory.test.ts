@@ -5,11 +5,11 @@ import { join } from 'node:path';
 import { makeStatsDirectory } from '../../../../agent/act/stats-directory.ts';
 import type { ActionContext } from '../../../../agent/context.ts';
 import { monotonicMs } from '../../../../lib/host/clock.ts';
-import { spawnExec } from '../../../../lib/host/processes/spawn.ts';
+import { createSpawnExec } from '../../../../lib/host/processes/spawn.ts';
 import { isRoot, makeRootPlace, makeServicePlace, serviceUser } from '../../service-user.ts';
 import { aCall } from '../pretend-region.ts';
 
-const run = spawnExec();
+const run = createSpawnExec();
 let [theirs, roots] = ['', ''];
 
 beforeEach(() => {

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from '@jest/globals';
-import { takeSnapshot, calculateWaitDeadline, type LookCache } from '../../../../agent/look/look.ts';
+import { takeSnapshot, calculateWaitDeadline, type ActionCache } from '../../../../agent/look/look.ts';
 import type { NodeInterface } from '../../../../agent/loop.ts';
 import type { Snapshot } from '../../../../agent/snapshot.ts';
 import { startFirstLook } from '../../../../agent/node-interface.ts';
@@ -30,10 +30,10 @@ function aMonitor(answer: Partial<Result> = {}) {
   return { queries, site };
 }
 
-const empty: LookCache = { cluster: undefined, clusterFailure: undefined, isClusterRead: false, lastStepMs: 0 };
+const empty: ActionCache = { cluster: undefined, clusterFailure: undefined, isClusterRead: false, lastStepMs: 0 };
 
 it('the wait limit restarts after each step of a background job, and an action has one deadline', () => {
-  const site = { deadline: 900_000, patience: 55_000 } as ActionContext;
+  const site = { deadline: 900_000, maxWaitMs: 55_000 } as ActionContext;
   expect(calculateWaitDeadline(site, { lastStepMs: 400_000 })).toBe(455_000);
   expect(calculateWaitDeadline({ deadline: 55_000 } as ActionContext, { lastStepMs: 40_000 })).toBe(55_000);
 });

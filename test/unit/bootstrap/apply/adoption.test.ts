@@ -4,8 +4,8 @@ import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
 import type { RegionContext } from '../../../../bootstrap/context.ts';
 import { findClusterFacts, type Facts } from '../../../../bootstrap/look/facts.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
-import { adoptionFindings } from '../../../../bootstrap/preflight/findings/adoption.ts';
-import { regionFindings } from '../../../../bootstrap/preflight/preflight.ts';
+import { listAdoptionFindings } from '../../../../bootstrap/preflight/findings/adoption.ts';
+import { listRegionFindings } from '../../../../bootstrap/preflight/preflight.ts';
 import { endsTheSame } from '../killed-anywhere.ts';
 import { aContext, PretendHosts } from '../pretend-hosts.ts';
 
@@ -75,7 +75,7 @@ describe('a cluster that was built by hand', () => {
 
 describe('the preflight of cfha adopt', () => {
   const codes = (facts: Facts, from = adopting) =>
-    regionFindings(from, { facts, probes: {}, ports: {} }).map(({ code }) => code);
+    listRegionFindings(from, { facts, probes: {}, ports: {} }).map(({ code }) => code);
 
   it('finds nothing in a healthy cluster but the lines of its administrator', async () => {
     expect(new Set(codes((await builtByHand()).facts))).toEqual(new Set(['ACCESS_FOREIGN']));
@@ -88,7 +88,7 @@ describe('the preflight of cfha adopt', () => {
   it('refuses a password that the clients do not use', async () => {
     const { facts } = await builtByHand();
     const passwords = { ...context.passwords, owner: 'another' };
-    expect(adoptionFindings({ ...adopting, passwords }, facts, true)).toEqual([
+    expect(listAdoptionFindings({ ...adopting, passwords }, facts, true)).toEqual([
       { code: 'ADOPT_PASSWORD', role: 'cloudforms' },
     ]);
   });
@@ -127,7 +127,7 @@ describe('the preflight of cfha adopt', () => {
     await run(hosts);
     hosts.configure({ properties: { 'maintenance-mode': 'on' } });
     for (const from of [adopting, releasing])
-      expect(adoptionFindings(from, hosts.facts, true)).toEqual([
+      expect(listAdoptionFindings(from, hosts.facts, true)).toEqual([
         { code: 'ADOPT_MAINTENANCE', command: 'cfha migrate postgresql --yes' },
       ]);
   });

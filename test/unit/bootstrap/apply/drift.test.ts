@@ -1,14 +1,14 @@
 import { describe, expect, it } from '@jest/globals';
 import { findOpenGoals } from '../../../../bootstrap/apply/run-result.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
-import { desiredConfiguration } from '../../../../bootstrap/plan/cib/desired-configuration.ts';
+import { buildDesiredConfiguration } from '../../../../bootstrap/plan/cib/desired-configuration.ts';
 import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
 import { formatNewAccessFile } from '../../../../bootstrap/access/region-rules.ts';
 import { aContext, aSpec, PretendHosts } from '../pretend-hosts.ts';
-import { settingsInForce } from '../../../../bootstrap/plan/goals/server.ts';
+import { buildSettingsInForceGoal } from '../../../../bootstrap/plan/goals/server.ts';
 
 const context = aContext();
-const { properties: sound } = desiredConfiguration(context.spec, context.layout);
+const { properties: sound } = buildDesiredConfiguration(context.spec, context.layout);
 
 async function made(): Promise<PretendHosts> {
   const hosts = new PretendHosts(context);
@@ -108,7 +108,7 @@ describe('a region that has drifted', () => {
     const hosts = await made();
     for (const name of ['db1', 'db2'])
       hosts.host(name).pendingRestart = [{ name: 'max_connections', now: '100', next }];
-    const goal = settingsInForce({ ...context, switchover: true });
+    const goal = buildSettingsInForceGoal({ ...context, switchover: true });
     expect(goal.commands(hosts.facts).map(({ on, summary }) => `${on}: ${summary}`)).toEqual(commands);
     expect(goal.effects?.(hosts.facts)).toEqual([expect.stringContaining(effect)]);
   });

@@ -16,7 +16,10 @@ import {
   type NodeCertificate,
 } from '../../../../bootstrap/certificates/certificate.ts';
 import { certificatesCommand } from '../../../../bootstrap/certificates/command.ts';
-import { authorityFindings, certificateFindings } from '../../../../bootstrap/preflight/findings/certificates.ts';
+import {
+  listAuthorityFindings,
+  listCertificateFindings,
+} from '../../../../bootstrap/preflight/findings/certificates.ts';
 import { inIpv6 } from '../pretend-addresses.ts';
 import { aContext, aFile, aSpec, PretendHosts } from '../pretend-hosts.ts';
 
@@ -140,7 +143,7 @@ describe('a certificate of an administrator', () => {
   it('is reported with every defect of every node at once', () => {
     const files = { ca: 'ca.crt', cert: 'db.crt', key: 'db.key' };
     const own = aSpec({ nodes: aFile.nodes.map((node) => ({ ...node, tls: files })) });
-    const found = certificateFindings(aContext(own), { certificates: { db1: certificateOf(issued, 'db2'), db2: other }, at: now, locateKey: (path) => `at ${path}` });
+    const found = listCertificateFindings(aContext(own), { certificates: { db1: certificateOf(issued, 'db2'), db2: other }, at: now, locateKey: (path) => `at ${path}` });
     expect(found[0]).toHaveProperty('file', 'db.crt (at nodes[0].tls.cert)');
     expect(found.map((one) => [one.code, 'host' in one && one.host, 'because' in one && one.because])).toEqual([
       ['CERTIFICATE_UNUSABLE', 'db1', 'the CA has not signed the certificate'],
@@ -155,10 +158,10 @@ describe('the folder of the CA', () => {
   it('must be here if the nodes trust a CA', () => {
     const context = aContext(spec);
     const hosts = new PretendHosts(context);
-    expect(authorityFindings(context, {}, hosts.facts)).toEqual([]);
+    expect(listAuthorityFindings(context, {}, hosts.facts)).toEqual([]);
     hosts.host('db2').files = { '/var/lib/postgresql/.cfha/ca.pem': { sha256: 'a', mode: '0600', owner: 'postgres' } };
-    expect(authorityFindings(context, {}, hosts.facts)).toEqual([{ code: 'CA_ELSEWHERE', host: 'db2', folder: 'dc1-tls' }]);
-    expect(authorityFindings(context, issued, hosts.facts)).toEqual([]);
+    expect(listAuthorityFindings(context, {}, hosts.facts)).toEqual([{ code: 'CA_ELSEWHERE', host: 'db2', folder: 'dc1-tls' }]);
+    expect(listAuthorityFindings(context, issued, hosts.facts)).toEqual([]);
   });
 }); // prettier-ignore
 

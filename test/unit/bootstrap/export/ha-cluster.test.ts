@@ -3,7 +3,7 @@ import { parse } from 'yaml';
 import { listHaClusterVariables } from '../../../../bootstrap/export/ha-cluster-variables.ts';
 import { formatVariables } from '../../../../bootstrap/export/variables-file.ts';
 import { findCibDifferences, listEditCommands } from '../../../../bootstrap/plan/cib/configuration-differences.ts';
-import { desiredConfiguration } from '../../../../bootstrap/plan/cib/desired-configuration.ts';
+import { buildDesiredConfiguration } from '../../../../bootstrap/plan/cib/desired-configuration.ts';
 import { emptyConfiguration, type Configuration } from '../../../../lib/pacemaker/cib/configuration.ts';
 import { selectDialect } from '../../../../lib/pacemaker/dialect.ts';
 import { createCibEditor } from '../../../../lib/pacemaker/pcs.ts';
@@ -48,7 +48,7 @@ describe('cfha export --ha-cluster', () => {
   it.each(Object.entries(regions))('describes the CIB that bootstrap pushes: %s', (_, spec) => {
     const { layout, dialect } = aContext(spec);
     const pushed = listEditCommands(
-      findCibDifferences(desiredConfiguration(spec, layout), emptyConfiguration),
+      findCibDifferences(buildDesiredConfiguration(spec, layout), emptyConfiguration),
       createCibEditor('/f', dialect),
     );
     expect(build(cibCommands(read(print(spec))))).toEqual(build(pushed.map((argv) => argv.slice(3))));

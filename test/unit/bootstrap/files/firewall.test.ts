@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
-import { firewallScript, listPortOpenings } from '../../../../bootstrap/files/firewall.ts';
+import { formatFirewallScript, listPortOpenings } from '../../../../bootstrap/files/firewall.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
-import { regionFindings } from '../../../../bootstrap/preflight/preflight.ts';
+import { listRegionFindings } from '../../../../bootstrap/preflight/preflight.ts';
 import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
 import { localExec } from '../../../../lib/host/processes/local.ts';
 import { aContext, aFile, aSpec, PretendHosts } from '../pretend-hosts.ts';
@@ -24,7 +24,7 @@ describe('the firewall', () => {
     const more = [{ address: '10.77.0.100', prefix: 24 }];
     const postgres = { ...aFile.postgres, clients: ['10.77.0.0/24'], access: [{ database: 'all', role: 'all', address: 'all' }] };
     const spec = aSpec({ nodes, vip: { address: 'fd00:77::100', prefix: 64, more }, postgres, firewall: { program: 'firewalld' } });
-    const added = [...firewallScript(spec, 'firewalld').matchAll(/--add-rich-rule='rule family="(.*?)" source address="(.*?)" port port="(.*?)" protocol="(.*?)" accept'/g)];
+    const added = [...formatFirewallScript(spec, 'firewalld').matchAll(/--add-rich-rule='rule family="(.*?)" source address="(.*?)" port port="(.*?)" protocol="(.*?)" accept'/g)];
     expect(added.map((match) => match.slice(1).join(' '))).toEqual([
       ...['ipv4 10.77.0.100 5432 tcp', 'ipv4 10.77.0.0/24 5432 tcp', 'ipv4 0.0.0.0/0 5432 tcp', 'ipv6 fd00:77::/64 2224 tcp'],
       ...['ipv6 fd00:77::11 5404-5412 udp', 'ipv6 fd00:77::12 5404-5412 udp', 'ipv6 fd00:77::/64 5432 tcp', 'ipv6 ::/0 5432 tcp'],
@@ -32,7 +32,7 @@ describe('the firewall', () => {
   }); // prettier-ignore
 
   it.each(programs)('is a script of %s that a shell can read', async (program) => {
-    const result = await localExec({ argv: ['sh', '-n'], input: firewallScript(withFirewall(program), program) });
+    const result = await localExec({ argv: ['sh', '-n'], input: formatFirewallScript(withFirewall(program), program) });
     expect(result).toMatchObject({ code: 0, stderr: '' });
   });
 
@@ -65,7 +65,7 @@ describe('the firewall', () => {
     const ports = { db1: [{ to: 'db2', port, state: 'silent' }] } as const;
     const told = (spec = aSpec()) => {
       const context = aContext(spec);
-      return regionFindings(context, { facts: new PretendHosts(context).facts, probes: {}, ports }).map(
+      return listRegionFindings(context, { facts: new PretendHosts(context).facts, probes: {}, ports }).map(
         ({ code }) => code,
       );
     };

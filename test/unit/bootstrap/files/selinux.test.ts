@@ -1,10 +1,10 @@
 import { describe, expect, it } from '@jest/globals';
 import type { HostFacts } from '../../../../bootstrap/look/facts.ts';
-import { listLabelledFolders, readLabelsScript, labelPattern } from '../../../../bootstrap/files/selinux.ts';
+import { listLabelledFolders, formatLabelsScript, formatLabelPattern } from '../../../../bootstrap/files/selinux.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
 import { readFacts } from '../../../../bootstrap/look/facts-reader.ts';
-import { spawnExec } from '../../../../lib/host/processes/spawn.ts';
+import { createSpawnExec } from '../../../../lib/host/processes/spawn.ts';
 import { endsTheSame } from '../killed-anywhere.ts';
 import { aContext, aFile, aSpec, PretendHosts } from '../pretend-hosts.ts';
 
@@ -53,7 +53,7 @@ describe('where SELinux enforces', () => {
   }); // prettier-ignore
 
   it('the rule holds for what is made beside the data, and for nothing else', () => {
-    const rule = new RegExp(`^${labelPattern('/data/v1.5')}$`);
+    const rule = new RegExp(`^${formatLabelPattern('/data/v1.5')}$`);
     for (const path of ['', '/base/1', '.cfha-new', '.cfha-new/base', '.cfpgsql-copying/base', '.cfpgsql-old'])
       expect(`/data/v1.5${path}`).toMatch(rule);
     for (const path of ['/data/v1x5', '/data/v1.50', '/data/v1.5.other']) expect(path).not.toMatch(rule);
@@ -62,7 +62,7 @@ describe('where SELinux enforces', () => {
 
 describe('the question', () => {
   it('says nothing where there is no SELinux, as here', async () => {
-    const result = await spawnExec()({ argv: ['sh', '-s'], input: readLabelsScript(["/a'b"]) });
+    const result = await createSpawnExec()({ argv: ['sh', '-s'], input: formatLabelsScript(["/a'b"]) });
     expect(result).toMatchObject({ code: 0, stdout: '' });
   });
 

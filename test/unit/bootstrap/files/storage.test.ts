@@ -1,15 +1,15 @@
 import { describe, expect, it } from '@jest/globals';
-import { consistencyProblems } from '../../../../bootstrap/region-file/consistency.ts';
+import { findConsistencyProblems } from '../../../../bootstrap/region-file/consistency.ts';
 import type { HostFacts } from '../../../../bootstrap/look/facts.ts';
 import { formatLookScript } from '../../../../bootstrap/look/look-script.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
-import { regionFindings } from '../../../../bootstrap/preflight/preflight.ts';
+import { listRegionFindings } from '../../../../bootstrap/preflight/preflight.ts';
 import { findArchiveMount } from '../../../../bootstrap/inventory/mounts.ts';
-import { listRouteFiles, describeStorage, createStorageScript } from '../../../../bootstrap/files/storage.ts';
+import { listRouteFiles, describeStorage, formatStorageScript } from '../../../../bootstrap/files/storage.ts';
 import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
 import { readFacts } from '../../../../bootstrap/look/facts-reader.ts';
 import { formatServerSettings } from '../../../../bootstrap/files/server-settings.ts';
-import { spawnExec } from '../../../../lib/host/processes/spawn.ts';
+import { createSpawnExec } from '../../../../lib/host/processes/spawn.ts';
 import { endsTheSame } from '../killed-anywhere.ts';
 import { aContext, aFile, aSpec, PretendHosts } from '../pretend-hosts.ts';
 
@@ -76,7 +76,7 @@ describe('before anything is changed', () => {
   const found = (changes: Partial<HostFacts>) => {
     const hosts = bare();
     Object.assign(hosts.host('db2'), changes);
-    return regionFindings(context, { facts: hosts.facts, probes: {}, ports: {} }).map(({ code }) => code);
+    return listRegionFindings(context, { facts: hosts.facts, probes: {}, ports: {} }).map(({ code }) => code);
   };
   it.each<[string, Partial<HostFacts>, string[]]>([
     ['a blank device', {}, []],
@@ -122,16 +122,16 @@ describe('what is prepared', () => {
     ['a mount alone', { mount }, 1],
     ['a mount with its directory', { directory: '/srv/wal', mount, keep_days: 7 }, 0],
   ])('from %s is checked', (_, archive, problems) => {
-    expect(consistencyProblems({ ...aFile, postgres: { ...aFile.postgres, archive } })).toHaveLength(problems);
+    expect(findConsistencyProblems({ ...aFile, postgres: { ...aFile.postgres, archive } })).toHaveLength(problems);
   });
 });
 
 describe('the scripts', () => {
-  const sh = (input: string) => spawnExec()({ argv: ['sh', '-s'], input });
+  const sh = (input: string) => createSpawnExec()({ argv: ['sh', '-s'], input });
   it('refuse a device that is none, and change nothing', async () => {
     const storage = describeStorage(aSpec({ storage: { device: '/dev/no-such-device' } }), context.layout, 'db1');
     if (storage === undefined) throw new Error('no storage');
-    const result = await sh(createStorageScript(storage));
+    const result = await sh(formatStorageScript(storage));
     expect(result).toMatchObject({ code: 1, stderr: expect.stringContaining('/dev/no-such-device is not blank: nothing was done') as unknown }); // prettier-ignore
   });
 

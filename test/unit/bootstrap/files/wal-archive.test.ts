@@ -1,8 +1,8 @@
 import { describe, expect, it } from '@jest/globals';
 import { formatArchiveSettings, listArchiveFiles } from '../../../../bootstrap/files/wal-archive.ts';
-import { consistencyProblems } from '../../../../bootstrap/region-file/consistency.ts';
+import { findConsistencyProblems } from '../../../../bootstrap/region-file/consistency.ts';
 import { formatLookScript } from '../../../../bootstrap/look/look-script.ts';
-import { desiredConfiguration } from '../../../../bootstrap/plan/cib/desired-configuration.ts';
+import { buildDesiredConfiguration } from '../../../../bootstrap/plan/cib/desired-configuration.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
 import { readFacts } from '../../../../bootstrap/look/facts-reader.ts';
@@ -51,7 +51,7 @@ describe('a region with a WAL archive', () => {
   it('has it in the server’s settings, in those of the agent, and in wal.conf as cfha wal reads it', () => {
     const { spec, layout } = shared;
     expect(formatArchiveSettings(spec)).toContain(`archive_command = '/usr/sbin/cfha wal archive %p %f'\n`);
-    const [database] = desiredConfiguration(spec, layout).resources.filter(({ id }) => id === 'postgresql');
+    const [database] = buildDesiredConfiguration(spec, layout).resources.filter(({ id }) => id === 'postgresql');
     expect(database?.attributes['restore_command']).toBe('/usr/sbin/cfha wal restore %f %p');
     const [conf, service, timer] = listArchiveFiles(spec, layout);
     expect(parseWalSettings(conf?.content ?? '')).toMatchObject({
@@ -67,7 +67,7 @@ describe('a region with a WAL archive', () => {
   it('has none unless the file says so', () => {
     const { spec, layout } = aContext();
     expect([formatArchiveSettings(spec), listArchiveFiles(spec, layout)]).toEqual(['', []]);
-    expect(JSON.stringify(desiredConfiguration(spec, layout))).not.toContain('restore_command');
+    expect(JSON.stringify(buildDesiredConfiguration(spec, layout))).not.toContain('restore_command');
     expect(listGoals(aContext()).some(({ id }) => id.startsWith('archive/'))).toBe(false);
   });
 });
@@ -107,7 +107,7 @@ describe('what is wrong between the keys', () => {
     [{ directory: '/srv/wal', keep_days: 7 }],
     [{ directory: '/srv/wal', keepDays: 7 }],
     [own],
-  ])('%j is right', (archive) => expect(consistencyProblems({ ...aFile, ...withArchive(archive) })).toEqual([]));
+  ])('%j is right', (archive) => expect(findConsistencyProblems({ ...aFile, ...withArchive(archive) })).toEqual([]));
 
   it.each([
     [{}],
@@ -117,12 +117,14 @@ describe('what is wrong between the keys', () => {
     [{ directory: '/srv/wal', keep_days: 7, keepDays: 8 }],
     [{ keep_days: 1, ...own }],
   ])('%j is not', (archive) =>
-    expect(consistencyProblems({ ...aFile, ...withArchive(archive) })).toMatchObject([{ path: 'postgres.archive' }]),
+    expect(findConsistencyProblems({ ...aFile, ...withArchive(archive) })).toMatchObject([
+      { path: 'postgres.archive' },
+    ]),
   );
 
   it('the agent’s parameter beside it is not, either', () => {
     const postgres = { ...withArchive(own).postgres, parameters: { restore_command: 'cp' } };
-    expect(consistencyProblems({ ...aFile, postgres })).toMatchObject([
+    expect(findConsistencyProblems({ ...aFile, postgres })).toMatchObject([
       { path: 'postgres.parameters.restore_command' },
     ]);
   });

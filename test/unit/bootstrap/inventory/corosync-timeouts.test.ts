@@ -3,7 +3,10 @@ import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
 import { describeCorosyncTimeouts, listCorosyncTimeouts } from '../../../../bootstrap/inventory/corosync-timeouts.ts';
 import { readSchedulingDelay } from '../../../../bootstrap/look/scheduling-delay.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
-import { needsSchedulingTest, schedulingFindings } from '../../../../bootstrap/preflight/findings/node-differences.ts';
+import {
+  needsSchedulingTest,
+  listSchedulingFindings,
+} from '../../../../bootstrap/preflight/findings/node-differences.ts';
 import { aContext, aFile, aSpec, PretendHosts } from '../pretend-hosts.ts';
 
 const third = { name: 'db3', address: '10.77.0.13' };
@@ -52,7 +55,7 @@ describe('a short token timeout', () => {
   const fast = specWith({ failover: 'fast' });
 
   it('needs hosts that run a process in time', () => {
-    expect(schedulingFindings(fast, { db1: 200, db2: 201 })).toEqual([
+    expect(listSchedulingFindings(fast, { db1: 200, db2: 201 })).toEqual([
       { code: 'SCHEDULING_DELAYED', host: 'db2', delay: 201, limit: 200, token: 1000 },
     ]);
   });

@@ -1,13 +1,13 @@
 import { describe, expect, it } from '@jest/globals';
-import { consistencyProblems } from '../../../../bootstrap/region-file/consistency.ts';
+import { findConsistencyProblems } from '../../../../bootstrap/region-file/consistency.ts';
 import { listFencingLevels } from '../../../../bootstrap/inventory/fence-devices.ts';
-import { deviceFindings } from '../../../../bootstrap/preflight/findings/fencing.ts';
-import { desiredConfiguration } from '../../../../bootstrap/plan/cib/desired-configuration.ts';
+import { listDeviceFindings } from '../../../../bootstrap/preflight/findings/fencing.ts';
+import { buildDesiredConfiguration } from '../../../../bootstrap/plan/cib/desired-configuration.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
-import { regionFindings } from '../../../../bootstrap/preflight/preflight.ts';
+import { listRegionFindings } from '../../../../bootstrap/preflight/preflight.ts';
 import { formatProbeScript, readProbe } from '../../../../bootstrap/look/probe.ts';
 import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
-import { spawnExec } from '../../../../lib/host/processes/spawn.ts';
+import { createSpawnExec } from '../../../../lib/host/processes/spawn.ts';
 import { endsTheSame } from '../killed-anywhere.ts';
 import { aContext, aFile, aSpec, aSurvey, metadata, PretendHosts } from '../pretend-hosts.ts';
 
@@ -30,7 +30,7 @@ const several = { fencing: { devices: [board('db1', '10.1.1.1'), board('db2', '1
 const spec = aSpec(several);
 const context = aContext(spec);
 const run = (hosts: PretendHosts, of = context) => reachGoals(listGoals(of), hosts.facts, hosts);
-const path = (file: object) => consistencyProblems({ ...aFile, ...file }).map((one) => one.path);
+const path = (file: object) => findConsistencyProblems({ ...aFile, ...file }).map((one) => one.path);
 
 describe('the ids of the resources', () => {
   const more = [{ address: '10.77.0.101', prefix: 24 }];
@@ -67,7 +67,7 @@ describe('several fence devices', () => {
   });
 
   it('are configured with their machines or their nodes, and their passwords in files of their own', () => {
-    const { resources } = desiredConfiguration(spec, context.layout);
+    const { resources } = buildDesiredConfiguration(spec, context.layout);
     expect(resources.filter(({ agent }) => agent.startsWith('stonith:'))).toMatchObject([
       { id: 'ipmi-db1', attributes: { pcmk_host_list: 'db1', password_script: '/etc/cfha/fencing-ipmi-db1-password' } },
       { id: 'ipmi-db2', attributes: { pcmk_host_list: 'db2', pcmk_host_check: 'static-list' } },
@@ -119,7 +119,7 @@ describe('the options of a device', () => {
   ]; // prettier-ignore
   const told = (options: object, agent = 'fence_vmware_soap') => {
     const one = aSpec({ fencing: { devices: [{ ...vcenter, agent, options }] } });
-    return deviceFindings(one, surveys).map((report) => ('option' in report ? `${report.code} ${report.option}` : report.code)); // prettier-ignore
+    return listDeviceFindings(one, surveys).map((report) => ('option' in report ? `${report.code} ${report.option}` : report.code)); // prettier-ignore
   };
   it.each<[string, object, string[]]>([
     ['that are right', { ip: 'vc', username: 'cfha', ssl: 'on', login_timeout: 5 }, []],
@@ -139,7 +139,7 @@ describe('the options of a device', () => {
 
   it('that make one of two nodes wait are no race', () => {
     const race = (options: object) =>
-      deviceFindings(aSpec({ fencing: { ...aFile.fencing, delay: 0, options } }), []).map(({ code }) => code);
+      listDeviceFindings(aSpec({ fencing: { ...aFile.fencing, delay: 0, options } }), []).map(({ code }) => code);
     expect(race({})).toEqual(['FENCE_RACE']);
     expect(race({ pcmk_delay_max: '10s' })).toEqual([]);
   });
@@ -150,7 +150,7 @@ describe('the devices, asked from a host', () => {
     const probe = { vipsUsed: [], vipsOnLink: ['10.77.0.100'], portUsed: false, space: { free: 2 ** 40, kind: 'ext4', readOnly: false, at: '/' }, source: undefined, quorumClosed: [], starters: [] }; // prettier-ignore
     const fencing = { 'ipmi-db1': { failed: 'no route' }, 'ipmi-db2': { machines: [] }, vcenter: { machines: ['dc1-db1-vm'] } }; // prettier-ignore
     const evidence = { facts: new PretendHosts(context).facts, probes: { db1: { ...probe, fencing } }, ports: {} };
-    expect(regionFindings(context, evidence)).toMatchObject([
+    expect(listRegionFindings(context, evidence)).toMatchObject([
       { code: 'FENCING_FAILED', device: 'ipmi-db1' },
       { code: 'FENCING_UNKNOWN', device: 'vcenter', node: 'db2' },
     ]);
@@ -169,7 +169,9 @@ timeout() { shift; "$@"; }
     const passwords = { ...all.passwords, fencing: { vcenter: 'geheim', 'ipmi-db1': 'x' } };
     const script = formatProbeScript({ ...all, passwords });
     const calls = script.slice(script.indexOf('errors=$(mktemp)'));
-    const { fencing } = readProbe(await spawnExec()({ argv: ['sh', '-s'], input: `${agents}tar= clone=\n${calls}` }));
+    const { fencing } = readProbe(
+      await createSpawnExec()({ argv: ['sh', '-s'], input: `${agents}tar= clone=\n${calls}` }),
+    );
     expect(fencing).toEqual({
       vcenter: { machines: ['dc1-db1-vm', 'dc1-db2-vm'] },
       apc: { machines: ['4', '5'] },

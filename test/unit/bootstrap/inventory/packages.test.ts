@@ -1,8 +1,8 @@
 import { describe, expect, it } from '@jest/globals';
-import { consistencyProblems } from '../../../../bootstrap/region-file/consistency.ts';
-import { hostFindings } from '../../../../bootstrap/preflight/findings/hosts.ts';
+import { findConsistencyProblems } from '../../../../bootstrap/region-file/consistency.ts';
+import { listHostFindings } from '../../../../bootstrap/preflight/findings/hosts.ts';
 import type { Command } from '../../../../bootstrap/plan/goal.ts';
-import { packagesInstalled, type SurveysByHost } from '../../../../bootstrap/plan/goals/packages.ts';
+import { buildPackagesInstalledGoals, type SurveysByHost } from '../../../../bootstrap/plan/goals/packages.ts';
 import { reachGoals, type SideEffects } from '../../../../bootstrap/apply/goal-loop.ts';
 import { listRequiredPrograms, type Survey } from '../../../../bootstrap/inventory/survey.ts';
 import { aFile, aSpec, aSurvey } from '../pretend-hosts.ts';
@@ -11,7 +11,7 @@ const spec = aSpec({ packages: 'install', postgres: { ...aFile.postgres, version
 const all = listRequiredPrograms(spec);
 const complete: Survey = { ...aSurvey, programs: all };
 const bare: Survey = { ...aSurvey, programs: ['flock', 'runuser', 'sha256sum', 'install', 'chpasswd'], servers: {}, postgresIds: undefined }; // prettier-ignore
-const [goal] = packagesInstalled(spec);
+const [goal] = buildPackagesInstalledGoals(spec);
 if (goal === undefined) throw new Error('no goal');
 const wanted = goal;
 
@@ -43,7 +43,7 @@ const both = (one: Survey, other = one): SurveysByHost => ({ db1: one, db2: { ..
 
 describe('packages', () => {
   it('are a goal only if the file asks for them', () => {
-    expect(packagesInstalled(aSpec())).toEqual([]);
+    expect(buildPackagesInstalledGoals(aSpec())).toEqual([]);
   });
 
   it('that are there are left alone', () => {
@@ -96,7 +96,7 @@ describe('packages', () => {
   }); // prettier-ignore
 
   it('that the administrator must install are named by the finding', () => {
-    const [finding] = hostFindings('db1', { ...complete, programs: all.filter((one) => one !== 'crm_diff') }, { spec, arch: 'x64' }); // prettier-ignore
+    const [finding] = listHostFindings('db1', { ...complete, programs: all.filter((one) => one !== 'crm_diff') }, { spec, arch: 'x64' }); // prettier-ignore
     expect(finding).toMatchObject({
       code: 'HOST_PROGRAM_MISSING',
       programs: 'crm_diff',
@@ -105,8 +105,8 @@ describe('packages', () => {
   });
 
   it('need a version of the server that is the same again and again', () => {
-    expect(consistencyProblems({ ...aFile, packages: 'install' })).toEqual([expect.objectContaining({ path: 'postgres.version' })]);
-    expect(consistencyProblems({ ...aFile, packages: 'install', postgres: { ...aFile.postgres, version: 15 } })).toEqual([]);
+    expect(findConsistencyProblems({ ...aFile, packages: 'install' })).toEqual([expect.objectContaining({ path: 'postgres.version' })]);
+    expect(findConsistencyProblems({ ...aFile, packages: 'install', postgres: { ...aFile.postgres, version: 15 } })).toEqual([]);
   }); // prettier-ignore
 
   it('are asked for by what they are for', () => {

@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
 import { describe, expect, it } from '@jest/globals';
 import { readSettingCheck, formatSettingTest } from '../../../../bootstrap/look/setting-test.ts';
-import { settingFindings } from '../../../../bootstrap/preflight/findings/settings/settings.ts';
+import { listSettingFindings } from '../../../../bootstrap/preflight/findings/settings/settings.ts';
 import { formatMessage } from '../../../../bootstrap/messages/messages.ts';
-import { spawnExec } from '../../../../lib/host/processes/spawn.ts';
+import { createSpawnExec } from '../../../../lib/host/processes/spawn.ts';
 import { aContext, aFile, aSpec } from '../pretend-hosts.ts';
 
 const having = (settings: Readonly<Record<string, string>>) =>
@@ -21,7 +21,7 @@ describe('the answer of a server about settings', () => {
   it('becomes findings with the position in the region file, the error and the nearest name', () => {
     const answer = readSettingCheck({ code: 0, stdout, stderr: '' });
     const context = having({ work_men: '1MB', shared_buffers: '1 GiB', shared_preload_libraries: 'pg_cron' });
-    const findings = settingFindings(context, { db1: answer }, (path) => `line of ${path}`);
+    const findings = listSettingFindings(context, { db1: answer }, (path) => `line of ${path}`);
     expect(findings.map((one) => formatMessage(one).says)).toEqual([
       'line of postgres.settings.work_men: PostgreSQL 15 has no setting work_men (is work_mem meant?)',
       'line of postgres.settings.shared_buffers: PostgreSQL 15 refuses shared_buffers = 1 GiB: invalid value for parameter "shared_buffers": "1 GiB". Valid units are "GB".',
@@ -34,7 +34,7 @@ const installed = existsSync('/usr/lib/postgresql/15/bin/postgres');
 
 (installed ? describe : describe.skip)('PostgreSQL 15 on this host', () => {
   const ask = async (settings: Readonly<Record<string, string>>) =>
-    readSettingCheck(await spawnExec()({ argv: ['sh', '-s'], input: formatSettingTest(having(settings)) }));
+    readSettingCheck(await createSpawnExec()({ argv: ['sh', '-s'], input: formatSettingTest(having(settings)) }));
 
   it('accepts good settings without a data directory', async () => {
     const good = { shared_buffers: '1GB', log_line_prefix: "%m it's \\ ", 'my.own': 'x', shared_preload_libraries: 'plpgsql' };

@@ -1,12 +1,12 @@
 import { describe, expect, it } from '@jest/globals';
-import { withoutRecordsSql } from '../../../../lib/postgres/sql/secret-statements.ts';
+import { disableStatementLoggingSql } from '../../../../lib/postgres/sql/secret-statements.ts';
 import { hashText } from '../../../../lib/host/files/transfer.ts';
 import { createPrinter } from '../../../../bootstrap/apply/printer.ts';
 import { messageTexts, formatMessage, type Message } from '../../../../bootstrap/messages/messages.ts';
 import { createVerifier, matchesVerifier } from '../../../../lib/postgres/sql/password-verifier.ts';
 import { formatNewAccessFile } from '../../../../bootstrap/access/region-rules.ts';
 import { formatServerSettings } from '../../../../bootstrap/files/server-settings.ts';
-import { rolesSql } from '../../../../bootstrap/files/roles.ts';
+import { formatRolesSql } from '../../../../bootstrap/files/roles.ts';
 import { aContext, aFile, aSpec, PretendHosts } from '../pretend-hosts.ts';
 import { readConfigText } from '../../../../lib/postgres/settings/config-text.ts';
 import { listSecrets } from '../../../../bootstrap/apply/side-effects.ts';
@@ -73,8 +73,8 @@ describe('files of the server', () => {
 
   it('run in one transaction, without being logged', () => {
     const { spec, verifiers } = aContext();
-    const sql = rolesSql(spec, verifiers);
-    expect(sql.startsWith(withoutRecordsSql)).toBe(true);
+    const sql = formatRolesSql(spec, verifiers);
+    expect(sql.startsWith(disableStatementLoggingSql)).toBe(true);
     expect(sql).toContain('COMMIT');
     expect(sql).not.toContain('secret');
   });

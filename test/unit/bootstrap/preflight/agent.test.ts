@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import { readFacts } from '../../../../bootstrap/look/facts-reader.ts';
-import { agentKeyFindings, timeoutFindings } from '../../../../bootstrap/preflight/findings/agent.ts';
+import { listAgentKeyFindings, listTimeoutFindings } from '../../../../bootstrap/preflight/findings/agent.ts';
 import { aContext, aSpec } from '../pretend-hosts.ts';
 
 const { postgres } = aSpec();
@@ -31,28 +31,28 @@ describe('the keys of the agent', () => {
       { code: 'KEY_RENAMED', former: 'postgres.parameters', present: 'agent.parameters' },
     ]],
   ])('%s', (_, changes, expected) => {
-    expect(agentKeyFindings(aSpec(changes))).toEqual(expected);
+    expect(listAgentKeyFindings(aSpec(changes))).toEqual(expected);
   }); // prettier-ignore
 });
 
 describe('the timeouts of a running region', () => {
   it('as the file has them are no finding', () => {
-    expect(timeoutFindings(aContext(), factsWith(recorded))).toEqual([]);
+    expect(listTimeoutFindings(aContext(), factsWith(recorded))).toEqual([]);
   });
 
   it('that are longer are reported, unless the file sets them', () => {
     const longer = factsWith(withStart('15min'));
-    expect(timeoutFindings(aContext(), longer)).toEqual([
+    expect(listTimeoutFindings(aContext(), longer)).toEqual([
       { code: 'TIMEOUT_LONGER', operation: 'start', found: '900 s', seconds: 900 },
     ]);
-    expect(timeoutFindings(aContext(aSpec({ agent: { timeouts: { start: 90 } } })), longer)).toEqual([]);
+    expect(listTimeoutFindings(aContext(aSpec({ agent: { timeouts: { start: 90 } } })), longer)).toEqual([]);
   });
 
   it('that an operation nearly reached are reported with a longer one', () => {
-    const found = timeoutFindings(aContext(), factsWith(withDuration(48_200)));
+    const found = listTimeoutFindings(aContext(), factsWith(withDuration(48_200)));
     expect(found).toContainEqual(
       { code: 'TIMEOUT_TIGHT', host: 'db1', operation: 'start', took: 48, seconds: 60, advised: 150 },
     ); // prettier-ignore
-    expect(timeoutFindings(aContext(), factsWith(withDuration(29_000)))).toEqual([]);
+    expect(listTimeoutFindings(aContext(), factsWith(withDuration(29_000)))).toEqual([]);
   });
 });

@@ -3,12 +3,12 @@ import { calculateClockOffset } from '../../../../bootstrap/look/clocks.ts';
 import { getHostFacts, type Facts, type HostFacts } from '../../../../bootstrap/look/facts.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 import {
-  nodeDifferenceFindings,
-  clockFindings,
-  versionFinding,
+  listNodeDifferenceFindings,
+  listClockFindings,
+  buildNoServerFinding,
 } from '../../../../bootstrap/preflight/findings/node-differences.ts';
-import { hostFindings } from '../../../../bootstrap/preflight/findings/hosts.ts';
-import { regionFindings, type PreflightInput } from '../../../../bootstrap/preflight/preflight.ts';
+import { listHostFindings } from '../../../../bootstrap/preflight/findings/hosts.ts';
+import { listRegionFindings, type PreflightInput } from '../../../../bootstrap/preflight/preflight.ts';
 import type { HostProbe } from '../../../../bootstrap/look/probe.ts';
 import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
 import { alwaysRequiredPrograms } from '../../../../bootstrap/inventory/survey.ts';
@@ -29,8 +29,8 @@ const free: HostProbe = {
   fencing: { fencing: { machines: ['dc1-db1-vm', 'dc1-db2-vm'] } },
 };
 
-const codes = (host: string, survey: Parameters<typeof hostFindings>[1]) =>
-  hostFindings(host, survey, { spec, arch: 'x64' }).map((report) => report.code);
+const codes = (host: string, survey: Parameters<typeof listHostFindings>[1]) =>
+  listHostFindings(host, survey, { spec, arch: 'x64' }).map((report) => report.code);
 
 describe('a host', () => {
   it.each<[string, Partial<typeof complete>, string[]]>([
@@ -73,7 +73,7 @@ describe('a host', () => {
       { ...complete, host: 'db1' },
       { ...complete, host: 'db2', servers: {} },
     ];
-    expect(versionFinding(spec, hosts)).toMatchObject({ code: 'NO_SERVER', found: 'db1 has 15; db2 has none' });
+    expect(buildNoServerFinding(spec, hosts)).toMatchObject({ code: 'NO_SERVER', found: 'db1 has 15; db2 has none' });
   });
 });
 
@@ -84,7 +84,7 @@ describe('two hosts', () => {
       { ...complete, machineId: 'a2', host: 'db2', ...changes },
     ];
     // The notes about VMware do not depend on the hosts.
-    const told = nodeDifferenceFindings(wanted, surveys, 15).map(({ code }) => code);
+    const told = listNodeDifferenceFindings(wanted, surveys, 15).map(({ code }) => code);
     return told.filter((code) => code !== 'SUPPORT_MIGRATION' && code !== 'FENCING_UNCHECKED_TLS');
   };
   it.each<[string, Partial<typeof complete>, string[]]>([
@@ -106,7 +106,7 @@ describe('two hosts', () => {
       fencing: { ...spec.fencing, options: { ip: '10.77.0.1', username: 'x', usrename: 'x', pcmk_delay_max: '5s' } },
     });
     expect(alike({}, wanted)).toEqual(['FENCING_OPTION_UNKNOWN']);
-    expect(nodeDifferenceFindings(wanted, [{ ...complete, host: 'db1' }], 15)).toContainEqual(
+    expect(listNodeDifferenceFindings(wanted, [{ ...complete, host: 'db1' }], 15)).toContainEqual(
       expect.objectContaining({ option: 'usrename', near: '; is username meant?' }),
     );
   });
@@ -117,8 +117,8 @@ describe('two hosts', () => {
 
   it('have clocks apart only if no time under way explains it', () => {
     const db1 = calculateClockOffset(100, 100, 100.1);
-    expect(clockFindings({ db1, db2: calculateClockOffset(101.05, 100, 101.5) })).toEqual([]);
-    expect(clockFindings({ db1, db2: calculateClockOffset(90, 100, 100.1) })).toMatchObject([
+    expect(listClockFindings({ db1, db2: calculateClockOffset(101.05, 100, 101.5) })).toEqual([]);
+    expect(listClockFindings({ db1, db2: calculateClockOffset(90, 100, 100.1) })).toMatchObject([
       { code: 'CLOCKS_APART', seconds: '9.9' },
     ]);
   });
@@ -132,7 +132,7 @@ function findings(
 ) {
   const hosts = { ...begin.hosts, db2: { ...getHostFacts(begin, 'db2'), ...changes } };
   const probes = { db1: free, db2: { ...free, ...probe } };
-  return regionFindings(context, { facts: { hosts }, probes, ports }).map((report) =>
+  return listRegionFindings(context, { facts: { hosts }, probes, ports }).map((report) =>
     'host' in report ? `${report.host} ${report.code}` : report.code,
   );
 }
@@ -213,7 +213,7 @@ describe('bare hosts', () => {
       Object.entries(begin.hosts).map(([name, host]) => [name, { ...host, corosync, cluster, data: { state: 'foreign' as const } }]),
     );
     const probes = { db1: { ...free, vipsUsed: ['10.77.0.100'] }, db2: free };
-    expect(regionFindings(context, { facts: { hosts }, probes, ports: {} })).toEqual([
+    expect(listRegionFindings(context, { facts: { hosts }, probes, ports: {} })).toEqual([
       { code: 'BUILT_BY_HAND', region: 'dc1', resource, agent, data: '/var/lib/postgresql/15/main' },
     ]);
   }); // prettier-ignore
@@ -227,7 +227,7 @@ describe('bare hosts', () => {
     const hosts = Object.fromEntries(
       Object.entries(begin.hosts).map(([name, host]) => [name, { ...host, corosync: undefined, cluster }]),
     );
-    expect(regionFindings(context, { facts: { hosts }, probes: {}, ports: {} })).toEqual([
+    expect(listRegionFindings(context, { facts: { hosts }, probes: {}, ports: {} })).toEqual([
       { code: 'RESOURCE_ELSEWHERE', found: 'pg', wanted: 'postgresql' },
     ]);
   });
@@ -251,14 +251,14 @@ describe('bare hosts', () => {
     const facts = {
       hosts: { ...hosts, db1: { ...getHostFacts({ hosts }, 'db1'), data: { state: 'foreign' as const, ...data } } },
     };
-    expect(regionFindings(bring, { facts, probes: {}, ports: {} }).map(({ code }) => code)).toEqual(expected);
+    expect(listRegionFindings(bring, { facts, probes: {}, ports: {} }).map(({ code }) => code)).toEqual(expected);
   });
 
   it('report an unusable tar or server to clone, once', () => {
     const bring = aContext(aSpec({ postgres: { ...spec.postgres, source: { tar: '/root/pg.tar' } } }));
     const probe = { ...free, source: 'it is of PostgreSQL 9.2' };
     const evidence = { facts: new PretendHosts(bring).facts, probes: { db1: probe, db2: probe }, ports: {} };
-    expect(regionFindings(bring, evidence)).toMatchObject([
+    expect(listRegionFindings(bring, evidence)).toMatchObject([
       { code: 'SOURCE_UNUSABLE', host: 'db1', what: '/root/pg.tar' },
     ]);
   });
@@ -266,7 +266,7 @@ describe('bare hosts', () => {
   it('must have the room that the file says', () => {
     const roomy = aContext(aSpec({ postgres: { ...spec.postgres, space: '2TB' } }));
     const evidence = { facts: new PretendHosts(context).facts, probes: { db1: free }, ports: {} };
-    expect(regionFindings(roomy, evidence)).toMatchObject([{ code: 'SPACE_SHORT', free: '1 TB', wanted: '2 TB' }]);
+    expect(listRegionFindings(roomy, evidence)).toMatchObject([{ code: 'SPACE_SHORT', free: '1 TB', wanted: '2 TB' }]);
   });
 
   it('have all findings told together', () => {
@@ -311,7 +311,7 @@ describe('a region', () => {
     const without = first.cluster && { ...first.cluster, status: { ...first.cluster.status, nodes } };
     const cluster = { member: first.cluster, lost: without }[state];
     const facts = { hosts: { db1: { ...first, cluster }, db2: { ...second, cluster: undefined, ...changes } } };
-    const reports = regionFindings({ ...context, replaced: 'db2' }, { facts, probes: {}, ports: {} });
+    const reports = listRegionFindings({ ...context, replaced: 'db2' }, { facts, probes: {}, ports: {} });
     expect(reports.map(({ code }) => code)).toEqual(expected);
   });
 
@@ -333,7 +333,11 @@ describe('a region', () => {
   });
 
   it('of another name is a foreign cluster, even if its resources are called like ours', async () => {
-    const reports = regionFindings(aContext(aSpec({ region: 'dc9' })), { facts: await made(), probes: {}, ports: {} });
+    const reports = listRegionFindings(aContext(aSpec({ region: 'dc9' })), {
+      facts: await made(),
+      probes: {},
+      ports: {},
+    });
     expect(reports.map((report) => report.code)).toEqual([
       'FOREIGN_CLUSTER',
       'DATA_OF_OTHER',
@@ -356,7 +360,7 @@ describe('a region', () => {
       const { postgresql } = cluster.configuration.resources;
       if (postgresql !== undefined) postgresql.agent = 'ocf:heartbeat:pgsql';
     }
-    const reports = regionFindings(context, { facts: facts as unknown as Facts, probes: {}, ports: {} });
+    const reports = listRegionFindings(context, { facts: facts as unknown as Facts, probes: {}, ports: {} });
     expect(reports).toMatchObject([{ code: 'AGENT_DIFFERS', found: 'ocf:heartbeat:pgsql' }]);
   });
 });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import type { Facts, SettingLine } from '../../../../bootstrap/look/facts.ts';
-import { settingLineFindings } from '../../../../bootstrap/preflight/findings/settings/setting-lines.ts';
+import { listSettingLineFindings } from '../../../../bootstrap/preflight/findings/settings/setting-lines.ts';
 import { formatMessage } from '../../../../bootstrap/messages/messages.ts';
 import { aContext, aFile, aSpec } from '../pretend-hosts.ts';
 
@@ -13,7 +13,7 @@ const line = (place: string, setting: string, more: Partial<SettingLine> = {}): 
   return { file: `/data/${file}`, line: Number(number), name, value, error: '', last: false, ...more };
 };
 const found = (...settingLines: readonly SettingLine[]) =>
-  settingLineFindings(
+  listSettingLineFindings(
     context,
     { hosts: { db1: { settingLines, data: { state: 'ours' } } } } as unknown as Facts,
     (path) => `${path}: line 9`,

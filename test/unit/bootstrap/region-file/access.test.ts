@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { stringify } from 'yaml';
 import { formatNewAccessFile } from '../../../../bootstrap/access/region-rules.ts';
 import { listPortOpenings } from '../../../../bootstrap/files/firewall.ts';
-import { clientNameFindings, weakAccessFindings } from '../../../../bootstrap/preflight/findings/access.ts';
+import { listClientNameFindings, listWeakAccessFindings } from '../../../../bootstrap/preflight/findings/access.ts';
 import { formatMessage, isAcceptable } from '../../../../bootstrap/messages/messages.ts';
 import { parseRegionFile } from '../../../../bootstrap/region-file/region-file.ts';
 import { aFile, aSpec, type PretendHosts } from '../pretend-hosts.ts';
@@ -80,7 +80,7 @@ describe('access rules of a region file', () => {
         { ...rule, address: '10.9.0.6', method: 'md5' },
       ]),
     );
-    expect(weakAccessFindings(spec, locateKey)).toMatchObject([
+    expect(listWeakAccessFindings(spec, locateKey)).toMatchObject([
       { code: 'ACCESS_WEAK', at: 'at postgres.access[0].method', method: 'trust' },
       { code: 'ACCESS_WEAK', at: 'at postgres.access[1].method', method: 'md5' },
     ]);
@@ -91,7 +91,7 @@ describe('access rules of a region file', () => {
     const spec = aSpec(having(['app.example.com', 'old.example.com', 'gone.example.com', '.example.com', '10.9.0.9'].map((address) => ({ ...rule, address }))));
     const names = { 'app.example.com': ['10.9.0.5', '10.9.0.6'], 'old.example.com': ['10.9.0.7'], 'gone.example.com': [] };
     const hosts = { db1: { names }, db2: { names: { ...names, 'old.example.com': [] } } };
-    const found = clientNameFindings(spec, { hosts } as unknown as PretendHosts['facts'], locateKey);
+    const found = listClientNameFindings(spec, { hosts } as unknown as PretendHosts['facts'], locateKey);
     expect(found.map((one) => formatMessage(one).says)).toEqual([
       'at postgres.access[1].address: postgres.access[1] admits old.example.com, which resolves to 10.9.0.7 on db1; nothing on db2: after a failover its clients may be refused',
       expect.stringContaining('gone.example.com, which resolves to nothing on db1; nothing on db2'),

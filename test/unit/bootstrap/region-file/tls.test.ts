@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { stringify } from 'yaml';
 import { mergeRegionAccess, formatNewAccessFile } from '../../../../bootstrap/access/region-rules.ts';
 import { formatServerSettings } from '../../../../bootstrap/files/server-settings.ts';
-import { desiredConfiguration } from '../../../../bootstrap/plan/cib/desired-configuration.ts';
+import { buildDesiredConfiguration } from '../../../../bootstrap/plan/cib/desired-configuration.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 import { parseRegionFile } from '../../../../bootstrap/region-file/region-file.ts';
 import { readConfigText } from '../../../../lib/postgres/settings/config-text.ts';
@@ -71,7 +71,7 @@ describe('a region with TLS', () => {
     );
     const [ca, pem] = ['/var/lib/postgresql/.cfha/ca.pem', '/var/lib/postgresql/.cfha/server.pem'];
     expect(settings).toMatchObject({ ssl: 'on', ssl_cert_file: pem, ssl_key_file: pem, ssl_ca_file: ca });
-    const postgres = desiredConfiguration(spec, context.layout).resources.find(({ id }) => id === 'postgresql');
+    const postgres = buildDesiredConfiguration(spec, context.layout).resources.find(({ id }) => id === 'postgresql');
     expect(postgres?.attributes['primary_conninfo_opt']).toMatch(new RegExp(` sslmode=verify-full sslrootcert=${ca}$`));
   });
 

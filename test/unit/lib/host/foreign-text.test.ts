@@ -3,7 +3,7 @@ import { describe, expect, it } from '@jest/globals';
 import { formatLogLine } from '../../../../sites/rules/log-line.ts';
 import { cleanOutputEnd, cleanLine, cleanLines } from '../../../../lib/host/foreign-text.ts';
 import { localExec } from '../../../../lib/host/processes/local.ts';
-import { spawnExec } from '../../../../lib/host/processes/spawn.ts';
+import { createSpawnExec } from '../../../../lib/host/processes/spawn.ts';
 import { writeAttributeArgv } from '../../../../lib/pacemaker/attributes.ts';
 import { describeSessionFailure } from '../../../../lib/postgres/client/failure.ts';
 
@@ -47,7 +47,7 @@ describe('it is cleaned where it enters', () => {
     String.raw`printf 'one\033[31m\200\377\302\233two\342\200\256\r\nthree\n' >&2; exit 3`,
   ] as const;
   it.each([
-    ['for the agent', spawnExec()],
+    ['for the agent', createSpawnExec()],
     ['for cfha', localExec],
   ])('as a program says it, %s', async (_, exec) => {
     const { stderr, code } = await exec({ argv });

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import { findNodeLayout } from '../../../../bootstrap/inventory/node-layout.ts';
 import { findCibDifferences, listEditCommands } from '../../../../bootstrap/plan/cib/configuration-differences.ts';
-import { desiredConfiguration } from '../../../../bootstrap/plan/cib/desired-configuration.ts';
+import { buildDesiredConfiguration } from '../../../../bootstrap/plan/cib/desired-configuration.ts';
 import { regionFileSchema } from '../../../../bootstrap/region-file/schema.ts';
 import { emptyConfiguration, readConfiguration } from '../../../../lib/pacemaker/cib/configuration.ts';
 import { selectDialect } from '../../../../lib/pacemaker/dialect.ts';
@@ -13,7 +13,7 @@ import { aSurvey } from '../../bootstrap/pretend-hosts.ts';
 
 const folder = join(import.meta.dirname, '../../../recordings/pcs');
 const spec = regionFileSchema.parse(recordedRegion);
-const wanted = desiredConfiguration(spec, findNodeLayout(spec, aSurvey, 15));
+const wanted = buildDesiredConfiguration(spec, findNodeLayout(spec, aSurvey, 15));
 
 describe.each(readdirSync(folder))('pcs %s, recorded,', (release) => {
   const read = (name: string) => readFileSync(join(folder, release, name), 'utf8');

@@ -6,7 +6,7 @@ import fc from 'fast-check';
 import { formatReason } from '../../../../agent/reasons.ts';
 import { describeEvidence, type DivergenceEvidence } from '../../../../agent/rules/rejoin/divergence.ts';
 import type { Command, Result } from '../../../../lib/host/processes/exec.ts';
-import { spawnExec } from '../../../../lib/host/processes/spawn.ts';
+import { createSpawnExec } from '../../../../lib/host/processes/spawn.ts';
 import { readClusterLog } from '../../../../lib/pacemaker/cluster-log.ts';
 import { historyCommand } from '../../../../operate/history/command.ts';
 import { findHistoryEntries } from '../../../../operate/history/entries.ts';
@@ -133,7 +133,7 @@ describe('the history of a region', () => {
     write('pacemaker.log.1', 'middle', '2026-12-23T13:00:00Z');
     write('pacemaker.log-20261222', 'oldest', '2026-12-22T13:00:00Z');
     const script = buildHistoryScript(1_000_000_000).replace('/var/log/pacemaker', folder);
-    const { stdout } = await spawnExec()({ argv: ['sh', '-s'], input: script, timeoutMs: 60_000 });
+    const { stdout } = await createSpawnExec()({ argv: ['sh', '-s'], input: script, timeoutMs: 60_000 });
     rmSync(folder, { recursive: true });
     expect(stdout.match(/oldest|middle|latest/g)).toEqual(['oldest', 'middle', 'latest']);
   });

@@ -3,8 +3,8 @@ import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { describe, expect, it } from '@jest/globals';
-import type { HealthFinding } from '../../../../health/answer.ts';
-import { describeNodeStatus } from '../../../../health/node-status.ts';
+import type { HealthCheckResult } from '../../../../health/answer.ts';
+import { buildNodeStatusBody } from '../../../../health/node-status.ts';
 import { sendRequest } from '../../../../lib/host/network/http.ts';
 import { combineStatus, nodeStatusSchema } from '../../../../operate/observation/endpoint-status.ts';
 import { createEndpointRegion } from '../../../../operate/observation/fleet.ts';
@@ -12,11 +12,12 @@ import { findingWith, primaryState, standbyState } from '../../health/states.ts'
 
 const [primary, standby] = [findingWith(primaryState), findingWith(standbyState)];
 const hung = findingWith(undefined, { failure: { code: 'HUNG', says: 'no answer' } });
-const answer = (finding: HealthFinding, n: number) => nodeStatusSchema.parse(describeNodeStatus(finding, `db${n + 1}`));
+const answer = (finding: HealthCheckResult, n: number) =>
+  nodeStatusSchema.parse(buildNodeStatusBody(finding, `db${n + 1}`));
 
 describe('the status from endpoints', () => {
   const failing = findingWith({ ...primaryState, archive: { archived: 0, failed: 1, archivedAt: null, failedAt: 1 } });
-  it.each<[string, readonly HealthFinding[], number]>([
+  it.each<[string, readonly HealthCheckResult[], number]>([
     ['a primary and a standby', [primary, standby], 0],
     ['no standby', [primary], 3],
     ['a standby that hangs', [primary, hung], 3],

@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals';
-import { addNodeReports, planReport } from '../../../../operate/observation/node-reports.ts';
+import { addNodeReports, planReportUpdate } from '../../../../operate/observation/node-reports.ts';
 import type { FactsOutsideCib } from '../../../../operate/status/region-status.ts';
 import { aView } from '../pretend-view.ts';
 
@@ -20,7 +20,7 @@ it.each([
   ['a solved problem', reportOnFirstNode('ARCHIVE_FAILING'), plain, '--delete'],
   ['a problem that every node finds', aView({ stonith: false }), plain, undefined],
 ])('the report of a node with %s', (...[, view, facts, expected]) =>
-  expect(planReport(view, facts, 'db1')?.at(-1)).toBe(expected),
+  expect(planReportUpdate(view, facts, 'db1')?.at(-1)).toBe(expected),
 );
 
 it.each([

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
 import type { HistoryEntry } from '../../../../operate/history/entries.ts';
 import { findEvents, type EventFacts, type EventMemory } from '../../../../operate/recorder/events.ts';
-import { selectLines } from '../../../../operate/recorder/saved-history.ts';
+import { selectHistoryLines } from '../../../../operate/recorder/saved-history.ts';
 
 /** Plays a turn every ten seconds, and returns `TURN EVENT` for each event. The memory passes through JSON, as it does at a restart. */
 function play(turns: readonly Partial<EventFacts>[]): readonly string[] {
@@ -78,7 +78,7 @@ it('the saved history has the signs of one year, each once', () => {
     line(60, refusal),
     line(60.0001, refusal),
   ];
-  expect(selectLines(lines, { resource: 'postgresql', vip: undefined }, 400 * dayMs)).toEqual([
+  expect(selectHistoryLines(lines, { resource: 'postgresql', vip: undefined }, 400 * dayMs)).toEqual([
     line(40, lost),
     line(60, refusal),
   ]);

@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals';
 import { parseCib } from '../../../../lib/pacemaker/cib/sections.ts';
-import { hasRecentFencing, listProvingQueries } from '../../../../operate/watcher/power-proof.ts';
+import { hasRecentFencing, listPowerOffProofQueries } from '../../../../operate/watcher/power-proof.ts';
 
 const formatPairs = (values: Readonly<Record<string, string>>): string =>
   Object.entries(values)
@@ -23,7 +23,7 @@ it.each([
   const cib = parseCib(
     `<cib><configuration>${options}<nodes/><resources>${devices}</resources></configuration><status/></cib>`,
   );
-  expect(listProvingQueries(cib, 'db1').map(({ plug }) => plug)).toEqual(plugs);
+  expect(listPowerOffProofQueries(cib, 'db1').map(({ plug }) => plug)).toEqual(plugs);
 });
 
 it.each([

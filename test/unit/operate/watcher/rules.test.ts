@@ -1,9 +1,9 @@
 import { describe, expect, it } from '@jest/globals';
 import type { NodeView, View } from '../../../../lib/pacemaker/cib/region-view.ts';
 import {
-  findDelayedTarget,
-  findReportExemption,
-  findServerExemption,
+  findDelayedFenceTarget,
+  findReasonNotToReport,
+  findReasonNotToAct,
   readLinkChange,
 } from '../../../../operate/watcher/rules.ts';
 
@@ -29,7 +29,7 @@ const unmanaged: readonly (readonly [string, View])[] = [
 
 describe('a dead or frozen server', () => {
   it('of a healthy primary has no exemption', () => {
-    expect(findServerExemption({ view: buildView(), node: 'db1' })).toBeUndefined();
+    expect(findReasonNotToAct({ view: buildView(), node: 'db1' })).toBeUndefined();
   });
 
   it.each([
@@ -38,7 +38,7 @@ describe('a dead or frozen server', () => {
     ['a demotion', buildView({ pendingOperation: 'demote' })],
     ['a recorded failure', buildView({ failing: true })],
   ])('is left alone with %s', (_, view) => {
-    expect(findServerExemption({ view, node: 'db1' })).toEqual(expect.any(String));
+    expect(findReasonNotToAct({ view, node: 'db1' })).toEqual(expect.any(String));
   });
 });
 
@@ -49,16 +49,16 @@ it.each([
   ['INFINITY', 0, false],
 ])('with migration-threshold %s and %d failures, a death is reported: %s', (threshold, failures, isReported) => {
   const view = buildView({ failures }, { meta: { 'migration-threshold': threshold } });
-  expect(findReportExemption({ view, node: 'db1' }) === undefined).toBe(isReported);
+  expect(findReasonNotToReport({ view, node: 'db1' }) === undefined).toBe(isReported);
 });
 
 describe('a silent node', () => {
   it('is queried by the standby if it has the primary', () => {
-    expect(findDelayedTarget({ view: buildView(), node: 'db2' })).toBe('db1');
+    expect(findDelayedFenceTarget({ view: buildView(), node: 'db2' })).toBe('db1');
   });
 
   it('is never this node', () => {
-    expect(findDelayedTarget({ view: buildView(), node: 'DB1' })).toBeUndefined();
+    expect(findDelayedFenceTarget({ view: buildView(), node: 'DB1' })).toBeUndefined();
   });
 
   it.each([
@@ -67,7 +67,7 @@ describe('a silent node', () => {
     ['disabled fencing', buildView({}, { stonith: false })],
     ['three nodes', buildView({}, { nodes: [...buildView().nodes, buildNode('db3', 'Unpromoted')] })],
   ])('is left to Pacemaker with %s', (_, view) => {
-    expect(findDelayedTarget({ view, node: 'db2' })).toBeUndefined();
+    expect(findDelayedFenceTarget({ view, node: 'db2' })).toBeUndefined();
   });
 });
 

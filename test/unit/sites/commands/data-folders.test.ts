@@ -19,7 +19,7 @@ import { checkPassfilePrivacy } from '../../../../sites/config/passfile.ts';
 import { removeDirectoryTree } from '../../../../lib/host/files/directories.ts';
 import { buildDataPaths } from '../../../../lib/postgres/data/data-directory.ts';
 import { markCopyComplete } from '../../../../lib/postgres/data/replace-data.ts';
-import { makeUserFolder } from '../../../../sites/commands/data-folders.ts';
+import { createUserDirectory } from '../../../../sites/commands/data-folders.ts';
 import { pairSchema } from '../../../../sites/config/schema.ts';
 import { removeStandbyFiles, writeStandbyFiles } from '../../../../sites/commands/standby-files.ts';
 import { aGlobalFile } from '../pretend-sites.ts';
@@ -75,7 +75,7 @@ const shapes: readonly [string, (path: string) => void][] = [
     it('a folder is made, renamed and removed, and nothing else is touched', () => {
       const [folder, other] = [join(theirs, 'folder'), join(theirs, 'other')];
       shape(folder);
-      makeUserFolder(folder, user);
+      createUserDirectory(folder, user);
       expect(statSync(folder)).toMatchObject({ uid: user.uid });
       shape(other);
       removeDirectoryTree(other, user);
@@ -121,7 +121,7 @@ const shapes: readonly [string, (path: string) => void][] = [
     const parent = join(theirs, 'parent');
     symlinkSync(victim, parent);
     const refused = expect.objectContaining({ code: 'EACCES' });
-    expect(errorOf(() => makeUserFolder(join(parent, 'folder'), user))).toEqual(refused);
+    expect(errorOf(() => createUserDirectory(join(parent, 'folder'), user))).toEqual(refused);
     expect(errorOf(() => removeDirectoryTree(join(parent, 'file'), user))).toEqual(refused);
     const paths = {
       ...buildDataPaths(join(parent, 'data')),

@@ -19,7 +19,7 @@ import {
   openBackup,
   readBackup,
   receiveBackup,
-  testBackupPlace,
+  requireBackupFolder,
 } from '../../../../sites/commands/failback-folder.ts';
 
 const root = process.geteuid?.() === 0;
@@ -43,7 +43,7 @@ const receive = (text = content) => receiveBackup(spec, about(text), inParts(tex
 
 (root ? describe : describe.skip)('the place of the backup', () => {
   it('is made for root alone, and holds what has arrived whole', async () => {
-    testBackupPlace(spec, 1000);
+    requireBackupFolder(spec, 1000);
     expect(readBackup(spec)).toBeUndefined();
     await receive();
     expect(readBackup(spec)).toEqual(about(content));
@@ -69,7 +69,7 @@ const receive = (text = content) => receiveBackup(spec, about(text), inParts(tex
   });
 
   it('is refused where there is no room', () => {
-    expect(() => testBackupPlace(spec, Number.MAX_SAFE_INTEGER)).toThrow(/cannot take the backup: .* are free$/);
+    expect(() => requireBackupFolder(spec, Number.MAX_SAFE_INTEGER)).toThrow(/cannot take the backup: .* are free$/);
   });
 
   it.each([
@@ -87,15 +87,15 @@ const receive = (text = content) => receiveBackup(spec, about(text), inParts(tex
     ],
   ])('is refused in a folder %s, before anything is stopped', (_, prepare) => {
     prepare();
-    expect(() => testBackupPlace(spec, 1)).toThrow(/other users than root can write to it/);
+    expect(() => requireBackupFolder(spec, 1)).toThrow(/other users than root can write to it/);
   });
 
   it('replaces a part that an earlier call has left, a link for one', async () => {
-    testBackupPlace(spec, 1);
+    requireBackupFolder(spec, 1);
     const victim = join(base, 'victim');
     writeFileSync(victim, 'untouched');
     symlinkSync(victim, `${getBackupPath(spec)}.part`);
-    testBackupPlace(spec, 1);
+    requireBackupFolder(spec, 1);
     linkSync(victim, `${getBackupPath(spec)}.part`);
     await receive();
     expect(readFileSync(victim, 'utf8')).toBe('untouched');

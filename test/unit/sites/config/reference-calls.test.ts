@@ -1,12 +1,14 @@
 import { afterEach, beforeEach, expect, it } from '@jest/globals';
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { findReferenceCalls } from '../../../../sites/config/reference-calls.ts';
+import { findReferenceScriptCalls } from '../../../../sites/config/reference-calls.ts';
 
 let root = '';
 const write = (file: string, text: string): void => writeFileSync(root + file, text);
 const find = (): readonly string[] =>
-  findReferenceCalls(`${root}/usr/sbin/cfha`, root).map((line) => line.replace(root, '').replace(/, which.*/, ''));
+  findReferenceScriptCalls(`${root}/usr/sbin/cfha`, root).map((line) =>
+    line.replace(root, '').replace(/, which.*/, ''),
+  );
 
 beforeEach(() => {
   root = mkdtempSync(`${tmpdir()}/cfha-reference-`);

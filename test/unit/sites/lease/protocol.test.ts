@@ -10,17 +10,17 @@ import { deriveVoterKey, readWitnessAddress, createWitnessSecret } from '../../.
 import { serveVoter, serveVoterWhenAddressExists, type VoterOptions } from '../../../../sites/lease/voter-service.ts';
 import { emptyVoterRecord, type LeaseRequest, type VoterAnswer } from '../../../../sites/lease/voter.ts';
 import {
-  answerForm,
+  voterAnswerSchema,
   formatGreeting,
   parseVoterRecord,
   readGreeting,
   formatVoterRecord,
-  sealLine,
-  unsealLine,
-  unsealRequest,
+  signLine,
+  verifyLine,
+  verifyRequest,
   toWireAnswer,
   toWireRequest,
-  type SealContext,
+  type HmacInputs,
 } from '../../../../sites/lease/protocol.ts';
 import { OperationalError } from '../../../../lib/host/processes/exec.ts';
 
@@ -31,25 +31,25 @@ const request: LeaseRequest = { operation: 'acquire', site: 'first', epoch: 1, a
 const number = 'ab'.repeat(16);
 
 describe('a seal', () => {
-  const terms: SealContext = { key: keyOf(here), voter: here, direction: 'request', site: 'first', nonce: number };
-  const line = sealLine(terms, { a: 1 });
-  it('is good on its own terms', () => expect(unsealLine(terms, line)).toEqual({ a: 1 }));
-  it.each<[string, Partial<SealContext>]>([
+  const terms: HmacInputs = { key: keyOf(here), voter: here, direction: 'request', site: 'first', nonce: number };
+  const line = signLine(terms, { a: 1 });
+  it('is good on its own terms', () => expect(verifyLine(terms, line)).toEqual({ a: 1 }));
+  it.each<[string, Partial<HmacInputs>]>([
     ['with another key', { key: keyOf(there) }],
     ['for another voter', { voter: there }],
     ['the other way', { direction: 'answer' }],
     ['for the other site', { site: 'second' }],
     ['a second time', { nonce: 'cd'.repeat(16) }],
-  ])('is none %s', (_, other) => expect(unsealLine({ ...terms, ...other }, line)).toBeUndefined());
+  ])('is none %s', (_, other) => expect(verifyLine({ ...terms, ...other }, line)).toBeUndefined());
   it('is none of another text, or of no form', () => {
-    expect(unsealLine(terms, line.replace('1', '2'))).toBeUndefined();
+    expect(verifyLine(terms, line.replace('1', '2'))).toBeUndefined();
     for (const given of ['é'.repeat(64), 'Z'.repeat(64), '0'.repeat(64)])
-      expect(unsealLine(terms, JSON.stringify({ body: '1', seal: given }))).toBeUndefined();
-    for (const text of ['garbage', '', 'null', '[]']) expect(unsealLine(terms, text)).toBeUndefined();
+      expect(verifyLine(terms, JSON.stringify({ body: '1', seal: given }))).toBeUndefined();
+    for (const text of ['garbage', '', 'null', '[]']) expect(verifyLine(terms, text)).toBeUndefined();
   });
   it('of one site is no request of the other', () => {
     const asked = { nonce: number, request: toWireRequest({ ...request, site: 'second' }) };
-    expect(unsealRequest({ key: keyOf(here), voter: here, nonce: number }, sealLine(terms, asked))).toBeUndefined();
+    expect(verifyRequest({ key: keyOf(here), voter: here, nonce: number }, signLine(terms, asked))).toBeUndefined();
   });
 });
 
@@ -74,14 +74,14 @@ describe('the limits of a message', () => {
   const answer = { granted: true, epoch: 1e12, holder: 'first', held: true, waitMs: 3_600_000 };
   const terms = { key: keyOf(here), voter: here, nonce: number };
   const read = (changes: object) => {
-    const line = sealLine({ ...terms, direction: 'request', site: 'first' }, { nonce: number, request: { ...toWireRequest(request), ...changes } });
-    return unsealRequest(terms, line)?.request;
+    const line = signLine({ ...terms, direction: 'request', site: 'first' }, { nonce: number, request: { ...toWireRequest(request), ...changes } });
+    return verifyRequest(terms, line)?.request;
   };
 
   it('are those of the protocol', () => {
-    expect(answerForm.safeParse(answer).success).toBe(true);
+    expect(voterAnswerSchema.safeParse(answer).success).toBe(true);
     for (const changes of [{ waitMs: 3_600_001 }, { waitMs: -1 }, { epoch: 1e12 + 1 }, { epoch: -1 }, { epoch: 0.5 }, { more: 1 }])
-      expect(answerForm.safeParse({ ...answer, ...changes }).success).toBe(false);
+      expect(voterAnswerSchema.safeParse({ ...answer, ...changes }).success).toBe(false);
     expect([read({ attempt: 'a'.repeat(64) })?.attempt.length, read({ attempt: 'a'.repeat(65) })]).toEqual([64, undefined]);
     expect([read({ what: 'look' })?.operation, read({ what: 'read' })]).toEqual(['read', undefined]);
   });
@@ -96,9 +96,9 @@ describe('the answer of a voter', () => {
     const voter = createServer((socket) => {
       socket.on('error', () => undefined).setEncoding('utf8').write(formatGreeting(number));
       socket.on('data', (line: string) => {
-        const sealed = unsealRequest({ key: keyOf(here), voter: here, nonce: number }, line.trim());
+        const sealed = verifyRequest({ key: keyOf(here), voter: here, nonce: number }, line.trim());
         const terms = { key: keyOf(here), voter: here, direction: 'answer', site: 'first', nonce: `${sealed?.nonce ?? ''} ${number}` } as const;
-        socket.end(sealLine(terms, toWireAnswer({ granted: true, epoch: 1, holder: 'first', renewed: true, waitMs: 0, ...given })));
+        socket.end(signLine(terms, toWireAnswer({ granted: true, epoch: 1, holder: 'first', renewed: true, waitMs: 0, ...given })));
       });
     }).listen(0, here);
     await once(voter, 'listening');
@@ -138,8 +138,8 @@ describe('the secret of a witness', () => {
   });
   it('speaks for no site at another voter', () => {
     const terms = { voter: there, direction: 'request', site: 'first', nonce: number } as const;
-    const forged = sealLine({ ...terms, key: keyOf(here, own) }, { nonce: number, request: toWireRequest(request) });
-    expect(unsealRequest({ key: keyOf(there), voter: there, nonce: number }, forged)).toBeUndefined();
+    const forged = signLine({ ...terms, key: keyOf(here, own) }, { nonce: number, request: toWireRequest(request) });
+    expect(verifyRequest({ key: keyOf(there), voter: there, nonce: number }, forged)).toBeUndefined();
   });
   it('of the sites is not taken for one', () => expect(readWitnessAddress(secret)).toBeUndefined());
 });
@@ -184,7 +184,7 @@ describe('a voter over the network', () => {
       const [hello] = (await once(socket, 'data')) as [string];
       const given = readGreeting(hello.trim());
       const nonce = 'nonce' in given ? given.nonce : '';
-      const line = sealLine({ key: keyOf(here), voter: here, direction: 'request', site: 'first', nonce }, { nonce: number, request: toWireRequest(request) }); // prettier-ignore
+      const line = signLine({ key: keyOf(here), voter: here, direction: 'request', site: 'first', nonce }, { nonce: number, request: toWireRequest(request) }); // prettier-ignore
       let said = '';
       socket.on('data', (text: string) => (said += text));
       socket.write(line + line);

@@ -16,7 +16,7 @@ import {
   type LeaseRequest,
 } from '../../../../sites/lease/voter.ts';
 import { requestTimeoutMs } from '../../../../sites/lease/majority.ts';
-import { readGreeting, sealLine, toWireRequest } from '../../../../sites/lease/protocol.ts';
+import { readGreeting, signLine, toWireRequest } from '../../../../sites/lease/protocol.ts';
 import { OperationalError } from '../../../../lib/host/processes/exec.ts';
 
 const leaseMs = 3000;
@@ -133,7 +133,7 @@ describe('the service', () => {
         await sleep(afterMs);
         const terms = { key, voter: host, direction: 'request', site: 'first', nonce } as const;
         socket.write(
-          sealLine(terms, { nonce: '0'.repeat(32), request: toWireRequest(request(operation, 'first', 1)) }),
+          signLine(terms, { nonce: '0'.repeat(32), request: toWireRequest(request(operation, 'first', 1)) }),
         );
         const answer = await Promise.race([once(socket, 'data'), once(socket, 'close')]);
         socket.destroy();

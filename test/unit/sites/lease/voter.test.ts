@@ -11,7 +11,7 @@ import {
   isStaleRequest,
   isEpochSuperseded,
   leaseDurationMs,
-  msUntilEpochAcquirable,
+  calculateEpochWaitMs,
   calculateNextEpoch,
   removeImplausibleReports,
   requestLifetimeMs,
@@ -141,11 +141,11 @@ describe('the reports of the voters', () => {
 
   it('tell when enough voters would grant an epoch', () => {
     const waits = (...ms: readonly (number | undefined)[]) => ms.map((waitMs) => (waitMs === undefined ? undefined : at(1, 'first', { waitMs })));
-    const wait = (witnesses: VoterReports['witnesses'], own: VoterReport | undefined = at(1)) => msUntilEpochAcquirable(reports(witnesses, { own }), 'second');
+    const wait = (witnesses: VoterReports['witnesses'], own: VoterReport | undefined = at(1)) => calculateEpochWaitMs(reports(witnesses, { own }), 'second');
     expect([wait(waits(30, 10, 20)), wait(waits(30, undefined, 20)), wait(waits(30, undefined, undefined))]).toEqual([20, 30, undefined]);
     expect(wait(waits(1, 1, 1), at(1, 'first', { waitMs: 50 }))).toBe(50);
-    expect(msUntilEpochAcquirable(reports(waits(1, 1, 1), { own: undefined }), 'second')).toBeUndefined();
-    expect(msUntilEpochAcquirable(reports(waits(30, 30, 30), { own: at(1, 'first', { waitMs: 9 }) }), 'first')).toBe(0);
+    expect(calculateEpochWaitMs(reports(waits(1, 1, 1), { own: undefined }), 'second')).toBeUndefined();
+    expect(calculateEpochWaitMs(reports(waits(30, 30, 30), { own: at(1, 'first', { waitMs: 9 }) }), 'first')).toBe(0);
   });
 
   it('supersede an epoch if a majority of the witnesses has a later one that the other site renewed', () => {

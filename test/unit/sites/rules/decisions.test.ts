@@ -12,14 +12,14 @@ import {
 } from '../../../../sites/rules/job-rules.ts';
 import { formatLogLine } from '../../../../sites/rules/log-line.ts';
 import { findFailoverObstacle, planRejoin, findSwitchoverObstacle } from '../../../../sites/rules/role-change.ts';
-import { isLookCounted } from '../../../../sites/rules/look-schedule.ts';
+import { countsFailures } from '../../../../sites/rules/look-schedule.ts';
 import { decideSiteSteps } from '../../../../sites/rules/situations.ts';
 import {
   hasOtherSiteLaterEpoch,
   hasOtherSiteLaterTimeline,
   isHolder,
   isRogue,
-  otherRogueText,
+  formatOtherRogueWarning,
 } from '../../../../sites/rules/step-down.ts';
 import { listPossibleHostFiles, listHostFiles } from '../../../../sites/rules/host-files.ts';
 import { allSay, aPrimary, aStandby, silent } from '../pretend-sites.ts';
@@ -53,7 +53,7 @@ const rows: readonly Row[] = [
   ['lets the lease of a hung server expire', { ...aPrimary, server: 'hung' }, [['WARNING', 'The local database does not answer: its lease is not renewed.']], []],
   ['only reports a hung server without witnesses', { ...aPrimary, server: 'hung', reports: undefined }, [['WARNING', 'The local database does not answer.']], []],
   ['renews its lease', aPrimary, [['INFO', "I'm already the primary, nothing to do."]], [{ do: 'renew lease', epoch: 1 }]],
-  ['renews its lease beside a rogue primary', { ...aPrimary, other: promoted }, [['ERROR', otherRogueText(aPrimary)]], [{ do: 'renew lease', epoch: 1 }]],
+  ['renews its lease beside a rogue primary', { ...aPrimary, other: promoted }, [['ERROR', formatOtherRogueWarning(aPrimary)]], [{ do: 'renew lease', epoch: 1 }]],
   ['leaves an open gate open without witnesses', { ...aPrimary, reports: undefined }, [['INFO', "I'm already the primary, nothing to do."]], []],
   ['opens its gate without witnesses', { ...aPrimary, reports: undefined, gate: 'closed' }, [['INFO', 'Opening port']], [{ do: 'open gate' }]],
   ['acquires the first epoch', { ...aPrimary, state: state(0), reports: allSay({ epoch: 0, holder: undefined, waitMs: 0 }) }, [['INFO', 'Beginning the first epoch, 1']], [...request(1), { do: 'renew lease', epoch: 1 }]],
@@ -197,7 +197,7 @@ it('a line of the log has the month of the reference', () => {
 });
 
 it('a look counts failures from nine tenths of an interval on', () => {
-  const counted = (beganMs: number) => isLookCounted({ interval: 1, failures: 1 }, { beganMs, countedMs: 0 });
+  const counted = (beganMs: number) => countsFailures({ interval: 1, failures: 1 }, { beganMs, countedMs: 0 });
   expect([counted(899), counted(900)]).toEqual([false, true]);
 });
 

@@ -2,7 +2,7 @@ import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
 import type { Facts } from '../../../../sites/rules/facts.ts';
 import { answerTimeoutMs } from '../../../../sites/site/local-server.ts';
-import { isLookCounted, calculateNextLookMs } from '../../../../sites/rules/look-schedule.ts';
+import { countsFailures, calculateNextLookMs } from '../../../../sites/rules/look-schedule.ts';
 import { findSituation, type Situation } from '../../../../sites/rules/classification.ts';
 import { decideSiteSteps, rulesBySituation } from '../../../../sites/rules/situations.ts';
 import { leaseDurationMs, holderLeaseMs } from '../../../../sites/lease/majority.ts';
@@ -186,10 +186,10 @@ describe('a standby that is woken', () => {
   it('looks again when its interval has passed, counted from the last one', () => {
     const slow = { interval: 60, failures: 2 };
     const looks = { beganMs: 80_000, countedMs: 70_000, guarded: true };
-    expect(isLookCounted(slow, looks)).toBe(false);
+    expect(countsFailures(slow, looks)).toBe(false);
     expect(calculateNextLookMs(slow, { facts: failing, steps: [] }, looks)).toBe(130_000);
-    expect(isLookCounted(slow, { beganMs: 130_000, countedMs: 70_000 })).toBe(true);
-    expect(isLookCounted(slow, { beganMs: 5000, countedMs: -Infinity })).toBe(true);
+    expect(countsFailures(slow, { beganMs: 130_000, countedMs: 70_000 })).toBe(true);
+    expect(countsFailures(slow, { beganMs: 5000, countedMs: -Infinity })).toBe(true);
     // The site could not look for a long time: it does not try again without a pause.
     for (const guarded of [true, false])
       expect(calculateNextLookMs(slow, undefined, { beganMs: 900_000, countedMs: 0, guarded })).toBeGreaterThan(

@@ -2,8 +2,8 @@ import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
 import { OperationalError } from '../../../../lib/host/processes/exec.ts';
 import {
-  nextSlotStep,
-  retentionLogLine,
+  decideSlotStep,
+  createRetentionLogLine,
   summarizeRetention,
   retentionSql,
   formatRetention,
@@ -28,7 +28,7 @@ const aStandby: RetainedWal = { ...aPrimary, inRecovery: true, flushed: undefine
 const lost = { from: undefined, lost: true, foreign: false };
 
 describe('the slot for the other site', () => {
-  it.each<[string, RetainedWal, ReturnType<typeof nextSlotStep>]>([
+  it.each<[string, RetainedWal, ReturnType<typeof decideSlotStep>]>([
     ['is made', { ...aPrimary, slot: undefined }, { do: 'make slot' }],
     ['is made on a standby too', { ...aStandby, slot: undefined }, { do: 'make slot' }],
     ['is not made without a limit', { ...aPrimary, limit: undefined, slot: undefined }, undefined],
@@ -49,7 +49,7 @@ describe('the slot for the other site', () => {
     ['does not move back', { ...aPrimary, slot: { from: 40n * MB, lost: false, foreign: false } }, undefined],
     ['that keeps nothing stays while the other is away', { ...aPrimary, slot: lost, flushed: undefined }, undefined],
     ['that retains no WAL is made again when the other site is back', { ...aPrimary, slot: lost }, { do: 'drop slot' }],
-  ])('%s', (_, kept, step) => expect(nextSlotStep(kept)).toEqual(step));
+  ])('%s', (_, kept, step) => expect(decideSlotStep(kept)).toEqual(step));
 
   it('never gives up WAL that a rewind would begin with', () => {
     const lsn = fc.bigInt(1n, 1000n);
@@ -57,7 +57,7 @@ describe('the slot for the other site', () => {
     fc.assert(
       fc.property(any, fc.boolean(), ({ from, after, ...rest }, inRecovery) => {
         const checkpoint = rest.redo + after;
-        const step = nextSlotStep({ limit: MB, most: MB, inRecovery, checkpoint, slot: { from, lost: false, foreign: false }, ...rest }); // prettier-ignore
+        const step = decideSlotStep({ limit: MB, most: MB, inRecovery, checkpoint, slot: { from, lost: false, foreign: false }, ...rest }); // prettier-ignore
         if (step === undefined) return true;
         const bothHaveTheRecord = inRecovery || (rest.flushed !== undefined && rest.flushed > checkpoint);
         return step.do === 'move slot' && bothHaveTheRecord && step.to === rest.redo && step.to > from;
@@ -68,11 +68,13 @@ describe('the slot for the other site', () => {
 
 describe('what is said of it', () => {
   it('in the log', () => {
-    expect(retentionLogLine({ ...aPrimary, limit: undefined }, undefined)?.[1]).toContain('has no limit');
-    expect(retentionLogLine({ ...aPrimary, slot: lost }, undefined)?.[1]).toContain('the retained WAL is lost');
-    expect(retentionLogLine({ ...aPrimary, most: 5000n * MB }, undefined)?.[1]).toContain('less than max_wal_size');
-    expect(retentionLogLine({ ...aPrimary, slot: undefined }, { do: 'make slot' })?.[0]).toBe('INFO');
-    expect(retentionLogLine(aPrimary, { do: 'move slot', to: 30n * MB })).toBeUndefined();
+    expect(createRetentionLogLine({ ...aPrimary, limit: undefined }, undefined)?.[1]).toContain('has no limit');
+    expect(createRetentionLogLine({ ...aPrimary, slot: lost }, undefined)?.[1]).toContain('the retained WAL is lost');
+    expect(createRetentionLogLine({ ...aPrimary, most: 5000n * MB }, undefined)?.[1]).toContain(
+      'less than max_wal_size',
+    );
+    expect(createRetentionLogLine({ ...aPrimary, slot: undefined }, { do: 'make slot' })?.[0]).toBe('INFO');
+    expect(createRetentionLogLine(aPrimary, { do: 'move slot', to: 30n * MB })).toBeUndefined();
   });
   it.each([
     [aPrimary, '40 MB of WAL for the other site, from 0/A00000; at most 4096 MB'],

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
 import {
   formatTimelineHistory,
-  findPassedTimeline,
+  describeBypassedTimeline,
   parseTimelineHistory,
-  findTimelineMisfit,
+  findTimelineMismatch,
 } from '../../../../lib/postgres/wal/timeline-fit.ts';
 import { parseHistoryFile } from '../../../../lib/postgres/wal/timeline-history.ts';
 import {
@@ -128,8 +128,10 @@ it('the primary’s line goes through a variable unchanged, and garbage is none'
   expect(formatTimelineHistory(line)).toBe('7 3 0/5000000 1@0/3000000 2@0/4000000');
   expect(parseTimelineHistory(formatTimelineHistory(line))).toEqual(line);
   for (const text of ['', 'x', '7 3', '7 3 0/5 1@x', '7 3 0/5 1']) expect(parseTimelineHistory(text)).toBeUndefined();
-  expect(findTimelineMisfit({ timeline: 2, ancestors: [] }, { ...standing, minRecovery: undefined })).toMatch(
+  expect(findTimelineMismatch({ timeline: 2, ancestors: [] }, { ...standing, minRecovery: undefined })).toMatch(
     /does not come from timeline 1/,
   );
-  expect(findPassedTimeline(line, { timeline: 4, ancestors: [{ timeline: 3, until: 0x5000000n }] })).toBeUndefined();
+  expect(
+    describeBypassedTimeline(line, { timeline: 4, ancestors: [{ timeline: 3, until: 0x5000000n }] }),
+  ).toBeUndefined();
 });

@@ -3,7 +3,7 @@ import { describe, expect, it } from '@jest/globals';
 import type { AgentCall } from '../../../../../agent/invocation.ts';
 import {
   awaitStart,
-  isArchiveSilent,
+  isArchiveUnresponsive,
   restartWithoutArchive,
 } from '../../../../../agent/rules/settings/recovery-archive.ts';
 import { runAction } from '../../../../../agent/loop.ts';
@@ -111,15 +111,15 @@ describe('start', () => {
 
 it('the bounds fit into short time-outs', () => {
   const call = aCall({}, { OCF_RESKEY_CRM_meta_timeout: '12000' });
-  expect(isArchiveSilent('promote', { restoringMs: 3000, remainingMs: 9000 }, call)).toBe(true);
-  expect(isArchiveSilent('start', { restoringMs: 3000, remainingMs: 6000 }, call)).toBe(true);
+  expect(isArchiveUnresponsive('promote', { restoringMs: 3000, remainingMs: 9000 }, call)).toBe(true);
+  expect(isArchiveUnresponsive('start', { restoringMs: 3000, remainingMs: 6000 }, call)).toBe(true);
   expect(inWords({ do: 'start server', unattended: true })).toBe('start server (unattended)');
 });
 
 it('a start leaves one file 10 s, or a quarter of a shorter time-out', () => {
   const isSilent = (restoringMs: number, timeout = 60_000) => {
     const call = aCall({}, { OCF_RESKEY_CRM_meta_timeout: `${timeout}` });
-    return isArchiveSilent('start', { restoringMs, remainingMs: 0 }, call);
+    return isArchiveUnresponsive('start', { restoringMs, remainingMs: 0 }, call);
   };
   expect([isSilent(9999), isSilent(10_000), isSilent(2999, 12_000), isSilent(3000, 12_000)]).toEqual([
     false,

@@ -1,6 +1,6 @@
 // What keeps a running standby from its promotion, and the restart that repairs it.
 import { describe, expect, it } from '@jest/globals';
-import { isUnseenByPrimary } from '../../../../../agent/rules/settings/read-condition.ts';
+import { isRecordedDisconnected } from '../../../../../agent/rules/settings/read-condition.ts';
 import {
   findStandbyObstacle,
   buildRestartSteps,
@@ -33,7 +33,7 @@ const outranked = (given?: readonly string[]): Partial<Snapshot> => ({
 it('the primary misses a standby that both have recorded as cut off', () => {
   const isMissed = (...world: Parameters<typeof aContext>) => {
     const { snapshot, call } = aContext(...world);
-    return isUnseenByPrimary(snapshot, call);
+    return isRecordedDisconnected(snapshot, call);
   };
   expect(isMissed()).toBe(true);
   expect(isMissed({}, { role: 'Unpromoted' })).toBe(false);

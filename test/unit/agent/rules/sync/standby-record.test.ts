@@ -2,7 +2,7 @@
 import { describe, expect, it } from '@jest/globals';
 import type { RuleArguments } from '../../../../../agent/decision.ts';
 import {
-  countSynchronousWith,
+  countSynchronousAfterChange,
   disqualifyPeers,
   isEligibleRecord,
   recordStandby,
@@ -81,9 +81,9 @@ describe('the record of a standby', () => {
 it('voters are the other nodes with a synchronous record, and the node itself by its new one', () => {
   const voter = (name: string) => aNode(name, { dataStatus: 'STREAMING|QUORUM' });
   const context = aContext({ db2: voter('db2'), db3: voter('db3') });
-  const count = (dataStatus: string) => countSynchronousWith('db2', dataStatus, context);
+  const count = (dataStatus: string) => countSynchronousAfterChange('db2', dataStatus, context);
   expect([count('STREAMING|QUORUM'), count('STREAMING|ASYNC')]).toEqual([2, 1]);
-  expect(countSynchronousWith('db2', 'STREAMING|SYNC', aContext({ db2: voter('db2') }))).toBe(1);
+  expect(countSynchronousAfterChange('db2', 'STREAMING|SYNC', aContext({ db2: voter('db2') }))).toBe(1);
 });
 
 describe('a promotion rules the others out', () => {

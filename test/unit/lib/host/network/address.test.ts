@@ -2,15 +2,15 @@ import { BlockList, isIP } from 'node:net';
 import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
 import {
-  enclosingNetwork,
+  findEnclosingNetwork,
   isInNetwork,
   isLoopback,
   isNetwork,
   isSameAddress,
-  readFamily,
-  readRange,
-  shortAddress,
-  urlHost,
+  findAddressFamily,
+  parseAddressRange,
+  normalizeAddress,
+  formatUrlHost,
 } from '../../../../../lib/host/network/address.ts';
 import { isOwnAddress } from '../../../../../lib/host/network/own-addresses.ts';
 
@@ -30,7 +30,7 @@ describe('an address', () => {
     ['fd00::1/64', undefined],
     ['db1', undefined],
     ['', undefined],
-  ])('%s has the family %s', (text, family) => expect(readFamily(text)).toBe(family));
+  ])('%s has the family %s', (text, family) => expect(findAddressFamily(text)).toBe(family));
 
   it.each([
     ['FD00:0::0001', 'fd00::1'],
@@ -39,14 +39,14 @@ describe('an address', () => {
     ['10.0.0.1', '10.0.0.1'],
     ['DB1', 'DB1'],
   ])('%s is printed as %s', (text, short) => {
-    expect([shortAddress(text), isSameAddress(text, short)]).toEqual([short, true]);
+    expect([normalizeAddress(text), isSameAddress(text, short)]).toEqual([short, true]);
   });
 
   it('keeps its value and its family in the short form', () => {
     const property = fc.property(anyAddress, (text) => {
-      expect(isIP(shortAddress(text))).toBe(isIP(text));
-      expect(readRange(shortAddress(text))).toEqual(readRange(text));
-      expect(shortAddress(shortAddress(text))).toBe(shortAddress(text));
+      expect(isIP(normalizeAddress(text))).toBe(isIP(text));
+      expect(parseAddressRange(normalizeAddress(text))).toEqual(parseAddressRange(text));
+      expect(normalizeAddress(normalizeAddress(text))).toBe(normalizeAddress(text));
     });
     fc.assert(property);
   });
@@ -56,7 +56,7 @@ describe('an address', () => {
     ['[fd00::1]', '[fd00::1]'],
     ['10.0.0.1', '10.0.0.1'],
     ['db1.example.com', 'db1.example.com'],
-  ])('%s stands in a URL as %s', (host, text) => expect(urlHost(host)).toBe(text));
+  ])('%s stands in a URL as %s', (host, text) => expect(formatUrlHost(host)).toBe(text));
 
   it('of this host is known', () => {
     expect(['127.0.0.1', '192.0.2.1', '2001:db8::1'].map(isOwnAddress)).toEqual([true, false, false]);
@@ -89,15 +89,15 @@ describe('a network', () => {
     ['fd00::9/ffff:ffff::', 'fd00::/32'],
     ['fd00::9', 'fd00::9/128'],
     ['samenet', 'samenet'],
-  ])('%s is in %s', (text, network) => expect(enclosingNetwork(text)).toBe(network));
+  ])('%s is in %s', (text, network) => expect(findEnclosingNetwork(text)).toBe(network));
 
   it('contains the same addresses as for Node', () => {
     const parts = fc.record({ network: anyAddress, address: anyAddress, prefix: fc.integer({ min: 0, max: 32 }), near: fc.boolean() });
     const property = fc.property(parts, ({ network, address, prefix, near }) => {
-      const family = readFamily(network) ?? 'ipv4';
+      const family = findAddressFamily(network) ?? 'ipv4';
       const inner = near ? network : address;
       // Node compares an IPv4 address with IPv6 networks, too.
-      fc.pre(readFamily(inner) === family);
+      fc.pre(findAddressFamily(inner) === family);
       const list = new BlockList();
       list.addSubnet(network, prefix, family);
       expect(isInNetwork(inner, `${network}/${prefix}`)).toBe(list.check(inner, family));

@@ -2,7 +2,7 @@ import { expect, it } from '@jest/globals';
 import { withOomProtection } from '../../../../../agent/act/server-environment.ts';
 import { execAs } from '../../../../../lib/host/identity.ts';
 import { expectNoServerProgram } from '../../../../../lib/host/processes/server-programs.ts';
-import { spawnExec } from '../../../../../lib/host/processes/spawn.ts';
+import { createSpawnExec } from '../../../../../lib/host/processes/spawn.ts';
 import { controlDataArgv } from '../../../../../lib/postgres/data/controldata.ts';
 import { rewindArgv, singleUserArgv } from '../../../../../lib/postgres/data/rewind.ts';
 import { scanWalArgv, transactionsArgv } from '../../../../../lib/postgres/wal/waldump.ts';
@@ -20,7 +20,7 @@ const all = [
 ] as const;
 
 (isRoot ? it : it.failing)('root runs none of PostgreSQL’s programs', () => {
-  for (const argv of all) expect(() => spawnExec()({ argv })).toThrow(/root does not run/);
+  for (const argv of all) expect(() => createSpawnExec()({ argv })).toThrow(/root does not run/);
 });
 
 it('they are run as the server’s user', async () => {

@@ -11,7 +11,7 @@ import {
   readScore,
   readSeconds,
 } from '../../../../../lib/pacemaker/cib/values.ts';
-import { renameProperties } from '../../../../../lib/pacemaker/dialect.ts';
+import { normalizePropertyNames } from '../../../../../lib/pacemaker/dialect.ts';
 
 describe('values as Pacemaker reads them', () => {
   it('booleans', () => {
@@ -78,7 +78,7 @@ describe('values as Pacemaker reads them', () => {
     expect(isFencingEnabled({ 'fencing-enabled': 'No', 'stonith-enabled': 'true' })).toBe(false);
     expect(findClusterOption({ 'stonith-timeout': '1', 'fencing-timeout': '2' }, 'stonith-timeout')).toBe('2');
     for (const both of [{ 'stonith-timeout': '1', 'fencing-timeout': '2' }, { 'fencing-timeout': '2', 'stonith-timeout': '1' }])
-      expect(renameProperties({ ...both, x: 'y' })).toEqual({ x: 'y', 'stonith-timeout': '2' });
+      expect(normalizePropertyNames({ ...both, x: 'y' })).toEqual({ x: 'y', 'stonith-timeout': '2' });
   }); // prettier-ignore
 });
 

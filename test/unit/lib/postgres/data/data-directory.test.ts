@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { chownSync, mkdirSync, readdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isRoot, makeRootPlace, makeServicePlace, serviceUser } from '../../../service-user.ts';
-import { buildDataPaths, swapData } from '../../../../../lib/postgres/data/data-directory.ts';
+import { buildDataPaths, swapDataDirectory } from '../../../../../lib/postgres/data/data-directory.ts';
 
 let folder = '';
 beforeAll(() => void (folder = makeServicePlace()));
@@ -27,7 +27,7 @@ describe('a copy', () => {
     expect(buildDataPaths(link)).toEqual({ ...buildDataPaths(data), configured: link });
     // Killed between its two renames: the target of the link is missing, and its path is still used.
     if (how === 'killed') renameSync(data, buildDataPaths(link).old);
-    swapData(buildDataPaths(link), serviceUser);
+    swapDataDirectory(buildDataPaths(link), serviceUser);
     expect([readdirSync(link), readdirSync(buildDataPaths(link).old)]).toEqual([['new'], ['old']]);
   });
   it('has its paths beside a missing directory', () => {
@@ -40,7 +40,7 @@ describe('a copy', () => {
   mkdirSync(join(roots, 'etc'));
   symlinkSync(join(roots, 'etc'), join(folder, 'turned'));
   for (const name of ['etc.cfpgsql-new', 'etc.cfpgsql-copying']) mkdirSync(join(roots, name));
-  expect(() => swapData(buildDataPaths(join(folder, 'turned')), serviceUser)).toThrow(/EACCES/);
+  expect(() => swapDataDirectory(buildDataPaths(join(folder, 'turned')), serviceUser)).toThrow(/EACCES/);
   expect(readdirSync(roots).sort()).toEqual(['etc', 'etc.cfpgsql-copying', 'etc.cfpgsql-new']);
   rmSync(roots, { recursive: true });
 });

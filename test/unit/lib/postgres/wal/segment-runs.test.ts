@@ -1,5 +1,9 @@
 import { expect, it } from '@jest/globals';
-import { findFailedSegment, listSegmentRuns, readRunArgv } from '../../../../../lib/postgres/wal/segment-runs.ts';
+import {
+  findFailedSegment,
+  listSegmentRuns,
+  verifySegmentRunArgv,
+} from '../../../../../lib/postgres/wal/segment-runs.ts';
 
 const size = 1 << 20;
 const history = {
@@ -20,7 +24,7 @@ it('the segment of a promotion is read from the newest timeline that begins in i
   ]));
 
 it('pg_waldump reads exactly a run', () =>
-  expect(readRunArgv('pg_waldump', '/wal', run).join(' ')).toBe(
+  expect(verifySegmentRunArgv('pg_waldump', '/wal', run).join(' ')).toBe(
     'pg_waldump --quiet --path=/wal --timeline=1 --start=0/100028 --end=0/300000',
   ));
 

@@ -1,7 +1,11 @@
 // Positions in the WAL, and the names of its files.
 import { describe, expect, it } from '@jest/globals';
 import { formatLsn, selectLaterLsn, formatLsnDigits, parseLsn } from '../../../../../lib/postgres/wal/lsn.ts';
-import { hasNamedWal, findNewestWalTimeline, selectSegments } from '../../../../../lib/postgres/wal/wal-files.ts';
+import {
+  matchesSegmentName,
+  findNewestWalTimeline,
+  selectSegments,
+} from '../../../../../lib/postgres/wal/wal-files.ts';
 import { parseWalName, calculateSegmentNumber } from '../../../../../lib/postgres/wal/wal-names.ts';
 import { segment } from '../../../wal/archive-of.ts';
 
@@ -48,8 +52,8 @@ describe('the files of pg_wal', () => {
 
   it('have the WAL of their names, or an older one’s', () => {
     const one = '000000010000000000000001';
-    expect([hasNamedWal(one, segment('a')), hasNamedWal('000000020000000000000001', segment('a'))]).toEqual([true, true]);
-    expect([hasNamedWal(names[0] ?? '', segment('a')), hasNamedWal(one, undefined), hasNamedWal(one, Buffer.alloc(64))]).toEqual([false, false, false]);
+    expect([matchesSegmentName(one, segment('a')), matchesSegmentName('000000020000000000000001', segment('a'))]).toEqual([true, true]);
+    expect([matchesSegmentName(names[0] ?? '', segment('a')), matchesSegmentName(one, undefined), matchesSegmentName(one, Buffer.alloc(64))]).toEqual([false, false, false]);
   }); // prettier-ignore
 
   it('show the newest timeline that has a history and a segment', () => {
