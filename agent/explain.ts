@@ -21,7 +21,7 @@ export type Explanation = {
   readonly resource: string;
   readonly node: string;
   readonly state: ServerState;
-  /** Sentences about the state. */
+  /** The facts of the snapshot, as sentences for the output. */
   readonly found: readonly string[];
   /** What the agent would do for each action, as text. */
   readonly cells: Readonly<Record<TableAction, string>>;
@@ -43,7 +43,7 @@ export function explainState(snapshot: Snapshot, call: AgentCall): Explanation {
     cells,
     promotable: {
       yes: objections.length === 0,
-      because: objections.length === 0 ? ['nothing prevents it'] : objections,
+      because: objections.length === 0 ? ['nothing prevents a promotion'] : objections,
     },
   };
 }
@@ -87,7 +87,7 @@ function describeSnapshot(snapshot: Snapshot, call: AgentCall): readonly string[
     [isUnresponsive, `the server does not answer: ${describeServerFailure(snapshot)}`],
     ...listSenders(snapshot).map((row): ConditionalSentence => [
       true,
-      `${row.applicationName} streams from here: ${row.state ?? '?'}, ${row.syncState ?? '?'}`,
+      `${row.applicationName} streams from this node: ${row.state ?? '?'}, ${row.syncState ?? '?'}`,
     ]),
     [snapshot.lock, `${call.parameters.tmpdir}/PGSQL.lock exists`],
     [cluster === undefined, `the cluster cannot be read: ${snapshot.clusterFailure ?? 'not queried'}`],
@@ -108,7 +108,7 @@ function findPromotionObjections(snapshot: Snapshot, call: AgentCall): readonly 
         readOwnScore({ snapshot, call }) === undefined,
         'this node has no promotion score: no primary has seen its standby, and no election was held',
       ],
-      [primary !== undefined && primary !== call.node, `${primary ?? ''} is promoted; only one can be`],
+      [primary !== undefined && primary !== call.node, `${primary ?? ''} is promoted, and only one node can be`],
     ]),
   ];
 }

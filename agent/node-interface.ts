@@ -1,4 +1,4 @@
-// Implements the interface of loop.ts on a real node, with a log.
+// Implements the interface of loop.ts on a real node, and logs the decisions and steps.
 import { monotonicMs } from '../lib/host/clock.ts';
 import type { Decision } from './decision.ts';
 import { executeStep } from './act/act.ts';

@@ -9,7 +9,7 @@ export const reasons = {
   PASSWORD_WITHOUT_USER: () => 'monitor_password is set, but monitor_user is not',
   PROGRAM_MISSING: (r: { parameter: string; file: string }) => `${r.parameter}: ${r.file} is not an executable file`,
   CONFIG_MISSING: (r: { file: string }) => `config: ${r.file} does not exist`,
-  SOCKETDIR_REQUIRED: (r: { file: string }) => `socketdir must be set, since ${r.file} sets unix_socket_directories`,
+  SOCKETDIR_REQUIRED: (r: { file: string }) => `socketdir must be set, because ${r.file} sets unix_socket_directories`,
   DATA_NOT_WRITABLE: (r: { directory: string; user: string }) =>
     `pgdata: ${r.directory} is not a directory that ${r.user} can write to`,
   VERSION_UNSUPPORTED: (r: { found: string }) =>
@@ -20,26 +20,26 @@ export const reasons = {
   REP_MODE_UNKNOWN: (r: { mode: string }) => `rep_mode="${r.mode}" is not none, async, sync or slave`,
   EXTERNAL_NEEDS_SYNC: () => 'external_standby_node_list needs rep_mode=sync',
   EXTERNAL_NO_QUORUM: () =>
-    'external_standby_node_list does not go with synchronous_standbys: a commit that only a standby outside the cluster has confirmed is lost with the primary',
+    'external_standby_node_list cannot be combined with synchronous_standbys: a failover would lose the commits that only an external standby has confirmed',
   NODE_LIST_REQUIRED: () => 'node_list must name all nodes in modes async and sync',
   NODE_NOT_LISTED: (r: { node: string; list: string }) =>
-    `Pacemaker calls this node "${r.node}", which node_list="${r.list}" does not name`,
+    `this node, "${r.node}" in Pacemaker, is missing from node_list="${r.list}"`,
   NODES_UNKNOWN: (r: { unknown: string; list: string; cluster: string }) =>
     `node_list names ${r.unknown}, but the nodes of the cluster are: ${r.cluster} (node_list="${r.list}")`,
   PASSFILE_UNUSABLE: (r: { file: string; user: string }) => `passfile ${r.file}: needs owner ${r.user} and mode 0600`,
   SLOT_NAME_WRONG: (r: { name: string }) =>
-    `replication_slot_name="${r.name}" may hold lower-case letters, digits and _ only`,
+    `replication_slot_name="${r.name}" may contain only lower-case letters, digits and _`,
   TMPDIR_TAKEN: (r: { tmpdir: string; owner: string; file: string }) =>
-    `tmpdir=${r.tmpdir} is the directory of resource "${r.owner}": give this one its own. If that one was renamed or is gone: rm ${r.file}`,
+    `tmpdir=${r.tmpdir} is the directory of resource "${r.owner}": set another tmpdir for this resource. If "${r.owner}" was renamed or removed: rm ${r.file}`,
   SLOT_NAMES_WRONG: (r: { name: string; node: string; why: string }) =>
     `replication_slot_name gives ${r.node} no valid slot: ${r.why} (replication_slot_name="${r.name}")`,
   DIRECTORY_NOT_MADE: (r: { directory: string; cause: string }) => `${r.directory} cannot be created: ${r.cause}`,
   // Messages about the state of the server
   UNANSWERED: (r: { state: string; message: string }) => `the server is alive but ${r.state}: ${r.message}`,
   FULL: (r: { role: string }) =>
-    `all connections are in use (53300): raise max_connections or find the leak. The server is alive and ${r.role} by its files, so the agent does not stop it`,
+    `all connections are in use (53300): raise max_connections or find the leak. The server is alive (${r.role}), so the agent does not stop it`,
   RUNS_AS_PRIMARY: () =>
-    'the server already runs as a primary, and start does not change that. Stop it, or let Pacemaker probe it',
+    'the server already runs as a primary, so it cannot start as a standby. Stop it, or probe it: cfha cleanup NODE',
   ROGUE_PRIMARY: (r: { why: string }) =>
     `a primary that the cluster has not promoted: ${r.why}. Find what started it: cfha verify --static. Pacemaker stops the server, and its next start makes it a standby again`,
   ISOLATED: () =>
@@ -47,15 +47,15 @@ export const reasons = {
   COMPARE_FIRST: () =>
     'restarted, to be compared with the new primary. This standby may hold rows of a promotion that the cluster did not order, so it followed no primary',
   TIMELINE_UNRECORDED: () =>
-    'the timeline of this primary could not be recorded: until a monitor records it, no standby is recorded as current, and none is promoted. If this repeats, look for crm_attribute in pacemaker.log',
+    'the timeline of this primary could not be recorded: until a monitor records it, no standby is recorded as current or promoted. If this repeats, look for crm_attribute in pacemaker.log',
   TAKEOVER_UNRECORDED: () =>
-    'score and records of this primary could not be written: Pacemaker may demote it. If this repeats, look for crm_attribute in pacemaker.log',
+    'the promotion score and attributes of this primary could not be written: Pacemaker might demote it. If this repeats, look for crm_attribute in pacemaker.log',
   SYNC_NAMES_SET: (r: { names: string }) =>
-    `remove synchronous_standby_names from the configuration, the agent sets it. After the start it is "${r.names}"`,
+    `remove synchronous_standby_names from the configuration, because the agent manages this setting. The started server has the value "${r.names}"`,
   SYNC_NAMES_PLACED: (r: { names: string; place: string }) =>
-    `${r.place}: delete that line, then cfha cleanup. The line sets synchronous_standby_names to "${r.names}", which overrides the agent's rep_mode.conf. Where the server runs: alter system reset synchronous_standby_names`,
+    `${r.place}: delete that line, then cfha cleanup. The line sets synchronous_standby_names to "${r.names}", which overrides the agent's rep_mode.conf. If the server runs: alter system reset synchronous_standby_names`,
   SETTINGS_UNREADABLE: (r: { message: string }) =>
-    `${r.message}. Repair that file, then cfha cleanup. Unread settings may override the agent's`,
+    `${r.message}. Repair that file, then cfha cleanup. The start is refused, because the file might override the agent's settings`,
   OTHER_DATA_DIRECTORY: (r: { found: string; place: string; pgdata: string }) =>
     `${r.place}: delete that line, then cfha cleanup. The line sets data_directory to "${r.found}", but pgdata is ${r.pgdata}: the server would use data that the agent does not check`,
   CONNINFO_OUTRANKED: (r: { place: string }) =>
@@ -63,14 +63,14 @@ export const reasons = {
   SETTINGS_OVERRULED: (r: { settings: string }) =>
     `remove ${r.settings}. These settings override the agent's settings, so the server is started with the agent's values on its command line`,
   SESSIONS_ENDED: (r: { count: number }) =>
-    `${r.count} sessions of this standby were ended, because replay waited for them, and clients for the promotion`,
+    `${r.count} sessions of this standby were ended, because they blocked WAL replay and so delayed the promotion`,
   REPLAY_PAUSED: () => 'replay is paused on this standby, which falls behind: select pg_wal_replay_resume()',
   LIMITS_BELOW: (r: { settings: string }) =>
     `replay is paused on this standby, since ${r.settings}. Do not resume it: that ends the server. The next start raises them: cfha restart NODE`,
   SETTING_OUTRANKS: (r: { settings: string }) =>
     `remove ${r.settings}. These settings override the agent's settings, so this standby does not stream. A restart with the agent's values repairs that: cfha restart NODE`,
   LOCKED: (r: { file: string; because: string }) =>
-    `former primary: ${r.because}. The agent cannot prove that its data are part of the primary's. The lock is ${r.file}`,
+    `former primary: ${r.because}. The start is refused: the agent cannot prove that the current primary has all WAL of this node. The lock is ${r.file}`,
   UNLOCKED: (r: { evidence: string }) => `the lock of a former primary is removed, because ${r.evidence}`,
   DIVERGED: (r: { only: string; bytes: string; fork: string; end: string; primary: string }) =>
     `rewind or clone this node: ${r.only}; the primary is on ${r.primary}`,
@@ -78,63 +78,63 @@ export const reasons = {
     `${r.only}: preserved in kept/${r.folder}, then rewound to the primary on ${r.primary}`,
   REWIND_UNFINISHED: (r: { folder: string }) =>
     `clone this node, or set rejoin=rewind: a rewind (kept/${r.folder}) was started and did not finish`,
-  REJOIN_FAILED: (r: { step: string; message: string }) => `${r.step} failed: ${r.message}. The next start repeats it`,
+  REJOIN_FAILED: (r: { step: string; message: string }) => `${r.step} failed: ${r.message}. The next start tries again`,
   REJOINING: () => 'this node is being made a standby again in the background. To see its progress: cfha status',
   CLONING: (r: { why: string }) => `a new base backup of the primary is taken, because ${r.why}`,
   COPY_FAILS: (r: { primary: string; node: string; count: number; words: string }) =>
-    `repair ${r.primary}, then cfha rejoin ${r.node} --clone: ${r.count} base backups failed: ${r.words}. A page is damaged there, PostgreSQL cannot read a file, or the copy arrives damaged`,
+    `repair ${r.primary}, then cfha rejoin ${r.node} --clone: ${r.count} base backups failed: ${r.words}. Possible causes: a damaged page or an unreadable file on the primary, or damage during the transfer`,
   CLONE_REFUSED: (r: { why: string; because: string }) =>
     `no base backup of the primary: ${r.because}. A base backup was needed, because ${r.why}`,
   DATA_MISSING: (r: { directory: string; what: string }) =>
-    `${r.directory} is ${r.what}: cfha rejoin NODE --clone, or rejoin=rewind,clone, or make a base backup of the primary`,
+    `${r.directory} is ${r.what}: cfha rejoin NODE --clone, or set rejoin=rewind,clone, or make a base backup of the primary`,
   WAL_GONE: (r: { message: string }) =>
-    `cfha rejoin NODE --clone, or configure an archive. The primary reports: ${r.message}. This standby cannot stream before`,
+    `cfha rejoin NODE --clone, or configure an archive. The primary reports: ${r.message}. This standby cannot stream without the missing WAL`,
   CANNOT_FOLLOW: (r: { why: string }) =>
     `cannot follow the primary any more: ${r.why}. The agent restarts this standby to rejoin it (parameter rejoin)`,
   FOREIGN_DATA: (r: { local: string; primary: string }) =>
-    `data of system ${r.local}, but the primary is of ${r.primary}: make a base backup of it`,
+    `this node has system identifier ${r.local}, the primary has ${r.primary}: make a base backup`,
   DEMOTE_TO_UNKNOWN: (r: { value: string }) => `demote_to="${r.value}" is not stopped or standby`,
   NOT_RUNNING: (r: { action: string }) => `cannot ${r.action}: the server does not run`,
   MONITOR_SQL_FAILED: (r: { message: string }) => `monitor_sql failed: ${r.message}`,
   SYNC_NAMES_UNREAD: (r: { file: string; config: string }) =>
-    `${r.config} must include rep_mode.conf at its end: the server does not take synchronous_standby_names from ${r.file}. No later line may set it`,
+    `${r.config} must include rep_mode.conf at its end: the server has not loaded synchronous_standby_names from ${r.file}. No later line may override that setting`,
   MONITOR_BLIND: (r: { user: string }) =>
-    `grant pg_monitor to ${r.user}: it cannot see the state of standbys. The standbys' scores and states stay unchanged`,
+    `grant pg_monitor to ${r.user}: this user cannot see the state of standbys. The standbys' scores and states stay unchanged`,
   CLUSTER_UNREADABLE: (r: { message: string }) => `the state of the cluster cannot be read: ${r.message}`,
   LOGICAL_SLOTS_DROPPED: (r: { names: string; why: string }) =>
-    `a standby drops logical slots that a former primary left: ${r.names} (${r.why}); their subscribers need new ones on the primary`,
+    `a standby drops logical slots that a former primary left: ${r.names} (${r.why}); their subscribers need new slots on the primary`,
   LOGICAL_SLOTS_UNSUPPORTED: (r: { needs: string }) => `logical_slots=synchronised needs ${r.needs}`,
   LOGICAL_SLOTS_LOST: (r: { names: string }) =>
-    `this new primary lacks logical slots of the former one: ${r.names}. The subscribers of these slots have stopped: compare each with this region, then create its slot again`,
+    `this new primary lacks logical slots of the former primary: ${r.names}. The subscribers of these slots have stopped: compare each subscriber's data with this region, then create its slot again`,
   LOGICAL_WAIT: (r: { peer: string; why: string }) =>
     `logical replication waits for the standby on ${r.peer}, which may still be promoted: ${r.why}`,
   LOGICAL_WAIT_PLACED: (r: { slots: string; place: string }) =>
     `${r.place}: delete that line. The line sets synchronized_standby_slots to "${r.slots}", which overrides the agent's logical_wait.conf, so subscribers may stop or get ahead of a new primary`,
   NO_LSN: () => 'the server reported no position in the WAL',
   // Messages about elections and promotions
-  OUT_OF_DATE: (r: { dataStatus: string }) => `not promotable: its last primary recorded these data as ${r.dataStatus}`,
+  OUT_OF_DATE: (r: { dataStatus: string }) => `not promotable: the last primary recorded this node as ${r.dataStatus}`,
   COUNTING: (r: { round: number; of: number }) =>
     `no primary: the end of WAL of each node is unchanged in round ${r.round} of ${r.of}`,
   POSITIONS_CHANGED: () => 'no primary: the end of WAL of a node has changed, so the rounds are counted again',
   ELECTED: (r: { position: string }) =>
     `no primary: no node has WAL after ${r.position}. This node is ready for promotion`,
   OUTVOTED: (r: { position: string; best: string }) =>
-    `no primary: another node has WAL up to ${r.best}, this one up to ${r.position}`,
+    `no primary: another node has WAL up to ${r.best}, this node only up to ${r.position}`,
   HANDOVER_INCOMPLETE: (r: { node: string; end: string; position: string }) =>
     `not promoted: ${r.node} shut down cleanly at ${r.end}, this node has ${r.position === '' ? 'nothing' : r.position}. Pacemaker can promote ${r.node} again without loss`,
   PROMOTING: (r: { position: string; loss: string }) => `this node is being promoted at ${r.position}: ${r.loss}`,
   ARCHIVE_SILENT: (r: { seconds: number }) =>
-    `restore_command has waited for one file for ${r.seconds} s: the server is restarted without it, and uses it again from its next start`,
+    `restore_command has waited for one file for ${r.seconds} s: the server is restarted without restore_command. The next start enables the archive again`,
   SETTLING: () => 'a standby is catching up: it counts as synchronous when it has all earlier commits',
   UNPROVEN: (r: { peer: string; why: string }) => `not promoted: ${r.peer} may be, or become, the primary: ${r.why}`,
   FOREIGN_SYSTEM: (r: { mine: string; node: string; theirs: string; resource: string }) =>
-    `not promotable: the data are of system ${r.mine}, but ${r.node} was promoted with ${r.theirs}. If the database was created again, delete the attribute ${r.resource}-timeline of ${r.node}`,
+    `not promotable: system identifier ${r.mine}, but ${r.node} was promoted with ${r.theirs}. If the database was created again, delete the attribute ${r.resource}-timeline of ${r.node}`,
   BEHIND_TIMELINE: (r: { mine: string; node: string; theirs: string }) =>
-    `not promotable: timeline ${r.mine}, but ${r.node} was promoted to ${r.theirs}: this node must follow it first`,
+    `not promotable: timeline ${r.mine}, but ${r.node} was promoted to ${r.theirs}: this node must replicate from that node first`,
   ROGUE_TIMELINE: (r: { mine: string; highest: string }) =>
-    `not promotable: compare by cfha failover --to NODE. Timeline ${r.mine} belongs to no recorded promotion, the last was to ${r.highest}`,
+    `not promotable: decide with cfha failover --to NODE. Timeline ${r.mine} belongs to no recorded promotion. The last recorded timeline is ${r.highest}`,
   COMPLETE: (r: { position: string; nodes: string }) =>
-    `no primary, and by its record this node may not be promoted. But it has all WAL of ${r.nodes}, compared byte for byte: ready for promotion at ${r.position}`,
+    `no primary, and by its data status this node may not be promoted. But this node has all WAL of ${r.nodes}, compared byte for byte: ready for promotion at ${r.position}`,
   INCOMPLETE: (r: { losses: string }) =>
     `decide with cfha failover. Lost if this node is promoted: ${r.losses}. There is no primary, and the records allow no automatic promotion`,
   TAKEN_BACK: (r: { peers: string }) =>
@@ -142,7 +142,7 @@ export const reasons = {
   TOO_FAR_BEHIND: (r: { bytes: number; limit: number }) =>
     `not promotable: ${r.bytes} bytes behind the lost primary, maximum_lag_on_failover=${r.limit}. To accept the loss: cfha failover --to NODE --accept-loss ${r.bytes}`,
   VOTERS_MISSING: (r: { nodes: string }) =>
-    `no election yet: start one of ${r.nodes}. The started node may have acknowledged commits that no online node has`,
+    `no election yet: start one of ${r.nodes}. These nodes might have acknowledged commits that are missing on every node in the election`,
   NEWER_THAN_PROMOTED: (r: { mine: string; other: string; node: string }) =>
     `this node's data (${r.mine}) are newer than those of ${r.node} (${r.other}), which is being promoted: the resource is banned from this node`,
   // Messages about failed steps
@@ -152,11 +152,11 @@ export const reasons = {
   TABLESPACE_MISSING: (r: { directory: string; user: string }) =>
     `install -d -o ${r.user} -m 700 ${r.directory}; then cfha cleanup. This tablespace is not on this node, so WAL of the primary cannot be replayed, and the server did not start`,
   FOREIGN_HISTORY: (r: { what: string }) =>
-    `move it out of the archive, then cfha cleanup: ${r.what}. restore_command returned the history of a timeline that these data do not belong to, so the server did not start. Here the file is now .history.foreign. Another server of this system has archived it`,
+    `move this file out of the archive, then cfha cleanup: ${r.what}. The server did not start, because restore_command returned the history of a timeline that this node's data do not belong to. Another copy of this database has archived the file. The file in pg_wal is renamed to .history.foreign`,
   HISTORY_ASIDE: (r: { what: string }) =>
-    `renamed to .history.foreign, because the server does not start with the history of a timeline that its data do not belong to: ${r.what}`,
+    `a history file was renamed to .history.foreign, because its timeline does not fit this node's data and would prevent the start: ${r.what}`,
   DEADLINE: (r: { step: string; seconds: number }) =>
-    `the time limit of ${r.seconds} s ended during this step: ${r.step}`,
+    `the time limit of ${r.seconds} s expired during this step: ${r.step}`,
   NO_PROGRESS: (r: { steps: string }) => `these steps changed nothing and are not repeated: ${r.steps}`,
   STOP_ESCALATED: (r: { how: string; seconds: number }) =>
     `the fast shutdown did not end within ${r.seconds} s: ${r.how}`,

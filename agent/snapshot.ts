@@ -88,6 +88,7 @@ export type Snapshot = {
   readonly shutdownAt?: Lsn | undefined;
   /** How long recovery has waited for the current restore_command. Undefined: not queried, or recovery does not wait. */
   readonly restoringMs?: number | undefined;
+  /** True if PGSQL.lock exists. */
   readonly lock: boolean;
   /** True if the data directory is a base backup that was never started. Undefined: not queried. */
   readonly freshBackup?: boolean;

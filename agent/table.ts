@@ -31,7 +31,7 @@ const awaitHungServer: Rule = waitOrFail((s) => ({
   message: describeServerFailure(s),
 }));
 const failUnreadableServer: Rule = (s) =>
-  exit('generic', { code: 'UNANSWERED', state: 'refuses', message: describeServerFailure(s) });
+  exit('generic', { code: 'UNANSWERED', state: 'refuses the query', message: describeServerFailure(s) });
 const refuseStartOfPrimary = exit('generic', { code: 'RUNS_AS_PRIMARY' });
 const succeed = exit('success');
 const rejectAction = exit('unimplemented');

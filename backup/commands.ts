@@ -5,7 +5,7 @@ import { OperationalError } from '../lib/host/processes/exec.ts';
 import { formatSize } from '../lib/host/size-text.ts';
 import { describeError, type Job } from '../lib/jobs/job.ts';
 import { queryServerStatus } from '../lib/jobs/server.ts';
-import { isStreaming, primaryOf } from '../lib/pacemaker/cib/region-view.ts';
+import { isStreaming, findPrimaryNode } from '../lib/pacemaker/cib/region-view.ts';
 import { formatLsn } from '../lib/postgres/wal/lsn.ts';
 import { findNewestJobResult, maxJobAgeSeconds, type JobName } from '../meta/job-results.ts';
 import type { Backup } from '../wal/archive-contents/backups.ts';
@@ -40,12 +40,13 @@ export async function takeBackup(job: Job, isFull = false): Promise<0> {
       lineage,
     );
     const taken = (await tool.list()).findLast(({ id }) => !backups.some((one) => one.id === id));
-    if (taken === undefined) throw new OperationalError('the tool lists no new complete backup. Read its log');
+    if (taken === undefined)
+      throw new OperationalError('the backup tool lists no new complete backup. See the tool’s log');
     job.print(formatBackup(taken, lineage), buildBackupJson(taken, lineage));
   });
   job.publish('backup', undefined);
   await writeMarker(job).catch((error: unknown) =>
-    job.progress(`no marker follows the backup: ${describeError(error)}`),
+    job.progress(`could not write a marker after the backup: ${describeError(error)}`),
   );
   return 0;
 }
@@ -56,10 +57,10 @@ export async function takeBackup(job: Job, isFull = false): Promise<0> {
  */
 async function expectCurrentData({ settings, cluster }: Job): Promise<void> {
   const server = await queryServerStatus(settings.data);
-  const isPromoted = cluster === undefined || primaryOf(cluster.view) === cluster.node;
+  const isPromoted = cluster === undefined || findPrimaryNode(cluster.view) === cluster.node;
   if (server === undefined || !(server.inRecovery ? server.walReceiver : isPromoted))
     throw new OperationalError(
-      'this node has neither the primary nor a standby that streams. Run the command on another node',
+      'this node is neither the primary nor a streaming standby. Run the command on another node',
     );
 }
 
@@ -96,7 +97,7 @@ export async function listBackups(job: Job): Promise<0> {
   const first = backups.find((backup) => isInTimelineHistory(backup, lineage));
   const summary =
     first === undefined
-      ? 'No backup leads to the present timeline. Take one: cfha backup take'
+      ? 'No backup can be restored to the current timeline. Take one: cfha backup take'
       : `A restore on timeline ${lineage.timeline} can reach times from ${formatEndTime(first)} on. To test the files: cfha backup check`;
   job.print([...backups.map((backup) => formatBackup(backup, lineage)), summary].join('\n'), {
     timeline: lineage.timeline,
@@ -125,27 +126,29 @@ export async function checkBackups(job: Job): Promise<0 | 3> {
   job.print(
     findings.length === 0
       ? 'The backups are intact.'
-      : `${findings.map(formatFinding).join('\n')}\nTo do: cfha backup take --full, so that later times do not depend on these files`,
+      : `${findings.map(formatFinding).join('\n')}\nTo do: cfha backup take --full, so that restores to later times do not need these files`,
     { findings },
   );
   return findings.length === 0 ? 0 : 3;
 }
 
 function checkBackupAge(newest: Backup | undefined): readonly Finding[] {
-  if (newest === undefined) return [{ code: 'BACKUP_OLD', says: 'no backup leads to the present timeline' }];
+  if (newest === undefined) return [{ code: 'BACKUP_OLD', says: 'no backup can be restored to the current timeline' }];
   return timeOfDayMs() - newest.endedMs > maxJobAgeSeconds.backup * 1000
-    ? [{ code: 'BACKUP_OLD', says: `the newest backup is of ${formatEndTime(newest)}` }]
+    ? [{ code: 'BACKUP_OLD', says: `the newest backup is from ${formatEndTime(newest)}` }]
     : [];
 }
 
-/** Runs a restore proof. `isScheduled`: true if the timer calls. In that case it is no error if no backup has a marker after it yet. */
+/** Runs a restore proof. With `isScheduled` (started by the timer), returns 0 if no marker has been archived after a backup yet. */
 export async function proveBackup(job: Job, isScheduled = false): Promise<0> {
   getBackupSettings(job);
   await expectCurrentData(job);
   const plan = await publishFailure(job, 'proof', () => writeMarker(job).then(() => planProof(job)));
   if (plan === undefined && isScheduled) return 0;
   if (plan === undefined)
-    throw new OperationalError('no backup has a marker after it yet. On the primary: cfha backup take');
+    throw new OperationalError(
+      'a restore proof needs a backup and a marker archived after that backup. On the primary: cfha backup take',
+    );
   await publishFailure(job, 'proof', () => proveRestore(job, plan));
   job.publish('proof', undefined);
   return 0;
@@ -162,7 +165,7 @@ export async function runDueWork(job: Job): Promise<0> {
     proof: findNewestJobResult(view.nodes, 'proof'),
   };
   const due = findDueWork(
-    { node: node.name, primary: primaryOf(view)?.name, standbys, ...results, nowMs: timeOfDayMs() },
+    { node: node.name, primary: findPrimaryNode(view)?.name, standbys, ...results, nowMs: timeOfDayMs() },
     getBackupSettings(job),
   );
   const steps = [

@@ -40,7 +40,7 @@ export async function writeMarker({ settings: { data }, signal }: Job): Promise<
   )
     if (monotonicMs() > end)
       throw new OperationalError(
-        `the primary has not archived ${name} within ${archiveSeconds} s. Read the error in its log`,
+        `the primary has not archived ${name} within ${archiveSeconds} s. See the error in the PostgreSQL log`,
       );
   await queryServer(data, 'update cfha_jobs.markers set archived = $2 where token = $1', [
     token,

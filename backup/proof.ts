@@ -17,7 +17,7 @@ import { withWorkDirectory } from './work-directory.ts';
 export type ProofPlan = { readonly store: BackupStore; readonly backup: Backup; readonly marker: Marker };
 
 /**
- * A restore to an older marker proves nothing about the present archive. The limit allows several hours, because the primary writes no
+ * A restore to an older marker proves nothing about the current archive. The limit allows several hours, because the primary writes no
  * marker while it takes a backup.
  */
 const maxMarkerAgeMs = 12 * 3_600_000;
@@ -28,7 +28,7 @@ export async function planProof(job: Job): Promise<ProofPlan | undefined> {
   if (marker === undefined) return undefined;
   if (timeOfDayMs() - Date.parse(marker.at) > maxMarkerAgeMs)
     throw new OperationalError(
-      `the primary has archived no marker since ${marker.at}. Read journalctl -u cfha-backup there`,
+      `the primary has archived no marker since ${marker.at}. On the primary, run journalctl -u cfha-backup`,
     );
   const store = await openBackupStore(job);
   const backup = selectBackup(store.backups, store.lineage, { kind: 'lsn', at: marker.archived });
@@ -54,7 +54,7 @@ export async function proveRestore(job: Job, { store, backup, marker }: ProofPla
           '--file=/dev/null',
         ]);
         job.print(
-          `The restore of ${backup.id} took ${seconds} s. The marker of ${marker.at} is there, and all tables are readable.`,
+          `The restore of ${backup.id} took ${seconds} s. The restored data contain the marker of ${marker.at}, and all tables are readable.`,
           { backup: backup.id, marker: marker.at, restore_seconds: seconds },
         );
       },

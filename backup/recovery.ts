@@ -93,7 +93,9 @@ async function prepareData(job: Job, { store: { tool, lineage }, backup, data }:
   job.progress(`copying the backup ${backup.id}`);
   await tool.fetch(backup, data);
   if (listDirectory(join(data, 'pg_tblspc')).length > 0)
-    throw new OperationalError(`the backup ${backup.id} has tablespaces. Restore it with the tool that has taken it`);
+    throw new OperationalError(
+      `the backup ${backup.id} has tablespaces. Restore it directly with the tool that created it`,
+    );
   // A backup from a standby contains standby.signal. With that file the recovery would never end.
   deleteFile(join(data, 'standby.signal'));
   writePrivateFile(join(data, 'recovery.signal'), '');
@@ -124,7 +126,7 @@ async function expectFirstSegments(job: Job, { store: { tool, lineage }, backup,
     );
     if (code !== 0)
       throw new OperationalError(
-        `the archive lacks ${name}, with which timeline ${timeline} begins. Run the command on the primary, or name an earlier timeline with --timeline`,
+        `the archive lacks ${name}, the first segment of timeline ${timeline}. Run the command on the primary, or name an earlier timeline with --timeline`,
       );
   }
 }
@@ -154,7 +156,7 @@ async function buildRecoverySettings(job: Job, { store, target, data }: Recovery
 function describeFailedRecovery(log: string): string {
   const [, last] = /last completed transaction was at log time (.*)/.exec(log) ?? [];
   if (log.includes('recovery ended before configured recovery target'))
-    return `the archived WAL ends before the target${last === undefined ? '' : `; its last commit is of ${last}`}. Look for a gap with cfha backup check. For the last hour, run the command on the primary`;
+    return `the archived WAL ends before the target${last === undefined ? '' : `; the last archived commit is from ${last}`}. Look for a gap with cfha backup check. For a target within the last hour, run the command on the primary`;
   const errors = log.split('\n').filter((line) => /^(FATAL|PANIC|cfha wal)|ERROR/.test(line));
   return `the recovery failed: ${errors.slice(-3).join('; ') || log.slice(-300)}`;
 }

@@ -86,12 +86,12 @@ function requireBackup({ backups, lineage }: BackupStore, { target, from }: Omit
   const candidates = backups.filter(({ id }) => id === (from ?? id));
   if (target.kind === 'name' && candidates.length > 1)
     throw new OperationalError(
-      `a recovery ends at the first point named ${target.name}. Name the last backup before yours with --from: see cfha backup list`,
+      `a recovery stops at the first restore point named ${target.name}. Use --from to name the last backup before the point that you want: see cfha backup list`,
     );
   const backup = selectBackup(candidates, lineage, target);
   if (backup === undefined)
     throw new OperationalError(
-      `no backup${from === undefined ? '' : ` ${from}`} leads to that point of timeline ${lineage.timeline}. See cfha backup list`,
+      `no backup${from === undefined ? '' : ` ${from}`} can be restored to that target on timeline ${lineage.timeline}. See cfha backup list`,
     );
   return backup;
 }
@@ -104,6 +104,6 @@ async function queryRecoveryEnd({ data, backup }: Recovery) {
     backup: backup.id,
     lsn,
     last_commit: at || null,
-    says: `the data up to LSN ${lsn}; the last commit is ${at === '' ? `in the backup ${backup.id}` : `of ${at}`}`,
+    says: `the data up to LSN ${lsn}; the last commit is ${at === '' ? `in the backup ${backup.id}` : `from ${at}`}`,
   };
 }

@@ -1,4 +1,4 @@
-// Opens the backups of a region: the tool that the region file names, its backups, and the timeline to which they must lead.
+// Opens the backups of a region: the tool that the region file names, its backups, and the timeline that a restore must reach.
 import { join } from 'node:path';
 import { readText } from '../lib/host/files/disk.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
@@ -35,7 +35,7 @@ export async function openBackupStore(job: Job, timeline?: number): Promise<Back
   const wanted = timeline ?? (await findPrimaryTimeline(job)) ?? (await findNewestTimeline(job, { tool, backups }));
   const history = wanted === 1 ? '' : await fetchHistory(job, tool, wanted);
   if (history === undefined)
-    throw new OperationalError(`the archive has no history of timeline ${wanted}. See cfha backup list`);
+    throw new OperationalError(`the archive has no history file for timeline ${wanted}. See cfha backup list`);
   return { tool, backups, lineage: { timeline: wanted, ancestors: parseHistoryFile(history) } };
 }
 

@@ -49,6 +49,6 @@ export function expectFreeSpace(directory: string, bytes: number): void {
   const needed = 1.2 * bytes + reserveBytes;
   if (bavail * bsize < needed)
     throw new OperationalError(
-      `${directory} has ${formatSize(bavail * bsize)} free, and the copy needs ${formatSize(needed)} with its reserve. Free space there`,
+      `${directory} has ${formatSize(bavail * bsize)} free, but the copy needs ${formatSize(needed)}, including a reserve. Free up space there`,
     );
 }

@@ -51,7 +51,7 @@ export type RegionContext = {
   readonly executable: CfhaExecutable;
   /** The script that Pacemaker calls as the resource agent. The script starts cfha. */
   readonly agentFile: WantedFile;
-  /** Password files, which are outside the data directory. */
+  /** The password files. These files are outside the data directory. */
   readonly secretFiles: readonly WantedFile[];
   /** TLS files of each node; none without TLS. */
   readonly certificateFiles: Readonly<Record<string, readonly WantedFile[] | undefined>>;

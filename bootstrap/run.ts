@@ -188,7 +188,7 @@ function findNeededRestart({ request, context }: BootstrapRunContext, facts: Fac
   return { code: 'RESTART_NEEDED', restarts: goal.restarts.join(' and '), what: goal.lacks.join('; ') };
 }
 
-/** Returns the findings about the nodes. Fence devices and ports are tested only for a new region: in a running region they are in use. */
+/** Returns the findings about the nodes. Fence devices and ports are tested for a new region; see `probeRunningCluster` for others. */
 async function collectFindings(
   { request: { mode }, locateKey, certificates, context, hosts }: BootstrapRunContext,
   facts: Facts,

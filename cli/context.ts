@@ -3,7 +3,7 @@ import type { Environment } from '../agent/invocation.ts';
 import type { Output, openTerminal } from '../lib/host/terminal.ts';
 
 export type CommandContext = {
-  /** Returns the terminal, which prints and asks questions. After the first call, Ctrl-C stops the command only after the current step. */
+  /** Returns the terminal for output and questions. After the first call, Ctrl-C stops the command only after the current step. */
   readonly terminal: () => ReturnType<typeof openTerminal>;
   /** Output for a command that Ctrl-C ends at once. */
   readonly output: Output;

@@ -26,7 +26,7 @@ export const resourceOption = {
 export function addRegionCommandOptions<T>(command: Argv<T>) {
   return command
     .option('resource', resourceOption)
-    .option('yes', { type: 'boolean', default: false, describe: 'Skip the question before the change' })
+    .option('yes', { type: 'boolean', default: false, describe: 'Do not ask for confirmation' })
     .option('json', { type: 'boolean', default: false, describe: 'Print JSON lines' })
     .epilogue(
       formatExitCodes({
@@ -46,20 +46,20 @@ export function addProcedureOptions<T>(command: Argv<T>) {
       demandOption: true,
       describe: 'Region file, whose nodes are reached over ssh',
     })
-    .option('back', { type: 'boolean', describe: 'Return to the former data; the region loses all later commits' })
+    .option('back', { type: 'boolean', describe: 'Roll back to the former data; the region loses all later commits' })
     .option('accept', {
       type: 'boolean',
       conflicts: 'back',
-      describe: 'Remove the former data, which ends the way back',
+      describe: 'Remove the former data; after that, --back is impossible',
     })
-    .option('yes', { type: 'boolean', default: false, describe: 'Skip the question before the change' })
+    .option('yes', { type: 'boolean', default: false, describe: 'Do not ask for confirmation' })
     .options({ plan: planOptions.plan, json: planOptions.json })
     .epilogue(
       formatExitCodes({
         0: 'done',
-        1: 'a step has failed; the same command continues',
+        1: 'a step has failed; run the same command again to continue',
         2: 'refused; nothing was changed',
-        130: 'interrupted; the same command continues',
+        130: 'interrupted; run the same command again to continue',
       }),
     );
 }

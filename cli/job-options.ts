@@ -6,9 +6,9 @@ export const jobOptions = {
   settings: {
     type: 'string',
     requiresArg: true,
-    describe: 'File of settings; default: /etc/cfha/jobs.json, which cfha bootstrap writes',
+    describe: 'Settings file; default: /etc/cfha/jobs.json, which cfha bootstrap writes',
   },
-  json: { type: 'boolean', default: false, describe: 'Print each result as a JSON object in one line' },
+  json: { type: 'boolean', default: false, describe: 'Print each result as one line of JSON' },
 } as const;
 
 export const jobExitCodes = { 0: 'done', 1: 'failed or refused', 2: 'invalid option', 130: 'interrupted' } as const;

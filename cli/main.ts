@@ -49,7 +49,7 @@ function resolveArguments(name: string, args: readonly string[]): readonly strin
 /** Commands that have subcommands, such as `cfha wal`. */
 const commandGroups: readonly (string | undefined)[] = ['backup', 'feed', 'sites', 'global', 'wal'];
 
-/** Returns the problem in the command line, and the help to read. */
+/** Returns the message for an invalid command line, with the `--help` command to run. */
 function formatUsageError(message: string, args: readonly string[]): string {
   const names = args.slice(0, commandGroups.includes(args[0]) ? 2 : 1).filter((word) => !word.startsWith('-'));
   const unknown = names.find((name) => message === `Unknown argument: ${name}`);

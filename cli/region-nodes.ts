@@ -13,13 +13,13 @@ export type RegionNodes = {
   readonly close: () => Promise<void>;
 };
 
-/** Returns undefined if the region file has problems, which are printed. */
+/** Returns the connections to the nodes. If the region file is invalid, prints its problems and returns undefined. */
 export async function openRegionNodes(file: string | undefined, output: Output): Promise<RegionNodes | undefined> {
   if (file === undefined) {
     const { localExec } = await import('../lib/host/processes/local.ts');
     const { readLocalName } = await import('../lib/pacemaker/attributes.ts');
-    // The messages of the agent are found by the name that Pacemaker gives the node. If Pacemaker does not answer, the host name is used,
-    // which is usually the same.
+    // The agent's messages are looked up by Pacemaker's name for the node. If Pacemaker does not answer, the host name is used; both names
+    // are usually the same.
     const name = (await readLocalName(localExec)) || hostname();
     return {
       region: '',

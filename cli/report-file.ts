@@ -8,7 +8,7 @@ type FileOptions = Omit<SavedOutputOptions, 'file'> & { readonly file: string | 
  * Prints the command's output that the archive has saved, and returns the saved exit code. Returns undefined unless the file name ends in
  * .tar.gz or .tgz.
  */
-export async function answerFromReport(
+export async function printFromReportArchive(
   command: ReportedCommand,
   { file = '', ...options }: FileOptions,
   output: Output,

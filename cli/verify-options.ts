@@ -23,7 +23,7 @@ export function addDrillOptions<T>(command: Argv<T>) {
       default: '',
       describe: 'Run only these drills: names, separated by commas',
     })
-    .option('yes', { type: 'boolean', default: false, describe: 'Skip the question before the drills' })
+    .option('yes', { type: 'boolean', default: false, describe: 'Do not ask for confirmation before the drills' })
     .option('undo', { type: 'boolean', default: false, describe: 'Undo the changes of an interrupted run' })
     .option('max-gap', {
       type: 'string',
@@ -33,7 +33,7 @@ export function addDrillOptions<T>(command: Argv<T>) {
     .option('loss', {
       type: 'boolean',
       default: true,
-      describe: '--no-loss: fail a drill that loses an acknowledged write, in asynchronous mode, too',
+      describe: '--no-loss: fail a drill that loses an acknowledged write, even in asynchronous mode',
     });
 }
 

@@ -24,21 +24,21 @@ export type HealthFailure = {
 
 /** Returns HTTP status 200, or 503 with the reason. The body has the fields of Patroni's REST API, and additional fields of cfha. */
 export function buildHealthAnswer(
-  question: HealthRequest,
-  finding: HealthCheckResult,
+  healthRequest: HealthRequest,
+  checkResult: HealthCheckResult,
   own: EndpointAddress = { host: 'localhost', port: 8008 },
 ): HealthAnswer {
-  if (question.asks === 'cluster') return { status: 200, body: buildPatroniCluster(finding, own) };
-  const no = findRejection(question, finding);
+  if (healthRequest.asks === 'cluster') return { status: 200, body: buildPatroniCluster(checkResult, own) };
+  const rejection = findRejection(healthRequest, checkResult);
   const body = {
-    ok: no === undefined,
-    ...no,
-    ...buildPatroniServerFields(finding, finding.failure?.code),
-    writable: isWritable(finding),
-    gate: finding.gateOpen ? 'open' : 'closed',
-    ...describeLag(finding.state),
+    ok: rejection === undefined,
+    ...rejection,
+    ...buildPatroniServerFields(checkResult, checkResult.failure?.code),
+    writable: isWritable(checkResult),
+    gate: checkResult.gateOpen ? 'open' : 'closed',
+    ...describeLag(checkResult.state),
   };
-  return { status: no === undefined ? 200 : 503, body };
+  return { status: rejection === undefined ? 200 : 503, body };
 }
 
 function describeLag(state: HealthState | undefined) {
@@ -47,8 +47,8 @@ function describeLag(state: HealthState | undefined) {
 }
 
 /** Returns true if the server accepts writes, even if the gate is closed or Pacemaker has promoted another node. */
-export function isWritable(finding: HealthCheckResult): boolean {
-  return findRejection(primaryRequest, { ...finding, gateOpen: true, record: undefined }) === undefined;
+export function isWritable(checkResult: HealthCheckResult): boolean {
+  return findRejection(primaryRequest, { ...checkResult, gateOpen: true, record: undefined }) === undefined;
 }
 
 const primaryRequest: RoleRequest = { asks: 'role', primary: true, standby: undefined };
@@ -56,8 +56,8 @@ const primaryRequest: RoleRequest = { asks: 'role', primary: true, standby: unde
 type Rejection = { readonly reason: string; readonly says: string };
 const buildRejection = (reason: string, says: string): Rejection => ({ reason, says });
 
-function findRejection(question: HealthRequest, finding: HealthCheckResult): Rejection | undefined {
-  switch (question.asks) {
+function findRejection(healthRequest: HealthRequest, checkResult: HealthCheckResult): Rejection | undefined {
+  switch (healthRequest.asks) {
     // These paths only return information, so their HTTP status is always 200.
     case 'patroni':
     case 'cluster':
@@ -67,11 +67,14 @@ function findRejection(question: HealthRequest, finding: HealthCheckResult): Rej
     case 'events':
       return undefined;
     case 'liveness':
-      return findClusterRejection(finding);
+      return findClusterRejection(checkResult);
     case 'health':
-      return findServerRejection(finding);
+      return findServerRejection(checkResult);
     case 'role':
-      return findServerRejection(finding) ?? (finding.state && findRoleRejection(question, finding.state, finding));
+      return (
+        findServerRejection(checkResult) ??
+        (checkResult.state && findRoleRejection(healthRequest, checkResult.state, checkResult))
+      );
   }
 }
 
@@ -87,13 +90,13 @@ function findServerRejection({ state, failure }: HealthCheckResult): Rejection |
 function findRoleRejection(
   { primary, standby }: RoleRequest,
   state: HealthState,
-  finding: HealthCheckResult,
+  checkResult: HealthCheckResult,
 ): Rejection | undefined {
   if (!state.inRecovery)
-    return primary ? findPrimaryRejection(state, finding) : buildRejection('PRIMARY', 'the server is a primary');
+    return primary ? findPrimaryRejection(state, checkResult) : buildRejection('PRIMARY', 'the server is a primary');
   return standby === undefined
     ? buildRejection('STANDBY', 'the server is a standby')
-    : (findStandbyRejection(state, standby) ?? findSyncRejection(standby, finding));
+    : (findStandbyRejection(state, standby) ?? findSyncRejection(standby, checkResult));
 }
 
 function findPrimaryRejection(
@@ -106,15 +109,19 @@ function findPrimaryRejection(
 }
 
 /**
- * Returns a reason for status 503 if the cluster is in maintenance mode and Pacemaker has another node as the primary. In that mode
- * Pacemaker promotes no node, and stops no rogue primary. Outside it the record is ignored, because it may be older than a promotion.
+ * Returns a reason for status 503 if the cluster is in maintenance mode and Pacemaker lists another node as the primary. In that mode
+ * Pacemaker promotes no node, and stops no rogue primary. Outside maintenance mode the record is ignored, because the record might be
+ * older than a promotion.
  */
 function findRogueRejection(record: StatusRecord | undefined): Rejection | undefined {
   const region = selectRegion(record);
   const primary = region?.maintenance === true ? region.nodes.find(({ role }) => role === 'primary') : undefined;
   return primary === undefined || primary === findOwnNode(region)
     ? undefined
-    : buildRejection('PROMOTED_BY_HAND', `Pacemaker has ${primary.name} as the primary, and will stop this server`);
+    : buildRejection(
+        'PROMOTED_BY_HAND',
+        `the primary is ${primary.name} according to Pacemaker, which will stop this server when maintenance mode ends`,
+      );
 }
 
 function findStandbyRejection(state: HealthState, condition: StandbyCondition): Rejection | undefined {
@@ -130,7 +137,11 @@ function findStandbyRejection(state: HealthState, condition: StandbyCondition): 
 function findSyncRejection({ sync }: StandbyCondition, { record }: HealthCheckResult): Rejection | undefined {
   if (sync === undefined) return undefined;
   const own = findOwnNode(selectRegion(record));
-  if (own === undefined) return buildRejection('SYNC_UNKNOWN', 'no record of the cluster: run cfha serve --install');
+  if (own === undefined)
+    return buildRejection(
+      'SYNC_UNKNOWN',
+      'the status record of the cluster is not available: run cfha serve --install',
+    );
   if (own.sync === sync) return undefined;
   return buildRejection('OTHER_SYNC', own.sync === null ? 'the standby does not stream' : `the standby is ${own.sync}`);
 }

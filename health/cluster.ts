@@ -65,8 +65,8 @@ function toPatroniState({ role, sync, rejoining }: NodeRecord): string {
 }
 
 /**
- * Returns a node's lag in bytes; undefined if it is unknown. A local standby reports only its own lag, a local primary that of each
- * standby.
+ * Returns a node's lag in bytes; undefined if it is unknown. If this host is a standby, only its own lag is known. A primary reports the
+ * lag of each standby.
  */
 function findLag(node: NodeRecord, region: RegionRecord, state: HealthState | undefined): number | undefined {
   if (node.sync === null || state === undefined) return undefined;

@@ -84,7 +84,7 @@ export async function serveCommand(options: ServeOptions, isGateOpen: () => bool
 }
 
 function refuseTlsFiles(problem: string, user: string, { err }: Output): 2 {
-  err(`cfha serve: ${problem}. Give PEM files that the user ${user} can read\n`);
+  err(`cfha serve: ${problem}. Specify PEM files that the user ${user} can read\n`);
   return 2;
 }
 
@@ -115,7 +115,7 @@ async function serveUntilStopped(
     return 1;
   }
   output.out(
-    `cfha serve: listening on ${options.address || 'all addresses'}, port ${options.port}, reporting the server at ${host} port ${port}\n`,
+    `cfha serve: listening on ${options.address || 'all addresses'}, port ${options.port}, checking PostgreSQL at ${host} port ${port}\n`,
   );
   await waitForStopSignal();
   server.close();
@@ -125,8 +125,8 @@ async function serveUntilStopped(
 }
 
 /**
- * Returns a record that reports a problem if cfha-status.service is installed; otherwise undefined. A host with that unit belongs to a
- * region. Without any record, the endpoint would treat the host as a site of a pair.
+ * Returns the substitute for a missing status record: a problem if cfha-status.service is installed, otherwise undefined. A host with
+ * that unit belongs to a region. Without any record, the endpoint would treat the host as a site of a pair.
  */
 function buildMissingRecordProblem() {
   return isMissing(statusUnitFile)
@@ -149,7 +149,7 @@ async function chooseHealthUser(options: ServeOptions, { err }: Output): Promise
   const because = user === undefined ? `there is no user ${healthRole}` : await findHealthRoleProblem(user, options);
   if (because === undefined) return healthRole;
   err(
-    `cfha serve: HEALTH_ROLE: the service connects as postgres, a superuser, because ${healthRole} cannot connect (${because}). To change that: cfha bootstrap REGION, or cfha serve --sql | psql -d postgres on the primary and "${healthHbaLine}" in each pg_hba.conf; then cfha serve --install\n`,
+    `cfha serve: HEALTH_ROLE: the service connects as postgres, a superuser, because ${healthRole} cannot connect (${because}). To set up that role, run cfha bootstrap REGION. Or run cfha serve --sql | psql -d postgres on the primary, and add "${healthHbaLine}" to each pg_hba.conf. Then run cfha serve --install\n`,
   );
   return 'postgres';
 }
@@ -159,7 +159,7 @@ async function findHealthRoleProblem(user: Identity, options: ServeOptions): Pro
   const target = { ...buildHealthTarget(healthRole, user, options), timeoutMs: 3000 };
   const [answer] = await query(target, (rows) => (rows.length === 0 ? isReadySql : undefined));
   if (answer !== undefined && 'failure' in answer) return answer.failure.message;
-  return answer?.rows[0]?.['ready'] === true ? undefined : `the role may not call ${proveWriteFunction}`;
+  return answer?.rows[0]?.['ready'] === true ? undefined : `the role is not allowed to call ${proveWriteFunction}`;
 }
 
 const isReadySql = `select coalesce(has_function_privilege(to_regprocedure('${proveWriteFunction}'), 'execute'), false) as ready`;
@@ -188,7 +188,7 @@ export async function serveInstallCommand(options: ServeOptions, output: Output)
 /** Returns why the service could not use the TLS files; undefined if it could. */
 async function findTlsProblem(files: TlsFiles, name: string): Promise<string | undefined> {
   const hidden = listTlsOptions(files).find(([, path]) => /^\/(home|root)\//.test(path));
-  if (hidden !== undefined) return `${hidden.join(' ')} is in a home directory, which the unit cannot see`;
+  if (hidden !== undefined) return `${hidden.join(' ')} is in a home directory, which the systemd unit cannot access`;
   const user = await findUser(name, createSpawnExec());
   const read = user === undefined ? {} : asServiceUser(user, () => readTlsIdentity(files));
   return 'problem' in read ? read.problem : undefined;
@@ -211,7 +211,7 @@ function installUnits(executable: string, options: ServeOptions, output: Output)
     ['restart', ...units],
   )(
     output,
-    `${units.join(' and ')} run: curl ${options.tlsCert === '' ? 'http://localhost' : `https://${hostname()}`}:${port}/primary\n`,
+    `Started ${units.join(' and ')}. To test the endpoint: curl ${options.tlsCert === '' ? 'http://localhost' : `https://${hostname()}`}:${port}/primary\n`,
   );
 }
 

@@ -9,9 +9,9 @@ export const maxHeaderSize = 4096;
 type ParserError = NodeJS.ErrnoException & { readonly rawPacket?: Buffer };
 
 const refusalsByErrorCode: Readonly<Record<string, readonly [status: number, says: string]>> = {
-  HPE_INVALID_METHOD: [501, `the methods are ${allowedMethods.join(', ')}, in capitals`],
+  HPE_INVALID_METHOD: [501, `unknown method: use one of ${allowedMethods.join(', ')}, in upper case`],
   HPE_INVALID_VERSION: [505, 'HTTP/1.0 and HTTP/1.1 are supported, with lines that end in CR LF'],
-  HPE_HEADER_OVERFLOW: [431, `a request has ${String(maxHeaderSize)} bytes at most`],
+  HPE_HEADER_OVERFLOW: [431, `the headers are too large: the limit is ${String(maxHeaderSize)} bytes`],
   ERR_HTTP_REQUEST_TIMEOUT: [408, 'the request is incomplete: the headers must end with an empty line'],
 };
 

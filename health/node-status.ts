@@ -5,23 +5,23 @@ import { findServerWarnings } from '../lib/postgres/server/warnings.ts';
 import { isWritable, type HealthCheckResult } from './answer.ts';
 
 /** Returns the body of /status. `host` is used as the node's name if there is no status record. */
-export function buildNodeStatusBody(finding: HealthCheckResult, host: string) {
-  const { record } = finding;
+export function buildNodeStatusBody(checkResult: HealthCheckResult, host: string) {
+  const { record } = checkResult;
   const { node = host, status = null } = selectRegion(record) ?? {};
   return {
     node,
-    server: describeServer(finding, node),
+    server: describeServer(checkResult, node),
     region: status,
     cluster_problem: record !== undefined && 'problem' in record ? record.problem : null,
   };
 }
 
-function describeServer(finding: HealthCheckResult, node: string) {
-  const { state, failure, gateOpen } = finding;
+function describeServer(checkResult: HealthCheckResult, node: string) {
+  const { state, failure, gateOpen } = checkResult;
   return {
     ...(state === undefined ? { role: null, lag_bytes: null, warnings: [] } : describeState(state, node)),
     failure: failure?.says ?? null,
-    writable: gateOpen && isWritable(finding),
+    writable: gateOpen && isWritable(checkResult),
   };
 }
 

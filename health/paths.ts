@@ -1,4 +1,4 @@
-// Parses the URL of a request to the health endpoint. The paths are those of Patroni, with the same meaning, plus a few of cfha.
+// Parses the URL of a request to the health endpoint. The endpoint has Patroni's paths, with the same meaning, and a few of its own.
 // https://patroni.readthedocs.io/en/latest/rest_api.html Pure.
 
 export type MaximumLag = { readonly unit: 'bytes' | 'seconds'; readonly atMost: number };
@@ -12,7 +12,7 @@ export type StandbyCondition = {
   readonly ignoresReplay?: true;
   /** True if the standby must stream. */
   readonly streams?: true;
-  /** A Patroni tag that the request expects. No server of cfha has tags. */
+  /** A Patroni tag that the request expects. cfha does not support tags, so a standby answers such a request with 503. */
   readonly tag?: string;
   /** The `sync_state` that the standby must have. */
   readonly sync?: SyncState;
@@ -77,12 +77,13 @@ const requestsByPath: Readonly<Record<string, HealthRequest>> = {
  */
 export function parseHealthRequest(url: string): HealthRequest | HealthAnswer {
   const { path, query } = splitUrl(url);
-  const question = Object.hasOwn(requestsByPath, path) ? requestsByPath[path] : undefined;
-  if (question === undefined) return buildBadRequest(404, `there are ${Object.keys(requestsByPath).join(', ')}`);
+  const healthRequest = Object.hasOwn(requestsByPath, path) ? requestsByPath[path] : undefined;
+  if (healthRequest === undefined)
+    return buildBadRequest(404, `unknown path: use one of ${Object.keys(requestsByPath).join(', ')}`);
   // Only paths that accept a standby read the query string. The others ignore it, because a load balancer may add one to each request.
-  if (question.asks !== 'role' || question.standby === undefined) return question;
-  const condition = parseCondition([...new URLSearchParams(query)], question.standby);
-  return typeof condition === 'string' ? buildBadRequest(400, condition) : { ...question, standby: condition };
+  if (healthRequest.asks !== 'role' || healthRequest.standby === undefined) return healthRequest;
+  const condition = parseCondition([...new URLSearchParams(query)], healthRequest.standby);
+  return typeof condition === 'string' ? buildBadRequest(400, condition) : { ...healthRequest, standby: condition };
 }
 
 function splitUrl(url: string): { readonly path: string; readonly query: string } {
@@ -121,7 +122,7 @@ function parseParameter(name: string, value: string): StandbyCondition | string 
   const known = Object.hasOwn(fixedValueParameters, word) ? fixedValueParameters[word] : undefined;
   return (
     known ??
-    `the parameters are lag=BYTES (16MB, 65536), lag=SECONDSs (10s), ${Object.keys(fixedValueParameters).join(', ')}`
+    `invalid parameter: use lag=BYTES (16MB, 65536), lag=SECONDSs (10s), ${Object.keys(fixedValueParameters).join(', ')}`
   );
 }
 

@@ -114,13 +114,13 @@ async function answerRequest(
   find: () => Promise<HealthCheckResult>,
 ): Promise<TextAnswer> {
   if (!allowedMethods.includes(method))
-    return formatJsonAnswer(buildBadRequest(405, `only ${allowedMethods.join(', ')}`));
-  const question = parseHealthRequest(url);
-  if ('status' in question) return formatJsonAnswer(question);
-  const finding = await find();
-  const known = formattedAnswers.get(finding) ?? new Map<string, TextAnswer>();
-  const answer = known.get(url) ?? formatAnswer(question, finding, socket);
-  if (known.size < maxFormattedAnswers) formattedAnswers.set(finding, known.set(url, answer));
+    return formatJsonAnswer(buildBadRequest(405, `method not allowed: use one of ${allowedMethods.join(', ')}`));
+  const healthRequest = parseHealthRequest(url);
+  if ('status' in healthRequest) return formatJsonAnswer(healthRequest);
+  const checkResult = await find();
+  const known = formattedAnswers.get(checkResult) ?? new Map<string, TextAnswer>();
+  const answer = known.get(url) ?? formatAnswer(healthRequest, checkResult, socket);
+  if (known.size < maxFormattedAnswers) formattedAnswers.set(checkResult, known.set(url, answer));
   return answer;
 }
 
@@ -128,20 +128,20 @@ async function answerRequest(
 const formattedAnswers = new WeakMap<HealthCheckResult, Map<string, TextAnswer>>();
 const maxFormattedAnswers = 32;
 
-function formatAnswer(question: HealthRequest, finding: HealthCheckResult, socket: Socket): TextAnswer {
+function formatAnswer(healthRequest: HealthRequest, checkResult: HealthCheckResult, socket: Socket): TextAnswer {
   const own = { host: hostname(), port: socket.localPort ?? 0, encrypted: socket instanceof TLSSocket };
-  const { timelines = [], events = [] } = finding.record ?? {};
-  switch (question.asks) {
+  const { timelines = [], events = [] } = checkResult.record ?? {};
+  switch (healthRequest.asks) {
     case 'metrics':
-      return formatTextAnswer(200, formatMetrics(finding), metricsContentType);
+      return formatTextAnswer(200, formatMetrics(checkResult), metricsContentType);
     case 'status':
-      return formatJsonAnswer({ status: 200, body: buildNodeStatusBody(finding, own.host) });
+      return formatJsonAnswer({ status: 200, body: buildNodeStatusBody(checkResult, own.host) });
     case 'history':
       return formatJsonAnswer({ status: 200, body: timelines });
     case 'events':
       return formatJsonAnswer({ status: 200, body: events });
     default:
-      return formatJsonAnswer(buildHealthAnswer(question, finding, own));
+      return formatJsonAnswer(buildHealthAnswer(healthRequest, checkResult, own));
   }
 }
 

@@ -22,11 +22,11 @@ export type WatchOptions = {
   readonly gate: () => Promise<boolean>;
   /** Returns the region's status record; undefined if this host has none. */
   readonly record?: () => StatusRecord | undefined;
-  /** The time limit of one request. */
+  /** The time limit of one request, in ms. */
   readonly limitMs: number;
-  /** How long the result of a check is reused for further requests. */
+  /** How long the result of a check is reused for further requests, in ms. */
   readonly freshMs: number;
-  /** How long the primary counts as writable after a successful test write. */
+  /** How long the primary counts as writable after a successful test write, in ms. */
   readonly proofMs: number;
 };
 

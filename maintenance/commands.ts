@@ -1,4 +1,4 @@
-// // cfha maintenance: prints the plan, runs the tasks once, or runs as a service that repeats the tasks while this node is the primary.
+// cfha maintenance: prints the plan, runs the tasks once, or runs as a service that repeats the tasks while this node is the primary.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../lib/host/clock.ts';
 import { cleanLine } from '../lib/host/foreign-text.ts';
@@ -16,14 +16,12 @@ import { formatTaskName, planTasks, type Task } from './rules/tasks.ts';
 import { runGoverned, runTask, type Governor } from './task-run.ts';
 
 const getLimits = ({ settings }: Job) => settings.maintenance ?? maintenanceSchema.parse({});
-const hasPrimary = async ({ settings }: Job): Promise<boolean> =>
+const isPrimaryNode = async ({ settings }: Job): Promise<boolean> =>
   (await queryServerStatus(settings.data))?.inRecovery === false;
 
 async function expectPrimary(job: Job): Promise<void> {
-  if (!(await hasPrimary(job)))
-    throw new OperationalError(
-      'this node does not have the primary. Run the command on the node that cfha status names',
-    );
+  if (!(await isPrimaryNode(job)))
+    throw new OperationalError('this node is not the primary. Run the command on the primary, which cfha status shows');
 }
 
 async function readPlan(job: Job) {
@@ -61,7 +59,7 @@ export async function maintainOnce(job: Job): Promise<0 | 3> {
   const { tasks, advice } = await readPlan(job);
   const failed: Task[] = [];
   const obstacle = await runTasks(job, tasks, (task) => failed.push(task));
-  const remains = obstacle ?? (failed.length === 0 ? undefined : 'a task has stopped');
+  const remains = obstacle ?? (failed.length === 0 ? undefined : 'a task has failed or was stopped');
   job.print(
     [
       ...advice.map(formatAdvice),
@@ -131,39 +129,41 @@ const retryDelayIntervals = 12;
 /** Repeats the maintenance until a signal stops the service. */
 export async function maintainContinuously(job: Job): Promise<0> {
   const intervalMs = getLimits(job).interval * 1000;
-  // // The earliest time (monotonic clock, ms) at which each round, task or log message is due again, by name.
-  const rests = new Map<string, number>();
-  const isDue = (name: string): boolean => monotonicMs() >= (rests.get(name) ?? 0);
-  const rest = (name: string, ms: number): void => void rests.set(name, monotonicMs() + ms);
+  // The earliest time (monotonic clock, ms) at which each round, task or log message is due again, by name.
+  const nextDueMs = new Map<string, number>();
+  const isDue = (name: string): boolean => monotonicMs() >= (nextDueMs.get(name) ?? 0);
+  const postpone = (name: string, ms: number): void => void nextDueMs.set(name, monotonicMs() + ms);
   const logHourly = (text: string): void => {
     const name = text.replaceAll(/[\d.]+/g, '');
     if (!isDue(name)) return;
     job.progress(text);
-    rest(name, hourMs);
+    postpone(name, hourMs);
   };
   let isClean = false;
   const runRound = async (): Promise<void> => {
-    if (!(await hasPrimary(job))) return;
-    // // An old transaction prevents dropping an invalid index, and would make each further rebuild fail too. Vacuums and advice continue.
+    if (!(await isPrimaryNode(job))) return;
+    // An old transaction prevents dropping an invalid index, and would make each further rebuild fail too. Vacuums and advice continue.
     if (isDue('rebuilds'))
       isClean = await dropInvalidIndexes(job).then(
         () => true,
         (error: unknown) => {
-          logHourly(`rebuilds wait, because an invalid index cannot be dropped: ${describeError(error)}`);
-          rest('rebuilds', intervalMs);
+          logHourly(
+            `index rebuilds are postponed, because an invalid index cannot be dropped: ${describeError(error)}`,
+          );
+          postpone('rebuilds', intervalMs);
           return false;
         },
       );
     if (!isDue('round')) return;
-    rest('round', intervalMs);
+    postpone('round', intervalMs);
     const { tasks, advice } = await readPlan(job);
     advice.map(formatAdvice).forEach(logHourly);
     const obstacle = await runTasks(
       job,
       tasks.filter((task) => isDue(formatTaskName(task)) && (isClean || task.action === 'vacuum')),
-      (task) => rest(formatTaskName(task), retryDelayIntervals * intervalMs),
+      (task) => postpone(formatTaskName(task), retryDelayIntervals * intervalMs),
     );
-    if (obstacle !== undefined) logHourly(`work waits, because ${obstacle}`);
+    if (obstacle !== undefined) logHourly(`maintenance is postponed, because ${obstacle}`);
   };
   while (!job.signal.aborted) {
     await runRound().catch((error: unknown) => logHourly(describeError(error)));

@@ -1,5 +1,4 @@
-// // The records that maintenance stores about indexes, in the database `postgres`. The records are replicated, so a new primary has them
-// too.
+// The records that maintenance stores about indexes, in the database `postgres`. The records are replicated, so a new primary has them too.
 import * as z from 'zod';
 import { formatCreateTableSql, listDatabases, queryServer, readJobTable, withSession } from '../lib/jobs/server.ts';
 import { readCount, readText, requireRow } from '../lib/postgres/client/row.ts';
@@ -15,7 +14,7 @@ export const workerName = 'cfha maintenance';
  */
 export const lockTimeout = '15s';
 
-// // `rebuilding`: the table's OID, from the start of a rebuild until the cleanup.
+// `rebuilding`: the table's OID, from the start of a rebuild until the cleanup.
 // `spared`: the table's indexes that were invalid before the rebuild. cfha did not create those indexes, and does not drop them.
 const createSql = formatCreateTableSql(
   'indexes (database text, name text, bytes_per_row float8, rebuilding oid, spared oid[], primary key (database, name))',

@@ -1,4 +1,4 @@
-// // Runs one maintenance task, while the governor checks the region's load from another session.
+// Runs one maintenance task, while the governor checks the region's load from another session.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../lib/host/clock.ts';
 import { describeError, type Job } from '../lib/jobs/job.ts';

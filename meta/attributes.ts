@@ -44,7 +44,7 @@ export const attributes = {
   history: {
     name: (r) => `${r}-xlog-history`,
     lifetime: 'reboot',
-    means: 'for xlog-loc: timeline (8 hexadecimal digits), a hyphen, system identifier',
+    means: 'history to which xlog-loc belongs: timeline (8 hexadecimal digits), a hyphen, system identifier',
   },
   lineage: {
     name: (r) => `${r}-lineage`,
@@ -61,7 +61,7 @@ export const attributes = {
     name: (r) => `${r}-promoting`,
     lifetime: 'forever',
     means:
-      'promotion that has started and is not recorded yet: the history on which it started, and the former data-status of each other node',
+      'promotion that has started and is not recorded yet: the timeline on which it started, and the former data-status of each node',
   },
   waiting: {
     name: (r) => `${r}-waits-for`,
@@ -71,13 +71,12 @@ export const attributes = {
   syncPoint: {
     name: (r) => `${r}-sync-point`,
     lifetime: 'reboot',
-    means:
-      'LSN from which on commits, or logical replication, have waited for a returning standby: 16 hexadecimal digits',
+    means: 'LSN at which commits or logical replication started to wait for a returning standby: 16 hexadecimal digits',
   },
   primaryLsn: {
     name: (r) => `${r}-primary-lsn`,
     lifetime: 'reboot',
-    means: 'recorded for a standby with maximum_lag_on_failover: end of WAL of its primary at the last monitor',
+    means: 'end of WAL of the primary at its last monitor, recorded for each standby if maximum_lag_on_failover is set',
   },
   acceptLoss: {
     name: (r) => `${r}-accept-loss`,
@@ -105,7 +104,7 @@ export const attributes = {
     name: (r) => `${r}-slot`,
     lifetime: 'reboot',
     means:
-      'until the node streams. lost: the primary has removed WAL that this node needs, and has recreated its slot. missing: the primary had no slot for this node',
+      'problem with the slot of this node, until the node streams again. lost: the primary has removed WAL that this node needs, and has recreated its slot. missing: the primary had no slot for this node',
   },
   logicalSlots: {
     name: (r) => `${r}-logical-slots`,
@@ -122,7 +121,7 @@ export const attributes = {
     name: (r) => `${r}-restart`,
     lifetime: 'reboot',
     means:
-      'request of an administrator to restart PostgreSQL in place: number of the request, then from and the process that is to end, at last done',
+      'request of an administrator to restart PostgreSQL in place: first ID (the number of the request), then ID from PID (the postmaster to stop), finally ID done',
   },
   receiverStatus: {
     name: (r) => `${r}-receiver-status`,

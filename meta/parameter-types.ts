@@ -14,7 +14,7 @@ export const parameterTypes = {
   goAlone: { xml: 'string', expects: 'proven or unproven', read: createChoiceParser('proven', 'unproven') },
   rejoin: {
     xml: 'string',
-    expects: 'manual, or rewind and clone in the order of preference',
+    expects: 'manual, rewind, clone, or both methods in order of preference',
     read: parseRejoinMethods,
   },
   logicalSlots: {

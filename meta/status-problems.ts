@@ -6,11 +6,11 @@ type ProblemText = readonly [text: string, remedy: string];
 
 export const statusProblems = {
   CHANGE_UNDER_WAY: [
-    'Pacemaker is answering a failure or a request: a failover, a promotion or a restart is not finished',
-    'Wait. `cfha status` names the present step. Do not start or stop anything meanwhile.',
+    'Pacemaker is handling a failure or a request: a failover, a promotion or a restart is not finished',
+    'Wait. `cfha status` names the current step. Do not start or stop anything meanwhile.',
   ],
   QUORUM_LOST: [
-    'the partition of the cluster with this node has no quorum, so Pacemaker promotes and starts nothing',
+    'this node is in a partition of the cluster without quorum, so Pacemaker promotes and starts nothing',
     'Start the other nodes, or repair the network between them. See [Only one node returns](operations.md#only-one-node-returns).',
   ],
   PROMOTED_BY_HAND: [
@@ -18,7 +18,7 @@ export const statusProblems = {
     'Save what was written on that server, stop it, then run `cfha resume`.',
   ],
   MAINTENANCE: [
-    'the region is paused or in maintenance mode, so Pacemaker answers no failure',
+    'the region is paused or in maintenance mode, so Pacemaker does not react to failures',
     'End the pause: `cfha resume`, or the command that `cfha status` prints.',
   ],
   PRIMARY_MISSING: [
@@ -26,12 +26,12 @@ export const statusProblems = {
     'Follow `cfha status`: wait for the election, or choose a node with `cfha failover`.',
   ],
   PRIMARIES_SEVERAL: [
-    'Pacemaker has more than one node as promoted',
+    'Pacemaker reports more than one node as promoted',
     'Run `cfha explain` on each standby. Pacemaker demotes all but one.',
   ],
   PRIMARY_FAILED: [
-    'the last operation on the primary has failed, although Pacemaker still has the node as promoted',
-    'Wait for the failover. If none begins, repair what the exit reason names.',
+    'the last operation on the primary has failed, although Pacemaker still reports the node as promoted',
+    'Wait for the failover. If no failover starts, repair the cause in the exit reason.',
   ],
   PRIMARY_NOT_READY: [
     'the promoted node has not recorded its server as the primary yet',
@@ -43,24 +43,24 @@ export const statusProblems = {
   ],
   COMMITS_WAIT: [
     'commits wait for a synchronous standby that does not acknowledge them',
-    'Bring that standby back, or wait until the primary has a proof that it can continue alone.',
+    'Bring that standby back, or wait until the primary continues without it. The primary first needs proof that the standby cannot be promoted, such as fencing.',
   ],
   VIP_ELSEWHERE: [
     'the virtual IP of the clients is not on the node of the primary',
     'Read the last failure of the address: `crm_mon -1f`. Then `cfha cleanup`.',
   ],
   SERVER_SILENT: [
-    'PostgreSQL or the whole node does not answer on its port, although Pacemaker has it as running',
-    'Wait for the next monitor, which decides. If nothing follows, run `cfha explain` on that node.',
+    'PostgreSQL or the whole node does not answer on its port, although Pacemaker reports the server as running',
+    'Wait for the next monitor. If Pacemaker starts no recovery, run `cfha explain` on that node.',
   ],
   NODE_OFFLINE: [
     'the node is not in the cluster, so a failover to it is impossible',
-    'Switch its power on, or run `pcs cluster start NODE`.',
+    'Power the node on, or run `pcs cluster start NODE`.',
   ],
   NODE_IN_STANDBY: ['the node is in standby and runs no resources', 'Run `cfha unstandby NODE`.'],
   NODE_REJOINING: ['the node is being rewound or cloned', 'Wait. `cfha status` shows the progress.'],
   FORMER_PRIMARY_LOCKED: [
-    'the node was the primary, and the agent cannot prove that its data are part of the present primary’s',
+    'the node was the primary, and the agent cannot prove that the current primary has all its WAL',
     'Run `cfha unlock NODE`, which shows the WAL that would be lost. See [A former primary does not start](operations.md#a-former-primary-does-not-start).',
   ],
   SERVER_FAILED: [
@@ -72,7 +72,7 @@ export const statusProblems = {
     'Run the command that `cfha status` prints.',
   ],
   STANDBY_HINDERED: [
-    'the standby runs, and cannot be promoted: its replay is paused, or a setting outranks the agent’s',
+    'the standby runs but cannot be promoted: its replay is paused, or a configured setting overrides the agent’s value',
     'Run the command that `cfha status` prints.',
   ],
   STANDBY_DISCONNECTED: [
@@ -86,7 +86,7 @@ export const statusProblems = {
   FENCING_OFF: ['fencing is disabled: a failover risks two primaries', 'Run `pcs property set stonith-enabled=true`.'],
   FENCE_DEVICE_MISSING: [
     'the cluster has no fence device',
-    'Create one with `pcs stonith create`, or with `cfha bootstrap`.',
+    'Create a fence device with `pcs stonith create`, or with `cfha bootstrap`.',
   ],
   FENCE_DEVICE_FAILED: [
     'a fence device does not answer, so a lost node cannot be fenced and nothing is promoted',
@@ -143,7 +143,7 @@ export const statusWarnings = {
     'Read `journalctl -u cfha-backup` on each node and repair the cause, then run `cfha backup take`.',
   ],
   BACKUP_DAMAGED: [
-    'a backup or its WAL is damaged or missing, so a restore cannot reach all times',
+    'a backup or its WAL is damaged or missing, so some points in time cannot be restored',
     'Run `cfha backup take --full` at once. See [A damaged backup](backup.md#a-damaged-backup).',
   ],
   RESTORE_UNPROVEN: [
@@ -151,7 +151,7 @@ export const statusWarnings = {
     'Run `cfha backup prove` on a standby, and repair what it reports.',
   ],
   SLOT_LOST: [
-    'WAL that the client of a replication slot needs is removed',
+    'WAL that the client of a replication slot needs has been removed',
     'For a feed, run `cfha feed repair`. Drop a slot without a client: `select pg_drop_replication_slot(NAME)`.',
   ],
   SLOT_NEARLY_LOST: [
@@ -160,11 +160,11 @@ export const statusWarnings = {
   ],
   STANDBY_LAGGING: [
     'a standby has much WAL to replay, so its promotion takes long',
-    'Look for long queries, a slow disk or a slow line on that standby.',
+    'Look for long queries, a slow disk or a slow network on that standby.',
   ],
   FEED_STOPPED: [
     'no subscriber reads a logical slot of the primary',
-    'Run `cfha feed status`, which names the cause: a cut, a conflict, or a table that does not fit.',
+    'Run `cfha feed status`, which names the cause: a lost connection, a conflict, or a table with a different schema.',
   ],
   SETTINGS_DRIFT: [
     'another file overrides settings of the region file on this node',
@@ -196,4 +196,4 @@ export const warningLimits = { lagBytes: 256 * 1024 ** 2, safeBytes: 512 * 1024 
 
 /** The remedy for a node without quorum. */
 export const quorumRemedy =
-  'start the other node: pcs cluster start --all, or its power. Only if you have made sure that it is off: pcs quorum unblock';
+  'start the other node: power it on, or run pcs cluster start --all. Only if you have made sure that it is off: pcs quorum unblock';

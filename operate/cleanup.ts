@@ -1,6 +1,6 @@
 // cfha cleanup: clear recorded failures, so that Pacemaker starts PostgreSQL again.
 import { isSameNode } from '../lib/pacemaker/node-name.ts';
-import { findNode, nameOf, type View } from '../lib/pacemaker/cib/region-view.ts';
+import { findNode, getNodeName, type View } from '../lib/pacemaker/cib/region-view.ts';
 import { readExitReason } from './status/exit-reason.ts';
 import {
   endCommand,
@@ -41,7 +41,7 @@ function planCleanup(view: View, name: string | undefined): CommandPlan {
 const repeatedFailureMs = 5000;
 
 function nextCleanupStep(view: View, progress: CommandProgress, name: string | undefined): CommandStep {
-  const node = name === undefined ? [] : [`--node=${nameOf(findNode(view, name))}`];
+  const node = name === undefined ? [] : [`--node=${getNodeName(findNode(view, name))}`];
   const argv = ['crm_resource', '--cleanup', `--resource=${view.clone}`, ...node] as const;
   if (!progress.done.includes('cleanup')) return { do: 'run', mark: 'cleanup', says: 'clear the failures', argv };
   const wanted = listFailedNodes(progress.before, name);

@@ -21,7 +21,10 @@ export type RegionCommandOptions = {
   readonly pause?: boolean | undefined;
 };
 
-/** Exit code of a command that changes the region. 0: done, or nothing to do; 1: failed, or not finished in time; 2: refused, nothing was changed; 130: interrupted. */
+/**
+ * Exit code of a command that changes the region. 0: done, or nothing to do; 1: failed, or not finished in time; 2: refused, nothing was
+ * changed; 130: interrupted.
+ */
 export type RegionCommandExitCode = 0 | 1 | 2 | 130;
 
 /** Returns why `cibadmin` printed no CIB, and what to do. `uid`: the user who called it. */
@@ -101,9 +104,7 @@ async function readRegionIfPlanUnchanged(
 ): Promise<View | undefined> {
   const present = await readRegion(world.exec, options.resource);
   if (isDeepStrictEqual(command.plan(present), plan)) return present;
-  world.err(
-    'cfha: the region has changed meanwhile, and needs another plan; nothing was changed. Run the same command again\n',
-  );
+  world.err('cfha: the region has changed since the plan was shown; nothing was changed. Run the same command again\n');
   return undefined;
 }
 
@@ -164,14 +165,14 @@ async function performSteps(
 ): Promise<RegionCommandExitCode> {
   let progress: CommandProgress = { before, done: [], sinceMs: 0, quietMs: 0, nowMs: timeOfDayMs(), stopping: false };
   let since = monotonicMs();
-  let news = { for: '', at: since };
+  let awaited = { for: '', at: since };
   let view = before;
   for (;;) {
     const waitMs = await beforeStep(view, progress);
     const now = monotonicMs();
-    const times = { sinceMs: now - since, quietMs: now - news.at, nowMs: timeOfDayMs() };
+    const times = { sinceMs: now - since, quietMs: now - awaited.at, nowMs: timeOfDayMs() };
     const step = command.next(view, { ...progress, ...times, stopping: world.stopping() });
-    news = updateAwaitedState(step, news, now);
+    awaited = updateAwaitedState(step, awaited, now);
     printer.step(step);
     if (step.do === 'end') return step.code === 1 && world.stopping() ? 130 : step.code;
     if (step.do === 'run') {

@@ -16,11 +16,11 @@ import {
 } from './region-command.ts';
 import { listCandidateLosses, isRecordedEligible, listPossibleLosses } from './status/promotion-loss.ts';
 import {
-  nameOf,
+  getNodeName,
   findNode,
   listLogicalSlots,
-  primaryOf,
-  valueOf,
+  findPrimaryNode,
+  getAttribute,
   type NodeView,
   type View,
 } from '../lib/pacemaker/cib/region-view.ts';
@@ -39,7 +39,7 @@ export function promoteWithoutPrimary(to: string, loss: string | undefined): Reg
 function planFailover(view: View, to: string, loss: string | undefined): CommandPlan {
   const node = findNode(view, to);
   return (
-    firstDefined(refuseIfPrimaryExists(primaryOf(view), to), ...listFailoverRefusals(view, node, to)) ??
+    firstDefined(refuseIfPrimaryExists(findPrimaryNode(view), to), ...listFailoverRefusals(view, node, to)) ??
     buildFailoverPlan(view, node, loss)
   );
 }
@@ -59,26 +59,26 @@ function describeSlotLoss(view: View, node: NodeView | undefined, loss: string |
 }
 
 function buildFailoverPlan(view: View, node: NodeView | undefined, loss: string | undefined): CommandPlan {
-  const may = findPossibleLosses(view, node);
-  const name = nameOf(node);
-  if (may.length > 0 && loss === undefined)
+  const losses = findPossibleLosses(view, node);
+  const name = getNodeName(node);
+  if (losses.length > 0 && loss === undefined)
     return refusePlan(
-      `a promotion of ${name} may lose data: ${may.join('; ')}${formatCandidateLosses(view)}`,
-      `start the nodes that have it, or accept the loss: cfha failover --to ${name} --accept-loss all`,
+      `a promotion of ${name} may lose data: ${losses.join('; ')}${formatCandidateLosses(view)}`,
+      `start the nodes that have the missing WAL, or accept the loss: cfha failover --to ${name} --accept-loss all`,
     );
   if (loss !== undefined && loss !== 'all' && !isRecordedEligible(view, node))
     return refusePlan(
-      `a number of bytes does not override the record of ${name}: ${may.join('; ')}${formatCandidateLosses(view)}`,
-      `to override the record: cfha failover --to ${name} --accept-loss all`,
+      `${name} is recorded as out of date, so --accept-loss with a number of bytes is not enough: ${losses.join('; ')}${formatCandidateLosses(view)}`,
+      `to promote it anyway: cfha failover --to ${name} --accept-loss all`,
     );
   return {
     plan: [
-      ...may.map((line) => `may be lost: ${line}`),
+      ...losses.map((line) => `may be lost: ${line}`),
       ...(loss === undefined ? [] : [`accepted loss: ${loss === 'all' ? 'any' : `${loss} bytes`}`]),
       ...describeSlotLoss(view, node, loss),
       `${name} is promoted`,
     ],
-    wait: 'until the promotion, as they do already',
+    wait: 'until the promotion (clients cannot write now)',
   };
 }
 
@@ -108,18 +108,18 @@ export function findPossibleLosses(view: View, node: NodeView | undefined): read
   if (node === undefined) return [];
   const lost = listPossibleLosses(view, node);
   if (isRecordedEligible(view, node)) return lost;
-  const record = `by its record (${valueOf(view, node, 'dataStatus') ?? ''}), a primary continued without ${node.name}`;
+  const record = `${node.name} is recorded as out of date (${getAttribute(view, node, 'dataStatus') ?? ''}): a primary continued without it`;
   return lost.length === 0
-    ? [`${record}; by the LSNs that the nodes have published, it lacks nothing`]
+    ? [`${record}; the LSNs that the nodes have published show no missing WAL`]
     : [record, ...lost];
 }
 
 type FailoverTarget = { readonly to: string; readonly loss: string | undefined };
 
 function nextFailoverStep(view: View, progress: CommandProgress, { to, loss }: FailoverTarget): CommandStep {
-  const name = nameOf(findNode(progress.before, to));
+  const name = getNodeName(findNode(progress.before, to));
   const accepted = progress.done.includes('accept');
-  if (primaryOf(view)?.name === name)
+  if (findPrimaryNode(view)?.name === name)
     return deleteAcceptedLoss(view, progress, endCommand(0, `${name} is the primary`));
   if (loss !== undefined && !accepted)
     return { do: 'run', mark: 'accept', says: 'record the accepted loss', argv: acceptedLossArgv(view, name, loss) };

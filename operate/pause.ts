@@ -4,8 +4,8 @@ import {
   findNode,
   isPrimary,
   isStreaming,
-  nameOf,
-  primaryOf,
+  getNodeName,
+  findPrimaryNode,
   type NodeView,
   type View,
 } from '../lib/pacemaker/cib/region-view.ts';
@@ -35,7 +35,7 @@ function planPause(view: View, { until, why }: Pause): CommandPlan {
   const refusal = firstDefined(
     refuseIf(
       isManualMaintenance(view),
-      'the cluster is in maintenance mode without an end, which an administrator has set',
+      'an administrator has put the cluster into maintenance mode without an end time',
       `end it first: ${endMaintenanceCommand(view)}`,
     ),
     refuseIf(
@@ -50,8 +50,8 @@ function planPause(view: View, { until, why }: Pause): CommandPlan {
   return {
     plan: [
       `Pacemaker neither monitors, starts, stops nor fences anything until ${formatLocalTime(until)}${present}: ${why}`,
-      'PostgreSQL and the virtual IP keep running; no failure is answered, and no standby is promoted',
-      'the pause ends by itself, also if this node is off; cfha resume ends it earlier',
+      'PostgreSQL and the virtual IP keep running; Pacemaker ignores failures, and no standby is promoted',
+      'the pause ends automatically, even if this node is off; cfha resume ends it earlier',
       ...describeUnreachedNodes(view),
     ],
     wait: 'not at all',
@@ -65,7 +65,7 @@ function describeUnreachedNodes({ pause: present, nodes }: View): readonly strin
     .map(({ name }) => name)
     .join(', ');
   if (present === undefined || names === '') return [];
-  return [`${names} cannot receive the new end. ${describePartitionRisk(names, present)}`];
+  return [`${names} cannot receive the new end time. ${describePartitionRisk(names, present)}`];
 }
 
 function describePartitionRisk(names: string, { until }: Pause): string {
@@ -78,10 +78,10 @@ function refuseDuringFailover(view: View): CommandPlan | undefined {
   const todo = 'wait until cfha status shows a primary, then run the same command again';
   if (busy !== undefined)
     return refusePlan(
-      `a failover may be under way: the ${busy.pendingOperation ?? ''} of PostgreSQL runs on ${busy.name}`,
+      `a failover may be under way: the ${busy.pendingOperation ?? ''} operation of PostgreSQL is running on ${busy.name}`,
       todo,
     );
-  return isPrimary(view, primaryOf(view))
+  return isPrimary(view, findPrimaryNode(view))
     ? undefined
     : refusePlan('a failover may be under way: there is no primary', todo);
 }
@@ -90,7 +90,7 @@ function nextPauseStep(view: View, progress: CommandProgress, wanted: Pause): Co
   if (!progress.done.includes('pause'))
     return progress.nowMs < wanted.until
       ? beginPause(progress, wanted)
-      : endCommand(1, 'the end of the pause has passed; the region is not paused');
+      : endCommand(1, 'the end time has already passed; the region is not paused');
   if (view.pause === undefined || view.nodes.some(({ online, monitored }) => online && monitored))
     return waitUntilLimit(
       progress,
@@ -102,7 +102,7 @@ function nextPauseStep(view: View, progress: CommandProgress, wanted: Pause): Co
 
 /** Fails if the region has lost its primary or a connection while the pause began. */
 function finishPauseCommand(view: View, before: View, result: string): CommandStep {
-  if (isPrimary(before, primaryOf(before)) && !isPrimary(view, primaryOf(view)))
+  if (isPrimary(before, findPrimaryNode(before)) && !isPrimary(view, findPrimaryNode(view)))
     return endCommand(
       1,
       `${result}, but it has lost its primary meanwhile`,
@@ -114,9 +114,9 @@ function finishPauseCommand(view: View, before: View, result: string): CommandSt
   const names = lost.map(({ name }) => name).join(', ');
   return endCommand(
     1,
-    `${result}, but ${names} has lost its connection meanwhile and may not have received that`,
+    `${result}, but ${names} has lost its connection meanwhile and may not have received the pause`,
     before.pause === undefined
-      ? 'a side without the pause fences the other. To let Pacemaker answer the loss on this side, too: cfha resume'
+      ? 'a side without the pause fences the other. To let Pacemaker react to the lost node on this side, too: cfha resume'
       : describePartitionRisk(names, before.pause),
   );
 }
@@ -139,14 +139,14 @@ export function resumeRegion(servers: ServerStates): RegionCommand {
 function planResume(view: View, servers: ServerStates): CommandPlan {
   if (isManualMaintenance(view))
     return refusePlan(
-      'maintenance mode was set without cfha pause, and has no end',
-      `if you may end it: ${endMaintenanceCommand(view)}`,
+      'maintenance mode was set without cfha pause, and has no end time',
+      `if the maintenance is finished: ${endMaintenanceCommand(view)}`,
     );
   if (view.pause === undefined) return { nothing: 'the region is not paused' };
   const changes = predictReaction(view, servers);
   if ('refused' in changes) return changes;
   return {
-    plan: ['Pacemaker monitors PostgreSQL and the virtual IP again, and answers failures', ...changes.lines],
+    plan: ['Pacemaker monitors PostgreSQL and the virtual IP again, and reacts to failures', ...changes.lines],
     wait: changes.wait,
   };
 }
@@ -156,7 +156,7 @@ function nextResumeStep(view: View, progress: CommandProgress): CommandStep {
     return progress.stopping
       ? endCommand(1, 'interrupted; the region is still paused')
       : { do: 'run', mark: 'resume', says: 'end the pause', argv: endPauseArgv };
-  const primary = primaryOf(view);
+  const primary = findPrimaryNode(view);
   const standbys = view.nodes.filter((node) => node !== primary);
   const isReady = (node: NodeView | undefined) => node?.monitored === true && node.pendingOperation === undefined;
   if (
@@ -164,7 +164,7 @@ function nextResumeStep(view: View, progress: CommandProgress): CommandStep {
     isReady(primary) &&
     standbys.every((node) => !canRunPostgres(node) || (isReady(node) && isStreaming(view, node)))
   )
-    return endCommand(0, `the region is managed again: ${nameOf(primary)} is the primary`);
+    return endCommand(0, `the region is managed again: ${getNodeName(primary)} is the primary`);
   return waitUntilLimit(progress, 'Pacemaker monitors a primary and its standbys', 'see cfha status for the remedy');
 }
 

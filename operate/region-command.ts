@@ -78,7 +78,7 @@ const waitLimitSeconds = 120;
 
 /** Waits for the state `what`. After 120 s the command fails with the advice `late`. */
 export function waitUntilLimit({ sinceMs, stopping }: CommandProgress, what: string, late: string): CommandStep {
-  if (stopping) return endCommand(1, `interrupted before this was reached: ${what}`);
+  if (stopping) return endCommand(1, `interrupted while waiting until ${what}`);
   return sinceMs < waitLimitSeconds * 1000
     ? { do: 'wait', for: what, seconds: waitLimitSeconds }
     : endCommand(1, `not reached within ${waitLimitSeconds} s: ${what}`, late);

@@ -19,11 +19,11 @@ import {
   refuseIf,
 } from './region-command.ts';
 import {
-  nameOf,
+  getNodeName,
   findNode,
-  primaryOf,
+  findPrimaryNode,
   isStreaming,
-  valueOf,
+  getAttribute,
   type NodeView,
   type View,
 } from '../lib/pacemaker/cib/region-view.ts';
@@ -54,15 +54,15 @@ export function rejoinNode(request: RejoinRequest): RegionCommand {
 function planRejoin(view: View, { name, way }: RejoinRequest): CommandPlan {
   const node = findNode(view, name);
   if (way === undefined && isStreaming(view, node) && !isRejoining(view, node))
-    return { nothing: `${name} streams from ${nameOf(primaryOf(view))}` };
+    return { nothing: `${name} streams from ${getNodeName(findPrimaryNode(view))}` };
   return firstDefined(...listRejoinRefusals(view, node, name)) ?? buildRejoinPlan(view, node, way);
 }
 
 /** Returns the reasons to refuse `cfha rejoin` or `cfha unlock` for a node. */
 export function listRejoinRefusals(view: View, node: NodeView | undefined, name: string): (CommandPlan | undefined)[] {
   const maintenance = findMaintenanceObjection(view);
-  const primary = primaryOf(view);
-  const [what, ours, theirs] = valueOf(view, node, 'evidence')?.split(' ') ?? [];
+  const primary = findPrimaryNode(view);
+  const [what, ours, theirs] = getAttribute(view, node, 'evidence')?.split(' ') ?? [];
   return [
     refuseIf(
       node === undefined,
@@ -82,16 +82,16 @@ export function listRejoinRefusals(view: View, node: NodeView | undefined, name:
     refuseIf(
       what === 'foreign',
       `the data on ${name} belong to another database cluster (system identifier ${ours ?? '?'}, the primary has ${theirs ?? '?'}) and are never replaced`,
-      `find their owner, move the content of the data directory away, then cfha rejoin ${name}`,
+      `find out whose data these are, move the content of the data directory away, then cfha rejoin ${name}`,
     ),
   ];
 }
 
 function buildRejoinPlan(view: View, node: NodeView | undefined, way: RejoinMethod | undefined): CommandPlan {
-  const [name, primary] = [nameOf(node), nameOf(primaryOf(view))];
+  const [name, primary] = [getNodeName(node), getNodeName(findPrimaryNode(view))];
   const ways: Record<RejoinMethod | 'either', string> = {
     rewind: `${name} is rewound to ${primary}: the blocks that changed since their divergence are copied`,
-    clone: `a base backup of ${primary} is made beside the data of ${name} and replaces them when it is complete`,
+    clone: `a base backup of ${primary} is taken into a new directory on ${name}, and replaces the old data when it is complete`,
     either: `${name} is rewound to ${primary} if possible, otherwise cloned from it`,
   };
   const runs = node?.role !== undefined && !isRejoining(view, node);
@@ -107,7 +107,7 @@ function buildRejoinPlan(view: View, node: NodeView | undefined, way: RejoinMeth
 }
 
 function isRejoining(view: View, node: NodeView | undefined): boolean {
-  return valueOf(view, node, 'rejoin') !== undefined;
+  return getAttribute(view, node, 'rejoin') !== undefined;
 }
 
 type ConsentedRejoin = { readonly name: string; readonly consent: string; readonly until: Date };
@@ -122,13 +122,18 @@ function nextRejoinStep(view: View, progress: CommandProgress, work: ConsentedRe
 }
 
 export function recordConsent(view: View, { name, consent }: Pick<ConsentedRejoin, 'name' | 'consent'>): CommandStep {
-  const says = `record the consent for ${nameOf(findNode(view, name))}: ${consent}`;
+  const says = `record the consent for ${getNodeName(findNode(view, name))}: ${consent}`;
   return { do: 'run', mark: 'word', says, argv: consentArgv(view, name, consent) };
 }
 
 function consentArgv(view: View, name: string, value: string | undefined): Argv {
   const { name: attribute, lifetime } = attributes.rejoinConsent;
-  return writeAttributeArgv({ node: nameOf(findNode(view, name)), name: attribute(view.resource), lifetime, value });
+  return writeAttributeArgv({
+    node: getNodeName(findNode(view, name)),
+    name: attribute(view.resource),
+    lifetime,
+    value,
+  });
 }
 
 /** Restarts PostgreSQL on one node, by a temporary constraint. */
@@ -145,7 +150,7 @@ function restartServer(
       name,
       last: endCommand(1, `cancelled: PostgreSQL did not stop on ${name}`),
     });
-  if (!done.includes('leave')) return stopServerTemporarily(view, nameOf(node), until);
+  if (!done.includes('leave')) return stopServerTemporarily(view, getNodeName(node), until);
   if (node?.role === undefined) return allowStart(view, progress, name);
   return progress.stopping || isStalled(progress)
     ? { do: 'run', mark: 'cancel', says: 'remove the constraint', argv: removeConstraintArgv }
@@ -180,7 +185,7 @@ export function clearFailures(
     'crm_resource',
     '--cleanup',
     `--resource=${view.clone}`,
-    `--node=${nameOf(findNode(view, name))}`,
+    `--node=${getNodeName(findNode(view, name))}`,
   ] as const;
   return { do: 'run', mark: 'cleanup', says: `clear the failures on ${name}`, argv };
 }
@@ -191,7 +196,7 @@ export function waitForStreaming(view: View, progress: CommandProgress, name: st
   if (isStreaming(view, node) && !isRejoining(view, node))
     return deleteConsent(view, progress, {
       name,
-      last: endCommand(0, `${name} streams from ${nameOf(primaryOf(view))}`),
+      last: endCommand(0, `${name} streams from ${getNodeName(findPrimaryNode(view))}`),
     });
   const failed = endIfFailed(node, progress);
   if (failed !== undefined) return deleteConsent(view, progress, { name, last: failed });

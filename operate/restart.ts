@@ -4,9 +4,9 @@ import {
   findNode,
   isPrimary,
   isStreaming,
-  nameOf,
-  primaryOf,
-  valueOf,
+  getNodeName,
+  findPrimaryNode,
+  getAttribute,
   type NodeView,
   type View,
 } from '../lib/pacemaker/cib/region-view.ts';
@@ -43,7 +43,7 @@ function planRestart(view: View, node: NodeView | undefined, name: string): Comm
   if (node === undefined) return refuseUnknownNode(view, name);
   return (
     firstDefined(...listRestartRefusals(view, node)) ??
-    (node === primaryOf(view) ? planPrimaryRestart(node) : planStandbyRestart(view, node))
+    (node === findPrimaryNode(view) ? planPrimaryRestart(node) : planStandbyRestart(view, node))
   );
 }
 
@@ -53,17 +53,17 @@ function listRestartRefusals(view: View, node: NodeView): (CommandPlan | undefin
     maintenance && refusePlan(maintenance.says, maintenance.todo),
     refuseIf(
       !isReplicated(view),
-      'the agent restarts PostgreSQL only in the modes async and sync',
+      'the agent restarts PostgreSQL only with rep_mode=async or rep_mode=sync',
       `pcs resource restart ${view.clone}`,
     ),
     refuseIf(!isPostgresRunning(node), `PostgreSQL does not run on ${node.name}`, statusAdvice),
     refuseIf(
       node.pendingOperation !== undefined,
-      `Pacemaker waits for the ${node.pendingOperation ?? ''} of PostgreSQL on ${node.name}`,
+      `the ${node.pendingOperation ?? ''} operation of PostgreSQL is still running on ${node.name}`,
       'run the same command again',
     ),
     refuseIf(
-      !isPrimary(view, primaryOf(view)),
+      !isPrimary(view, findPrimaryNode(view)),
       'there is no primary',
       'see cfha status; to promote a node: cfha failover --to NODE',
     ),
@@ -89,7 +89,7 @@ function planStandbyRestart(view: View, { name }: NodeView): CommandPlan {
   const others = view.nodes.filter((node) => node.name !== name && isStreaming(view, node));
   const waits = view.parameters['rep_mode'] === 'sync' && others.length === 0;
   return {
-    plan: [`PostgreSQL restarts on ${name} and streams from ${nameOf(primaryOf(view))} again`],
+    plan: [`PostgreSQL restarts on ${name} and streams from ${getNodeName(findPrimaryNode(view))} again`],
     wait: waits ? `commits wait until ${name} streams again, usually a few seconds` : 'not at all',
   };
 }
@@ -103,26 +103,26 @@ function nextRestartStep(view: View, progress: CommandProgress, request: Restart
   if (done.includes('request')) return waitForRestart(view, progress, request);
   return stopping
     ? endCommand(1, 'interrupted; nothing was changed')
-    : runStep('request', `request the restart on ${nameOf(node)}`, restartRequestArgv(view, node, request.id));
+    : runStep('request', `request the restart on ${getNodeName(node)}`, restartRequestArgv(view, node, request.id));
 }
 
 function waitForRestart(view: View, progress: CommandProgress, { name, id }: RestartRequest): CommandStep {
   const node = findNode(view, name);
-  const state = valueOf(view, node, 'restart');
+  const state = getAttribute(view, node, 'restart');
   if (state === id && (progress.stopping || progress.sinceMs > requestLimitMs))
     return runStep('withdraw', 'withdraw the request', restartRequestArgv(view, node, undefined));
   const successor = findNewPrimary(view, progress.before, name);
   if (successor !== undefined)
     return endCommand(1, `PostgreSQL did not start on ${name}: ${successor.name} is the primary`, statusAdvice);
   return state === `${id} done` && hasPrimaryAndStandbys(view, progress.before)
-    ? endCommand(0, describeSuccess(view, nameOf(node)))
+    ? endCommand(0, describeSuccess(view, getNodeName(node)))
     : waitUntilLimit(progress, `PostgreSQL has restarted on ${name} and all standbys stream`, statusAdvice);
 }
 
 /** Returns the node that has replaced the node `name` as the primary; undefined if there is none. */
 function findNewPrimary(view: View, before: View, name: string): NodeView | undefined {
-  const present = primaryOf(view);
-  return primaryOf(before) === findNode(before, name) && present !== findNode(view, name) ? present : undefined;
+  const present = findPrimaryNode(view);
+  return findPrimaryNode(before) === findNode(before, name) && present !== findNode(view, name) ? present : undefined;
 }
 
 /**
@@ -134,16 +134,18 @@ const requestLimitMs = 60_000;
 /** Returns true if there is a primary, and every standby that streamed before the restart streams again. */
 function hasPrimaryAndStandbys(view: View, before: View): boolean {
   const standbys = before.nodes.filter((node) => isStreaming(before, node));
-  return isPrimary(view, primaryOf(view)) && standbys.every(({ name }) => isStreaming(view, findNode(view, name)));
+  return (
+    isPrimary(view, findPrimaryNode(view)) && standbys.every(({ name }) => isStreaming(view, findNode(view, name)))
+  );
 }
 
 function describeSuccess(view: View, name: string): string {
   return isPrimary(view, findNode(view, name))
     ? `PostgreSQL has restarted on ${name}, which is still the primary`
-    : `PostgreSQL has restarted on ${name}, and streams from ${nameOf(primaryOf(view))}`;
+    : `PostgreSQL has restarted on ${name}, and streams from ${getNodeName(findPrimaryNode(view))}`;
 }
 
 function restartRequestArgv({ resource }: View, node: NodeView | undefined, value: string | undefined): Argv {
   const { name, lifetime } = attributes.restart;
-  return writeAttributeArgv({ node: nameOf(node), name: name(resource), lifetime, value });
+  return writeAttributeArgv({ node: getNodeName(node), name: name(resource), lifetime, value });
 }

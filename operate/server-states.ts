@@ -27,7 +27,8 @@ export async function readServerStates(view: View, exec: Exec): Promise<ServerSt
   const row = await queryLocalServer(localReplicationSql, view, exec);
   const local = row && readLocalReplication(row);
   const stateOf = async (name: string): Promise<ServerState> => {
-    if (context === undefined) return { role: 'none', because: 'not queried: PostgreSQL’s user does not exist here' };
+    if (context === undefined)
+      return { role: 'none', because: 'not queried: the service user (pgdba) does not exist on this node' };
     if (isSameNode(name, context.call.node)) return classifyLocalServer(local);
     return addStreamingState(await queryNodeServer(name, context), name, local);
   };

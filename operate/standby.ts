@@ -12,11 +12,11 @@ import {
 } from './region-command.ts';
 import {
   isPrimary,
-  nameOf,
+  getNodeName,
   findNode,
-  primaryOf,
+  findPrimaryNode,
   isStreaming,
-  valueOf,
+  getAttribute,
   type NodeView,
   type View,
 } from '../lib/pacemaker/cib/region-view.ts';
@@ -37,7 +37,7 @@ function planStandby(view: View, node: NodeView | undefined, name: string): Comm
   if (node === undefined) return refuseUnknownNode(view, name);
   if (node.standby && !isPostgresRunning(node)) return { nothing: `${node.name} is in standby already` };
   const stops = `PostgreSQL stops on ${node.name} until cfha unstandby ${node.name}`;
-  if (primaryOf(view) !== node) return { plan: [stops], wait: 'not at all' };
+  if (findPrimaryNode(view) !== node) return { plan: [stops], wait: 'not at all' };
   const next = findSuccessor(view, node.name);
   if (next === undefined)
     return refusePlan(`${node.name} is the primary, and no standby streams from it`, 'see cfha status for the remedy');
@@ -48,11 +48,11 @@ function planStandby(view: View, node: NodeView | undefined, name: string): Comm
 }
 
 function nextStandbyStep(view: View, progress: CommandProgress, name: string): CommandStep {
-  if (!progress.done.includes('standby')) return setStandbyStep('standby', nameOf(findNode(view, name)), 'on');
-  const primary = primaryOf(view);
+  if (!progress.done.includes('standby')) return setStandbyStep('standby', getNodeName(findNode(view, name)), 'on');
+  const primary = findPrimaryNode(view);
   const node = findNode(view, name);
   if (node?.standby === true && !isPostgresRunning(node) && isPrimary(view, primary))
-    return endCommand(0, `${name} is in standby; the primary is ${nameOf(primary)}`);
+    return endCommand(0, `${name} is in standby; the primary is ${getNodeName(primary)}`);
   return waitUntilLimit(
     progress,
     `PostgreSQL has stopped on ${name} and another node is the primary`,
@@ -76,10 +76,10 @@ function planStandbyEnd(view: View, node: NodeView | undefined, name: string): C
 
 function nextStandbyEndStep(view: View, progress: CommandProgress, name: string): CommandStep {
   const node = findNode(view, name);
-  if (!progress.done.includes('unstandby')) return setStandbyStep('unstandby', nameOf(node), 'off');
-  if (isStreaming(view, node)) return endCommand(0, `${name} streams from ${nameOf(primaryOf(view))}`);
+  if (!progress.done.includes('unstandby')) return setStandbyStep('unstandby', getNodeName(node), 'off');
+  if (isStreaming(view, node)) return endCommand(0, `${name} streams from ${getNodeName(findPrimaryNode(view))}`);
   if (isPrimary(view, node)) return endCommand(0, `${name} is the primary`);
-  const now = valueOf(view, node, 'status') === 'STOP' ? 'PostgreSQL is stopped' : 'it does not stream';
+  const now = getAttribute(view, node, 'status') === 'STOP' ? 'PostgreSQL is stopped' : 'it does not stream';
   return waitUntilLimit(progress, `${name} streams`, `${now}; see cfha status for the remedy`);
 }
 

@@ -24,7 +24,9 @@ import type { Warning } from '../meta/status-problems.ts';
 
 type StatusOptions = { readonly resource: string | undefined; readonly json: boolean };
 
-/** Returns the exit code. 0: healthy; 1: the cluster does not answer; 3: writable, but a failover would fail or lose data; 4: not writable. */
+/**
+ * Returns the exit code. 0: healthy; 1: the cluster does not answer; 3: writable, but a failover would fail or lose data; 4: not writable.
+ */
 export async function statusCommand(
   { resource, json }: StatusOptions,
   { out, err }: Pick<Terminal, 'out' | 'err'>,
@@ -74,13 +76,13 @@ async function measureReplication(view: View, exec: Exec): Promise<Omit<FactsOut
   if (context === undefined) return { local: undefined, lags: [] };
   const { isHung, ...own } = await readOwnServer(context);
   const node = findNode(view, context.call.node);
-  const silent = isHung && node?.role !== undefined ? { [node.name]: 'no answer to a query on its node' } : {};
+  const silent = isHung && node?.role !== undefined ? { [node.name]: 'a local query timed out' } : {};
   const warnings = [...own.warnings, ...findDeliveryWarning(context.call.node)];
   return { ...own, silent, warnings, lags: await measureStandbyLags(view, own.local, context) };
 }
 
 function findDeliveryWarning(node: string): readonly Warning[] {
-  const says = `the receiver of events does not accept those of ${node}`;
+  const says = `${node} cannot deliver its events to the receiver (monitoring.events)`;
   return exists(deliveryFailureFile)
     ? [{ code: 'EVENTS_WAIT', node, says, todo: `journalctl -t cfha-status, on ${node}` }]
     : [];

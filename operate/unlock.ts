@@ -11,7 +11,14 @@ import {
   type CommandProgress,
   type RegionCommand,
 } from './region-command.ts';
-import { nameOf, findNode, primaryOf, valueOf, type NodeView, type View } from '../lib/pacemaker/cib/region-view.ts';
+import {
+  getNodeName,
+  findNode,
+  findPrimaryNode,
+  getAttribute,
+  type NodeView,
+  type View,
+} from '../lib/pacemaker/cib/region-view.ts';
 
 /** `accept`: the accepted loss in bytes; undefined if none is accepted. */
 export function unlockNode(name: string, accept: string | undefined): RegionCommand {
@@ -29,8 +36,8 @@ function planUnlock(view: View, node: NodeView | undefined, { name, accept }: Un
 }
 
 function planRejoinByEvidence(view: View, node: NodeView | undefined, accept: string | undefined): CommandPlan {
-  const [name, primary] = [nameOf(node), nameOf(primaryOf(view))];
-  const [what, bytes = ''] = valueOf(view, node, 'evidence')?.split(' ') ?? [];
+  const [name, primary] = [getNodeName(node), getNodeName(findPrimaryNode(view))];
+  const [what, bytes = ''] = getAttribute(view, node, 'evidence')?.split(' ') ?? [];
   if (what !== 'diverged') return planComparison(view, node, accept);
   const [loss = ''] = describeDivergedWal(view, node);
   if (accept === undefined)
@@ -55,8 +62,8 @@ function planRejoinByEvidence(view: View, node: NodeView | undefined, accept: st
 
 /** Returns the plan for a node without a recorded divergence: its agent compares the WAL again, and removes the lock if nothing is lost. */
 function planComparison(view: View, node: NodeView | undefined, accept: string | undefined): CommandPlan {
-  const [name, primary] = [nameOf(node), nameOf(primaryOf(view))];
-  const why = /^unknown (.*)$/.exec(valueOf(view, node, 'evidence') ?? '')?.[1];
+  const [name, primary] = [getNodeName(node), getNodeName(findPrimaryNode(view))];
+  const why = /^unknown (.*)$/.exec(getAttribute(view, node, 'evidence') ?? '')?.[1];
   if (accept !== undefined) return refusePlan(`no loss is known on ${name}`, `compare again: cfha unlock ${name}`);
   return {
     plan: [

@@ -47,7 +47,7 @@ function readPackage(folder: string): Component {
   return { name, version, licence: license, notice };
 }
 
-/** Returns the licence file of a package, or else the last part of its README from the heading "License". */
+/** Returns the licence file of a package, or else the text after the heading "License" in its README. */
 function readNotice(folder: string): string | undefined {
   const readFirst = (pattern: RegExp): string | undefined => {
     const name = readdirSync(folder)

@@ -12,13 +12,13 @@ import { isCheckedOutUnchanged, readRelease, repositoryFolder } from './reposito
 
 const usageText = `scripts/package [deb] [rpm] [x64] [arm64] [--sign KEY] [--packager 'NAME <ADDRESS>'] [--quick]
 
-  Builds packages in dist/, and prints their paths. Builds the executable first if it is not of the present commit.
+  Builds packages in dist/, and prints their paths. Builds the executable first unless it matches the checked-out sources.
   The same executable always gives identical packages.
 
   deb, rpm     the kinds of packages; default: both
   x64, arm64   the architectures; default: that of this machine. x86-64 builds for arm64 with qemu-user.
-  --sign       also build cfha-VERSION.tar with all packages, and sign it with this key of GnuPG
-  --packager   to whom users report defects; default: the author of the commit
+  --sign       also build cfha-VERSION.tar with all packages, and sign it with this GnuPG key
+  --packager   the contact for bug reports; default: the author of the commit
   --quick      compress less, for tests`;
 
 const distFolder = join(repositoryFolder, 'dist');
@@ -49,7 +49,7 @@ function parsePackageOptions(args: readonly string[]): PackageOptions | undefine
   if (values.help) return undefined;
   const known: readonly string[] = [...packageKinds, ...architectures];
   const unknown = positionals.find((word) => !known.includes(word));
-  if (unknown !== undefined) throw new Error(`unknown word ${unknown}; expected ${known.join(', ')}`);
+  if (unknown !== undefined) throw new Error(`unknown argument ${unknown}; expected ${known.join(', ')}`);
   const choose = <T extends string>(all: readonly T[], otherwise: readonly T[]): readonly T[] =>
     all.some((word) => positionals.includes(word)) ? all.filter((word) => positionals.includes(word)) : otherwise;
   return {

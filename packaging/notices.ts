@@ -1,4 +1,4 @@
-// The texts about licences in the packages.
+// Formats the licence texts that the packages contain.
 import type { Components } from './components.ts';
 
 export const ownLicence = 'GPL-2.0-or-later';

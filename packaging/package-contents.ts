@@ -1,4 +1,4 @@
-// The files in the .deb and .rpm packages of cfha, their description, and the check before a removal.
+// Defines the files and the description of cfha's .deb and .rpm packages, and the check that runs before a package is removed.
 import { agentPath, executablePath } from '../bootstrap/inventory/paths.ts';
 
 export type PackageKind = 'deb' | 'rpm';
@@ -114,11 +114,11 @@ export const requiredLibraries = { glibc: '2.28', libstdcxx: '8' } as const;
  * stop PostgreSQL. An upgrade does not run this script.
  */
 export const beforeRemovalScript = `if systemctl --quiet is-active pacemaker 2>/dev/null && grep -q 'type="cfpgsql"' /var/lib/pacemaker/cib/cib.xml 2>/dev/null; then
-  echo 'cfha: the cluster on this node runs ocf:custom:cfpgsql. First: pcs cluster stop, or cfha migrate RESOURCE --back' >&2
+  echo 'cfha: the cluster on this node runs ocf:custom:cfpgsql. First run: pcs cluster stop, or cfha migrate RESOURCE --back' >&2
   exit 1
 fi
 if systemctl --quiet is-enabled cfha-global-gate.service cfha-global-keeper.service 2>/dev/null; then
-  echo 'cfha: this host takes part in a pair of sites. First: cfha sites remove' >&2
+  echo 'cfha: this host belongs to a pair of sites. First run: cfha sites remove' >&2
   exit 1
 fi
 # Without the executable, systemd would restart the watcher without end. cfha bootstrap enables it again.

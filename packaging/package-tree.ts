@@ -1,4 +1,4 @@
-// Collects the files of a package in a directory tree: from the repository, from the build, and generated ones.
+// Collects the files of a package in a directory tree: files of the repository, build results and generated files.
 import { execFileSync } from 'node:child_process';
 import { chmodSync, copyFileSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
@@ -17,7 +17,7 @@ import {
 import { repositoryFolder } from './repository.ts';
 import { formatSbom } from './sbom.ts';
 
-/** What the .deb and the .rpm of one architecture are made from. */
+/** The inputs of the .deb and the .rpm for one architecture. */
 export type PackageSources = Readonly<{
   release: Release;
   architecture: Architecture;

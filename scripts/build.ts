@@ -148,7 +148,7 @@ async function buildSingleExecutable({ command: [program, ...args] }: TargetNode
     pipe.on('error', () => undefined); // Node closes the pipe if the build fails; the exit code reports that failure
     pipe.end(stage.cib);
     const [code] = (await once(child, 'close')) as [number | null];
-    if (code !== 0) throw new Error(`the build of the executable ended with ${String(code)}`);
+    if (code !== 0) throw new Error(`the build of the executable failed with exit code ${String(code)}`);
   } finally {
     stage.end();
   }

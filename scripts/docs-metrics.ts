@@ -40,19 +40,19 @@ rule_files: [cfha.rules.yaml]
 The job is named \`cfha\`, and all servers of a region have the same label \`region\`. The alerts are in [cfha.rules.yaml](monitoring/cfha.rules.yaml), the dashboard for
 Grafana in [cfha-dashboard.json](monitoring/cfha-dashboard.json). The packages install both below \`/usr/share/cfha/monitoring\`.
 
-No label changes its value at a failover, so each series continues. A value that is unknown has no series.
+No label changes its value at a failover, so each series continues. An unknown value has no series.
 
 ${formatTable(['metric', 'type', 'meaning'], metricRows)}
 ## Alerts
 
-The first step is always \`cfha status\` on a node of the region: it names the cause and the command. The last column provokes the alert in a region for tests.
+The first step is always \`cfha status\` on a node of the region: it names the cause and the command. The last column shows how to trigger the alert in a test region.
 
 ${formatTable(['alert', 'severity', 'meaning', 'condition and duration', 'drill'], alertRows)}`;
 }
 
 /**
- * Returns the rule file. https://prometheus.io/docs/prometheus/latest/configuration/alerting_rules/ Strings are quoted as JSON, which is
- * valid YAML.
+ * Returns the rule file. Strings are quoted as JSON, which is valid YAML.
+ * https://prometheus.io/docs/prometheus/latest/configuration/alerting_rules/
  */
 export function formatRuleFile(): string {
   const rules = Object.entries(alerts).flatMap(([name, { severity, seconds, when, says, code }]) => [

@@ -65,8 +65,8 @@ export async function formatBehaviourPage(): Promise<string> {
   return `${generatedMark}
 # Behaviour of the agent
 
-The agent finds the server in one of these states (\`agent/snapshot.ts\`). The state and Pacemaker's action select a cell of the table:
-an exit code, or a rule of \`agent/rules/\` (in italics). After its steps the agent looks again, so one action may pass through several
+PostgreSQL is in one of these states (\`agent/snapshot.ts\`). The state and Pacemaker's action select a cell of the table:
+an exit code, or a rule of \`agent/rules/\` (in italics). After its steps the agent rereads the state, so one action may pass through several
 rows.
 
 ## States of the server
@@ -107,7 +107,7 @@ export function formatParametersPage(): string {
   return `${generatedMark}
 # Parameters of ocf:custom:cfpgsql
 
-Names, kinds and defaults are those of ocf:heartbeat:pgsql. None is required.
+Names, types and defaults are those of ocf:heartbeat:pgsql. None is required.
 
 ${formatTable(['name', 'type', 'default', 'meaning'], rows)}
 ## Actions
@@ -185,9 +185,9 @@ export function formatRegionFilePage(): string {
 # The region file
 
 YAML, one mapping. \`cfha init\` writes a file with comments. \`cfha schema\` prints its JSON Schema for editors ([region.schema.json](region.schema.json); first line of the file:
-\`# yaml-language-server: $schema=PATH\`). \`cfha bootstrap\` reports all errors of the file at once, with line, column and the key that may have been meant. [bootstrap](bootstrap.md) explains what it does with the file.
+\`# yaml-language-server: $schema=PATH\`). \`cfha bootstrap\` reports all errors of the file at once, with line, column and the probably intended key. [bootstrap](bootstrap.md) explains how the file is used.
 
-Paths may start with \`~/\`; relative ones start at the folder of the file.
+Paths may start with \`~/\`; relative paths start at the file’s directory.
 
 ${formatTable(['key', 'meaning', 'value', 'default'], rows)}`;
 }

@@ -1,6 +1,6 @@
 // Reads the segments and the dynamic section of an ELF executable. https://refspecs.linuxfoundation.org/elf/gabi4+/contents.html
 
-export const [loadable, dynamic, executable] = [1, 2, 1];
+export const [loadSegmentType, dynamicSegmentType, executeFlag] = [1, 2, 1];
 export const dynamicTags = {
   end: 0,
   needed: 1,
@@ -29,12 +29,15 @@ export function readElf(elf: Buffer) {
   });
   const fileOffset = (address: number): number => {
     const within = ({ type, address: from, size }: Segment) =>
-      type === loadable && address >= from && address < from + size;
+      type === loadSegmentType && address >= from && address < from + size;
     const segment = segments.find(within);
     if (segment === undefined) throw new Error(`no segment of the executable holds address ${address.toString(16)}`);
     return address - segment.address + segment.offset;
   };
-  const entries = readDynamicEntries(word, segments.find((segment) => segment.type === dynamic)?.offset ?? 0);
+  const entries = readDynamicEntries(
+    word,
+    segments.find((segment) => segment.type === dynamicSegmentType)?.offset ?? 0,
+  );
   const readTag = (tag: number): number => entries.find((entry) => entry.tag === tag)?.value ?? 0;
   const text = (offset: number): string => {
     const at = fileOffset(readTag(dynamicTags.strings)) + offset;

@@ -38,7 +38,7 @@ const processFaults: readonly Fault[] = [
     4,
     'WAL receiver or sender is killed',
     [test('endings/endings.ts', 'the standby does not receive the end of the WAL')],
-    'PostgreSQL restarts killed ones within a second; the test freezes them',
+    'PostgreSQL restarts both within a second; the test freezes them',
   ),
   fault(5, 'a backend that waits in COMMIT is killed', [simulationTest('backend killed')]),
   fault(6, 'pg_ctl stop without the cluster', [drill('stop')]),
@@ -47,14 +47,14 @@ const processFaults: readonly Fault[] = [
     test('rejoin/history.ts', 'promote'),
     test('reports/cases/02-promoted-by-hand.ts', 'pg_promote'),
   ]),
-  fault(8, 'corosync is killed', [], 'same as 15 and 25 for the other node: the node is lost, and fenced'),
-  fault(9, 'corosync is killed in a loop', [], 'as 8; migration-threshold and fencing end the loop'),
+  fault(8, 'corosync is killed', [], 'same as faults 15 and 25 for the other node: the node is lost, and fenced'),
+  fault(9, 'corosync is killed in a loop', [], 'same as fault 8; migration-threshold and fencing end the loop'),
   fault(10, 'pacemakerd is killed', [], 'its watcher restarts it; Pacemaker’s cts tests that (ComponentFail)'),
   fault(
     11,
     'each of Pacemaker’s daemons is killed',
     [],
-    'Pacemaker’s cts tests that (ComponentFail); 14 tests the effect on the agent',
+    'Pacemaker’s cts tests that (ComponentFail); fault 14 covers the effect on the agent',
   ),
   fault(12, 'sbd is killed', [], 'bootstrap sets up no sbd'),
   fault(13, 'the agent is killed during an action', [
@@ -81,12 +81,7 @@ const nodeFaults: readonly Fault[] = [
     drill('restart'),
     test('sync/drills.ts', 'both plugs pulled'),
   ]),
-  fault(
-    18,
-    'kernel panic',
-    [drill('panic')],
-    'played on nodes with their own kernel, which the testbed’s nodes do not have',
-  ),
+  fault(18, 'kernel panic', [drill('panic')], 'needs nodes with their own kernel; the testbed’s nodes share one'),
   fault(
     19,
     'a node is frozen, and continues after its resources have moved',
@@ -120,7 +115,7 @@ const networkFaults: readonly Fault[] = [
     28,
     '30 % loss, 200 ms delay, reordering',
     [],
-    'the testbed’s kernel may lack netem; TCP and knet compensate up to their limits, and beyond them it is 25',
+    'the testbed’s kernel may lack netem; TCP and knet compensate up to their limits, and beyond them fault 25 applies',
   ),
   fault(
     29,
@@ -207,7 +202,7 @@ const loadFaults: readonly Fault[] = [
     49,
     'the server is killed during a long DELETE',
     [],
-    'its rollback costs a standby nothing: replay never undoes',
+    'the rollback costs a standby nothing: WAL replay has no undo',
   ),
   fault(50, 'a shutdown waits for a WAL sender or a checkpoint', [
     test('endings/endings.ts', 'the standby does not receive the end of the WAL'),
@@ -227,7 +222,7 @@ const loadFaults: readonly Fault[] = [
     57,
     'a client sets synchronous_commit=off',
     [check('SYNCHRONOUS_COMMIT')],
-    'a session may accept a loss for itself',
+    'a session is allowed to risk its own commits',
   ),
   fault(58, 'a slot is unused, and WAL grows', [
     check('SLOTS_ACTIVE'),
@@ -240,7 +235,12 @@ const loadFaults: readonly Fault[] = [
     test('endings/data.ts', 'its slot may retain WAL'),
     check('SLOTS_ACTIVE'),
   ]),
-  fault(60, 'a switchover while a base backup runs', [], 'the backup ends with its server; cfha rejoin starts again'),
+  fault(
+    60,
+    'a switchover while a base backup runs',
+    [],
+    'the backup fails when its source stops; cfha rejoin starts again',
+  ),
   fault(61, 'an invalid setting is reloaded', [check('SETTINGS_RUNNING')]),
   fault(62, 'a second failure during a rewind or a base backup', [
     test('rejoin/run.ts', 'kill'),
@@ -272,7 +272,7 @@ const dataCentreFaults: readonly Fault[] = [
   fault(70, 'a region fails over without a synchronised slot', [test('feed/failover.ts', 'the feed continues after a failover'), test('feed/cases.ts', 'repair continues a feed that has lost its slot')]),
   fault(71, 'a row conflicts, and the apply worker stops', [test('feed/cases.ts', 'skip shows the transaction that stops a feed')]),
   fault(72, 'schemas differ', [test('feed/cases.ts', 'init --plan reports all problems at once')]),
-  fault(73, 'global is down for a day', [], 'max_slot_wal_keep_size limits the WAL of the region, and cfha feed repair continues after it; no test waits for the limit'),
+  fault(73, 'the global database is down for a day', [], 'max_slot_wal_keep_size limits the WAL of the region, and cfha feed repair continues after it; no test waits for the limit'),
 ]; // prettier-ignore
 
 const environmentFaults: readonly Fault[] = [
@@ -315,7 +315,7 @@ const recoveryFaults: readonly Fault[] = [
 ]; // prettier-ignore
 
 const primaryRoleFaults: readonly Fault[] = [
-  fault(104, 'another program than the cluster starts the former primary’s server at boot', [check('OTHER_STARTERS'), simulationTest('power lost, started by a unit'), test('reports/cases/01-server-runs-at-probe.ts', 'a unit starts the former primary’s server')]),
+  fault(104, 'a program outside the cluster starts the former primary’s server at boot', [check('OTHER_STARTERS'), simulationTest('power lost, started by a unit'), test('reports/cases/01-server-runs-at-probe.ts', 'a unit starts the former primary’s server')]),
   fault(105, 'an old recovery target promotes the standby', [check('SETTINGS_OUTRANKED'), test('reports/cases/03-recovery-target.ts', 'is left in postgresql.auto.conf'), test('reports/cases/03-target-outranked.ts', 'recovery_target_action promote')]),
   fault(106, 'all nodes have recorded each other as out of date', [test('reports/cases/02-promoted-by-hand.ts', 'have disqualified each other'), test('unit/agent/rules/election/wal-completeness.test.ts', 'recorded as out')]),
   fault(107, 'a promotion fails after it has recorded the other nodes as out of date', [simulationTest('promotion fails'), test('reports/cases/11-archive-hangs.ts', 'leaves the region electable'), test('unit/agent/rules/election/promotion-intent.test.ts', 'takes back')]),

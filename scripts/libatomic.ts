@@ -1,7 +1,7 @@
 // Removes the dependency on libatomic.so.1 from Node's executable for x86-64. `cfha bootstrap` copies the executable to freshly installed
 // hosts. A minimal Debian lacks the package libatomic1, so the executable would not start there. Node needs only one function of the
 // library, and this script writes a replacement for that function into the executable. docs/decisions/0001-one-sealed-executable.md
-import { executable, loadable, readElf, dynamicTags, type ElfFile } from './elf.ts';
+import { executeFlag, loadSegmentType, readElf, dynamicTags, type ElfFile } from './elf.ts';
 
 const atomicDependency = { library: 'libatomic.so.1', symbol: '__atomic_compare_exchange' };
 
@@ -23,8 +23,8 @@ const replacementCode = Buffer.from(
   'hex',
 );
 
-const tagVersions = 0x6ffffffe;
-const jumpSlot = 7;
+const versionNeedsTag = 0x6ffffffe;
+const jumpSlotRelocation = 7;
 
 /** Removes the dependency on libatomic from an executable's bytes, in place. Throws if the ELF structure is not as expected. */
 export function removeLibatomic(elf: Buffer): void {
@@ -33,7 +33,8 @@ export function removeLibatomic(elf: Buffer): void {
   const index = needed.findIndex((entry) => file.text(entry.value) === atomicDependency.library);
   const [entry, other] = [needed[index], needed[index + 1]];
   if (entry === undefined) return;
-  if (elf.readUInt16LE(18) !== 62) throw new Error(`${atomicDependency.library} is needed, and this is not x86-64`);
+  if (elf.readUInt16LE(18) !== 62)
+    throw new Error(`${atomicDependency.library} is needed, but the executable is not for x86-64`);
   if (other === undefined) throw new Error(`no library is needed after ${atomicDependency.library}`);
   redirectAtomicCalls(file, writeReplacementCode(file));
   replaceVersionRequirement(file);
@@ -43,11 +44,12 @@ export function removeLibatomic(elf: Buffer): void {
 
 /** Writes the replacement function into the unused end of the last code page. Returns the function's address. */
 function writeReplacementCode({ elf, segments }: ElfFile): number {
-  const text = segments.find(({ type, flags }) => type === loadable && (flags & executable) !== 0);
+  const text = segments.find(({ type, flags }) => type === loadSegmentType && (flags & executeFlag) !== 0);
   if (text === undefined) throw new Error('the executable has no code');
   const start = Math.ceil(text.size / 16) * 16;
   const size = start + replacementCode.length;
-  if (Math.ceil(size / 4096) !== Math.ceil(text.size / 4096)) throw new Error('no room behind the code');
+  if (Math.ceil(size / 4096) !== Math.ceil(text.size / 4096))
+    throw new Error('the last code page has no room for the replacement function');
   replacementCode.copy(elf, text.offset + start);
   for (const field of [32, 40]) elf.writeBigUInt64LE(BigInt(size), text.at + field);
   return text.address + start;
@@ -65,7 +67,7 @@ function redirectAtomicCalls(file: ElfFile, address: number): void {
   const readSymbolName = (at: number): string =>
     text(elf.readUInt32LE(fileOffset(readTag(dynamicTags.symbols)) + elf.readUInt32LE(at + 12) * 24));
   const ours = all.filter(
-    (at) => elf.readUInt32LE(at + 8) === jumpSlot && readSymbolName(at) === atomicDependency.symbol,
+    (at) => elf.readUInt32LE(at + 8) === jumpSlotRelocation && readSymbolName(at) === atomicDependency.symbol,
   );
   const [at] = ours;
   if (at === undefined) throw new Error(`${atomicDependency.symbol} is not called as expected`);
@@ -78,7 +80,7 @@ function redirectAtomicCalls(file: ElfFile, address: number): void {
  * libatomic.
  */
 function replaceVersionRequirement({ elf, fileOffset, readTag, text }: ElfFile): void {
-  let at = fileOffset(readTag(tagVersions));
+  let at = fileOffset(readTag(versionNeedsTag));
   const records = [at];
   for (let next = elf.readUInt32LE(at + 12); next > 0; next = elf.readUInt32LE(at + 12)) records.push((at += next));
   const isAtomic = (record: number): boolean => text(elf.readUInt32LE(record + 4)) === atomicDependency.library;

@@ -52,7 +52,7 @@ function downloadNode(name: string, scratch: string): string {
   execFileSync('npm', ['pack', '--silent', `${name}@${locked.version}`], { cwd: scratch });
   const archive = join(scratch, `${name}-${locked.version}.tgz`);
   if (`sha512-${hash('sha512', readFileSync(archive), 'base64')}` !== locked.integrity)
-    throw new Error(`the checksum of ${name} is not that of package-lock.json`);
+    throw new Error(`the checksum of ${name} does not match package-lock.json`);
   execFileSync('tar', ['-xf', archive, '-C', scratch, '--no-same-owner', 'package/bin/node']);
   mkdirSync(cache, { recursive: true });
   renameSync(join(scratch, 'package/bin/node'), path);

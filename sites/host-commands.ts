@@ -65,9 +65,10 @@ export async function removeCommand(
     const { gone, left } = await removeInstallation({ service: found.spec.postgres.service, cfha, exec, dropSlot });
     terminal.out(gone.length === 0 ? 'Nothing to do.\n' : gone.map((what) => `${what}\n`).join(''));
     terminal.out(
-      `${configFile} stays: cfha serve answers 503 as long as it exists. /var/lib/cfha stays, with the epochs of this host.\n`,
+      `${configFile} is not removed: cfha serve answers 503 as long as this file exists. /var/lib/cfha, with the epochs of this host, is not removed either.\n`,
     );
-    if (found.spec.gate.firewall !== 'nftables') terminal.out(`${found.spec.gate.firewall} still admits this port.\n`);
+    if (found.spec.gate.firewall !== 'nftables')
+      terminal.out(`${found.spec.gate.firewall} still allows connections to the PostgreSQL port.\n`);
     for (const what of left) terminal.err(`cfha: not removed: ${what}\n`);
     return left.length === 0 ? 0 : 1;
   });
@@ -79,7 +80,7 @@ export function witnessSecretCommand(host: string, options: ConfigOption, termin
   if (found === undefined) return 2;
   const { spec, secret, site } = found;
   if (spec.witnesses?.hosts.includes(host) !== true)
-    return printRefusal(terminal, `${host} is none of witnesses.hosts`);
+    return printRefusal(terminal, `${host} is not listed in witnesses.hosts of global.yaml`);
   if (site === undefined || secret === undefined || readWitnessAddress(secret) !== undefined)
     return printRefusal(
       terminal,
@@ -89,7 +90,7 @@ export function witnessSecretCommand(host: string, options: ConfigOption, termin
   return 0;
 }
 
-const removalConsequences = `This host leaves the pair: it is never promoted, and all clients reach its PostgreSQL port, also if it is a standby.
+const removalConsequences = `This host leaves the pair: cfha no longer promotes it, and all clients can reach its PostgreSQL port, even on a standby.
 PostgreSQL and its data stay as they are. Run the command on the other hosts of the pair as well.`;
 
 export async function statusCommand(

@@ -1,4 +1,4 @@
-// Paths of the files on the hosts of a pair of sites. The paths keep the former names `global` (pair) and `keeper` (voter).
+// Paths of the files on the hosts of a pair of sites. In these paths, `global` means the pair and `keeper` means the voter.
 export const stateFolder = '/var/lib/cfha';
 export const stateFile = `${stateFolder}/global.json`;
 export const voterFile = `${stateFolder}/global-keeper.json`;

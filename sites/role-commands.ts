@@ -1,4 +1,4 @@
-// // The commands that change the role of a site: `cfha sites rejoin`, `failover` and `switchover`.
+// The commands that change the role of a site: `cfha sites rejoin`, `failover` and `switchover`.
 // This file also has the internal commands that the other site calls over ssh.
 import { parseBackupDescription, receiveBackup, requireBackupFolder } from './commands/failback-folder.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
@@ -28,7 +28,7 @@ function runWithSiteLock(name: string, work: SiteWork): SiteWork {
     if ('holder' in lock) {
       site.log([
         'ERROR',
-        `${lock.holder} is running on this site: wait until it ends (its log is in /var/log), then run this command again`,
+        `${lock.holder} is running on this site: wait until that program has finished (its log is in /var/log), then run this command again`,
       ]);
       return 2;
     }
@@ -46,7 +46,7 @@ export async function rejoinCommand(
   terminal: RoleTerminal,
 ): Promise<number> {
   const what =
-    'This site becomes a standby of the other site. Changes that only this site has are lost from the database; their WAL is preserved beside the data.';
+    'This site becomes a standby of the other site. Changes that only this site has are lost from the database; their WAL is preserved next to the data directory.';
   return (await askToContinue(yes, terminal, what))
     ? runAtSite(options, terminal, { log: logName, work: runWithSiteLock('rejoin', (site) => rejoinSite(site, clone)) })
     : 2;
@@ -58,12 +58,12 @@ export async function failoverCommand(
 ): Promise<number> {
   const choice = { acceptLoss, stopping: terminal.stopping };
   const what = `This standby becomes the primary. Changes that the other site has not sent are lost.
-Without witnesses, first make sure that the other site is off. If it still runs, both sites are primaries.`;
+Without witnesses, first make sure that the other site is off. If the other site still runs, both sites will be primaries.`;
   return (await askToContinue(yes, terminal, what))
     ? runAtSite(options, terminal, {
         log: logName,
         work: (site) =>
-          terminal.runUninterrupted('The failover stops, unless this site is the primary already.', () =>
+          terminal.runUninterrupted('The failover is cancelled, unless this site has been promoted already.', () =>
             runWithSiteLock('failover', (here) => failOverToSite(here, choice))(site),
           ),
       })
@@ -75,11 +75,11 @@ export async function switchoverCommand(
   terminal: RoleTerminal,
 ): Promise<number> {
   const what =
-    'The primary closes its port and stops, and this site takes over: clients wait some seconds. Nothing is lost.';
+    'The primary closes its port and stops, then this site is promoted. Clients wait a few seconds. No data are lost.';
   if (!(await askToContinue(yes, terminal, what))) return 2;
-  // // This site releases its lock before the other site rejoins. The rejoin may need a base backup, and this site's watch must renew the
+  // This site releases its lock before the other site rejoins. The rejoin may need a base backup, and this site's watch must renew the
   // lease during that time.
-  const handsOver = 'The switchover continues: if it stopped now, no site would serve.';
+  const handsOver = 'The switchover continues: an interruption now would leave no site as the primary.';
   const work: SiteWork = async (site) =>
     (await terminal.runUninterrupted(handsOver, () => runWithSiteLock('switchover', switchOverToSite)(site))) ||
     rejoinOtherSite(site);
@@ -98,7 +98,7 @@ export function receiveBackupCommand(
     log: logName,
     work: async ({ spec, site }) => {
       if (site !== 'first')
-        throw new OperationalError(`the backup is for ${spec.first.host}, and this is another host`);
+        throw new OperationalError(`this host is not the first site: only ${spec.first.host} can receive the backup`);
       const described = about === undefined ? undefined : parseBackupDescription(about);
       if (described === undefined && bytes === undefined)
         throw new OperationalError('receive-backup needs the option --bytes or --about');

@@ -20,7 +20,10 @@ async function runSiteService(name: string, site: Site, terminal: CommandTermina
   if (name === 'watch') return watchSite(site, terminal.stopping);
   if (name === 'prune') {
     const removed = pruneArchive(site, timeOfDayMs());
-    site.log(['INFO', `${removed} files of the WAL archive were older than ${site.spec.archive?.days ?? 0} days`]);
+    site.log([
+      'INFO',
+      `Removed ${removed} files from the WAL archive that were older than ${site.spec.archive?.days ?? 0} days`,
+    ]);
     return 0;
   }
   await prepareGate(site);
@@ -30,8 +33,8 @@ async function runSiteService(name: string, site: Site, terminal: CommandTermina
 /** Creates the gate if it is missing, and opens the port in the host's own firewall. A failure to open the port is only logged. */
 async function prepareGate(site: Site): Promise<void> {
   if ((await readGateState(site.exec, site.spec.postgres.port)) === 'absent') await createGate(site);
-  const said = await openFirewallPort(site.spec, site.exec);
-  if (said !== undefined) site.log(said);
+  const logLine = await openFirewallPort(site.spec, site.exec);
+  if (logLine !== undefined) site.log(logLine);
 }
 
 async function serveOwnVoter(options: ConfigOption, terminal: CommandTerminal): Promise<number> {
@@ -40,12 +43,12 @@ async function serveOwnVoter(options: ConfigOption, terminal: CommandTerminal): 
   const { witnesses } = found.spec;
   const address = findOwnVoterAddress(found);
   if (witnesses === undefined || found.secret === undefined || address === undefined)
-    return printRefusal(terminal, 'this host is no witness of the pair (witnesses in global.yaml)');
+    return printRefusal(terminal, 'this host runs no voter: global.yaml has no witnesses, or does not list this host');
   const record = readVoterRecord(voterFile);
   if (record === undefined)
     return printRefusal(
       terminal,
-      `${voterFile} is missing: so it is unknown which lease this voter has granted (docs/sites.md)`,
+      `${voterFile} is missing, so it is unknown which lease this voter has granted: see docs/sites.md, "A voter that restarts"`,
     );
   const { port } = witnesses;
   const log = (text: string): void => terminal.err(`${text}\n`);

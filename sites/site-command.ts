@@ -1,4 +1,4 @@
-// // Helpers for all `cfha sites` commands: read the configuration, check that the caller is root, and report errors.
+// Helpers for all `cfha sites` commands: read the configuration, check that the caller is root, and report errors.
 import { createFileLog } from './log.ts';
 import { configFile } from './config/site-name.ts';
 import { readHostConfig, findServiceUser, type PairHost, type Site } from './config/site.ts';
@@ -15,9 +15,9 @@ export type CommandTerminal = Pick<Terminal, 'out' | 'err' | 'stopping'> & { rea
 export function readPairHost(
   { config = configFile }: ConfigOption,
   { err }: Pick<CommandTerminal, 'err'>,
-  asksWitnesses = true,
+  readsSecret = true,
 ): PairHost | undefined {
-  const found = readHostConfig(config, { asksWitnesses });
+  const found = readHostConfig(config, { readsSecret });
   if (!('problems' in found)) return found;
   for (const problem of found.problems)
     err(`${config}: ${formatProblem(problem)}
@@ -59,7 +59,7 @@ async function findSite(options: ConfigOption, terminal: CommandTerminal, name: 
     printRefusal(
       terminal,
       site === undefined
-        ? `this host is neither ${first} nor ${second}, by its addresses and its name: call it there, or correct global.yaml`
+        ? `this host is neither ${first} nor ${second} by address or by name: run the command on one of those hosts, or correct global.yaml`
         : 'this command needs root: run sudo cfha sites …',
     );
     return undefined;

@@ -2,7 +2,14 @@
 import { timeOfDayMs } from '../lib/host/clock.ts';
 import { OperationalError, type Argv } from '../lib/host/processes/exec.ts';
 import { writeAttributeArgv } from '../lib/pacemaker/attributes.ts';
-import { findNode, isPrimary, isStreaming, primaryOf, valueOf, type View } from '../lib/pacemaker/cib/region-view.ts';
+import {
+  findNode,
+  isPrimary,
+  isStreaming,
+  findPrimaryNode,
+  getAttribute,
+  type View,
+} from '../lib/pacemaker/cib/region-view.ts';
 import { attributes, type AttributeKey } from '../meta/attributes.ts';
 import { readAgentParameters } from '../operate/status/agent-parameters.ts';
 import { formatRejoinProgress, listRejoins } from '../operate/status/rejoin-progress.ts';
@@ -55,7 +62,9 @@ export function createStepWhileStopped(
   return createStep(says, async () => {
     const view = await readView(region);
     if (!isStopped(view) || view.meta['target-role'] !== 'Stopped')
-      throw new OperationalError('the region was started in the middle of the procedure, or a node is absent');
+      throw new OperationalError(
+        'the region was started in the middle of the procedure, or a node is offline. See cfha status',
+      );
     await run(view);
   });
 }
@@ -63,9 +72,9 @@ export function createStepWhileStopped(
 export function startRegion(region: ConnectedRegion, on: string): Step {
   return createStep('start PostgreSQL: clients can connect again', async () => {
     await runOn(region, on, changeCloneArgv(await readView(region), '--meta', '--delete-parameter=target-role'));
-    await waitUntil(region, 'a node has the primary', () =>
+    await waitUntil(region, 'a node is the primary and clients can connect', () =>
       readView(region).then(
-        (view) => isPrimary(view, primaryOf(view)) && (view.vip === undefined || view.vip.on !== undefined),
+        (view) => isPrimary(view, findPrimaryNode(view)) && (view.vip === undefined || view.vip.on !== undefined),
       ),
     );
   });
@@ -111,7 +120,8 @@ async function resetRecords(
   { node, isFirst }: { node: string; isFirst: boolean },
 ): Promise<void> {
   const keys = (Object.keys(attributes) as AttributeKey[]).filter(
-    (key) => !['status', 'score', 'dataStatus'].includes(key) && valueOf(view, findNode(view, node), key) !== undefined,
+    (key) =>
+      !['status', 'score', 'dataStatus'].includes(key) && getAttribute(view, findNode(view, node), key) !== undefined,
   );
   for (const key of keys) await runOn(region, node, setAttributeArgv(view, node, [key]));
   await runOn(region, node, setAttributeArgv(view, node, ['dataStatus', isFirst ? 'LATEST' : 'DISCONNECT']));

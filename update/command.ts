@@ -58,7 +58,7 @@ async function performPlan(
 ): Promise<number> {
   const { procedure, steps, losses, next } = plan;
   [
-    `The ${procedure.kind} of ${region.spec.region} has these open steps:`,
+    `The ${procedure.kind} of ${region.spec.region} has these remaining steps:`,
     ...listRemainingSteps(procedure, steps).map(({ says }) => `- ${says}`),
     ...losses,
   ].forEach(region.report);

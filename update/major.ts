@@ -22,8 +22,8 @@ const moveArchive = `move() {
 }; umask 077`;
 
 export const upgradeScripts = {
-  expectRoom: `needed=$(($(du -sk --exclude=pg_wal "$1" | cut -f 1) * 12 / 10 + 2097152)) free=$(df -k --output=avail "$1" | tail -n 1)
-[ "$free" -gt "$needed" ] || { echo "a copy of $1 needs $((needed / 1024)) MB with its reserve, and $((free / 1024)) MB are free" >&2; exit 1; }`,
+  expectDiskSpace: `needed=$(($(du -sk --exclude=pg_wal "$1" | cut -f 1) * 12 / 10 + 2097152)) free=$(df -k --output=avail "$1" | tail -n 1)
+[ "$free" -gt "$needed" ] || { echo "a copy of $1 needs $((needed / 1024)) MB including a safety margin, but only $((free / 1024)) MB are free" >&2; exit 1; }`,
   // pg_upgrade needs the data of a primary. An interrupted pg_upgrade has renamed pg_control, and has changed no linked file.
   prepare: `rm -rf -- "$2" "$1/standby.signal" "\${1:?}"/pg_replslot/*; mkdir -m 700 "$2"
 [ -e "$1/global/pg_control" ] || mv "$1/global/pg_control.old" "$1/global/pg_control"`,
@@ -58,7 +58,7 @@ export function createDryRunStep(region: ConnectedRegion, procedure: Procedure):
   return createStep(`dry run: upgrade a copy of the data on ${successor}`, async () => {
     await run(['rm', '-rf', '--', trial]);
     for (const { name } of region.spec.nodes)
-      await runAsPostgres(region, name, scriptArgv(upgradeScripts.expectRoom, from.data));
+      await runAsPostgres(region, name, scriptArgv(upgradeScripts.expectDiskSpace, from.data));
     try {
       await run(
         clientArgv(from, 'pg_basebackup', `--pgdata=${trial}/old`, '--checkpoint=fast', '--no-sync', '--no-manifest'),
@@ -117,7 +117,7 @@ export function listMajorSteps(region: ConnectedRegion, procedure: Procedure): r
     ...listStoppingSteps(region, procedure, async () => {
       if (!hasAllWal(await readControl(region, successor, from), await readControl(region, primary, from)))
         throw new OperationalError(
-          `${successor} has not replayed all WAL of ${primary}. Use --back, then begin again without lag`,
+          `${successor} has not replayed all WAL of ${primary}. Use --back, then start again when the standby has no lag`,
         );
     }),
     createStepWhileStopped(region, `upgrade the data of ${successor}`, (view) => {
@@ -142,7 +142,7 @@ export function listMajorSteps(region: ConnectedRegion, procedure: Procedure): r
         '1h',
         ...clientArgv(to, 'vacuumdb', '--all', '--analyze-in-stages'),
       ]).catch(
-        // The region has no standby yet, so nothing may hold up the clones.
+        // The region has no standby yet, so a failure of vacuumdb must not prevent the clones.
         (error: unknown) =>
           region.report(`  Statistics are missing (${describeError(error)}). Run vacuumdb --all --analyze-only`),
       ),

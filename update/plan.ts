@@ -4,7 +4,7 @@ import { findNodeLayout } from '../bootstrap/inventory/node-layout.ts';
 import { readSurvey, formatSurveyScript } from '../bootstrap/inventory/survey.ts';
 import { timeOfDayMs } from '../lib/host/clock.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
-import { findNode, valueOf, type View } from '../lib/pacemaker/cib/region-view.ts';
+import { findNode, getAttribute, type View } from '../lib/pacemaker/cib/region-view.ts';
 import { readAgentParameters } from '../operate/status/agent-parameters.ts';
 import { findDamagedNodes } from '../operate/observation/job-findings.ts';
 import { expectAllNodes } from './cluster-steps.ts';
@@ -49,21 +49,21 @@ export async function planProcedure(region: ConnectedRegion, request: ProcedureR
   if (recorded === undefined) {
     refuseIf(
       request.back === true || request.accept === true,
-      'no update and no restore is under way, or waits for --accept',
+      'no update or restore is in progress or waiting for --accept',
     );
     return planForward(region, await beginProcedure(region, request), request);
   }
   const { kind, undone, target } = recorded;
   refuseIf(
     (kind === 'restore') !== (request.target !== undefined),
-    `a ${kind} has not ended. Continue it, or end it with --accept or --back of its command`,
+    `a ${kind} is unfinished. Run the command that started it again: unchanged to continue, or with --accept or --back to end it`,
   );
   if (request.back === true) return planBack(region, recorded);
-  refuseIf(undone !== undefined, 'the way back has started. Continue it with --back');
+  refuseIf(undone !== undefined, 'a rollback is in progress. Continue it with --back');
   if (request.accept === true) return planAccept(region, recorded);
   refuseIf(
     target.join() !== (request.target ?? []).join(),
-    `a restore with ${target.join(' ')} has not ended. Continue it, or end it with --accept or --back`,
+    `a restore with ${target.join(' ')} is unfinished. Continue it, or end it with --accept or --back`,
   );
   return planForward(region, recorded, request);
 }
@@ -74,7 +74,7 @@ async function beginProcedure(region: ConnectedRegion, { target }: ProcedureRequ
   const { pgdata: data, pgctl, config, rejoin } = readAgentParameters(view);
   const from = { data, bindir: dirname(pgctl) };
   const [primary = '', ...more] = listNodes(region).filter(
-    (node) => valueOf(view, findNode(view, node), 'dataStatus') === 'LATEST',
+    (node) => getAttribute(view, findNode(view, node), 'dataStatus') === 'LATEST',
   );
   refuseIf(
     primary === '' || more.length > 0,
@@ -93,7 +93,10 @@ async function beginProcedure(region: ConnectedRegion, { target }: ProcedureRequ
       : { ...common, kind: 'restore', successor: primary, to: from, target: [...target] };
   if (procedure.kind === 'rolling update') return procedure;
   refuseIf(dirname(config) !== data, `${config} is outside the data directory, so cfha cannot replace the data`);
-  refuseIf(rejoin.length === 0, 'the agent could not clone the standbys afterwards. Set its parameter rejoin=rewind');
+  refuseIf(
+    rejoin.length === 0,
+    'the parameter rejoin allows no method, so the agent cannot clone the standbys afterwards. Set rejoin=rewind',
+  );
   await runDirectoryScripts(region, procedure, () => 'check');
   return procedure;
 }
@@ -109,7 +112,7 @@ async function chooseUpdateKind(
   const { version = present } = region.spec.postgres;
   refuseIf(
     !(version >= present),
-    `postgres.version is ${version}, and the region runs ${present}. PostgreSQL has no downgrade`,
+    `postgres.version is ${version}, but the region runs ${present}. PostgreSQL cannot be downgraded`,
   );
   const common = { successor: listNodes(region).find((node) => node !== primary) ?? '', target: [] };
   return version === present
@@ -123,7 +126,7 @@ async function findInstallation(region: ConnectedRegion, version: number): Promi
   // that, because they compare the system identifier.
   refuseIf(
     region.spec.postgres.archive?.restore_command?.includes('pgbackrest') === false,
-    'postgres.archive.restore_command would give the new version WAL of the former one. Remove postgres.archive for the upgrade',
+    'postgres.archive.restore_command could restore WAL of the former version into the upgraded server. Remove postgres.archive for the upgrade',
   );
   const surveys = await Promise.all(
     listNodes(region).map(async (node) =>
@@ -138,7 +141,7 @@ async function findInstallation(region: ConnectedRegion, version: number): Promi
     surveys.some(({ servers }) => servers[version] !== first.servers[version])
   )
     throw new OperationalError(
-      `PostgreSQL ${version} is not installed on all nodes. Install it beside the present version`,
+      `PostgreSQL ${version} is not installed on all nodes. Install it in addition to the present version`,
     );
   const { data, bindir } = findNodeLayout(region.spec, first, version);
   return { data, bindir };
@@ -192,7 +195,9 @@ async function planBack(region: ConnectedRegion, recorded: Procedure): Promise<P
     return {
       procedure,
       steps: [],
-      losses: ['The update is given up, and the nodes stay as they are. Afterwards follow cfha status.'],
+      losses: [
+        'The update is abandoned, and the nodes stay as they are. Afterwards run cfha status and follow its advice.',
+      ],
     };
   refuseIf(
     procedure.done.includes(acceptStepName),
@@ -217,7 +222,7 @@ async function planAccept(region: ConnectedRegion, procedure: Procedure): Promis
   refuseIf(
     procedure.kind === 'rolling update' ||
       listRemainingSteps(procedure, listReplacingSteps(region, procedure)).length > 0,
-    `the ${procedure.kind} has not ended. Continue it without --accept`,
+    `the ${procedure.kind} is unfinished. Continue it without --accept`,
   );
   expectStreaming(await readView(region));
   return { procedure, steps: listAcceptSteps(region, procedure), losses: [] };

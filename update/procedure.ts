@@ -49,7 +49,9 @@ export async function readProcedure(region: ConnectedRegion): Promise<Procedure 
   const text = await runOnFirstNode(region, recordScripts.read);
   const { data } = procedureSchema.safeParse(parseJson(text));
   if (text !== '' && data === undefined)
-    throw new OperationalError(`${procedureFile} on the first node is damaged, or of another version of cfha`);
+    throw new OperationalError(
+      `${procedureFile} on the first node is damaged, or was written by another version of cfha`,
+    );
   return data;
 }
 

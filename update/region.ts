@@ -60,7 +60,7 @@ export async function readView(region: ConnectedRegion): Promise<View> {
     const cib = await region.hosts.run(node, { argv: queryCibArgv, timeoutMs: 30_000 });
     if (cib.code === 0) return readRegionView(cib, region.spec.cluster.resources.postgresql, timeOfDayMs());
   }
-  throw new OperationalError('the cluster answers on no node. See cfha status');
+  throw new OperationalError('Pacemaker does not answer on any node. See cfha status');
 }
 
 const [limitSeconds, pollMs] = [600, 500];

@@ -4,7 +4,7 @@
 //   DATA.cfha-former             the former data, until --accept. On the former primary they are unchanged, and --back returns to them
 //   DATA.cfha-abandoned-STAMP    the data that --back has replaced; only an administrator removes them
 import { OperationalError } from '../lib/host/processes/exec.ts';
-import { findNode, valueOf, type View } from '../lib/pacemaker/cib/region-view.ts';
+import { findNode, getAttribute, type View } from '../lib/pacemaker/cib/region-view.ts';
 import { restoreNodeFilesArgv, saveNodeFilesArgv } from '../lib/postgres/data/node-files.ts';
 import { listStartAndCloneSteps, startRegion, stopRegion, createStepWhileStopped } from './cluster-steps.ts';
 import { createStep, type Procedure, type Step } from './procedure.ts';
@@ -61,7 +61,8 @@ export async function copyNodeFiles(
 /** The name of the last step before the region's data change. Until this step has finished, the data are unchanged. */
 const lastCheckStepName = 'prove that no failover has happened meanwhile';
 
-export const listPromotions = (view: View): string => view.nodes.map((node) => valueOf(view, node, 'timeline')).join();
+export const listPromotions = (view: View): string =>
+  view.nodes.map((node) => getAttribute(view, node, 'timeline')).join();
 
 /** Throws if the region has had another primary, or has run again since its stop. The new data would lack the commits of that time. */
 export function expectNoPromotion(view: View, { promotions }: Procedure): void {
@@ -100,10 +101,8 @@ export function replaceDirectories(region: ConnectedRegion, procedure: Procedure
 export async function expectRollbackPossible(region: ConnectedRegion, procedure: Procedure, view: View): Promise<void> {
   const { kind, done, primary, from } = procedure;
   if (!done.includes(renameStepName)) {
-    if (hasChangedData(procedure) && valueOf(view, findNode(view, primary), 'dataStatus') !== 'LATEST')
-      throw new OperationalError(
-        `another node than ${primary} has the latest data. Run cfha switchover --to ${primary} first`,
-      );
+    if (hasChangedData(procedure) && getAttribute(view, findNode(view, primary), 'dataStatus') !== 'LATEST')
+      throw new OperationalError(`${primary} no longer has the latest data. Run cfha switchover --to ${primary} first`);
   } else if (kind === 'restore') {
     // Only `cfha wal restore` withholds the restored timeline from a server, and only if the server's pg_control shows later WAL.
     const { state, timeline } = await readControl(region, primary, { ...from, data: locateFormerData(procedure) });

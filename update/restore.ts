@@ -1,7 +1,7 @@
 // The steps that reset a whole region to a restored point in time. Clients keep working until the backup is restored into a separate
 // directory.
 import { OperationalError } from '../lib/host/processes/exec.ts';
-import { valueOf } from '../lib/pacemaker/cib/region-view.ts';
+import { getAttribute } from '../lib/pacemaker/cib/region-view.ts';
 import { listStartAndCloneSteps } from './cluster-steps.ts';
 import { createStep, type Procedure, type Step } from './procedure.ts';
 import { readControl, runAsPostgres, runOn, scriptArgv, type ConnectedRegion } from './region.ts';
@@ -19,16 +19,16 @@ export function listRestoreSteps(region: ConnectedRegion, procedure: Procedure):
           (await runOn(region, successor, ['cfha', 'backup', 'restore', ...target, `--into=${next}`])).split('\n')[0] ??
             '',
         );
-      // If the present data directory is lost, the backup's configuration files stay. Only postgresql.auto.conf is emptied, which has the
+      // If the present data directory is lost, the backup's configuration files stay. Only postgresql.auto.conf is emptied: it has the
       // settings that isolate a restored server.
       if (await exists(`${from.data}/postgresql.conf`)) await copyNodeFiles(region, procedure, next);
       else await runAsPostgres(region, successor, ['truncate', '--size=0', `${next}/postgresql.auto.conf`]);
     }),
     ...listStoppingSteps(region, procedure, async (view) => {
       const { timeline } = await readControl(region, successor, { ...from, data: next });
-      if (view.nodes.some((node) => parseInt(valueOf(view, node, 'timeline') ?? '0', 16) >= timeline))
+      if (view.nodes.some((node) => parseInt(getAttribute(view, node, 'timeline') ?? '0', 16) >= timeline))
         throw new OperationalError(
-          `a promotion has used timeline ${timeline}, as the restored data do. Use --back, then begin again`,
+          `the restored data are on timeline ${timeline}, but a promotion has already used that timeline or a later one. Use --back, then start again`,
         );
     }),
     replaceDirectories(region, procedure),

@@ -1,7 +1,7 @@
 // The steps of a minor update of PostgreSQL or of the operating system. The standbys are updated first, then a switchover follows, then the
 // former primary is updated.
 import { OperationalError } from '../lib/host/processes/exec.ts';
-import { findNode, isPrimary, isStreaming, primaryOf, type View } from '../lib/pacemaker/cib/region-view.ts';
+import { findNode, isPrimary, isStreaming, findPrimaryNode, type View } from '../lib/pacemaker/cib/region-view.ts';
 import { createStep, type Procedure, type Step } from './procedure.ts';
 import {
   clientArgv,
@@ -28,10 +28,10 @@ export function expectStreaming(view: View, except = ''): void {
   const others = view.nodes.filter((node) => node !== findNode(view, except));
   if (
     !others.some((node) => isPrimary(view, node)) ||
-    !others.every((node) => node === primaryOf(view) || isStreaming(view, node))
+    !others.every((node) => node === findPrimaryNode(view) || isStreaming(view, node))
   )
     throw new OperationalError(
-      `${others.map(({ name }) => name).join(' and ')} must have the primary, and each standby must stream. See cfha status`,
+      `${others.map(({ name }) => name).join(' or ')} must be the primary, and each standby must stream. See cfha status`,
     );
 }
 

@@ -15,7 +15,7 @@ export async function findLocalNode(): Promise<ReachableHosts> {
   const name = stdout.trim();
   if (code !== 0 || name === '')
     throw new OperationalError(
-      'this machine is not a node of a running cluster: name the region file, or run cfha on a node',
+      'this machine is not a node of a running cluster: pass the region file as an argument, or run cfha on a node',
     );
   return { names: [name], run: (_, command) => localExec(command) };
 }

@@ -40,7 +40,7 @@ export function expectSameSystem(directory: string, systemId: string): void {
   const mark = readArchiveMark(nodeFileSystem, directory);
   if (mark.systemId !== systemId)
     throw new ExpectedError(
-      `${directory} is the archive of system ${mark.systemId}, and the server here is of system ${systemId}`,
+      `${directory} is the archive of system ${mark.systemId}, but the server on this node has the system identifier ${systemId}`,
     );
 }
 

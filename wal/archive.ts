@@ -59,7 +59,7 @@ function readCheckedHeader(
   if (header === undefined) throw new ExpectedError(`${path} has no header of a WAL segment`);
   if (header.systemId !== mark.systemId)
     throw new ExpectedError(
-      `${directory} is the archive of system ${mark.systemId}, and this is WAL of system ${header.systemId}: every cluster needs a directory of its own`,
+      `${directory} is the archive of system ${mark.systemId}, but this file is WAL of system ${header.systemId}: give each database cluster its own archive directory`,
     );
   const bytes = readSize(disk, path);
   if (bytes !== header.segmentBytes)
@@ -120,7 +120,7 @@ function isArchivedAlready(
   const where = header === undefined ? `from byte ${at} on` : `from ${formatLsn(header.address + BigInt(at))} on`;
   const bytes = ours === theirs ? '' : ` (${theirs} bytes there, ${ours} here)`;
   throw new ExpectedError(
-    `${target} exists and differs ${where}${bytes}: two servers have written it. Nothing was overwritten; find out which of them is the primary`,
+    `${target} exists and differs ${where}${bytes}: two servers have written it. Nothing was overwritten; find out which server is the primary`,
   );
 }
 

@@ -48,7 +48,7 @@ export function selectFilesToPrune(found: PruningFacts, limits: RetentionLimits)
   const newer = listing.files.find(({ wal }) => wal.timeline > server.timeline);
   if (newer !== undefined)
     return {
-      refused: `the archive has ${newer.name}, but this server is on timeline ${server.timeline}: another server has been promoted, and only that one may prune`,
+      refused: `the archive has ${newer.name}, but this server is on timeline ${server.timeline}: another server has been promoted, and only that server may prune the archive`,
     };
   const holds = findRetentionReasons(found, limits).sort((a, b) => a.place.localeCompare(b.place));
   const floor = holds[0]?.place ?? lowestWalPosition;
@@ -61,7 +61,7 @@ export function selectFilesToPrune(found: PruningFacts, limits: RetentionLimits)
     warnings:
       found.catalog.backups.length > 0 || listing.files.some(({ wal }) => wal.kind === 'backup')
         ? []
-        : ['the archive records no base backup (NAME.backup): without one, its WAL restores nothing'],
+        : ['the archive records no base backup (NAME.backup): WAL alone cannot restore a database'],
   };
 }
 
@@ -100,7 +100,7 @@ function findRetentionReasons(found: PruningFacts, { keepDays, standbyDays }: Re
     })),
     ...others.map((note) => ({
       by: 'restart' as const,
-      why: `standby ${note.node} would restart there, by its note of ${new Date(note.at).toISOString()}`,
+      why: `standby ${note.node} needs this WAL after a restart, as reported at ${new Date(note.at).toISOString()}`,
       place: place(note.from),
     })),
     ...server.slots.map((need) => ({

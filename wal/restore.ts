@@ -50,7 +50,7 @@ function fetchFile({ name, path, directory, requester }: RestoreRequest, disk: F
       named.kind === 'history' && requester && findReasonToWithhold(named.timeline, requester, { disk, directory });
     if (typeof reason === 'string')
       throw new ExpectedError(
-        `the file in ${directory} is withheld from this standby: ${reason}. Another server of this system has archived the file. Move it out of the archive`,
+        `the file in ${directory} is withheld from this standby: ${reason}. Another server with the same system identifier has archived the file. Move it out of the archive`,
       );
     verifyRestoredCopy(disk, { file: part, source, bytes, named, systemId: mark.systemId });
     disk.renameSync(part, path);
@@ -76,11 +76,11 @@ type RestoredCopy = { file: string; source: string; bytes: number; named: WalNam
 function verifyRestoredCopy(disk: FileSystem, { file, source, bytes, named, systemId }: RestoredCopy): void {
   if (named.kind !== 'segment' && named.kind !== 'partial') return;
   const header = readWalHeader(readFirstBytes(disk, file, walHeaderBytes));
-  if (header === undefined) throw new ExpectedError(`${source} is no WAL segment (${bytes} bytes)`);
+  if (header === undefined) throw new ExpectedError(`${source} is not a WAL segment (${bytes} bytes)`);
   if (bytes !== header.segmentBytes)
     throw new ExpectedError(`${source} has ${bytes} bytes instead of the ${header.segmentBytes} of a WAL segment`);
   if (header.systemId !== systemId)
     throw new ExpectedError(
-      `${source} is WAL of system ${header.systemId}, and the archive is that of system ${systemId}`,
+      `${source} is WAL of system ${header.systemId}, but the archive belongs to system ${systemId}`,
     );
 }

@@ -5,7 +5,7 @@ import { ExpectedError } from './outcome.ts';
 export type WalSettings = {
   readonly directory: string | undefined;
   readonly keepDays: number;
-  /** For how many days WAL is retained for an absent standby, from the LSN in its last note on. */
+  /** The number of days for which the archive retains the WAL that an absent standby has last reported to need. */
   readonly standbyDays: number;
   /** The data directory, whose postmaster.pid has the server's socket and port. */
   readonly data: string | undefined;

@@ -14,7 +14,7 @@ export type WalStatus = {
   readonly newest: NamedFile | undefined;
   readonly backups: readonly NamedFile[];
   readonly gaps: readonly WalGap[];
-  /** How much WAL is archived per day, measured over the last day, or since the oldest file if that is younger. */
+  /** How much WAL is archived per day, in bytes. Measured over the last day, or over the age of the archive if that is shorter. */
   readonly bytesPerDay: number;
   readonly freeBytes: number;
   /** After how many days the file system is full if no file is removed; undefined if no segment was archived in the last day. */
@@ -116,10 +116,12 @@ function listRemedies({ gaps, daysUntilFull, foreign, server }: ArchiveProblems)
   const archiver = 'silent' in server ? undefined : server.archiver;
   return [
     ...(gaps.length > 0 ? ['take a new base backup: older ones cannot be recovered beyond the first gap'] : []),
-    ...(daysUntilFull !== undefined && daysUntilFull < 1 ? ['free space: the archive is full in less than a day'] : []),
+    ...(daysUntilFull !== undefined && daysUntilFull < 1
+      ? ['free space in the archive: its disk will be full in less than a day']
+      : []),
     ...(foreign.length > 0
       ? [
-          `move ${foreign.join(', ')} out of the archive, unless another server is the primary: this server is on an older timeline, and programs other than cfha would lead standbys to the newer one`,
+          `move ${foreign.join(', ')} out of the archive, unless another server is the primary: this server is on an older timeline, and programs other than cfha would switch standbys to the newer timeline`,
         ]
       : []),
     ...(archiver?.failing !== undefined

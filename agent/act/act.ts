@@ -36,7 +36,7 @@ export async function executeStep(step: Step, context: ActionContext, cache: Act
     case 'promote server':
       return step.do === 'start server' ? startServer(step, context) : promoteServer(context);
     case 'report ended server':
-      return { failed: await findStartFailure(context, 'the server ended soon after its start') };
+      return { failed: await findStartFailure(context, 'the server exited soon after its start') };
     case 'stop server':
       return stopServer(step, context);
     case 'reload server':

@@ -65,6 +65,6 @@ export async function restoreNodeFilesInCopy(from: string, copy: string, context
 export async function findUnwritableFile(context: ActionContext): Promise<string | undefined> {
   const { stdout, stderr } = await runAsServiceUser(context, findUnwritableArgv(context.call.parameters.pgdata));
   const found = stdout.split('\n')[0] ?? '';
-  if (found !== '') return `${context.user.name} may not write ${found}, so a rewind would fail half-way`;
+  if (found !== '') return `${context.user.name} cannot write to ${found}, so a rewind would fail half-way`;
   return stderr.trim() === '' ? undefined : stderr.trim().split('\n')[0];
 }

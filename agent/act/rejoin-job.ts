@@ -50,7 +50,7 @@ async function stopRejoinJob(context: ActionContext): Promise<StepOutcome> {
         failed: {
           code: 'STEP_FAILED',
           step,
-          message: `${buildRejoinUnitName(resource)} does not end: ${describeProgramExit(answer)}`,
+          message: `${buildRejoinUnitName(resource)} did not stop: ${describeProgramExit(answer)}`,
         },
       };
     await sleep(pollMs);

@@ -201,8 +201,8 @@ async function expectSameSystem(name: string, context: ActionContext): Promise<P
   // An interrupted rewind may have damaged pg_control. The caller then restores the preserved pg_control.
   const own = await readControlData(context).catch(() => undefined);
   if (record !== undefined && (own === undefined || record.systemId === own.systemId)) return record;
-  const of = `${buildPreservedWalPath(name, context)} is of system ${record?.systemId ?? 'unknown'}`;
-  throw new OperationalError(`${of}, the data of system ${own?.systemId ?? 'unknown'}`);
+  const of = `${buildPreservedWalPath(name, context)} has the system identifier ${record?.systemId ?? 'unknown'}`;
+  throw new OperationalError(`${of}, but the data directory has ${own?.systemId ?? 'unknown'}`);
 }
 
 /**

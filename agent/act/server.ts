@@ -187,7 +187,7 @@ export function reloadServer(context: ActionContext): StepOutcome {
   return {};
 }
 
-/** Returns the connection parameters of the database superuser, for statements that monitor_user may not run. */
+/** Returns the connection parameters of the database superuser, for statements that monitor_user is not allowed to run. */
 function buildSuperuserTarget(context: ActionContext): ConnectionTarget {
   const { pgdba } = context.call.parameters;
   return {

@@ -36,7 +36,7 @@ export async function makeStatsDirectory(context: ActionContext): Promise<string
   const made = await runAsServiceUser(context, ['mkdir', '-p', '-m', '700', '--', directory]);
   return made.code === 0
     ? undefined
-    : `stats_temp_directory: ${context.user.name} cannot create it: ${describeProgramExit(made)}`;
+    : `stats_temp_directory: ${context.user.name} cannot create the directory: ${describeProgramExit(made)}`;
 }
 
 function runAsServiceUser(context: ActionContext, argv: Argv): Promise<Result> {

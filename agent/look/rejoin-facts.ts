@@ -20,7 +20,7 @@ import type { PreservedWal, Snapshot, BackupSource } from '../snapshot.ts';
 
 /** Returns the path of a folder with preserved WAL. The folder belongs to the service user. */
 export function buildPreservedWalPath(name: string, { call }: Pick<ActionContext, 'call'>): string {
-  if (!isPreservedWalName(name)) throw new Error(`${name} is no name of preserved WAL`);
+  if (!isPreservedWalName(name)) throw new Error(`${name} is not a valid folder name for preserved WAL`);
   return join(call.parameters.tmpdir, 'kept', name);
 }
 

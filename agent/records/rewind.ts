@@ -52,7 +52,7 @@ function writeRecordFile(location: RecordLocation, file: string, text: string): 
 export function readStartedRewind(location: RecordLocation): string | undefined {
   const name = readRecordFile(buildStartedRewindPath(location))?.trim();
   if (name === undefined || isPreservedWalName(name)) return name;
-  throw new Error(`${buildStartedRewindPath(location)} has no name of preserved WAL`);
+  throw new Error(`${buildStartedRewindPath(location)} does not contain a valid folder name for preserved WAL`);
 }
 
 export function writeStartedRewind(location: RecordLocation, name: string): void {

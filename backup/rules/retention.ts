@@ -1,4 +1,4 @@
-// Decides which backups expire. A restore must be able to reach every time in the last `keep_days` days on the present timeline, back to
+// Decides which backups expire. A restore must be able to reach every time in the last `keep_days` days on the current timeline, back to
 // the first backup. `cfha wal prune` retains all WAL after each backup that has not expired.
 import type { Backup } from '../../wal/archive-contents/backups.ts';
 import { isInTimelineHistory, selectBackup, type Lineage } from './target.ts';

@@ -59,7 +59,7 @@ export function buildTargetSetting(target: RestoreTarget): Readonly<Record<strin
 export const formatTarget = (target: RestoreTarget): string => Object.values(buildTargetSetting(target))[0] ?? 'latest';
 
 /**
- * Returns true if a recovery can lead from the backup to this timeline. Returns false if the backup contains WAL that a failover or a
+ * Returns true if a recovery from the backup can reach this timeline. Returns false if the backup contains WAL that a failover or a
  * restore has abandoned.
  */
 export function isInTimelineHistory(backup: Backup, { timeline, ancestors }: Lineage): boolean {

@@ -30,7 +30,7 @@ export async function checkArchivedWal(
   if (last === undefined) return [];
   const segmentBytes = readSegmentBytes(join(directory, last));
   if (segmentBytes === undefined)
-    return [{ code: 'BACKUP_DAMAGED', says: `${last} in ${directory} is no WAL segment` }];
+    return [{ code: 'BACKUP_DAMAGED', says: `${last} in ${directory} is not a WAL segment` }];
   const archive = { directory, segmentBytes, present: new Set(names) };
   const damage: Damage[] = [];
   for (const run of listNeededRuns(names, range, segmentBytes))
@@ -38,7 +38,7 @@ export async function checkArchivedWal(
   return damage;
 }
 
-/** Returns the size that the header of a segment states; undefined if the file is missing or is no segment. */
+/** Returns the size that the header of a segment states; undefined if the file is missing or is not a segment. */
 const readSegmentBytes = (path: string): number | undefined =>
   readWalHeader(readByteRange(path, { from: 0, to: walHeaderBytes }) ?? Buffer.alloc(0))?.segmentBytes;
 
@@ -72,7 +72,8 @@ export async function findMissingSegments(
     await runProgram(job, fetchWalArgv(last, join(folder, last), job.settings.data));
     return readSegmentBytes(join(folder, last));
   });
-  if (segmentBytes === undefined) return [{ code: 'BACKUP_DAMAGED', says: `${last} in the archive is no WAL segment` }];
+  if (segmentBytes === undefined)
+    return [{ code: 'BACKUP_DAMAGED', says: `${last} in the archive is not a WAL segment` }];
   const needed = listNeededRuns(names, range, segmentBytes).flatMap((run) => run.names);
   if (findGap(needed, new Set(names), 'the archive').length === 0) return [];
   await sleep(gapRecheckDelayMs);

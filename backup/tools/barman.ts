@@ -28,7 +28,9 @@ export function openBarman(job: Job, server: string): BackupTool {
     const json = parseJson(await runProgram(job, ['barman', '--format=json', command, server, ...words]));
     const answer = z.object({ [server]: schema }).safeParse(json).data?.[server];
     if (answer === undefined)
-      throw new OperationalError(`barman ${command} ${server} prints an unknown form, or a backup with tablespaces`);
+      throw new OperationalError(
+        `barman ${command} ${server} printed an unknown format, or a backup with tablespaces, which cfha does not support`,
+      );
     return answer;
   };
   const listIds = async () =>

@@ -78,7 +78,7 @@ async function takeBackup(job: Job, archive: string, full: Backup | undefined): 
   expectSameSystem(archive, readText(source, 'system_id'));
   if (listDirectory(join(job.settings.data, 'pg_tblspc')).length > 0)
     throw new OperationalError(
-      'the server has tablespaces, which cfha cannot restore beside the original ones. Use pgBackRest or Barman by themselves',
+      'the server has tablespaces, which cfha cannot restore without overwriting the originals. Use pgBackRest or Barman directly, without cfha',
     );
   const bytes = readCount(source, 'bytes');
   if (full !== undefined && readBoolean(source, 'summarizes'))
@@ -124,7 +124,7 @@ function readBackupEnd(data: string): Pick<Backup, 'timeline' | 'end'> {
     .safeParse(parseJson(text))
     .data?.toSorted((a, b) => a.Timeline - b.Timeline)
     .at(-1);
-  if (last === undefined) throw new OperationalError(`${data}/backup_manifest has no range of WAL`);
+  if (last === undefined) throw new OperationalError(`${data}/backup_manifest has no valid WAL-Ranges`);
   return { timeline: last.Timeline, end: last['End-LSN'] };
 }
 
@@ -182,7 +182,7 @@ async function checkBackups(job: Job, archive: string): Promise<readonly Damage[
     if (result.code !== 0)
       problems.push(`${buildBackupsPath(archive)}/${id} is damaged: ${formatLastOutputLines(result)}`);
     if (parent !== undefined && !backups.some((one) => one.id === parent))
-      problems.push(`the backup ${id} builds on ${parent}, which is missing`);
+      problems.push(`the backup ${id} is based on ${parent}, which is missing`);
   }
   return problems.map((says) => ({ code: 'BACKUP_DAMAGED', says }));
 }

@@ -8,9 +8,9 @@ export type Damage = { readonly code: 'BACKUP_DAMAGED'; readonly says: string };
 
 /** Each function throws if its work fails. */
 export type BackupTool = {
-  /** Returns the complete backups of the present database cluster, the oldest first. */
+  /** Returns the complete backups of the current database cluster, the oldest first. */
   readonly list: () => Promise<readonly Backup[]>;
-  /** Takes a backup, and removes expired ones. `parent`: the full backup on which an incremental one may build. */
+  /** Takes a backup, and removes expired ones. `parent`: the full backup on which an incremental backup can be based. */
   readonly take: (parent: Backup | undefined, lineage: Lineage) => Promise<unknown>;
   /** Reads the files of all backups. */
   readonly checkBackups: () => Promise<readonly Damage[]>;

@@ -41,7 +41,7 @@ function findShadowedRule(rule: AccessRule, after: readonly RegionRule[]): strin
     });
   return shadowed === undefined
     ? undefined
-    : `this line comes before "${formatRule(shadowed)}" and decides its connections`;
+    : `this line comes before "${formatRule(shadowed)}" and overrides that rule`;
 }
 
 /**
@@ -102,7 +102,7 @@ export function findWeakenedLines(
       (one) => findRuleOverlap(rule, one.rule) !== 'none' && isStricter(rule, one.rule) && reachesLine(one.rule),
     );
     if (weaker === undefined || (isInRegionFile(rule) && !weaker.vital)) return [];
-    return [{ record, because: `"${formatRule(weaker)}" will come before this line, and demands less` }];
+    return [{ record, because: `"${formatRule(weaker)}" will come before this line, and is less strict` }];
   });
 }
 

@@ -62,7 +62,7 @@ export function printDrift(
   request.printer.drift(open);
   const drifted = open.length > 0 || findings.length > 0;
   const { region } = context.spec;
-  const says = drifted ? `${String(open.length)} goals do not hold` : 'no drift from the region file';
+  const says = drifted ? `${String(open.length)} goals are not reached` : 'no drift from the region file';
   request.printer.end(drifted ? 'drift' : 'done', `region ${region}: ${says}; nothing was changed`, {
     goals: open.length,
     findings: findings.length,

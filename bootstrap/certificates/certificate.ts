@@ -84,7 +84,7 @@ const formatDate = (date: Date): string => date.toISOString().slice(0, 10);
 
 function findValidityProblems({ validFromDate: from, validToDate: to }: X509Certificate, at: Date): string[] {
   if (at < from) return [`the certificate is not valid before ${formatDate(from)}`];
-  return at > to ? [`it expired on ${formatDate(to)}`] : [];
+  return at > to ? [`the certificate expired on ${formatDate(to)}`] : [];
 }
 
 type CertificateChain = {
@@ -134,7 +134,7 @@ function findNameProblems(
     ...(unnamed.length === 0
       ? []
       : [
-          `the certificate lacks ${unnamed.join(', ')} as DNS names, which clients before PostgreSQL 15 compare with addresses`,
+          `the certificate lacks ${unnamed.join(', ')} as DNS names: clients before PostgreSQL 15 compare an IP address only with DNS names`,
         ]),
   ];
 }

@@ -52,7 +52,9 @@ async function renewAllCertificates(
     return 1;
   }
   output.out(formatExpiryDates(spec, issued.certificates));
-  output.out(`\nTo install them, run cfha bootstrap ${file}. Clients verify the certificates with ${folder}/ca.crt.\n`);
+  output.out(
+    `\nTo install the certificates, run cfha bootstrap ${file}. Clients verify the certificates with ${folder}/ca.crt.\n`,
+  );
   return 0;
 }
 

@@ -60,8 +60,8 @@ const formatTimer = (job: string, calendar: string): string =>
   `[Unit]\nDescription=cfha ${job}, on the node whose role it is\n\n[Timer]\nOnCalendar=${calendar}\n\n[Install]\nWantedBy=timers.target\n`;
 
 /**
- * ManageIQ's tables that need maintenance. The ManageIQ appliance reindexed the first three every hour. ManageIQ's purge jobs delete many
- * rows from the other tables.
+ * ManageIQ's tables that need maintenance. The ManageIQ appliance reindexed the first three entries every hour. ManageIQ's purge jobs
+ * delete many rows from the other tables.
  */
 const manageiqTables = [
   'miq_queue',
@@ -103,10 +103,10 @@ export function listJobFiles(spec: RegionSpec, layout: NodeLayout, executableHas
   const units = jobs
     .flatMap((job) => (job.key !== 'watcher' && isJobWanted(spec, job) ? [job] : []))
     .flatMap(({ key, unit }) => [
-      describeFile(locateUnit(`cfha-${key}.service`), jobServices[key], `the service of ${key}`),
+      describeFile(locateUnit(`cfha-${key}.service`), jobServices[key], `the ${key} service`),
       ...(key === 'maintenance'
         ? []
-        : [describeFile(locateUnit(unit), formatTimer(key, calendars[key]), `the timer of ${key}`)]),
+        : [describeFile(locateUnit(unit), formatTimer(key, calendars[key]), `the ${key} timer`)]),
     ]);
   const settings = `${JSON.stringify({ ...buildJobSettings(spec, layout), executableHash }, undefined, 2)}\n`;
   return units.length === 0 ? [] : [...units, describeFile(jobSettingsFile, settings, 'the settings of the jobs')];

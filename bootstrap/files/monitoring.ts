@@ -30,5 +30,5 @@ export function installEndpointArgv(spec: RegionSpec): Argv {
 export function listMonitoringFiles(spec: RegionSpec, executableHash: string) {
   if (spec.monitoring === undefined) return [];
   const content = `${JSON.stringify({ events: spec.monitoring.events, installed: [executableHash, ...installEndpointArgv(spec)] })}\n`;
-  return [{ path: monitoringFile, mode: '0600', owner: 'root', description: 'the settings of monitoring', content }];
+  return [{ path: monitoringFile, mode: '0600', owner: 'root', description: 'the monitoring settings', content }];
 }

@@ -79,8 +79,8 @@ const rewindFunctions = [
 ].map((name) => `pg_catalog.${name}`);
 
 function formatDatabaseSql({ name, owner, encoding = 'UTF8', locale }: WantedDatabase): string {
-  const sorts = locale === undefined ? '' : ` LOCALE ''${locale}''`;
-  return `SELECT 'CREATE DATABASE "${name}" OWNER "${owner}" ENCODING ''${encoding}''${sorts} TEMPLATE template0'
+  const localeClause = locale === undefined ? '' : ` LOCALE ''${locale}''`;
+  return `SELECT 'CREATE DATABASE "${name}" OWNER "${owner}" ENCODING ''${encoding}''${localeClause} TEMPLATE template0'
 WHERE NOT EXISTS (SELECT FROM pg_database WHERE datname = '${name}') \\gexec
 ALTER DATABASE "${name}" OWNER TO "${owner}";
 `;

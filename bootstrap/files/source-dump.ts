@@ -37,7 +37,7 @@ UNION ALL SELECT row_to_json(s) FROM (SELECT pg_get_userbyid(setrole) AS owner, 
 ) TO STDOUT`;
 
 // The rows from the source are loaded as data, so neither psql nor the server can execute them as commands. The superuser of the new
-// instance stays as it is. Since version 16, several roles may have granted the same membership; the options of these grants are combined
+// instance is not changed. Since version 16, several roles may have granted the same membership; the options of these grants are combined
 // with OR. The settings `role` and `session_authorization` bypass set_config(), which would change the user of the next statement.
 const createRolesSql = `DO $do$
 DECLARE one jsonb; name text; value text;
@@ -105,7 +105,7 @@ while IFS= read -r name; do
   there "$name" psql -XAtq -v ON_ERROR_STOP=1 -c "$5" >"$work/there"
   here "$name" psql -XAtq -v ON_ERROR_STOP=1 -c "$5" >"$work/here" </dev/null
   cmp -s "$work/there" "$work/here" || {
-    echo "database $name has other numbers of rows at the source (<) than in the copy (>). Stop the application that writes to the source, then run the same command again" >&2
+    echo "database $name has different row counts at the source (<) and in the copy (>). Stop the application that writes to the source, then run the same command again" >&2
     diff "$work/there" "$work/here" | grep '^[<>]' | head -n 4 >&2
     exit 1
   }

@@ -11,7 +11,7 @@ path, user, *argv = sys.argv[1:]
 try:
     fd = os.open(path, os.O_RDONLY | os.O_NONBLOCK)
 except PermissionError:
-    sys.exit(f"{user} cannot read {path}. Where other users than root can write, it is opened as {user}: move it to a directory of root")
+    sys.exit(f"{user} cannot read {path}. Users other than root can write to its directory, so the file is opened as {user}. Move the file to a directory that only root can write to")
 except OSError as error:
     sys.exit(f"{path}: {error.strerror}")
 found = os.fstat(fd)

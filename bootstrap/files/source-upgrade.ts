@@ -5,7 +5,7 @@ import type { Argv } from '../../lib/host/processes/exec.ts';
 
 export type UpgradeSource = {
   readonly data: string;
-  /** Directory of the old version's programs; undefined if the programs are in a standard directory of the packages. */
+  /** The bindir of the old version; undefined if that version is in a standard directory of the packages. */
   readonly programs?: string | undefined;
 };
 
@@ -15,7 +15,7 @@ const versionedPrograms = listPackagings('$version').flatMap(({ programs }) =>
   programs.includes('$') ? `"${programs}"` : [],
 );
 
-// Finds the old version and its programs. An interrupted run may have left a server running on the old data. `is_left_over` recognises that
+// Finds the old version and its bindir. An interrupted run may have left a server running on the old data. `is_left_over` recognises that
 // server by its socket in the new directory.
 const findOldVersion = `old=$1 programs=$2 bindir=$3 new=$4
 fail() { echo "$*" >&2; exit 1; }
@@ -34,13 +34,13 @@ is_left_over() { case $(timeout 20 head -c 4096 -- "$old/postmaster.pid" 2>/dev/
 
 /**
  * The shell program that prints why old data cannot be upgraded, and then fails. The program changes nothing, and runs as the service user.
- * Arguments: the old directory, its programs or an empty text, the new version's programs and directory, and the new version.
+ * Arguments: the old data directory, the old bindir or an empty string, the new bindir, the new data directory, and the new version.
  */
 export const upgradableProgram = `${findOldVersion}
 wanted=$5
-[ "\${version%%.*}" -lt "$wanted" ] || fail "its version is PostgreSQL $version. An upgrade needs one before $wanted"
+[ "\${version%%.*}" -lt "$wanted" ] || fail "its version is PostgreSQL $version. An upgrade needs a version older than $wanted"
 state=$(control 'Database cluster state')
-[ "$state" = 'shut down' ] || is_left_over || fail "its server is \\"$state\\", not \\"shut down\\""
+[ "$state" = 'shut down' ] || is_left_over || fail "its state in pg_controldata is \\"$state\\", not \\"shut down\\""
 [ -z "$(ls -A "$old/pg_tblspc")" ] || fail 'it has tablespaces. Use postgres.source.dump'
 `;
 

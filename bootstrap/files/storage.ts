@@ -83,7 +83,7 @@ ${mkfs} "$target"
 // The mount is refused if a user other than root can write to a directory above the mount point. That user could make root mount the file
 // system elsewhere at each boot.
 const mountProgram = `roots_alone "$1" || {
-  echo "$1 is in a directory that other users than root can write to: choose a mount point that only root can change" >&2
+  echo "$1 is in a directory that users other than root can write to: choose a mount point that only root can change" >&2
   exit 1
 }
 awk -v at="$1" '$1 !~ /^#/ && $2 == at { found = 1 } END { exit !found }' /etc/fstab ||
@@ -97,9 +97,9 @@ export function mountArgv({ at, from, type, options, pass }: Mount): Argv {
   return rootScriptArgv(mountProgram, ['mount', at, from, type, options, pass]);
 }
 
-const changeOwnerProgram = `roots_alone "$1" || { echo "$1 is in a directory that other users than root can write to: its owner is not changed" >&2; exit 1; }
+const changeOwnerProgram = `roots_alone "$1" || { echo "$1 is in a directory that users other than root can write to, so cfha does not change its owner" >&2; exit 1; }
 [ "$(stat -c %U -- "$1")" = "$3" ] || chown -h -- "$3:" "$1" || {
-  echo "root cannot give $1 to $3, as on an export with root_squash: on the file server, give that directory to the uid $(id -u "$3")" >&2
+  echo "root cannot change the owner of $1 to $3, perhaps because of root_squash. On the file server, change the owner of that directory to uid $(id -u "$3")" >&2
   exit 1
 }
 as_user "$3" chmod -- "$2" "$1"`;

@@ -6,7 +6,7 @@ import type { RegionSpec } from '../region-file/schema.ts';
 
 type WatcherSettings = Pick<RegionSpec['cluster'], 'failover'> & { readonly resource: string };
 
-/** The unit also has the hash of cfha, so that a new executable restarts the service. */
+/** Returns the watcher's systemd unit. The unit contains the hash of cfha, so that a new executable restarts the service. */
 export function formatWatcherService({ failover, resource }: WatcherSettings, executableHash: string): string {
   return `# cfha ${executableHash}
 [Unit]

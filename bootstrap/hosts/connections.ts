@@ -28,8 +28,8 @@ const runLockedArgv = ['sh', '-euc', runLockedScript, 'locked'] as const;
  */
 export type ConnectionMode = 'patient' | 'impatient';
 
-export function connectHosts(spec: RegionSpec, folder: string, manner: ConnectionMode = 'patient'): Hosts {
-  const ssh = openSshConnections(manner === 'patient' ? {} : { aliveSeconds: 2, aliveCount: 2 });
+export function connectHosts(spec: RegionSpec, folder: string, mode: ConnectionMode = 'patient'): Hosts {
+  const ssh = openSshConnections(mode === 'patient' ? {} : { aliveSeconds: 2, aliveCount: 2 });
   const path = (file: string | undefined) => (file === undefined ? undefined : resolveConfiguredPath(folder, file));
   const keys = { ...spec.ssh, identity: path(spec.ssh.identity), known_hosts: path(spec.ssh.known_hosts) };
   const nodes = new Map<string, { readonly exec: ExecWithInputFile; readonly argv: (argv: Argv) => Argv }>(
@@ -47,7 +47,7 @@ export function connectHosts(spec: RegionSpec, folder: string, manner: Connectio
   };
   return {
     run: (name, command) =>
-      node(name).exec(manner === 'patient' ? { ...command, argv: [...runLockedArgv, ...command.argv] } : command),
+      node(name).exec(mode === 'patient' ? { ...command, argv: [...runLockedArgv, ...command.argv] } : command),
     hold: (name, argv) => startLongRunning(node(name).argv(argv)),
     close: () => ssh.close(),
   };

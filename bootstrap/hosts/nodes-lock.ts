@@ -27,7 +27,7 @@ export async function lockNodes(
     const one = await hosts.hold(name, ['sh', '-c', holdLockScript, 'lock', who]);
     if ('refused' in one) {
       await release();
-      return { code: 'HOST_LOCKED', host: name, holder: one.refused.trim() || 'its holder is unknown' };
+      return { code: 'HOST_LOCKED', host: name, holder: one.refused.trim() || 'the holder of the lock is unknown' };
     }
     held.push(one);
   }

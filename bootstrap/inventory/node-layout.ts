@@ -41,7 +41,7 @@ export function selectServerVersion(spec: RegionSpec, surveys: readonly Survey[]
 
 export function findNodeLayout(spec: RegionSpec, survey: Survey, version: number): NodeLayout {
   const [first, ...others] = spec.nodes;
-  if (first === undefined) throw new Error('a region has nodes');
+  if (first === undefined) throw new Error('the region file has no nodes');
   const bindir = survey.servers[version] ?? '';
   const { home, data, unit } = findPackaging(bindir, version);
   const used = spec.postgres.data ?? data;

@@ -1,4 +1,4 @@
-// The virtual IPs of a region. All virtual IPs are always on the node of the primary.
+// The virtual IPs of a region. All virtual IPs run on the primary's node.
 import { findEnclosingNetwork, isInNetwork, findAddressFamily } from '../../lib/host/network/address.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
 

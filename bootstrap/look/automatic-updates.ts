@@ -7,7 +7,7 @@ export type AutomaticUpdates = {
    * needrestart.
    */
   readonly needrestart?: { readonly mode: string; readonly units: readonly string[] } | undefined;
-  /** The program of automatic updates, and the packages that it excludes; undefined: there are no automatic updates. */
+  /** The program of automatic updates, and the packages that it excludes; undefined without automatic updates. */
   readonly upgrades?: { readonly by: string; readonly except: readonly string[] } | undefined;
 };
 

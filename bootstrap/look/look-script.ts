@@ -25,7 +25,7 @@ import { monitoringUnits } from '../files/monitoring.ts';
 import { jobFilePaths, jobs } from '../files/jobs.ts';
 
 // `known` has the size, modification time, inode and hash of the executable from the previous run of the script. With `known` the script
-// hashes the 117 MB again only after a change.
+// hashes the executable (117 MB) again only after a change.
 const lookProgram = `
 ${filesScript}if [ -f "$executable" ]; then
   stat=$(stat -c '%s:%Y:%i' "$executable")
@@ -63,7 +63,8 @@ systemctl -q is-active pacemaker && echo "cib $(timeout 20 cibadmin --query 2>/d
  * PostgreSQL reports the same error for a wrong value and for a change that needs a restart. Only a change that needs a restart sets
  * `pending_restart`, and a session sees that flag only after it has read pg_file_settings. The agent starts a standby with the primary's
  * limits (such as max_connections) on the command line. These values stay in effect after a promotion. Other options of the command line
- * are the same after a restart. A line of pg_hba.conf with an error and a type is valid, such as `hostssl` without `ssl = on`.
+ * are the same after a restart. A line of pg_hba.conf counts as valid if pg_hba_file_rules shows its type, even with an error. An example
+ * is `hostssl` without `ssl = on`.
  */
 export function formatServerFactsSql(spec: RegionSpec): string {
   const roles = [...listRoles(spec).map(({ name }) => name), healthRole].map((name) => `'${name}'`).join(', ');

@@ -41,7 +41,7 @@ export function describeSecondRing(nodes: PortTestNetwork['nodes']): PortTestNet
   return { nodes, ports: [{ kind: 'udp', port: 5407, of: 'Corosync’s second ring' }] };
 }
 
-/** Runs a Python program from standard input. Every node has Python, because pcs needs it; on EL 8 it may be in /usr/libexec. */
+/** Runs a Python program from standard input. Every node has Python, because pcs needs it; on EL 8 Python may be in /usr/libexec. */
 export const runPythonArgv = [
   'sh',
   '-c',

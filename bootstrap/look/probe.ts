@@ -1,5 +1,5 @@
 // The probe script tests a host before bootstrap changes anything. The tests cover virtual IPs, PostgreSQL's port, disk space, fence
-// devices, `postgres.source`.
+// devices and `postgres.source`.
 import type { Result } from '../../lib/host/processes/exec.ts';
 import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
 import { formatAssignments, quoted } from '../../lib/host/processes/shell.ts';
@@ -80,7 +80,7 @@ if [ -n "$dump" ]; then
     case $found in
     *[!0-9]*on) found=0 ;;
     *on) found=\${found%on} ;;
-    *) echo 'source its user is no superuser, who can read roles and all tables'; found=90200 ;;
+    *) echo 'source its user is not a superuser, and only a superuser can read the roles and all tables'; found=90200 ;;
     esac
     if [ "$found" -lt 90200 ] || [ "$((found / 10000))" -gt "$wanted" ]; then echo "source its version is PostgreSQL $((found / 10000))"; fi
   fi

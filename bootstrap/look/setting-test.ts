@@ -23,7 +23,7 @@ export const librarySettings = [
   'local_preload_libraries',
 ] as const;
 
-// Runs as the service user. Tries all settings together first, and each one by itself only if PostgreSQL refuses them.
+// Runs as the service user. Tries all settings together first, and each setting separately only if that attempt fails.
 const trySettingsProgram = `postgres=$1/postgres; shift
 try() { { LC_ALL=C timeout 20 "$postgres" -C port -D / --config-file=/dev/null "$@" >/dev/null; } 2>&1; }
 try "$@" >/dev/null && exit
@@ -50,7 +50,7 @@ case $log_directory in /*)
   folder=$log_directory
   [ -e "$folder" ] || folder=$(dirname "$folder")
   as_user "$user" test -w "$folder" ||
-    echo "refused log_directory $(echo "the user $user cannot write there on $(uname -n)" | base64 -w0)" ;;
+    echo "refused log_directory $(echo "the user $user cannot write to this directory on $(uname -n)" | base64 -w0)" ;;
 esac
 `;
 

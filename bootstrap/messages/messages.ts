@@ -8,8 +8,8 @@
 //
 // A new check of the preflight takes its facts from one of three scripts, which change nothing:
 //   survey     inventory/survey.ts    the host itself: distribution, programs, versions. Runs once, before packages are installed.
-//   look       look/look-script.ts    what goals change: files, units, data directory, cluster. Runs again after each goal.
-//   probe      look/probe.ts          what only the preflight needs, and takes long: virtual IP, disk space, fence devices.
+//   look       look/look-script.ts    the state that goals change: files, units, data directory, cluster. Runs again after each goal.
+//   probe      look/probe.ts          slow checks that only the preflight needs: virtual IP, disk space, fence devices.
 // preflight/findings/ compares the facts with the region file and returns the messages.
 
 /** `text`: the problem, without a full stop. `remedy`: whole sentences, with the command to run. */
@@ -36,7 +36,7 @@ export const preflightErrors = {
     `Install ${r.packages}, or let cfha install them (packages: install in the region file).`,
   ],
   MACHINE_DIFFERS: (r: HostDetails & { machine: string }): MessageText => [
-    `the machine type is ${r.machine}, and this cfha is built for another one`,
+    `the machine type is ${r.machine}, but this cfha is built for another type`,
     'Run the cfha that is built for this machine type.',
   ],
   NO_SERVER: (r: { wanted: string; found: string }): MessageText => [
@@ -49,10 +49,10 @@ export const preflightErrors = {
   ],
   FOREIGN_CLUSTER: (r: HostDetails & { cluster: string }): MessageText => [
     `this host is a member of another cluster: ${r.cluster}`,
-    'If this is the region, correct region and nodes in the region file. Otherwise use another host, or run pcs cluster destroy there if no application needs that cluster.',
+    'If that cluster is the region, correct the keys region and nodes in the region file. Otherwise use another host, or run pcs cluster destroy there if no application needs that cluster.',
   ],
   BUILT_BY_HAND: (r: { region: string; resource: string; agent: string; data: string }): MessageText => [
-    `the cluster "${r.region}" already runs and was not built by cfha bootstrap: its PostgreSQL is ${r.resource} (${r.agent}), and the data in ${r.data} have no region’s mark`,
+    `the cluster "${r.region}" already runs and was not built by cfha bootstrap: its PostgreSQL resource is ${r.resource} (${r.agent}), and ${r.data} has no cfha.conf of a region`,
     'Nothing was changed. To make the running cluster a region without an interruption, run cfha adopt with this file. To change only its agent, run cfha migrate on a node.',
   ],
   ADOPT_NO_CLUSTER: (r: { resource: string }): MessageText => [
@@ -64,11 +64,11 @@ export const preflightErrors = {
     'cfha adopt needs one primary, from which all standbys stream. Run crm_mon -Afr -1 on a node, and repair the cluster first.',
   ],
   ADOPT_PASSWORD: (r: { role: string }): MessageText => [
-    `the role ${r.role} has another password on the server than in the region file`,
+    `the role ${r.role} has a different password in PostgreSQL than in the region file`,
     'Write the present password into the file that the region file names. A new password would lock out running clients.',
   ],
   ADOPT_CONFIG: (r: { resource: string; config: string; wanted: string }): MessageText => [
-    `PostgreSQL reads ${r.config}, and a region has its settings in ${r.wanted}`,
+    `PostgreSQL reads ${r.config}, but a region needs its settings in ${r.wanted}`,
     `On each node, copy postgresql.conf, pg_hba.conf and pg_ident.conf to the data directory, and remove data_directory, hba_file and ident_file from the copy. Then run pcs resource update ${r.resource} config=${r.wanted}, which restarts PostgreSQL.`,
   ],
   ADOPT_MAINTENANCE: (r: { command: string }): MessageText => [
@@ -76,27 +76,27 @@ export const preflightErrors = {
     `Run ${r.command} on a node: it completes an interrupted change, or prints how to end maintenance mode. Then run this command again.`,
   ],
   ADOPT_TLS: (r: { sslmode: string }): MessageText => [
-    `standbys connect with sslmode=${r.sslmode}, and the region file has no TLS: replication would no longer demand encryption`,
-    'Name the present certificates in nodes[].tls of the region file.',
+    `standbys connect with sslmode=${r.sslmode}, and the region file has no TLS: replication would no longer require encryption`,
+    'Enter the existing certificates in nodes[].tls of the region file.',
   ],
   RELEASE_UNSAVED: (r: HostDetails & { file: string }): MessageText => [
-    `${r.file} does not exist, so the former configuration is unknown`,
+    `${r.file} does not exist, so the configuration from before cfha adopt is unknown`,
     'Only a cluster that cfha adopt has taken over can be released, and only once. To change the agent alone, run cfha migrate --back on a node.',
   ],
   RESOURCE_ELSEWHERE: (r: { found: string; wanted: string }): MessageText => [
-    `PostgreSQL of this cluster is the resource ${r.found}, not ${r.wanted}`,
+    `the PostgreSQL resource of this cluster has the id ${r.found}, not ${r.wanted}`,
     `Set cluster.resources.postgresql to ${r.found} in the region file. Two resources for the same data would stop each other’s server.`,
   ],
   REPLACED_IS_MEMBER: (r: HostDetails): MessageText => [
-    'this node is a member of the running cluster, so it is not replaced',
+    'this node is a member of the running cluster, so it cannot be replaced',
     `If only its data are lost, run cfha rejoin ${r.host} --clone on a node. If the former machine still runs, switch it off.`,
   ],
   REPLACED_WITHOUT_PRIMARY: (_: HostDetails): MessageText => [
-    'no other node is the primary, so this machine cannot get its data',
+    'no other node is the primary, so this machine has no source for a base backup',
     'Run cfha status on a remaining node, and follow its remedy. A node that starts alone needs pcs quorum unblock.',
   ],
   CLUSTER_INCOMPLETE: (r: HostDetails): MessageText => [
-    'this host is not a member of the region, which already runs',
+    'the region is already running, but this host is not a member of its cluster',
     `If this machine replaces a lost one, add --replace ${r.host}. Otherwise find out why its corosync.conf is missing.`,
   ],
   HOST_FOREIGN_DATA: (r: HostDetails & { data: string }): MessageText => [
@@ -104,12 +104,12 @@ export const preflightErrors = {
     'Move them away if they are not needed (Debian’s package creates an instance when it is installed: pg_dropcluster --stop VERSION main), or set postgres.data to another directory.',
   ],
   DATA_IS_MOUNT: (r: HostDetails & { data: string }): MessageText => [
-    `${r.data} is a mount point: a completed data directory cannot be renamed to it`,
-    'Mount the volume at the directory above, or set postgres.data to a directory in the volume.',
+    `${r.data} is a mount point: cfha builds the data directory under another name, and cannot rename it to a mount point`,
+    'Mount the volume at the parent directory, or set postgres.data to a directory in the volume.',
   ],
   DATA_OF_OTHER: (r: HostDetails & { data: string; found: string }): MessageText => [
     `${r.data} contains an instance of ${r.found}`,
-    'Compare the region file with the servers. cfha removes nothing of this instance.',
+    'Check region, nodes, postgres.version and postgres.data in the region file. cfha does not remove this instance.',
   ],
   HOST_DATA_MISSING: (r: HostDetails & { data: string }): MessageText => [
     `${r.data} contains no instance, although the region has been built before`,
@@ -128,15 +128,15 @@ export const preflightErrors = {
     'Check the options and the password of the device, and whether this host reaches it.',
   ],
   FENCING_UNKNOWN: (r: HostDetails & { device: string; machine: string; node: string; found: string }): MessageText => [
-    `the fence device ${r.device} has no machine "${r.machine}" for ${r.node}; it has ${r.found}`,
-    'Correct the hosts of the device in the region file.',
+    `the fence device ${r.device} has no machine "${r.machine}" for ${r.node}; the device lists ${r.found}`,
+    'Correct the machine name in the key hosts of this device in the region file.',
   ],
   QUORUM_CLOSED: (r: HostDetails & { at: string; port: string }): MessageText => [
     `port ${r.port}/tcp of ${r.at}, the host of the quorum device, is closed to this host`,
     'On that host: install corosync-qnetd and pcs. Run `pcs qdevice setup model net --enable --start` (Debian’s package has set it up already: `pcs qdevice enable net; pcs qdevice start net`). Set a password for hacluster. Open the ports 2224 and 5403.',
   ],
   RING_DIFFERS: (r: HostDetails & { found: string }): MessageText => [
-    `the second ring of the cluster is not that of the region file: ${r.found}`,
+    `the second Corosync ring differs from the region file; corosync.conf has ${r.found}`,
     'Correct second_address. Or stop the cluster and change the ring (pcs cluster link update), or remove the ring (pcs cluster link remove 1).',
   ],
   QUORUM_UNSAFE: (r: HostDetails & { found: string }): MessageText => [
@@ -153,10 +153,10 @@ export const preflightErrors = {
   ],
   STORAGE_LATE: (r: HostDetails & { device: string }): MessageText => [
     `the data already exist, and are not on ${r.device}`,
-    'Remove storage from the region file, or move the data by hand: cfha bootstrap mounts nothing over them.',
+    'Remove storage from the region file, or move the data by hand: cfha bootstrap does not mount over existing data.',
   ],
   MOUNT_TAKEN: (r: HostDetails & { at: string; found: string; wanted: string }): MessageText => [
-    `${r.at} has ${r.found} mounted or in /etc/fstab, not ${r.wanted}`,
+    `the source of the mount ${r.at} (active or in /etc/fstab) is ${r.found}, not ${r.wanted}`,
     `Correct the region file, or run umount ${r.at} and remove its line from /etc/fstab.`,
   ],
   SYSTEM_TOO_OLD: (r: HostDetails & { program: string; found: string; wanted: string }): MessageText => [
@@ -185,7 +185,7 @@ export const preflightErrors = {
   ],
   ADDRESS_ELSEWHERE: (r: HostDetails & { address: string; found: string }): MessageText => [
     `this host answers at ${r.address}, which is not one of its own addresses: ${r.found}`,
-    'Use an address that the host itself has: Corosync and PostgreSQL are reached there.',
+    'Use an address of one of the host’s interfaces: the other nodes connect to Corosync and PostgreSQL at that address.',
   ],
   VIP_OFF_LINK: (r: HostDetails & { address: string }): MessageText => [
     `${r.address} is in none of the networks of this host`,
@@ -196,7 +196,7 @@ export const preflightErrors = {
     'Open it in the firewalls of both nodes for the address of the other node, or let cfha open it (firewall in the region file).',
   ],
   DATA_READ_ONLY: (r: HostDetails & { at: string }): MessageText => [
-    `${r.at}, which is to contain the data, is mounted read-only`,
+    `${r.at}, the location of the data, is mounted read-only`,
     'Check the file system for errors (dmesg), then mount it read-write.',
   ],
   FENCING_OPTION_UNKNOWN: (r: { agent: string; option: string; near: string }): MessageText => [
@@ -208,12 +208,12 @@ export const preflightErrors = {
     'Correct the options of the device: AGENT -o metadata lists the values.',
   ],
   FENCING_OPTION_MISSING: (r: { device: string; agent: string; option: string }): MessageText => [
-    `the fence device ${r.device} has no option ${r.option}, which ${r.agent} requires`,
+    `the fence device ${r.device} lacks the option ${r.option}, which ${r.agent} requires`,
     'Add it to the options of the device.',
   ],
   AGENT_DIFFERS: (r: { resource: string; found: string; wanted: string }): MessageText => [
     `the resource ${r.resource} of the running region has the agent ${r.found}, not ${r.wanted}`,
-    'Change the agent of PostgreSQL with cfha migrate. Rename or remove any other resource of this name.',
+    'If this resource is PostgreSQL, change its agent with cfha migrate. Otherwise rename or remove the resource.',
   ],
   RESTART_NEEDED: (r: { restarts: string; what: string }): MessageText => [
     `changes in the region file restart ${r.restarts}: ${r.what}`,
@@ -221,7 +221,7 @@ export const preflightErrors = {
   ],
   SOURCE_UNUSABLE: (r: HostDetails & { what: string; because: string }): MessageText => [
     `the source of the database, ${r.what}, cannot be used: ${r.because}`,
-    'Correct postgres.source, or its server: a data directory needs a clean shutdown, and a running server must allow the connection.',
+    'Correct postgres.source, or prepare the source: a data directory needs a clean shutdown, and a running server must allow the connection.',
   ],
   SETTING_UNKNOWN: (r: { at: string; setting: string; version: string; near: string }): MessageText => [
     `${r.at}: PostgreSQL ${r.version} has no setting ${r.setting}${r.near}`,
@@ -251,30 +251,30 @@ export const preflightErrors = {
   ],
   SETTING_LINE_REFUSED: (r: HostDetails & { file: string; line: number; name: string; error: string }): MessageText => [
     `PostgreSQL refuses ${r.name || 'the text'} in ${r.file} line ${String(r.line)}: ${r.error}`,
-    'Correct the line: until then PostgreSQL loads no changes, and does not start again.',
+    'Correct the line: until then PostgreSQL loads no changes, and its next start fails.',
   ],
   CERTIFICATE_UNUSABLE: (r: HostDetails & { file: string; because: string; names: string }): MessageText => [
-    `${r.file} cannot be the certificate of this node: ${r.because}`,
-    `Correct nodes[].tls. The node needs a certificate of the CA for servers, with these names and addresses: ${r.names}.`,
+    `${r.file} cannot be used as the certificate of this node: ${r.because}`,
+    `Correct nodes[].tls. The node needs a server certificate that the CA has signed, with these names and addresses: ${r.names}.`,
   ],
   CA_ELSEWHERE: (r: HostDetails & { folder: string }): MessageText => [
-    `this host trusts a CA, whose folder ${r.folder} is not beside the region file`,
+    `this host already trusts a CA, but the CA’s folder ${r.folder} is missing from the directory of the region file`,
     'Copy the folder from the host where cfha bootstrap created it. To create a new CA instead, which all clients must then trust, run cfha certificates REGION --new-ca.',
   ],
   SCHEDULING_DELAYED: (r: HostDetails & { delay: number; limit: number; token: number }): MessageText => [
-    `a process waited ${String(r.delay)} ms for a processor, more than the ${String(r.limit)} ms that a token timeout of ${String(r.token)} ms allows: the node could be fenced although it works`,
-    'Set cluster.failover: normal in the region file, or give the machine processors of its own.',
+    `a process waited ${String(r.delay)} ms for a processor, more than the ${String(r.limit)} ms that a token timeout of ${String(r.token)} ms allows: the node could be fenced although it is healthy`,
+    'Set cluster.failover: normal in the region file, or give the machine dedicated processors.',
   ],
   HOST_LOCKED: (r: HostDetails & { holder: string }): MessageText => [
     `another cfha bootstrap is running: ${r.holder}`,
-    'Wait until it ends. The lock ends with that run, also if it is killed.',
+    'Wait until that run has finished. The lock is released even if the run is killed.',
   ],
 } as const;
 
 /** Messages that end the preflight unless an administrator accepts their code. */
 export const preflightWarnings = {
   SYSTEM_UNKNOWN: (r: HostDetails & { system: string }): MessageText => [
-    `the distribution is ${r.system || 'unknown'}, neither of Debian’s family nor of Red Hat’s`,
+    `the distribution is ${r.system || 'unknown'}, which is in neither the Debian nor the Red Hat family`,
     'Use a distribution of one of the two families.',
   ],
   SYSTEMS_DIFFER: (r: { found: string }): MessageText => [
@@ -319,7 +319,7 @@ export const preflightWarnings = {
   ],
   APPARMOR_ENFORCES: (r: HostDetails & { profile: string }): MessageText => [
     `AppArmor confines PostgreSQL: ${r.profile}`,
-    'Check that the profile allows the data directory, the directory beside it (DATA.cfha-new) and the agent’s directory.',
+    'Check that the profile allows the data directory, its temporary sibling (DATA.cfha-new) and the agent’s directory.',
   ],
   IDS_DIFFER: (r: { found: string }): MessageText => [
     `the user postgres has different ids (uid:gid): ${r.found}`,
@@ -334,19 +334,19 @@ export const preflightWarnings = {
     'Enlarge the volume, or correct postgres.space.',
   ],
   DATA_IN_MEMORY: (r: HostDetails & { at: string }): MessageText => [
-    `${r.at}, which is to contain the data, is in memory (tmpfs)`,
+    `${r.at}, the location of the data, is in memory (tmpfs)`,
     'Set postgres.data to a directory on a disk.',
   ],
   DATA_ON_NETWORK: (r: HostDetails & { at: string; kind: string }): MessageText => [
-    `${r.at}, which is to contain the data, is on a network file system (${r.kind})`,
-    'Use a local disk: after a fencing, writes of the fenced node may still arrive over the network.',
+    `${r.at}, the location of the data, is on a network file system (${r.kind})`,
+    'Use a local disk: after fencing, writes of the fenced node may still arrive over the network.',
   ],
   PORTS_UNTRIED: (r: HostDetails & { because: string }): MessageText => [
     `the test of the ports between the nodes failed: ${r.because}`,
     'Check the firewalls yourself: 2224/tcp, 5405/udp and PostgreSQL’s port.',
   ],
   TIMEOUT_SHORT: (r: { operation: string; seconds: number; required: number }): MessageText => [
-    `agent.timeouts.${r.operation} is ${String(r.seconds)} s, less than the ${String(r.required)} s that are safe: Pacemaker would treat a slow server as failed`,
+    `agent.timeouts.${r.operation} is ${String(r.seconds)} s, less than the safe minimum of ${String(r.required)} s: Pacemaker would treat a slow server as failed`,
     `Set agent.timeouts.${r.operation} to ${String(r.required)} or more, or remove the key.`,
   ],
   CLIENT_NAME_DIFFERS: (r: { at: string; rule: string; name: string; found: string }): MessageText => [
@@ -355,14 +355,14 @@ export const preflightWarnings = {
   ],
   ACCESS_WEAK: (r: { at: string; rule: string; method: string; consequence: string }): MessageText => [
     `${r.at}: ${r.rule} has the method ${r.method} over the network, which ${r.consequence}`,
-    'Remove method: the default is scram-sha-256.',
+    'Remove the key method from this rule: the default is scram-sha-256.',
   ],
   ACCESS_CLEAR_TEXT: (r: HostDetails & { line: number; rule: string; roles: string }): MessageText => [
     `line ${String(r.line)} of pg_hba.conf, "${r.rule}", admits ${r.roles} without TLS, and the region file does not`,
     'Change the type of this line to hostssl, or name the roles that may connect in clear text.',
   ],
   ADOPT_ACCESS: (r: HostDetails & { line: number; rule: string; because: string }): MessageText => [
-    `the access of clients changes at line ${String(r.line)} of pg_hba.conf, "${r.rule}": ${r.because}`,
+    `the adoption changes client access at line ${String(r.line)} of pg_hba.conf, "${r.rule}": ${r.because}`,
     'Describe these clients in postgres.access and postgres.clients. A last line that rejects all others needs no change: accept this warning.',
   ],
   SETTING_CONFLICT: (
@@ -373,26 +373,26 @@ export const preflightWarnings = {
   ],
   FENCE_RACE: (_: object): MessageText => [
     'fencing.delay is 0: two nodes that lose their connection fence each other (access.redhat.com/solutions/91653)',
-    'Set fencing.delay to some seconds: the node with the primary then wins.',
+    'Set fencing.delay to a few seconds, such as 5: the primary’s node then survives.',
   ],
 } as const;
 
 /** Messages that only inform. The preflight prints notes and continues. */
 export const preflightNotes = {
   KEY_RENAMED: (r: { former: string; present: string }): MessageText => [
-    `${r.former} in the region file has another name now: ${r.present}`,
+    `${r.former} in the region file has been renamed to ${r.present}`,
     'Rename the key. The former name is still read.',
   ],
   ADOPT_SYNC: (_: object): MessageText => [
-    'after the adoption, commits wait for a lost synchronous standby until its node confirms the loss or is fenced; pgsql continued at once',
-    'To continue at once, and to risk acknowledged commits behind a broken network, set agent.parameters.go_alone: unproven.',
+    'after the adoption, commits wait for a lost synchronous standby until its node confirms the loss or is fenced; the pgsql agent did not wait',
+    'To continue without waiting, set agent.parameters.go_alone: unproven. A network partition can then lose acknowledged commits.',
   ],
   AUTOMATIC_UPDATES: (r: HostDetails & { what: string }): MessageText => [
     `${r.what}: all nodes could restart their services in the same hour`,
-    'Exclude Corosync, Pacemaker and PostgreSQL (docs/operations.md, “Automatic updates”).',
+    'Exclude Corosync, Pacemaker and PostgreSQL from automatic updates and restarts (docs/operations.md, “Automatic updates”).',
   ],
   TIMEOUT_LONGER: (r: { operation: string; found: string; seconds: number }): MessageText => [
-    `the ${r.operation} of PostgreSQL has a timeout of ${r.found} in the cluster, longer than the default; it stays`,
+    `the ${r.operation} of PostgreSQL has a timeout of ${r.found} in the cluster, longer than the default; cfha keeps that timeout`,
     `Write agent.timeouts.${r.operation}: ${String(r.seconds)} into the region file, so that a new cluster gets it too.`,
   ],
   TIMEOUT_TIGHT: (
@@ -403,13 +403,13 @@ export const preflightNotes = {
   ],
   WATCHDOG_NONE: (_: HostDetails): MessageText => [
     'this host has no watchdog',
-    'A fence device that cuts the power needs none; a second fencing level with sbd would need one.',
+    'A fence device that cuts the power needs no watchdog. A second fencing level with sbd would need one.',
   ],
   ACCESS_FOREIGN: (r: { file: string; rule: string; places: string; without: string }): MessageText => [
-    `${r.file} has a line that is not from the region file, and it stays: "${r.rule}" (${r.places}${r.without === '' ? '' : `; ${r.without} lacks it`})`,
+    `${r.file} has a line that is not from the region file, and cfha keeps it: "${r.rule}" (${r.places}${r.without === '' ? '' : `; ${r.without} lacks it`})`,
     r.without === ''
       ? 'To remove such lines, run cfha bootstrap REGION --remove-foreign.'
-      : `Add the line on ${r.without}: after a failover its clients cannot log in there.`,
+      : `Add the line on ${r.without}: otherwise its clients cannot log in after a failover to that node.`,
   ],
   SETTINGS_BY_HAND: (r: HostDetails & { file: string; settings: string }): MessageText => [
     `${r.file} has settings that are not in the region file: ${r.settings}`,
@@ -417,11 +417,11 @@ export const preflightNotes = {
   ],
   SELINUX_ENFORCES: (r: HostDetails & { port: string }): MessageText => [
     'SELinux is enforcing',
-    `cfha labels the data (semanage, restorecon). If PostgreSQL has another port than 5432, run semanage port -a -t postgresql_port_t -p tcp ${r.port}.`,
+    `cfha labels the data (semanage, restorecon). If PostgreSQL’s port is not 5432, run semanage port -a -t postgresql_port_t -p tcp ${r.port}.`,
   ],
   FENCING_UNCHECKED_TLS: (_: object): MessageText => [
     'fencing.options has ssl_insecure: the certificate of the fence device is not checked',
-    'Install its CA on the nodes and set ssl: 1 instead (docs/bootstrap.md, the vCenter’s certificate).',
+    'Install the device’s CA certificate on the nodes and set ssl: 1 instead (docs/bootstrap.md, the vCenter’s certificate).',
   ],
   SUPPORT_MIGRATION: (_: object): MessageText => [
     'a virtual machine that is migrated while it is a cluster member may be fenced; Red Hat does not support this (access.redhat.com/articles/3131111)',
@@ -444,7 +444,7 @@ export const runFailures = {
     'Remove the cause, then run the same command again: it continues with this goal.',
   ],
   NOT_REACHED: (r: { goal: string; lacks: string; evidence: string }): MessageText => [
-    `${r.goal}: the commands succeeded, but the goal does not hold: ${r.lacks}${r.evidence}`,
+    `${r.goal}: the commands succeeded, but the goal was not reached: ${r.lacks}${r.evidence}`,
     'Check the nodes (pcs status --full, journalctl -u pacemaker), then run the same command again.',
   ],
   NOT_ISSUED: (r: { because: string }): MessageText => [

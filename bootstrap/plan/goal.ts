@@ -12,7 +12,7 @@ export type Command = {
   readonly input?: string;
   /** Path of a file on the host that runs cfha. The command gets the file as standard input. */
   readonly inputFile?: string;
-  /** A command on another node, whose output is the standard input. That output is never printed or logged either. */
+  /** A command on another node, whose output is the standard input. That output is never printed or logged. */
   readonly inputFrom?: Pick<Command, 'on' | 'run'>;
 };
 

@@ -68,7 +68,7 @@ function findRepeatedNodeProblems(nodes: readonly NamedNode[], key: 'name' | 'ad
       {
         path: `nodes[${String(node.index)}].${key}`,
         given: `"${node[key]}"`,
-        expected: `another ${key} than nodes[${String(before.index)}] has`,
+        expected: `a unique ${key}: nodes[${String(before.index)}] has the same`,
       },
     ];
   });
@@ -122,7 +122,7 @@ function findBackupProblems(top: UntypedMapping): Problem[] {
     ],
     [
       tools.length > 0 && backup['from'] === 'standby',
-      { path: 'backup.from', given: 'standby', expected: `primary, where cfha runs ${tools.join()}` },
+      { path: 'backup.from', given: 'standby', expected: `primary, because cfha runs ${tools.join()} only there` },
     ],
   ] as const;
   return checks.flatMap(([holds, problem]) => (holds ? problem : []));

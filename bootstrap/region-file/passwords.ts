@@ -97,7 +97,7 @@ export function readSecrets(file: unknown, folder: string, here: SecretInput): S
       const text = checkPassword(here.ask(key) ?? '');
       if (typeof text !== 'string') {
         const expected = 'a password, typed at a terminal';
-        return { problem: { path: `${key}.prompt`, given: 'nothing that can be used', expected } };
+        return { problem: { path: `${key}.prompt`, given: 'no usable password', expected } };
       }
       found.set(key, text);
     }
@@ -142,7 +142,7 @@ function readSecretFile(file: string, folder: string): SingleSecretResult {
 function readSecretVariable(env: string, here: SecretInput): SingleSecretResult {
   const text = checkPassword(here.fromEnvironment(env) ?? '');
   if (typeof text === 'string') return { text };
-  const expected = 'an environment variable with the password (sudo removes it)';
+  const expected = 'an environment variable with the password (sudo removes environment variables)';
   return { problem: { path: 'env', given: `${env}, which ${text.problem}`, expected } };
 }
 

@@ -42,7 +42,7 @@ const nodeSchema = mapping({
   ),
   tls: key(
     nodeTlsSchema.optional(),
-    'certificate of an administrator for this node; on all nodes or on none ([TLS](bootstrap.md#tls))',
+    'your own certificate for this node; on all nodes or on none ([TLS](bootstrap.md#tls))',
     'none',
   ),
 });
@@ -57,13 +57,13 @@ export const regionFileSchema = mapping({
   ),
   nodes: key(
     valueList(nodeSchema, 'two or three nodes, a primary and one standby or two, each { name, address }', [2, 3]),
-    'the nodes; the first gets the new instance, the others get base backups of it',
+    'the nodes; cfha creates the instance on the first node, and clones the other nodes from it',
   ),
   ssh: key(
     mapping({
       user: key(
         text('the name of a user', /^[a-z_][a-z0-9_.-]{0,31}$/).default('root'),
-        'user of the ssh connection; other users than root need `sudo` without a password',
+        'user of the ssh connection; a user other than root needs `sudo` without a password',
         'root',
       ),
       port: key(integer(1, 65535).default(22), 'port', '22'),
@@ -71,7 +71,7 @@ export const regionFileSchema = mapping({
       known_hosts: key(
         filePath.optional(),
         'file that contains the host keys of the nodes',
-        'a new key is accepted, unless ssh_config has `StrictHostKeyChecking yes`; a changed key never is',
+        'a new key is accepted, unless ssh_config has `StrictHostKeyChecking yes`; a changed key is always refused',
       ),
     }).prefault({}),
     'the ssh connection to the nodes',
@@ -96,8 +96,11 @@ export const regionFileSchema = mapping({
   ),
   quorum: key(
     mapping({
-      host: key(hostName, 'host outside the region that runs corosync-qnetd; its vote decides between two halves'),
-      address: key(address, 'its address'),
+      host: key(
+        hostName,
+        'host outside the region that runs corosync-qnetd; its vote breaks the tie when the cluster splits',
+      ),
+      address: key(address, 'address of that host'),
       algorithm: key(
         oneOf(['ffsplit', 'lms']).default('ffsplit'),
         'ffsplit: exactly one half of an even split keeps quorum; lms: the part that reaches the host keeps quorum, even a single node',
@@ -117,32 +120,32 @@ export const regionFileSchema = mapping({
     mapping({
       failover: key(
         oneOf(['safe', 'normal', 'fast']).default('normal'),
-        'how long a node may be silent before it is fenced ([profiles](tuning.md#profiles)): with two nodes 6.6 s (safe), 3.6 s (normal) or 1.2 s (fast); three nodes need longer',
+        'how long a node may be unresponsive before it is fenced ([profiles](tuning.md#profiles)): with two nodes 6.6 s (safe), 3.6 s (normal) or 1.2 s (fast); three nodes need longer',
         'normal',
       ),
       token: key(
         integer(1000, 300_000).optional(),
-        'Corosync’s token timeout in milliseconds, for nodes that stand still longer, as virtual machines do during a snapshot',
+        'Corosync’s token timeout in milliseconds, for nodes that pause for longer, as virtual machines do during a snapshot',
         '3000; 1000 with `failover: fast`',
       ),
       watcher: key(
         trueOrFalse.default(true),
-        'the [watcher](tuning.md#the-watcher) reports a dead postmaster at once; unless `failover` is safe, it also ends a frozen primary, and skips the fencing delay for a machine that is off',
+        'the [watcher](tuning.md#the-watcher) reports a dead postmaster at once; unless `failover` is safe, it also kills a frozen primary, and skips the fencing delay for a machine that is off',
         'true',
       ),
       stickiness: key(
         integer(0, 1_000_000).default(100),
-        'resource-stickiness: preference of a resource for its present node; above 0, a returning node takes over nothing',
+        'resource-stickiness: preference of a resource for its present node; above 0, no resource moves back to a returning node',
         '100',
       ),
       migration_threshold: key(
         integer(1, 1_000_000).default(1),
-        'migration-threshold: failures of PostgreSQL on a node until it is moved; with 1 a standby replaces a failed primary, with more the primary is restarted in place first',
+        'migration-threshold: number of failures after which PostgreSQL is moved off a node; with 1 a standby replaces a failed primary, with more the primary is restarted in place first',
         '1',
       ),
       failure_timeout: key(
         integer(0, 86_400).default(60),
-        'failure-timeout: seconds after which such a failure is cleared, so that the node can run PostgreSQL again; 0: an administrator clears it',
+        'failure-timeout: seconds after which a failure of PostgreSQL is cleared, so that the node can run PostgreSQL again; 0: an administrator clears it',
         '60',
       ),
       resources: key(
@@ -151,7 +154,7 @@ export const regionFileSchema = mapping({
         'the defaults of its keys',
       ),
     }).prefault({}),
-    'how Pacemaker reacts to failures, and the names that it uses',
+    'how Pacemaker reacts to failures, and the ids of the resources',
     'the defaults of its keys',
   ),
   firewall: key(
@@ -163,7 +166,7 @@ export const regionFileSchema = mapping({
         'none',
       ),
     }).optional(),
-    'opens the ports of the cluster and of PostgreSQL for their clients and closes them for all others, also after a boot',
+    'opens the ports of the cluster and of PostgreSQL to their clients and closes them to all other hosts; the rules survive a reboot',
     'cfha changes no firewall',
   ),
   storage: key(
@@ -180,12 +183,12 @@ export const regionFileSchema = mapping({
   ),
   monitoring: key(
     monitoringSchema.optional(),
-    'runs the endpoint, the history of a year, the daily test of fencing and events on all nodes ([monitoring](monitoring.md))',
+    'enables on all nodes: the HTTP endpoint, one year of status history, a daily test of the fence devices, and events ([monitoring](monitoring.md))',
     'bootstrap installs none of them',
   ),
   backup: key(
     backupSchema.optional(),
-    'a daily base backup, and a weekly proof that it can be restored ([backups](backup.md)); needs `postgres.archive`',
+    'a daily base backup, and a weekly trial restore ([backups](backup.md)); needs `postgres.archive`',
     'cfha takes no backups',
   ),
   maintenance: key(
@@ -207,7 +210,7 @@ export const regionFileSchema = mapping({
     mapping({
       max_gap: key(
         integer(1, 3600).optional(),
-        'longest gap for clients in a drill, in seconds',
+        'longest time in which clients may be unable to write during a drill, in seconds',
         'the limit of each drill',
       ),
       no_loss: key(

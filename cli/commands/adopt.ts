@@ -6,7 +6,7 @@ import { formatExitCodes, planOptions } from '../help.ts';
 export function addAdoptCommand(program: Argv, { terminal, exitWith }: CommandContext): Argv {
   return program.command(
     'adopt <file>',
-    'Make a region of a running cluster that was built by hand, while its clients write',
+    'Take over a running cluster that was built by hand, while its clients keep writing',
     (command) =>
       command
         .positional('file', {

@@ -30,12 +30,12 @@ export function addBootstrapCommand(program: Argv, { terminal, exitWith }: Comma
           type: 'boolean',
           default: false,
           describe:
-            'Remove settings and lines of pg_hba.conf that are not from the region file; a copy of each file stays',
+            'Remove PostgreSQL settings and pg_hba.conf lines that are not in the region file; keep a copy of each file',
         })
         .option('replace', {
           type: 'string',
           requiresArg: true,
-          describe: 'A lost node whose name and address a new machine has: copy the data to it, and let it join',
+          describe: 'Lost node to replace by a new machine with the same name and address',
         })
         .option('accept', planOptions.accept)
         .option('json', planOptions.json)

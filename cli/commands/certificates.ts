@@ -20,7 +20,7 @@ export function addCertificatesCommand(program: Argv, { output, exitWith }: Comm
           default: false,
           describe: 'Replace a lost CA, and issue all certificates; all clients must then trust the new CA',
         })
-        .example('$0 certificates region.yaml', 'the expiry date of each node')
+        .example('$0 certificates region.yaml', 'print when each node’s certificate expires')
         .example(
           '$0 certificates region.yaml --renew && $0 bootstrap region.yaml',
           'replace the certificates without a restart',

@@ -6,26 +6,26 @@ import { formatExitCodes, resourceOption } from '../help.ts';
 export function addCheckCommand(program: Argv, { output, exitWith }: CommandContext): Argv {
   return program.command(
     'check [name]',
-    'Check one service of the region, or all, as a plugin of Nagios or Icinga',
+    'Check one or all services of the region, as a Nagios or Icinga plugin',
     (command) =>
       command
-        .positional('name', { type: 'string', describe: 'Service; --list names all' })
+        .positional('name', { type: 'string', describe: 'Service to check; --list prints the names' })
         .option('warning', {
           alias: 'w',
           type: 'string',
           requiresArg: true,
-          describe: 'Range without a warning: 16MB, 80%, 30:',
+          describe: 'Warn outside this Nagios range: 16MB, 80%, 30:',
         })
         .option('critical', {
           alias: 'c',
           type: 'string',
           requiresArg: true,
-          describe: 'Range without a critical result',
+          describe: 'Report critical outside this Nagios range',
         })
         .option('list', {
           type: 'boolean',
           default: false,
-          describe: 'List the services, their thresholds and the rights they need',
+          describe: 'List the services, their thresholds and the privileges they need',
         })
         .option('resource', resourceOption)
         .example('$0 check lag -w 16MB -c 256MB', 'the lag of the standbys, as root on any node')
@@ -35,7 +35,7 @@ export function addCheckCommand(program: Argv, { output, exitWith }: CommandCont
             0: 'ok',
             1: 'warning',
             2: 'critical',
-            3: 'unknown: also without rights, or for an invalid call',
+            3: 'unknown, missing privileges, or invalid call',
           }),
         ),
     async ({ name, warning, critical, list, resource }) => {

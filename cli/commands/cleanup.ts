@@ -10,7 +10,7 @@ export function addCleanupCommand(program: Argv, { terminal, exitWith }: Command
     (command) =>
       addRegionCommandOptions(command)
         .positional('node', { type: 'string', describe: 'Node; all nodes if omitted' })
-        .example('$0 cleanup db2', 'show the failures on db2 and ask')
+        .example('$0 cleanup db2', 'show the failures on db2, and ask for confirmation')
         .example('$0 cleanup --yes', 'clear the failures on all nodes and wait until PostgreSQL runs'),
     async ({ node, ...options }) => {
       const { performRegionCommand } = await import('../../operate/command-run.ts');

@@ -4,12 +4,12 @@ import type { Output } from '../../lib/host/terminal.ts';
 import type { CommandContext } from '../context.ts';
 import { formatExitCodes, resourceOption } from '../help.ts';
 import { openRegionNodes } from '../region-nodes.ts';
-import { answerFromReport } from '../report-file.ts';
+import { printFromReportArchive } from '../report-file.ts';
 
 export function addDiagnoseCommand(program: Argv, { output, exitWith }: CommandContext): Argv {
   return program.command(
     'diagnose [file]',
-    'Find what is wrong with a region, step by step, each with its evidence and one command',
+    'Find the problems of a region; print the evidence and a command for each',
     (command) =>
       command
         .positional('file', {
@@ -18,7 +18,7 @@ export function addDiagnoseCommand(program: Argv, { output, exitWith }: CommandC
         })
         .option('resource', resourceOption)
         .option('json', { type: 'boolean', default: false, describe: 'Print one JSON object' })
-        .example('$0 diagnose region.yaml', 'from all nodes over ssh; a node that is off is named')
+        .example('$0 diagnose region.yaml', 'from all nodes over ssh; unreachable nodes are reported')
         .example('$0 diagnose', 'on a node, as root')
         .epilogue(
           formatExitCodes({
@@ -28,7 +28,7 @@ export function addDiagnoseCommand(program: Argv, { output, exitWith }: CommandC
           }),
         ),
     async (options) =>
-      exitWith((await answerFromReport('diagnose', options, output)) ?? (await diagnose(options, output))),
+      exitWith((await printFromReportArchive('diagnose', options, output)) ?? (await diagnose(options, output))),
   );
 }
 

@@ -18,10 +18,10 @@ export function addExplainCommand(program: Argv, { terminal, environment, exitWi
         .option('facts', {
           type: 'boolean',
           default: false,
-          describe: 'Print the facts of the decision as JSON, without passwords, for a report to the project',
+          describe: 'Print the input of the agent’s decision as JSON, without passwords, for a bug report',
         })
         .example('$0 explain', 'the state of this node; on a node of the region, as root')
-        .example('$0 explain LOCKED', 'what a message means and what to do; on any host, without rights')
+        .example('$0 explain LOCKED', 'what a message means and what to do; on any host, as any user')
         .epilogue(
           formatExitCodes({
             0: 'explained',

@@ -15,7 +15,7 @@ export function addFailoverCommand(program: Argv, { terminal, exitWith }: Comman
           requiresArg: true,
           describe: 'Bytes of WAL that may be lost; "all" also overrides a record that the node is out of date',
         })
-        .example('$0 failover --to db2', 'show what may be lost and ask')
+        .example('$0 failover --to db2', 'show what may be lost, and ask for confirmation')
         .example('$0 failover --to db2 --accept-loss all --yes', 'promote db2 with the data that it has'),
     async ({ to, acceptLoss, ...options }) => {
       if (acceptLoss !== undefined && !/^(all|[1-9]\d{0,17})$/.test(acceptLoss)) {

@@ -4,7 +4,7 @@ import type { Output } from '../../lib/host/terminal.ts';
 import type { CommandContext } from '../context.ts';
 import { formatExitCodes, resourceOption } from '../help.ts';
 import { openRegionNodes } from '../region-nodes.ts';
-import { answerFromReport } from '../report-file.ts';
+import { printFromReportArchive } from '../report-file.ts';
 
 export function addHistoryCommand(program: Argv, { output, exitWith }: CommandContext): Argv {
   return program.command(
@@ -21,15 +21,15 @@ export function addHistoryCommand(program: Argv, { output, exitWith }: CommandCo
           type: 'string',
           requiresArg: true,
           default: '30d',
-          describe: 'Begin: 90min, 24h, 7d, 2w, or a date such as 2026-12-24 or "2026-12-24 13:00"',
+          describe: 'Start of the period: 90min, 24h, 7d, 2w, or a date such as 2026-12-24 or "2026-12-24 13:00"',
         })
         .option('resource', resourceOption)
         .option('json', { type: 'boolean', default: false, describe: 'Print one JSON object per event' })
-        .example('$0 history region.yaml --since 24h', 'from all nodes over ssh; a node that is off is left out')
+        .example('$0 history region.yaml --since 24h', 'from all nodes over ssh; unreachable nodes are left out')
         .example('$0 history --last', 'on a node, as root')
         .epilogue(formatExitCodes({ 0: 'printed', 1: 'no node could be read', 2: 'invalid call or region file' })),
     async (options) =>
-      exitWith((await answerFromReport('history', options, output)) ?? (await showHistory(options, output))),
+      exitWith((await printFromReportArchive('history', options, output)) ?? (await showHistory(options, output))),
   );
 }
 
@@ -46,7 +46,9 @@ async function showHistory({ file, since, ...options }: HistoryArguments, output
   const { timeOfDayMs } = await import('../../lib/host/clock.ts');
   const sinceMs = parseSince(since, timeOfDayMs());
   if (sinceMs === undefined) {
-    output.err(`cfha: --since ${since} is no past time. Examples: 90min, 24h, 7d, 2026-12-24, "2026-12-24 13:00"\n`);
+    output.err(
+      `cfha: --since ${since} is not a time in the past. Examples: 90min, 24h, 7d, 2026-12-24, "2026-12-24 13:00"\n`,
+    );
     return 2;
   }
   const nodes = await openRegionNodes(file, output);

@@ -19,7 +19,7 @@ export function addInitCommand(program: Argv, { terminal, exitWith }: CommandCon
         .option('preset', {
           choices: ['manageiq'] as const,
           requiresArg: true,
-          describe: 'Write the keys that this application needs, too',
+          describe: 'Also write the keys that this application needs',
         })
         .option('output', {
           alias: 'o',
@@ -28,7 +28,7 @@ export function addInitCommand(program: Argv, { terminal, exitWith }: CommandCon
           describe: 'File to write; an existing file is never replaced',
         })
         .example('$0 init -o region.yaml', 'answer questions')
-        .example('$0 init --preset manageiq -o region.yaml', 'the same with what ManageIQ needs')
+        .example('$0 init --preset manageiq -o region.yaml', 'answer questions, and add the keys for ManageIQ')
         .example('$0 init --from-cluster -o region.yaml', 'describe the running cluster; on a node, as root')
         .epilogue(
           formatExitCodes({

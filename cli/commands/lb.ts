@@ -28,7 +28,7 @@ export function addLbCommand(program: Argv, { output, exitWith }: CommandContext
           string: true,
           requiresArg: true,
           default: [],
-          describe: 'Addresses of the appliances with the user interface (haproxy)',
+          describe: 'Addresses of the ManageIQ appliances with the user interface (haproxy)',
         })
         .option('address', {
           type: 'string',
@@ -39,7 +39,7 @@ export function addLbCommand(program: Argv, { output, exitWith }: CommandContext
           type: 'string',
           requiresArg: true,
           default: 'eth0',
-          describe: 'Network device of that address (keepalived)',
+          describe: 'Network device for --address (keepalived)',
         })
         .example('$0 lb haproxy region.yaml >/etc/haproxy/haproxy.cfg', 'writers at port 5432, readers at 5433')
         .example('$0 lb haproxy region.yaml --appliance 10.0.0.21 10.0.0.22', 'also the user interface at port 443')
@@ -112,10 +112,10 @@ async function formatConfiguration(
 function findInvalidOption(options: BalancerArguments): string | undefined {
   const { healthPort = 8008, appliance, device } = options;
   const wrong = appliance.find((each) => !isAddress(each));
-  if (wrong !== undefined) return `--appliance ${wrong} is no address, such as 10.0.0.21`;
+  if (wrong !== undefined) return `--appliance ${wrong} is not an IP address, such as 10.0.0.21`;
   if (!Number.isInteger(healthPort) || healthPort < 1 || healthPort > 65535)
     return '--health-port must be a whole number from 1 to 65535';
-  if (!/^[\w.:-]{1,15}$/.test(device)) return `--device ${device} is no name of a network device, such as eth0`;
+  if (!/^[\w.:-]{1,15}$/.test(device)) return `--device ${device} is not the name of a network device, such as eth0`;
   return options.program === 'keepalived' ? findInvalidAddress(options.address) : undefined;
 }
 

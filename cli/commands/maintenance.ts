@@ -7,7 +7,7 @@ import { jobExitCodes, jobOptions, runJobCommand } from '../job-options.ts';
 export function addMaintenanceCommand(program: Argv, context: CommandContext): Argv {
   return program.command(
     'maintenance',
-    'Rebuild bloated indexes and vacuum tables while clients continue. For Pacemaker’s maintenance mode, see cfha pause',
+    'Rebuild bloated indexes and vacuum tables while clients keep working. For Pacemaker’s maintenance mode, see cfha pause',
     (command) =>
       command
         .option('plan', {
@@ -17,7 +17,7 @@ export function addMaintenanceCommand(program: Argv, context: CommandContext): A
         .option('watch', {
           type: 'boolean',
           conflicts: 'plan',
-          describe: 'Repeat the work while this node has the primary: the unit cfha-maintenance.service',
+          describe: 'Repeat the work while this node is the primary (used by cfha-maintenance.service)',
         })
         .options(jobOptions)
         .example('$0 maintenance --plan', 'on the node of the primary, as root')

@@ -17,7 +17,12 @@ export function addMigrateCommand(program: Argv, { terminal, exitWith }: Command
         .option('back', { type: 'boolean', default: false, describe: 'Replace cfpgsql by pgsql' })
         .option('plan', { type: 'boolean', default: false, describe: 'Print the steps and change nothing' })
         .option('yes', { type: 'boolean', default: false, describe: 'Perform the steps' })
-        .option('configuration', { type: 'string', requiresArg: true, hidden: true, describe: 'Folder of cfha adopt' })
+        .option('configuration', {
+          type: 'string',
+          requiresArg: true,
+          hidden: true,
+          describe: 'Directory with the CIB files of cfha adopt',
+        })
         .example('$0 migrate postgresql --plan', 'see the steps')
         .example('$0 migrate postgresql --yes', 'on one node of the region, as root')
         .epilogue(

@@ -14,7 +14,7 @@ export function addPauseCommand(program: Argv, { terminal, environment, exitWith
           type: 'string',
           requiresArg: true,
           demandOption: true,
-          describe: 'Length of the pause: 90s, 30m, 2h, 1d; from now on, also if the region is paused already',
+          describe: 'Length of the pause: 90s, 30m, 2h, 1d; counted from now, even if the region is paused already',
         })
         .option('why', {
           type: 'string',
@@ -22,7 +22,7 @@ export function addPauseCommand(program: Argv, { terminal, environment, exitWith
           demandOption: true,
           describe: 'Reason, which cfha status shows',
         })
-        .example('$0 pause --for 30m --why "new switch"', 'show the plan and ask')
+        .example('$0 pause --for 30m --why "new switch"', 'show the plan, and ask for confirmation')
         .example('$0 resume', 'end the pause before the scheduled time'),
     async ({ for: length, why, ...options }) => {
       const { isValidReason, parsePauseDuration } = await import('../../operate/time-input.ts');
@@ -30,7 +30,7 @@ export function addPauseCommand(program: Argv, { terminal, environment, exitWith
       const ms = parsePauseDuration(length);
       const problems = [
         ...(ms === undefined
-          ? [`--for: given "${length}"; expected a duration from 10s to 7d, as 90s, 30m, 2h, 1d`]
+          ? [`--for: given "${length}"; expected a duration from 10s to 7d, such as 90s, 30m, 2h, 1d`]
           : []),
         ...(isValidReason(why) ? [] : ['--why: expected one line of at most 200 characters']),
       ];

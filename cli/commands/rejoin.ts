@@ -11,8 +11,12 @@ export function addRejoinCommand(program: Argv, { terminal, exitWith }: CommandC
       addRegionCommandOptions(command)
         .positional('node', { type: 'string', demandOption: true, describe: 'Node that becomes a standby' })
         .option('rewind', { type: 'boolean', default: false, describe: 'Rewind only; fail if that is impossible' })
-        .option('clone', { type: 'boolean', default: false, describe: 'Replace the data by a base backup in any case' })
-        .example('$0 rejoin db1', 'show the plan and the data that would be lost, and ask')
+        .option('clone', {
+          type: 'boolean',
+          default: false,
+          describe: 'Replace the data by a base backup, even if a rewind is possible',
+        })
+        .example('$0 rejoin db1', 'show the plan and the data that would be lost, and ask for confirmation')
         .example('$0 rejoin db1 --clone --yes', 'clone db1 and wait until it streams'),
     async ({ node, rewind, clone, ...options }) => {
       if (rewind && clone) {

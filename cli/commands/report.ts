@@ -8,7 +8,7 @@ import { openRegionNodes } from '../region-nodes.ts';
 export function addReportCommand(program: Argv, { output, exitWith }: CommandContext): Argv {
   return program.command(
     'report [file]',
-    'Write one archive for a colleague: verdict, diagnosis, history, logs and configuration, without secrets',
+    'Write one archive for support: status, diagnosis, history, logs and configuration, without secrets',
     (command) =>
       command
         .positional('file', { type: 'string', describe: 'Region file; without it, only this node is examined' })
@@ -16,9 +16,9 @@ export function addReportCommand(program: Argv, { output, exitWith }: CommandCon
         .option('output', {
           type: 'string',
           requiresArg: true,
-          describe: 'Path of the archive; by default cfha-report-REGION-TIME.tar.gz in the present directory',
+          describe: 'Path of the archive; by default cfha-report-REGION-TIME.tar.gz in the current directory',
         })
-        .example('$0 report region.yaml', 'from all nodes over ssh; a node that is off is named')
+        .example('$0 report region.yaml', 'from all nodes over ssh; unreachable nodes are reported')
         .example('$0 report --output report.tar.gz', 'on a node, as root')
         .epilogue(
           formatExitCodes({

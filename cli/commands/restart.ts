@@ -10,7 +10,7 @@ export function addRestartCommand(program: Argv, { terminal, exitWith }: Command
     (command) =>
       addRegionCommandOptions(command)
         .positional('node', { type: 'string', demandOption: true, describe: 'Node on which PostgreSQL restarts' })
-        .example('$0 restart db2', 'show the plan and ask'),
+        .example('$0 restart db2', 'show the plan, and ask for confirmation'),
     async ({ node, ...options }) => {
       const { timeOfDayMs } = await import('../../lib/host/clock.ts');
       const { performRegionCommand } = await import('../../operate/command-run.ts');

@@ -6,11 +6,11 @@ import { addRegionCommandOptions } from '../help.ts';
 export function addResumeCommand(program: Argv, { terminal, exitWith }: CommandContext): Argv {
   return program.command(
     'resume',
-    'End a pause before the scheduled time; shows first what Pacemaker will find and do',
+    'End a pause early, after showing what Pacemaker will find and do',
     (command) =>
       addRegionCommandOptions(command).example(
         '$0 resume',
-        'compare the servers with the cluster, show the plan and ask',
+        'compare the servers with the cluster, show the plan, and ask for confirmation',
       ),
     async (options) => {
       const { performRegionCommand } = await import('../../operate/command-run.ts');

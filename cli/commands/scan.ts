@@ -13,7 +13,7 @@ export function addScanCommand(program: Argv, context: CommandContext): Argv {
         .option('only-standby', {
           type: 'boolean',
           default: false,
-          describe: 'Do nothing unless this node has a standby: the unit cfha-scan.service',
+          describe: 'Do nothing unless this node is a standby (used by cfha-scan.service)',
         })
         .options(jobOptions)
         .example('$0 scan', 'on a standby, as root, after an error of its disk')

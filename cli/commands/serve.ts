@@ -20,7 +20,7 @@ export function addServeCommand(program: Argv, { output, exitWith }: CommandCont
           default: false,
           describe: 'Create and start a systemd unit with these options',
         })
-        .option('uninstall', { type: 'boolean', default: false, describe: 'Stop and remove that unit' })
+        .option('uninstall', { type: 'boolean', default: false, describe: 'Stop and remove the systemd unit' })
         .example('$0 serve --install', 'on every server, as root')
         .example('$0 serve --install --tls-cert /etc/cfha-serve.pem', 'the same over HTTPS')
         .example('curl -i http://db1:8008/primary', '200 if db1 is a writable primary, otherwise 503 and the cause')
@@ -54,7 +54,7 @@ function addEndpointOptions<T>(command: Argv<T>) {
       type: 'string',
       requiresArg: true,
       default: '',
-      defaultDescription: 'all, of both families',
+      defaultDescription: 'all IPv4 and IPv6 addresses',
       describe: 'Address to listen on',
     })
     .option('port', { type: 'number', default: 8008, describe: 'Port to listen on' })
@@ -83,7 +83,7 @@ function addTlsOptions<T>(command: Argv<T>) {
     .option('tls-client-ca', {
       ...file,
       defaultDescription: 'all clients',
-      describe: 'Answer only clients with a certificate of this CA',
+      describe: 'Answer only clients with a certificate from this CA',
     });
 }
 

@@ -5,7 +5,7 @@ import type { StatusSource } from '../../operate/watch/command.ts';
 import type { CommandContext } from '../context.ts';
 import { formatExitCodes, resourceOption } from '../help.ts';
 import { openRegionNodes, type RegionNodes } from '../region-nodes.ts';
-import { answerFromReport } from '../report-file.ts';
+import { printFromReportArchive } from '../report-file.ts';
 import type { RemoteRegion } from '../../operate/observation/remote-status.ts';
 
 export function addStatusCommand(program: Argv, { terminal, output, exitWith }: CommandContext): Argv {
@@ -35,12 +35,12 @@ export function addStatusCommand(program: Argv, { terminal, output, exitWith }: 
         .option('watch', {
           type: 'boolean',
           default: false,
-          describe: 'Redraw the status every second, with the latest changes; s sorts, q ends it',
+          describe: 'Redraw the status every second, with the latest changes; press s to sort, q to quit',
         })
         .option('record', {
           type: 'boolean',
           default: false,
-          describe: 'Write the status to a file every few seconds, for cfha serve: the unit cfha-status.service',
+          describe: 'Write the status to a file every few seconds, for cfha serve (used by cfha-status.service)',
         })
         .example('$0 status', 'on any node of the region, as root')
         .example('$0 status --host db1 db2', 'from any host, as any user')
@@ -49,7 +49,7 @@ export function addStatusCommand(program: Argv, { terminal, output, exitWith }: 
         .epilogue(
           formatExitCodes({
             0: 'healthy',
-            1: 'the cluster does not answer, or may only be read by root',
+            1: 'the cluster does not answer, or the user is not root',
             2: 'invalid call or region file',
             3: 'writable, but a failover would fail or lose data, or there is a warning',
             4: 'not writable',
@@ -61,7 +61,7 @@ export function addStatusCommand(program: Argv, { terminal, output, exitWith }: 
       if ((options.host ?? options.fleet) !== undefined)
         return exitWith(await showEndpointStatus(name, options, terminal()));
       exitWith(
-        (await answerFromReport('status', { file: name[0], json: options.json }, output)) ??
+        (await printFromReportArchive('status', { file: name[0], json: options.json }, output)) ??
           (await showStatus(name, options, terminal())),
       );
     },
@@ -83,7 +83,7 @@ async function showStatus(names: readonly string[], { json, watch }: StatusOptio
   if (files.length < names.length) {
     const others = names.filter((name) => !files.includes(name));
     output.err(
-      `cfha: ${others.join(', ')}: no region file, because its name does not end in .yaml. Without files, name one resource only\n`,
+      `cfha: ${others.join(', ')}: not a region file, because the name does not end in .yaml. Pass either region files or one resource\n`,
     );
     return 2;
   }
@@ -120,7 +120,9 @@ async function showEndpointStatus(
   const { OperationalError } = await import('../../lib/host/processes/exec.ts');
   try {
     if (names.length > 0)
-      throw new OperationalError(`${names.join(', ')}: --host and --fleet take no further file or resource`);
+      throw new OperationalError(
+        `${names.join(', ')}: --host and --fleet cannot be combined with a region file or a resource`,
+      );
     const hosts = host.flatMap((list) => list.split(','));
     return await showRegions(
       fleet === undefined ? [createEndpointRegion('region', hosts)] : readFleetFile(fleet),
@@ -150,6 +152,6 @@ async function watchStatus(sources: readonly StatusSource[], output: Output): Pr
   const { watchStatusCommand } = await import('../../operate/watch/command.ts');
   const screen = openScreen();
   if (screen !== undefined) return watchStatusCommand(sources, screen);
-  output.err('cfha: --watch needs a terminal. For a program: cfha status --json\n');
+  output.err('cfha: --watch needs a terminal. In a script, use cfha status --json\n');
   return 2;
 }

@@ -17,29 +17,29 @@ export function addSwitchoverCommand(program: Argv, { terminal, environment, exi
         .option('force', {
           type: 'boolean',
           describe:
-            'Continue although the shutdown of the primary is delayed, subscribers stop, or the standby is damaged',
+            'Continue even if the primary’s shutdown would be delayed, subscribers would stop, or the standby is damaged',
         })
         .option('at', {
           type: 'string',
           requiresArg: true,
           conflicts: ['force', 'cancel'],
-          describe: 'Time at which this node begins the switchover, in a healthy region: 02:00, "2026-12-19 02:00"',
+          describe:
+            'Schedule the switchover on this node; it runs only if the region is healthy: 02:00, "2026-12-19 02:00"',
         })
         .option('pause', {
           type: 'boolean',
-          describe:
-            'Pause the poolers of the region file meanwhile, which is the default; --no-pause disconnects their clients',
+          describe: 'Pause the poolers during the switchover (default); with --no-pause their clients are disconnected',
           conflicts: 'at',
         })
         .option('resume-poolers', {
           type: 'boolean',
-          describe: 'Only resume the poolers, after the loss of a node during its switchover',
+          describe: 'Only resume the poolers; for use after the node that ran a switchover has failed',
         })
         .option('cancel', { type: 'boolean', describe: 'Cancel the scheduled switchover' })
         .option('scheduled', { type: 'number', hidden: true })
-        .example('$0 switchover', 'show the plan and ask')
+        .example('$0 switchover', 'show the plan, and ask for confirmation')
         .example('$0 switchover --at 02:00', 'tonight, or not at all if no standby streams at that time')
-        .example('$0 switchover --to db2 --yes', 'promote db2 without a question'),
+        .example('$0 switchover --to db2 --yes', 'promote db2 without confirmation'),
     async ({ to, force, at, cancel, scheduled, resumePoolers, ...options }) => {
       if (resumePoolers === true)
         return exitWith(

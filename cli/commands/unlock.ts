@@ -13,10 +13,10 @@ export function addUnlockCommand(program: Argv, { terminal, exitWith }: CommandC
         .option('accept-loss', {
           type: 'string',
           requiresArg: true,
-          describe: 'Bytes of WAL to give up: exactly the number that cfha unlock prints',
+          describe: 'Bytes of WAL to discard: exactly the number that cfha unlock prints',
         })
         .example('$0 unlock db1', 'show the WAL that only db1 has')
-        .example('$0 unlock db1 --accept-loss 1024 --yes', 'give up exactly 1024 bytes and wait until db1 streams'),
+        .example('$0 unlock db1 --accept-loss 1024 --yes', 'discard exactly 1024 bytes and wait until db1 streams'),
     async ({ node, acceptLoss, ...options }) => {
       if (acceptLoss !== undefined && !/^[1-9]\d{0,17}$/.test(acceptLoss)) {
         terminal().err(

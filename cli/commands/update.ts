@@ -15,11 +15,11 @@ export function addUpdateCommand(program: Argv, { terminal, exitWith }: CommandC
           describe: 'Shell command that root runs on each node while it is outside the cluster',
         })
         .option('reboot', { type: 'boolean', describe: 'Reboot each node after the command' })
-        .option('switch-back', { type: 'boolean', describe: 'End with the same primary, by a second switchover' })
+        .option('switch-back', { type: 'boolean', describe: 'Switch back to the original primary at the end' })
         .option('dry-run', {
           type: 'boolean',
           conflicts: ['back', 'accept'],
-          describe: 'Try the major upgrade on a copy of a standby, while clients continue',
+          describe: 'Try the major upgrade on a copy of a standby, while clients keep working',
         })
         .example(
           '$0 update region.yaml --command "dnf -y upgrade" --reboot',

@@ -4,7 +4,7 @@ import type { DrillTerminal } from '../../verify/drills/terminal.ts';
 import type { CommandContext } from '../context.ts';
 import { formatExitCodes, resourceOption } from '../help.ts';
 import { addDrillOptions, parseSeconds, addReportOptions } from '../verify-options.ts';
-import { answerFromReport } from '../report-file.ts';
+import { printFromReportArchive } from '../report-file.ts';
 
 export function addVerifyCommand(program: Argv, { terminal, output, exitWith }: CommandContext): Argv {
   return program.command(
@@ -25,13 +25,13 @@ export function addVerifyCommand(program: Argv, { terminal, output, exitWith }: 
         .epilogue(
           `${formatExitCodes({
             0: 'all checks and drills passed',
-            1: 'one failed',
+            1: 'a check or drill failed',
             2: 'could not run',
             130: 'interrupted; the drill was undone',
           })}\n\nAll checks and drills: docs/verify.md`,
         ),
     async (options) =>
-      exitWith((await answerFromReport('verify', options, output)) ?? (await runVerify(options, terminal()))),
+      exitWith((await printFromReportArchive('verify', options, output)) ?? (await runVerify(options, terminal()))),
   );
 }
 

@@ -6,14 +6,14 @@ import { formatExitCodes } from '../help.ts';
 export function addWatcherCommand(program: Argv, { output, exitWith }: CommandContext): Argv {
   return program.command(
     'watcher',
-    'Start a failover at once if the primary dies or freezes, or its machine is off: the unit cfha-watcher.service',
+    'Start a failover at once if the primary dies or freezes, or its machine is off (used by cfha-watcher.service)',
     (command) =>
       command
         .option('resource', {
           type: 'string',
           requiresArg: true,
           describe:
-            'The id of the PostgreSQL resource. With it, the watcher also answers the monitors of a healthy server',
+            'ID of the PostgreSQL resource; with this option the watcher also answers Pacemaker’s monitors of a healthy server',
         })
         .option('report-only', {
           type: 'boolean',

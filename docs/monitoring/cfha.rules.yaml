@@ -63,7 +63,7 @@ groups:
         for: 0s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: WAL that the client of a replication slot needs is removed"
+          summary: "{{ $labels.region }} {{ $labels.instance }}: a replication slot is lost: WAL that its client needs has been removed"
           description: "Run cfha status on a node of the region. The remedy: cfha explain SLOT_LOST"
           runbook: docs/messages.md#SLOT_LOST
       - alert: CfhaSlotNearlyLost
@@ -71,7 +71,7 @@ groups:
         for: 60s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: a replication slot is lost after 512 MB more WAL"
+          summary: "{{ $labels.region }} {{ $labels.instance }}: a replication slot will be lost within the next 512 MB of WAL"
           description: "Run cfha status on a node of the region. The remedy: cfha explain SLOT_NEARLY_LOST"
           runbook: docs/messages.md#SLOT_NEARLY_LOST
       - alert: CfhaArchiveFailing
@@ -95,7 +95,7 @@ groups:
         for: 15s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: the last backup has failed or is old"
+          summary: "{{ $labels.region }} {{ $labels.instance }}: the last backup has failed or is too old"
           description: "Run cfha status on a node of the region. The remedy: cfha explain BACKUP_OLD"
           runbook: docs/messages.md#BACKUP_OLD
       - alert: CfhaBackupDamaged
@@ -111,7 +111,7 @@ groups:
         for: 15s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: the last restore proof has failed or is old"
+          summary: "{{ $labels.region }} {{ $labels.instance }}: the last restore proof has failed or is too old"
           description: "Run cfha status on a node of the region. The remedy: cfha explain RESTORE_UNPROVEN"
           runbook: docs/messages.md#RESTORE_UNPROVEN
       - alert: CfhaSettingsDrift
@@ -135,7 +135,7 @@ groups:
         for: 300s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: Pacemaker is answering a failure or a request: a failover, a promotion or a restart is not finished"
+          summary: "{{ $labels.region }} {{ $labels.instance }}: Pacemaker is handling a failure or a request: a failover, a promotion or a restart is not finished"
           description: "Run cfha status on a node of the region. The remedy: cfha explain CHANGE_UNDER_WAY"
           runbook: docs/messages.md#CHANGE_UNDER_WAY
       - alert: CfhaProblemQuorumLost
@@ -143,7 +143,7 @@ groups:
         for: 15s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: the partition of the cluster with this node has no quorum, so Pacemaker promotes and starts nothing"
+          summary: "{{ $labels.region }} {{ $labels.instance }}: this node is in a partition of the cluster without quorum, so Pacemaker promotes and starts nothing"
           description: "Run cfha status on a node of the region. The remedy: cfha explain QUORUM_LOST"
           runbook: docs/messages.md#QUORUM_LOST
       - alert: CfhaProblemPromotedByHand
@@ -159,7 +159,7 @@ groups:
         for: 3600s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: the region is paused or in maintenance mode, so Pacemaker answers no failure"
+          summary: "{{ $labels.region }} {{ $labels.instance }}: the region is paused or in maintenance mode, so Pacemaker does not react to failures"
           description: "Run cfha status on a node of the region. The remedy: cfha explain MAINTENANCE"
           runbook: docs/messages.md#MAINTENANCE
       - alert: CfhaProblemPrimaryMissing
@@ -175,7 +175,7 @@ groups:
         for: 15s
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: Pacemaker has more than one node as promoted"
+          summary: "{{ $labels.region }} {{ $labels.instance }}: Pacemaker reports more than one node as promoted"
           description: "Run cfha status on a node of the region. The remedy: cfha explain PRIMARIES_SEVERAL"
           runbook: docs/messages.md#PRIMARIES_SEVERAL
       - alert: CfhaProblemPrimaryFailed
@@ -183,7 +183,7 @@ groups:
         for: 60s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: the last operation on the primary has failed, although Pacemaker still has the node as promoted"
+          summary: "{{ $labels.region }} {{ $labels.instance }}: the last operation on the primary has failed, although Pacemaker still reports the node as promoted"
           description: "Run cfha status on a node of the region. The remedy: cfha explain PRIMARY_FAILED"
           runbook: docs/messages.md#PRIMARY_FAILED
       - alert: CfhaProblemPrimaryNotReady
@@ -223,7 +223,7 @@ groups:
         for: 30s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: PostgreSQL or the whole node does not answer on its port, although Pacemaker has it as running"
+          summary: "{{ $labels.region }} {{ $labels.instance }}: PostgreSQL or the whole node does not answer on its port, although Pacemaker reports the server as running"
           description: "Run cfha status on a node of the region. The remedy: cfha explain SERVER_SILENT"
           runbook: docs/messages.md#SERVER_SILENT
       - alert: CfhaProblemNodeOffline
@@ -255,7 +255,7 @@ groups:
         for: 60s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: the node was the primary, and the agent cannot prove that its data are part of the present primary’s"
+          summary: "{{ $labels.region }} {{ $labels.instance }}: the node was the primary, and the agent cannot prove that the current primary has all its WAL"
           description: "Run cfha status on a node of the region. The remedy: cfha explain FORMER_PRIMARY_LOCKED"
           runbook: docs/messages.md#FORMER_PRIMARY_LOCKED
       - alert: CfhaProblemServerFailed
@@ -279,7 +279,7 @@ groups:
         for: 60s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: the standby runs, and cannot be promoted: its replay is paused, or a setting outranks the agent’s"
+          summary: "{{ $labels.region }} {{ $labels.instance }}: the standby runs but cannot be promoted: its replay is paused, or a configured setting overrides the agent’s value"
           description: "Run cfha status on a node of the region. The remedy: cfha explain STANDBY_HINDERED"
           runbook: docs/messages.md#STANDBY_HINDERED
       - alert: CfhaProblemStandbyDisconnected

@@ -1,4 +1,4 @@
-// // cfha feed pause, resume and remove. Each command prints its steps, asks for confirmation, and performs the steps.
+// cfha feed pause, resume and remove. Each command prints its steps, asks for confirmation, and performs the steps.
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { askToContinue, runReportingErrors, type Terminal } from '../../lib/host/terminal.ts';
 import { getSubscriptionName, type FeedFile } from '../file/feed-file.ts';
@@ -16,7 +16,7 @@ import {
   performSteps,
   printPlan,
   type FeedOptions,
-  type Surroundings,
+  type CommandIo,
 } from './feed-command.ts';
 
 export type ChangeOptions = FeedOptions & { readonly yes: boolean };
@@ -53,10 +53,10 @@ export type RemoveOptions = ChangeOptions & {
 export function feedRemoveCommand(options: RemoveOptions, terminal: Terminal): Promise<number> {
   return runChange(options, terminal, async (file) => {
     const facts = await readFeedFacts(file, []);
-    const silent = Object.entries(facts.silent);
-    if (silent.length > 0 && !options.abandonSlots)
+    const readErrors = Object.entries(facts.readErrors);
+    if (readErrors.length > 0 && !options.abandonSlots)
       return {
-        refused: `${silent.map(([, problem]) => problem).join('\n')}\nIf such a region is gone for good, add --abandon-slots. Otherwise its slot would retain WAL until its disk is full`,
+        refused: `${readErrors.map(([, problem]) => problem).join('\n')}\nIf such a region is permanently gone, add --abandon-slots. If the region returns, the abandoned slot retains WAL and can fill the disk`,
       };
     return file.spec.regions.flatMap((region) => {
       const candidate = facts.candidates.find(({ number }) => number === region.number);
@@ -84,20 +84,20 @@ export type Plan = readonly Step[] | { readonly refused: string };
 export async function runChange(
   options: ChangeOptions,
   terminal: Terminal,
-  plan: (file: FeedFile, surroundings: Surroundings) => Promise<Plan>,
+  plan: (file: FeedFile, io: CommandIo) => Promise<Plan>,
 ): Promise<number> {
   const file = openFeedFile(options, terminal);
   if (file === undefined) return 2;
-  const surroundings = { ...terminal, report: createReporter(options.json, terminal) };
+  const io = { ...terminal, report: createReporter(options.json, terminal) };
   return runReportingErrors(terminal, async () => {
-    const steps = await plan(file, surroundings);
+    const steps = await plan(file, io);
     if ('refused' in steps) {
       terminal.err(`cfha: ${steps.refused}. Nothing was changed\n`);
       return 2;
     }
-    printPlan(steps, 'Nothing to do.', surroundings);
+    printPlan(steps, 'Nothing to do.', io);
     if (steps.length === 0) return 0;
     if (!(await askToContinue(options.yes, terminal, 'These steps change the databases.'))) return 2;
-    return performSteps(file, steps, surroundings);
+    return performSteps(file, steps, io);
   });
 }

@@ -13,16 +13,16 @@ export async function feedCheckSchemaCommand(options: FeedOptions, terminal: Out
   if (file === undefined) return 2;
   const report = createReporter(options.json, terminal);
   return runReportingErrors(terminal, async () => {
-    const { global, candidates, silent } = await readFeedFacts(file, []);
-    if (printUnreadableRegions(silent, terminal)) return 1;
+    const { global, candidates, readErrors } = await readFeedFacts(file, []);
+    if (printUnreadableRegions(readErrors, terminal)) return 1;
     const all = candidates.flatMap(({ number, tables }) =>
       findSchemaDifferences(tables, global.tables).map((difference) => ({ region: number, ...difference })),
     );
     for (const one of all) {
-      const effect = one.isFatal ? 'stops the feed' : 'harmless while the values fit';
+      const effect = one.isFatal ? 'stops the feed' : 'harmless while the values fit the global type';
       report('difference', one, `${effect}: region ${one.region}: ${one.table}: ${one.text}`);
     }
-    if (all.length === 0) report('done', { differences: 0 }, 'The tables fit.');
+    if (all.length === 0) report('done', { differences: 0 }, 'The tables are compatible.');
     return all.some(({ isFatal }) => isFatal) ? 3 : 0;
   });
 }

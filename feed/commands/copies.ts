@@ -1,4 +1,4 @@
-// // Reports the progress of the initial copies of all regions until every table streams.
+// Reports the progress of the initial copies of all regions until every table streams.
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { formatSize } from '../../lib/host/size-text.ts';
 import type { Session } from '../../lib/postgres/client/session.ts';
@@ -12,7 +12,7 @@ import {
   sumCopyProgress,
   type CopyProgress,
 } from '../rules/copy-progress.ts';
-import type { Surroundings } from './feed-command.ts';
+import type { CommandIo } from './feed-command.ts';
 
 const pollIntervalMs = 1000;
 const reportIntervalMs = 10_000;
@@ -23,24 +23,16 @@ const maxStallMs = 600_000;
  * Waits for the initial copies. Returns 0 when every table streams, 1 if the copies make no progress, 130 after an interruption. PostgreSQL
  * continues the copies after cfha exits.
  */
-export async function waitForInitialCopies(
-  file: FeedFile,
-  facts: FeedFacts,
-  surroundings: Surroundings,
-): Promise<0 | 1 | 130> {
+export async function waitForInitialCopies(file: FeedFile, facts: FeedFacts, io: CommandIo): Promise<0 | 1 | 130> {
   return withSession(buildGlobalLogin(file), async (session) => {
     const start = { progress: await readProgress(session, facts), at: monotonicMs() };
     let [changed, reported] = [start, start];
     for (;;) {
       const now = { progress: await readProgress(session, facts), at: monotonicMs() };
       if (formatProgressKey(now.progress) !== formatProgressKey(changed.progress)) changed = now;
-      const end = findExitCode(now.progress, now.at - changed.at, surroundings);
+      const end = findExitCode(now.progress, now.at - changed.at, io);
       if (end !== undefined || now.at - reported.at >= reportIntervalMs) {
-        reportProgress(
-          now.progress,
-          estimateSecondsLeft(now.progress, start.progress, now.at - start.at),
-          surroundings,
-        );
+        reportProgress(now.progress, estimateSecondsLeft(now.progress, start.progress, now.at - start.at), io);
         reported = now;
       }
       if (end !== undefined) return end;
@@ -63,7 +55,7 @@ const formatProgressKey = ({ copiedBytes, copiedTables, streamingTables }: CopyP
 function findExitCode(
   { tables, streamingTables }: CopyProgress,
   stalledMs: number,
-  { err, stopping }: Surroundings,
+  { err, stopping }: CommandIo,
 ): 0 | 1 | 130 | undefined {
   if (streamingTables === tables) return 0;
   if (stalledMs > maxStallMs) {
@@ -73,11 +65,11 @@ function findExitCode(
     return 1;
   }
   if (!stopping()) return undefined;
-  err('cfha: stopped; PostgreSQL continues the copy, and cfha feed status shows it\n');
+  err('cfha: stopped; PostgreSQL continues the copy, and cfha feed status shows the progress\n');
   return 130;
 }
 
-function reportProgress(progress: CopyProgress, secondsLeft: number | undefined, { report }: Surroundings): void {
+function reportProgress(progress: CopyProgress, secondsLeft: number | undefined, { report }: CommandIo): void {
   const { tables, copiedTables, bytes, copiedBytes, errors } = progress;
   const left = copiedTables === tables || secondsLeft === undefined ? '' : `, about ${secondsLeft} s left`;
   const failed = errors === 0 ? '' : `; ${errors} errors, see the log of the global server`;

@@ -1,6 +1,6 @@
-// // cfha feed apply-ddl: runs DDL in each region, then in the global database. A region commits the DDL only after the global database has
-// received all rows with the old table definition. Such rows could not be applied afterwards. Rows with the new definition wait in the
-// region's WAL.
+// cfha feed apply-ddl: runs DDL in each region, then in the global database. A region commits the DDL only after the global database has
+// received all rows with the old table definition. After its own DDL, the global database could not apply such rows. Rows with the new
+// definition wait in the region's WAL.
 import { readSmallFile } from '../../lib/host/files/transfer.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { askToContinue, runReportingErrors, type Terminal } from '../../lib/host/terminal.ts';
@@ -13,7 +13,7 @@ import { buildGlobalLogin, buildRegionLogin } from '../look/feed-facts.ts';
 import { readStreams } from '../look/stream-facts.ts';
 import { judgeStream, type StreamFacts } from '../rules/stream.ts';
 import type { ChangeOptions } from './changes.ts';
-import { createReporter, openFeedFile, type Surroundings } from './feed-command.ts';
+import { createReporter, openFeedFile, type CommandIo } from './feed-command.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { readGlobalFacts } from '../look/global-facts.ts';
 import { formatRecordSql } from '../rules/continuity.ts';
@@ -38,18 +38,18 @@ export async function feedApplyDdlCommand(options: DdlOptions, terminal: Termina
   const read = readSmallFile(options.sql);
   if ('problem' in read) return refuse(`${options.sql} ${read.problem}`);
   if (/\btruncate\b/i.test(read.text))
-    return refuse(`${options.sql} has TRUNCATE. Delete the rows in the regions instead`);
-  const surroundings = { ...terminal, report: createReporter(options.json, terminal) };
+    return refuse(`${options.sql} contains TRUNCATE. Delete the rows in the regions instead`);
+  const io = { ...terminal, report: createReporter(options.json, terminal) };
   return runReportingErrors(terminal, async () => {
     const streams = (await readStreams(file)).filter(({ region }) => !options.done.includes(region));
     const halted = streams.map(judgeStream).find(({ state }) => state !== 'streaming');
     if (halted !== undefined)
       return refuse(`the feed of region ${halted.region} is in the state ${halted.state}: see cfha feed status`);
     const order = [...streams.map(({ region }) => `region ${region}`), 'the global database'].join(', then in ');
-    if (!(await askToContinue(options.yes, terminal, `${options.sql} is executed in ${order}.`))) return 2;
+    if (!(await askToContinue(options.yes, terminal, `${options.sql} will be executed in ${order}.`))) return 2;
     const rejection = await tryInGlobalDatabase(file, read.text);
     if (rejection !== undefined) return refuse(`${options.sql}: ${rejection}`);
-    return applyDdlToAllDatabases({ file, sql: read.text, streams }, [...options.done], surroundings);
+    return applyDdlToAllDatabases({ file, sql: read.text, streams }, [...options.done], io);
   });
 }
 
@@ -58,7 +58,7 @@ type Change = { readonly file: FeedFile; readonly sql: string; readonly streams:
 async function applyDdlToAllDatabases(
   change: Change,
   done: number[],
-  { report, err, stopping }: Surroundings,
+  { report, err, stopping }: CommandIo,
 ): Promise<0 | 130> {
   const { file, sql } = change;
   let isFinished = false;
@@ -74,7 +74,7 @@ async function applyDdlToAllDatabases(
       await session.query('commit');
     });
     if (computesValues(sql))
-      err('USING or DEFAULT may have given other values in the global database. Run cfha feed repair\n');
+      err('USING or DEFAULT may have produced different values in the global database. Run cfha feed repair\n');
     isFinished = true;
     report('changed', { on: 'global' }, 'the global database is changed; a new table needs cfha feed add-table');
     return 0;
@@ -120,7 +120,7 @@ async function tryInGlobalDatabase(file: FeedFile, sql: string): Promise<string 
       const [row] = await session.query(changedRowsSql);
       if (row?.['changed'] === true)
         throw new OperationalError(
-          'the statements change rows, which the feed would change a second time. Run those in the regions alone',
+          'the statements change rows, which the feed would change a second time. Run such statements only in the regions',
         );
       await session.query('rollback');
     });
@@ -131,11 +131,11 @@ async function tryInGlobalDatabase(file: FeedFile, sql: string): Promise<string 
   }
 }
 
-// // A table rewrite does not count as a change of rows: PostgreSQL counts those rows for a temporary table with another OID.
+// A table rewrite does not count as a change of rows: PostgreSQL counts those rows for a temporary table with another OID.
 const changedRowsSql = `select exists (select from pg_stat_xact_user_tables
  where n_tup_ins + n_tup_upd + n_tup_del > 0 and relid in (select srrelid from pg_subscription_rel)) as changed`;
 
-// // A superuser switches to the role that owns the database, so that new tables belong to the application.
+// A superuser switches to the role that owns the database, so that new tables belong to the application.
 // EXECUTE raises an error if the statements contain COMMIT.
 const executionSql = `do $do$ declare statements text := current_setting('cfha.ddl'); begin
  perform set_config('role', pg_get_userbyid(datdba), true) from pg_database where datname = current_database() and current_setting('is_superuser') = 'on';

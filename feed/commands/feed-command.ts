@@ -1,4 +1,4 @@
-// // Helpers for all `cfha feed` commands: read the feed file, select regions, and run the steps of a plan.
+// Helpers for all `cfha feed` commands: read the feed file, select regions, and run the steps of a plan.
 import type { Output, Terminal } from '../../lib/host/terminal.ts';
 import { formatProblem } from '../../lib/config-file/yaml-file.ts';
 import { buildGlobalLogin, buildRegionLogin, type FeedFacts } from '../look/feed-facts.ts';
@@ -36,10 +36,10 @@ export function openFeedFile(
 /** The time limit of a step's statement, in ms. Creating a slot waits for the region’s running transactions, and a DELETE may take long. */
 const stepTimeoutMs = 3_600_000;
 
-export type Surroundings = Pick<Terminal, 'err' | 'stopping'> & { readonly report: ReturnType<typeof createReporter> };
+export type CommandIo = Pick<Terminal, 'err' | 'stopping'> & { readonly report: ReturnType<typeof createReporter> };
 
 /** Prints the steps before they are performed. Prints the text `nothing` if there are no steps. */
-export function printPlan(steps: readonly Step[], nothing: string, { report }: Surroundings): void {
+export function printPlan(steps: readonly Step[], nothing: string, { report }: CommandIo): void {
   steps.forEach(({ on, region, summary }, n) => report('plan', { on, region, summary }, `${n + 1}. ${summary}`));
   if (steps.length === 0) report('plan', { steps: 0 }, nothing);
 }
@@ -51,11 +51,11 @@ export function printPlan(steps: readonly Step[], nothing: string, { report }: S
 export async function performSteps(
   file: FeedFile,
   steps: readonly Step[],
-  { err, stopping, report }: Surroundings,
+  { err, stopping, report }: CommandIo,
 ): Promise<0 | 130> {
   for (const step of steps) {
     if (stopping()) {
-      err('cfha: stopped; the same command continues\n');
+      err('cfha: stopped; run the same command again to continue\n');
       return 130;
     }
     const { on, region, summary } = step;
@@ -73,7 +73,7 @@ async function performStep(file: FeedFile, step: Step): Promise<void> {
   try {
     await send(step.statements);
   } finally {
-    // // These statements use a new session, because an error may have closed the session of `step.statements`.
+    // These statements use a new session, because an error may have closed the session of `step.statements`.
     if (step.lastly !== undefined) await send(step.lastly);
   }
 }
@@ -90,8 +90,8 @@ export function createReporter(json: boolean, { out }: Output) {
 }
 
 /** Prints why each unreadable region could not be read. Returns true if there is such a region. */
-export function printUnreadableRegions(silent: FeedFacts['silent'], { err }: Output): boolean {
-  const problems = Object.values(silent);
+export function printUnreadableRegions(readErrors: FeedFacts['readErrors'], { err }: Output): boolean {
+  const problems = Object.values(readErrors);
   for (const problem of problems) err(`cfha: ${problem}\n`);
   return problems.length > 0;
 }

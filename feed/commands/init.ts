@@ -1,4 +1,4 @@
-// // cfha feed init: checks all databases, prints the plan, creates what is missing, and waits for the initial copy.
+// cfha feed init: checks all databases, prints the plan, creates what is missing, and waits for the initial copy.
 import { askToContinue, runReportingErrors, type Terminal } from '../../lib/host/terminal.ts';
 import type { FeedFile } from '../file/feed-file.ts';
 import { buildSecrets, readAdditionCandidate, readFeedFacts, type FeedFacts } from '../look/feed-facts.ts';
@@ -8,7 +8,7 @@ import {
   findGlobalProblems,
   findRegionProblems,
   formatFinding,
-  type Candidate,
+  type CandidateRegion,
   type Finding,
 } from '../rules/findings.ts';
 import { planFeed, planFirstRecord, type Step } from '../rules/steps/init-steps.ts';
@@ -29,34 +29,37 @@ export type InitOptions = FeedOptions & {
 export async function feedInitCommand(options: InitOptions, terminal: Terminal): Promise<number> {
   const file = openFeedFile(options, terminal);
   if (file === undefined) return 2;
-  const surroundings = { ...terminal, report: createReporter(options.json, terminal) };
+  const io = { ...terminal, report: createReporter(options.json, terminal) };
   return runReportingErrors(terminal, async () => {
     const facts = await readFeedFacts(file, options.replaceRegions);
     const additions = options.updateTables ? await readAdditions(file, facts) : [];
     const findings = listFindings(facts, additions);
-    for (const finding of findings) surroundings.report('finding', finding, formatFinding(finding));
+    for (const finding of findings) io.report('finding', finding, formatFinding(finding));
     if (findings.some(({ level }) => level === 'error')) {
       terminal.err('cfha: the feed cannot be created; nothing was changed\n');
       return 2;
     }
     const steps = [...planSteps(file, facts), ...planAdditions(facts, additions)];
-    printPlan(steps, 'Everything exists already.', surroundings);
+    printPlan(steps, 'Everything exists already.', io);
     if (options.plan) return 0;
     if (steps.length > 0 && !(await askToContinue(options.yes, terminal, 'These steps change the databases.')))
       return 2;
-    const code = await performSteps(file, steps, surroundings);
-    return code === 0 ? waitForInitialCopies(file, includeAddedTables(facts, additions), surroundings) : code;
+    const code = await performSteps(file, steps, io);
+    return code === 0 ? waitForInitialCopies(file, includeAddedTables(facts, additions), io) : code;
   });
 }
 
 /** Returns the regions of existing feeds, each with the tables that its publication lacks. */
-async function readAdditions(file: FeedFile, facts: FeedFacts): Promise<readonly Candidate[]> {
+async function readAdditions(file: FeedFile, facts: FeedFacts): Promise<readonly CandidateRegion[]> {
   const existing = facts.candidates.filter((one) => findSubscription(facts.global, one.name)?.isEnabled === true);
   return Promise.all(existing.map((one) => readAdditionCandidate(file, facts, one)));
 }
 
-function listFindings({ global, candidates, silent }: FeedFacts, additions: readonly Candidate[]): readonly Finding[] {
-  const unread = Object.entries(silent).map(([region, problem]): Finding => ({
+function listFindings(
+  { global, candidates, readErrors }: FeedFacts,
+  additions: readonly CandidateRegion[],
+): readonly Finding[] {
+  const unread = Object.entries(readErrors).map(([region, problem]): Finding => ({
     level: 'error',
     code: 'SILENT',
     where: `region ${region}`,
@@ -67,7 +70,7 @@ function listFindings({ global, candidates, silent }: FeedFacts, additions: read
     ...findGlobalProblems(global, candidates.length),
     ...unread,
     ...candidates.flatMap((one) => {
-      // // With --update-tables this run corrects the publication, so a difference from the feed file is not reported.
+      // With --update-tables this run corrects the publication, so a difference from the feed file is not reported.
       const isUpdated = additions.some(({ number }) => number === one.number);
       return findRegionProblems(isUpdated ? { ...one, changes: { added: [], removed: [] } } : one, global);
     }),
@@ -84,7 +87,7 @@ function planSteps(file: FeedFile, { global, candidates }: FeedFacts): readonly 
   });
 }
 
-function planAdditions(facts: FeedFacts, additions: readonly Candidate[]): readonly Step[] {
+function planAdditions(facts: FeedFacts, additions: readonly CandidateRegion[]): readonly Step[] {
   return additions.flatMap((one) => {
     const subscription = findSubscription(facts.global, one.name);
     return subscription === undefined ? [] : planTableChanges(one, one.changes.removed, subscription);
@@ -92,7 +95,7 @@ function planAdditions(facts: FeedFacts, additions: readonly Candidate[]): reado
 }
 
 /** Returns the facts with the added tables included, so that the command also waits for the copies of those tables. */
-function includeAddedTables(facts: FeedFacts, additions: readonly Candidate[]): FeedFacts {
+function includeAddedTables(facts: FeedFacts, additions: readonly CandidateRegion[]): FeedFacts {
   const added = (number: number) => additions.find((one) => one.number === number)?.tables ?? [];
   const candidates = facts.candidates.map((one) => ({ ...one, tables: [...one.tables, ...added(one.number)] }));
   return { ...facts, candidates };

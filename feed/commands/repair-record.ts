@@ -1,4 +1,4 @@
-// // Updates the `FeedRecord` before and after a repair. A repair copies rows from the region's primary, and the region's standbys may
+// Updates the `FeedRecord` before and after a repair. A repair copies rows from the region's primary, and the region's standbys may
 // still lack those rows. So the feed counts as incomplete until the slot has confirmed a later WAL message. The commit of that message
 // waits for the standbys.
 import { OperationalError } from '../../lib/host/processes/exec.ts';
@@ -6,10 +6,13 @@ import { waitForConfirmation, type ComparedFeed } from '../look/comparison.ts';
 import { readGlobalFacts } from '../look/global-facts.ts';
 import { createFeedRecord, formatRecordSql, type FeedRecord } from '../rules/continuity.ts';
 import { confirmsBeforeStandbys, findSubscription, type GlobalFacts } from '../rules/facts.ts';
-import type { Candidate } from '../rules/findings.ts';
+import type { CandidateRegion } from '../rules/findings.ts';
 
 /** Records that the feed is incomplete. Returns the former record; undefined if the subscription has none. */
-export async function beginRepair({ global }: ComparedFeed, { name }: Candidate): Promise<FeedRecord | undefined> {
+export async function beginRepair(
+  { global }: ComparedFeed,
+  { name }: CandidateRegion,
+): Promise<FeedRecord | undefined> {
   const record = findSubscription(await readGlobalFacts(global), name)?.record;
   if (record !== undefined) await global.query(formatRecordSql(name, { ...record, isCompared: false }));
   return record;
@@ -22,20 +25,20 @@ type Repair = { readonly record: FeedRecord | undefined; readonly isWhole: boole
  * Records that the feed is complete. After a repair of only some tables, restores the former record instead. Throws `OperationalError` if
  * `skip` or `apply-ddl` has changed the record during the repair.
  */
-export async function endRepair(feed: ComparedFeed, region: Candidate, before: Repair): Promise<void> {
+export async function endRepair(feed: ComparedFeed, region: CandidateRegion, before: Repair): Promise<void> {
   const { name } = region;
   await waitForConfirmation(feed);
   const global = await readGlobalFacts(feed.global);
   const record = findSubscription(global, name)?.record;
   if (record?.cause !== before.record?.cause)
     throw new OperationalError(
-      `region ${feed.number}: skip or apply-ddl has run during the repair. Run the same command again`,
+      `region ${feed.number}: cfha feed skip or apply-ddl ran during the repair. Run the same command again`,
     );
   const next = before.isWhole ? createCompleteRecord(region, global) : before.record;
   if (next !== undefined) await feed.global.query(formatRecordSql(name, next));
 }
 
-function createCompleteRecord({ name, facts }: Candidate, global: GlobalFacts): FeedRecord {
+function createCompleteRecord({ name, facts }: CandidateRegion, global: GlobalFacts): FeedRecord {
   const isEarly = confirmsBeforeStandbys(findSubscription(global, name)?.synchronousCommit ?? 'off');
   return createFeedRecord(facts, isEarly ? { ...global, standbys: 'asynchronous' } : global);
 }

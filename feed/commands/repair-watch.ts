@@ -5,7 +5,7 @@ import type { FeedFile } from '../file/feed-file.ts';
 import { readStreams } from '../look/stream-facts.ts';
 import { findRepairObstacle } from '../rules/continuity.ts';
 import { judgeStream, buildContinuityFacts } from '../rules/stream.ts';
-import { createReporter, openFeedFile, type Surroundings } from './feed-command.ts';
+import { createReporter, openFeedFile, type CommandIo } from './feed-command.ts';
 import { compareFeeds, DeletionLimitError, repairConsequences, type VerifyOptions } from './verify.ts';
 import { repeatWork } from './watch.ts';
 
@@ -13,44 +13,44 @@ import { repeatWork } from './watch.ts';
 export async function feedRepairWatchCommand(options: VerifyOptions, seconds: number, terminal: Terminal): Promise<2> {
   const file = openFeedFile(options, terminal);
   if (file === undefined || !(await askToContinue(options.yes, terminal, repairConsequences))) return 2;
-  const surroundings = { err: terminal.err, stopping: () => false, report: createReporter(options.json, terminal) };
+  const io = { err: terminal.err, stopping: () => false, report: createReporter(options.json, terminal) };
   const regions = file.spec.regions.map(({ number }) => number);
-  surroundings.report('watch', { regions }, `checking the feeds of regions ${regions.join(', ')} every ${seconds} s`);
-  // // Each region has its own loop, so that a long repair of one region does not delay the other regions.
+  io.report('watch', { regions }, `checking the feeds of regions ${regions.join(', ')} every ${seconds} s`);
+  // Each region has its own loop, so that a long repair of one region does not delay the other regions.
   const files = file.spec.regions.map((region) => ({ ...file, spec: { ...file.spec, regions: [region] } }));
-  return Promise.race(files.map((one) => repeatWork(createRepair(one, options, surroundings), seconds, terminal)));
+  return Promise.race(files.map((one) => repeatWork(createRepairAttempt(one, options, io), seconds, terminal)));
 }
 
 /** Returns a function that repairs a feed if the global database may lack rows. `file` must contain exactly one region. */
-function createRepair(file: FeedFile, options: VerifyOptions, surroundings: Surroundings): () => Promise<number> {
-  let excess: string | undefined;
+function createRepairAttempt(file: FeedFile, options: VerifyOptions, io: CommandIo): () => Promise<number> {
+  let deletionRefusal: string | undefined;
   return async () => {
     const [stream] = await readStreams(file);
-    if (stream?.subscriber === undefined || 'silent' in stream.publisher) return 0;
+    if (stream?.subscriber === undefined || 'readError' in stream.publisher) return 0;
     const { region, state, reason } = judgeStream(stream);
     if (!['lost', 'incomplete'].includes(state)) {
-      excess = undefined;
+      deletionRefusal = undefined;
       return 0;
     }
-    refuseRepair(
+    expectNoObstacle(
       region,
-      excess ??
+      deletionRefusal ??
         findRepairObstacle(buildContinuityFacts(stream.subscriber, stream.publisher), stream.subscriber.isEnabled),
     );
-    surroundings.report('gap', { region, state, reason }, `region ${region}: ${String(reason)}`);
-    return compareFeeds(file, options, surroundings).catch((error: unknown) => {
-      // // Remember the refusal, because each further attempt would read all rows again.
+    io.report('gap', { region, state, reason }, `region ${region}: ${String(reason)}`);
+    return compareFeeds(file, options, io).catch((error: unknown) => {
+      // Remember the refusal, because each further attempt would read all rows again.
       if (error instanceof DeletionLimitError)
-        excess = `the repair would delete more than ${options.maxDeletions} rows`;
+        deletionRefusal = `the repair would delete more than ${options.maxDeletions} rows`;
       throw error;
     });
   };
 }
 
 /** Throws `OperationalError` if there is an obstacle. */
-function refuseRepair(region: number, obstacle: string | undefined): void {
+function expectNoObstacle(region: number, obstacle: string | undefined): void {
   if (obstacle !== undefined)
     throw new OperationalError(
-      `region ${region} is not repaired automatically, because ${obstacle}. Check it, then run cfha feed repair --region ${region}`,
+      `region ${region} is not repaired automatically, because ${obstacle}. Check the region, then run cfha feed repair --region ${region}`,
     );
 }

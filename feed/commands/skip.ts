@@ -1,4 +1,4 @@
-// // cfha feed skip: shows the transaction at which a feed is stopped, and makes the feed continue after that transaction.
+// cfha feed skip: shows the transaction at which a feed is stopped, and makes the feed continue after that transaction.
 import { monotonicMs } from '../../lib/host/clock.ts';
 import type { Terminal } from '../../lib/host/terminal.ts';
 import type { FeedFile } from '../file/feed-file.ts';
@@ -9,28 +9,28 @@ import { planSkip } from '../rules/steps/change-steps.ts';
 import { findSubscription, type Subscription } from '../rules/facts.ts';
 import type { Step } from '../rules/steps/init-steps.ts';
 import { runChange, type ChangeOptions, type Plan } from './changes.ts';
-import type { Surroundings } from './feed-command.ts';
+import type { CommandIo } from './feed-command.ts';
 
 /** Returns the exit code of `runChange`. */
 export function feedSkipCommand(options: ChangeOptions, terminal: Terminal): Promise<number> {
-  return runChange(options, terminal, (file, surroundings) => planSkips(file, surroundings));
+  return runChange(options, terminal, (file, io) => planSkips(file, io));
 }
 
-async function planSkips(file: FeedFile, surroundings: Surroundings): Promise<Plan> {
-  const { global, candidates, silent } = await readFeedFacts(file, []);
-  const [problem] = Object.values(silent);
+async function planSkips(file: FeedFile, io: CommandIo): Promise<Plan> {
+  const { global, candidates, readErrors } = await readFeedFacts(file, []);
+  const [problem] = Object.values(readErrors);
   if (problem !== undefined) return { refused: problem };
   const steps: Step[] = [];
   for (const region of file.spec.regions) {
     const candidate = candidates.find(({ number }) => number === region.number);
     const subscription = candidate && findSubscription(global, candidate.name);
-    if (subscription === undefined) return { refused: `region ${region.number} has no feed: cfha feed init` };
-    // // Only a superuser or a role with the REPLICATION attribute is allowed to read a slot.
+    if (subscription === undefined) return { refused: `region ${region.number} has no feed: run cfha feed init` };
+    // Only a superuser or a role with the REPLICATION attribute is allowed to read a slot.
     const user = candidate?.facts.may.createLogin === true ? region.user : file.spec.login.user;
     const login = { ...buildRegionLogin(file, region), user };
     const transaction = await findStoppingTransaction(file, login, subscription);
     if (transaction === undefined) continue;
-    reportTransaction(region.number, transaction, surroundings);
+    reportTransaction(region.number, transaction, io);
     steps.push(...planSkip(region.number, subscription, transaction.end));
   }
   return steps;
@@ -61,7 +61,7 @@ async function findStoppingTransaction(
 
 const maxPrintedChanges = 20;
 
-function reportTransaction(region: number, { end, size, changes }: Transaction, { report }: Surroundings): void {
+function reportTransaction(region: number, { end, size, changes }: Transaction, { report }: CommandIo): void {
   const lines = changes
     .slice(0, maxPrintedChanges)
     .map(({ kind, table, id }) => `  ${kind} ${table}${id === undefined ? '' : ` ${id}`}`);

@@ -1,4 +1,4 @@
-// // cfha feed status: shows for each region whether rows arrive, the lag, and whether a failover would interrupt the feed.
+// cfha feed status: shows for each region whether rows arrive, the lag, and whether a failover would interrupt the feed.
 import { resolve } from 'node:path';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { readBoundedText } from '../../lib/host/files/bounded-read.ts';
@@ -42,7 +42,7 @@ function updatePage(path: string, streams: readonly StreamFacts[]): void {
   const read = readBoundedText(path, maxPageBytes);
   const earlier = 'missing' in read ? [] : parseSamples('text' in read ? read.text : '');
   if (earlier === undefined)
-    throw new OperationalError(`--html ${path} exists, and is no page of cfha feed status. Name another file`);
+    throw new OperationalError(`--html ${path} exists, but was not written by cfha feed status. Name another file`);
   const page = formatBacklogPage(streams.map(judgeStream), addSamples(earlier, streams, timeOfDayMs()));
   try {
     replaceFile(path, page, { uid: -1, gid: -1, mode: 0o644 });

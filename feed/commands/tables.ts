@@ -1,10 +1,9 @@
-// // cfha feed add-table and drop-table: add one table to running feeds, or remove one. Other differences from the feed file stay
-// unchanged.
+// cfha feed add-table and drop-table: add one table to running feeds, or remove one. Other differences from the feed file stay unchanged.
 import { runReportingErrors, type Terminal } from '../../lib/host/terminal.ts';
 import type { FeedFile } from '../file/feed-file.ts';
 import { readAdditionCandidate, readFeedFacts, type FeedFacts } from '../look/feed-facts.ts';
 import { findSubscription } from '../rules/facts.ts';
-import { findAdditionProblems, formatFinding, type Candidate } from '../rules/findings.ts';
+import { findAdditionProblems, formatFinding, type CandidateRegion } from '../rules/findings.ts';
 import { planTableChanges } from '../rules/steps/table-changes.ts';
 import { runChange, type ChangeOptions, type Plan } from './changes.ts';
 import { waitForInitialCopies } from './copies.ts';
@@ -24,10 +23,8 @@ export async function feedAddTableCommand(options: AddOptions, terminal: Termina
   const code = await runChange(options, terminal, (file) => planAddition(file, options));
   const file = code === 0 ? openFeedFile(options, terminal) : undefined;
   if (file === undefined) return code;
-  const surroundings = { ...terminal, report: createReporter(options.json, terminal) };
-  return runReportingErrors(terminal, async () =>
-    waitForInitialCopies(file, await readFeedFacts(file, []), surroundings),
-  );
+  const io = { ...terminal, report: createReporter(options.json, terminal) };
+  return runReportingErrors(terminal, async () => waitForInitialCopies(file, await readFeedFacts(file, []), io));
 }
 
 async function planAddition(file: FeedFile, { table, replaceRegions }: AddOptions): Promise<Plan> {
@@ -58,7 +55,7 @@ export function feedDropTableCommand({ table, ...options }: TableOptions, termin
     const facts = await readFeedFacts(file, []);
     const refused = findRefusal(facts, table);
     if (refused !== undefined) return { refused };
-    const isPublished = ({ tables }: Candidate): boolean => tables.some(({ name }) => name === table);
+    const isPublished = ({ tables }: CandidateRegion): boolean => tables.some(({ name }) => name === table);
     if (facts.candidates.some((one) => isPublished(one) && !one.changes.removed.includes(table)))
       terminal.err(
         `Add ${table} to exclude_tables of the feed file, or cfha feed init --update-tables publishes it again.\n`,
@@ -69,16 +66,16 @@ export function feedDropTableCommand({ table, ...options }: TableOptions, termin
   });
 }
 
-function findRefusal({ silent, candidates, global }: FeedFacts, table: string): string | undefined {
-  const [problem] = Object.values(silent);
+function findRefusal({ readErrors, candidates, global }: FeedFacts, table: string): string | undefined {
+  const [problem] = Object.values(readErrors);
   if (problem !== undefined) return problem;
   const halted = candidates.find(({ name }) => findSubscription(global, name)?.isEnabled !== true);
-  if (halted !== undefined) return `the feed of region ${halted.number} does not run: see cfha feed status`;
+  if (halted !== undefined) return `the feed of region ${halted.number} is not running: see cfha feed status`;
   const exists = candidates.some(({ facts }) => facts.tables.some(({ name }) => name === table));
   return exists ? undefined : `no region has a table ${table} in the schema public`;
 }
 
-function planChange({ global }: FeedFacts, region: Candidate, removed: readonly string[]) {
+function planChange({ global }: FeedFacts, region: CandidateRegion, removed: readonly string[]) {
   const subscription = findSubscription(global, region.name);
   return subscription === undefined ? [] : planTableChanges(region, removed, subscription);
 }

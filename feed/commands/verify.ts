@@ -13,10 +13,10 @@ import { listExtraRows, listPublishedTables, type PublishedTable } from '../look
 import { findFeedGap, isPromotedSince, type FeedGap } from '../rules/continuity.ts';
 import { listComparableTables } from '../rules/comparison.ts';
 import { findSubscription, findUnsubscribedTable } from '../rules/facts.ts';
-import { formatNames, type Candidate } from '../rules/findings.ts';
+import { formatNames, type CandidateRegion } from '../rules/findings.ts';
 import { findWrongSource } from '../rules/region-identity.ts';
 import { getSlotName, planSlotCreation, planSlotRemoval } from '../rules/steps/slot-renewal.ts';
-import { createReporter, openFeedFile, performSteps, type FeedOptions, type Surroundings } from './feed-command.ts';
+import { createReporter, openFeedFile, performSteps, type FeedOptions, type CommandIo } from './feed-command.ts';
 import { beginRepair, endRepair } from './repair-record.ts';
 
 export type VerifyOptions = FeedOptions & {
@@ -45,7 +45,7 @@ type Comparison = {
   readonly totals: Totals;
   /** Called with the number of rows that a repair is about to delete. Throws `DeletionLimitError` if the total exceeds the limit. */
   readonly beforeDeletion: (rows: number) => void;
-  readonly surroundings: Surroundings;
+  readonly io: CommandIo;
 };
 
 export const repairConsequences =
@@ -55,34 +55,28 @@ export const repairConsequences =
 export async function feedVerifyCommand(options: VerifyOptions, terminal: Terminal): Promise<number> {
   const file = openFeedFile(options, terminal);
   if (file === undefined) return 2;
-  const surroundings = { ...terminal, report: createReporter(options.json, terminal) };
+  const io = { ...terminal, report: createReporter(options.json, terminal) };
   if (options.repair && !(await askToContinue(options.yes, terminal, repairConsequences))) return 2;
-  return runReportingErrors(terminal, () => compareFeeds(file, options, surroundings));
+  return runReportingErrors(terminal, () => compareFeeds(file, options, io));
 }
 
 /** Compares or repairs the regions of the file, and returns the exit code. Throws `OperationalError` if a server fails. */
-export async function compareFeeds(
-  file: FeedFile,
-  options: VerifyOptions,
-  surroundings: Surroundings,
-): Promise<number> {
+export async function compareFeeds(file: FeedFile, options: VerifyOptions, io: CommandIo): Promise<number> {
   return withSession(buildGlobalLogin(file), async (holder) => {
     for (const { number } of options.repair ? file.spec.regions : []) await lockRepair(holder, number);
     const facts = await readFeedFacts(file, []);
-    const [silent] = Object.values(facts.silent);
-    if (silent !== undefined) throw new OperationalError(silent);
+    const [problem] = Object.values(facts.readErrors);
+    if (problem !== undefined) throw new OperationalError(problem);
     const unknown = findUnknownTables(options.tables, facts);
     if (unknown.length > 0) {
-      surroundings.err(
-        `cfha: ${unknown.join(', ')}: no region publishes a table with this name and a numeric column id\n`,
-      );
+      io.err(`cfha: ${unknown.join(', ')}: no region publishes a table with this name and a numeric column id\n`);
       return 2;
     }
     const totals: Totals = { tables: 0, differences: 0, busyBlocks: 0, foreignIds: 0 };
-    const comparison = { file, facts, options, totals, surroundings, beforeDeletion: createDeletionLimit(options) };
+    const comparison = { file, facts, options, totals, io, beforeDeletion: createDeletionLimit(options) };
     for (const region of file.spec.regions) await compareRegion(comparison, region);
-    surroundings.report('done', totals, formatTotals(totals, options.repair));
-    return surroundings.stopping() ? 130 : selectExitCode(totals, options.repair || options.plan === true);
+    io.report('done', totals, formatTotals(totals, options.repair));
+    return io.stopping() ? 130 : selectExitCode(totals, options.repair || options.plan === true);
   });
 }
 
@@ -92,7 +86,7 @@ function createDeletionLimit({ repair, maxDeletions }: VerifyOptions): Compariso
     rows += more;
     if (repair && rows > maxDeletions)
       throw new DeletionLimitError(
-        `the repair would delete ${rows} rows of the global database, and has stopped. List them: cfha feed repair --plan --json. If the region has given them up, repair with a higher --max-deletions`,
+        `the repair would delete ${rows} rows of the global database, and has stopped. List them: cfha feed repair --plan --json. If these rows should be deleted, repeat the repair with a higher --max-deletions`,
       );
   };
 }
@@ -108,7 +102,10 @@ function selectExitCode({ differences, busyBlocks, foreignIds }: Totals, repair:
 }
 
 function formatTotals({ tables, differences, busyBlocks, foreignIds }: Totals, repair: boolean): string {
-  const busy = busyBlocks === 0 ? '' : `; ${busyBlocks} blocks changed in each reading: run the same command again`;
+  const busy =
+    busyBlocks === 0
+      ? ''
+      : `; ${busyBlocks} ID ranges kept changing and could not be compared: run the same command again`;
   const foreign =
     foreignIds === 0 ? '' : `; ${foreignIds} rows have an ID of another region, and were not copied: change their IDs`;
   return `${tables} tables compared, ${differences - foreignIds} rows ${repair ? 'repaired' : 'differ'}${busy}${foreign}`;
@@ -120,9 +117,9 @@ const queryTimeoutMs = 3_600_000;
 const maxRowBytes = 200_000_000;
 
 async function compareRegion(comparison: Comparison, region: RegionSpec): Promise<void> {
-  const { file, facts, surroundings } = comparison;
+  const { file, facts, io } = comparison;
   const candidate = facts.candidates.find(({ number }) => number === region.number);
-  if (candidate === undefined || surroundings.stopping()) return;
+  if (candidate === undefined || io.stopping()) return;
   expectPublishedTables(candidate, facts);
   const renewsSlot = needsNewSlot(candidate, comparison);
   expectOwnRegion(candidate, renewsSlot);
@@ -138,14 +135,14 @@ async function compareRegion(comparison: Comparison, region: RegionSpec): Promis
   );
 }
 
-async function repairTables(feed: ComparedFeed, candidate: Candidate, comparison: Comparison): Promise<void> {
+async function repairTables(feed: ComparedFeed, candidate: CandidateRegion, comparison: Comparison): Promise<void> {
   const record = await beginRepair(feed, candidate);
   await compareTables(feed, candidate, comparison).catch(async (error: unknown) => {
-    // // The repair stopped before it deleted too many rows, and has lost no change. So the former record is restored.
+    // The repair stopped before it deleted too many rows, and has lost no change. So the former record is restored.
     if (error instanceof DeletionLimitError) await endRepair(feed, candidate, { record, isWhole: false });
     throw error;
   });
-  if (!comparison.surroundings.stopping())
+  if (!comparison.io.stopping())
     await endRepair(feed, candidate, { record, isWhole: repairsAllTables(comparison.options) });
 }
 
@@ -156,13 +153,13 @@ const repairsAllTables = ({ repair, plan = false, tables }: VerifyOptions): bool
  * Throws `OperationalError` unless the server in the feed file is the feed's source. A running feed proves its source by confirming a WAL
  * message from that server. Without a slot, the only proof is that the subscription has the same address.
  */
-function expectOwnRegion(candidate: Candidate, renewsSlot: boolean): void {
+function expectOwnRegion(candidate: CandidateRegion, renewsSlot: boolean): void {
   const { number, name, links } = candidate;
   const wrong = findWrongSource(candidate);
   if (wrong !== undefined) throw new OperationalError(`region ${number}: ${wrong}`);
   if (renewsSlot && links.wanted.address !== links.present.address)
     throw new OperationalError(
-      `region ${number}: ${name} connects to ${links.present.address}, and the feed file has ${links.wanted.address}. Use the virtual IP in both`,
+      `region ${number}: ${name} connects to ${links.present.address}, but the feed file has ${links.wanted.address}. Use the virtual IP in both`,
     );
 }
 
@@ -170,10 +167,10 @@ function expectOwnRegion(candidate: Candidate, renewsSlot: boolean): void {
  * Throws `OperationalError` if the publication is missing, or a published table is not subscribed. A region that is being restored has no
  * publication yet, and its tables are empty.
  */
-function expectPublishedTables({ number, name, publication, facts }: Candidate, { global }: FeedFacts): void {
+function expectPublishedTables({ number, name, publication, facts }: CandidateRegion, { global }: FeedFacts): void {
   if (facts.publication === undefined)
     throw new OperationalError(
-      `region ${number} has no publication ${publication}. Finish its restore, or run cfha feed init`,
+      `region ${number} has no publication ${publication}. Finish restoring the region, or run cfha feed init`,
     );
   const subscribed = findSubscription(global, name)?.tables;
   const table = subscribed && findUnsubscribedTable(facts.publication.tables, subscribed);
@@ -181,7 +178,7 @@ function expectPublishedTables({ number, name, publication, facts }: Candidate, 
     throw new OperationalError(`region ${number}: ${table} is not subscribed. Run cfha feed add-table ${table} first`);
 }
 
-function findGap({ name, facts: region }: Candidate, { global }: FeedFacts): FeedGap | undefined {
+function findGap({ name, facts: region }: CandidateRegion, { global }: FeedFacts): FeedGap | undefined {
   const subscription = findSubscription(global, name);
   const slot = region.slots.find((one) => one.name === subscription?.slot);
   return findFeedGap({ record: subscription?.record, region, slot, globalTimeline: global.timeline });
@@ -191,7 +188,7 @@ function findGap({ name, facts: region }: Candidate, { global }: FeedFacts): Fee
  * Returns whether the repair must replace the slot. Throws `OperationalError` if the feed is paused, or if the slot is lost and the command
  * does not repair all tables.
  */
-function needsNewSlot(candidate: Candidate, { facts, options }: Comparison): boolean {
+function needsNewSlot(candidate: CandidateRegion, { facts, options }: Comparison): boolean {
   const { name, number, facts: region } = candidate;
   const subscription = findSubscription(facts.global, name);
   const gap = findGap(candidate, facts);
@@ -211,35 +208,39 @@ function needsNewSlot(candidate: Candidate, { facts, options }: Comparison): boo
  * Continues a feed with a new slot, without an initial copy. First deletes the rows that only the global database has. The region may reuse
  * the IDs of those rows, and the new rows would then conflict.
  */
-async function renewSlot(feed: ComparedFeed, candidate: Candidate, comparison: Comparison): Promise<void> {
-  const { file, facts, surroundings } = comparison;
+async function renewSlot(feed: ComparedFeed, candidate: CandidateRegion, comparison: Comparison): Promise<void> {
+  const { file, facts, io } = comparison;
   const region = file.spec.regions.find(({ number }) => number === feed.number);
   if (region === undefined) return;
   const conninfo =
     (await readSubscriptionConninfo(feed.global, candidate.name)) ?? buildSecrets(file, region, facts.global).conninfo;
-  // // Check the deletion limit first: a repair that will be refused must not stop a feed that still runs.
+  // Check the deletion limit first: a repair that will be refused must not stop a feed that still runs.
   if (findGap(candidate, facts)?.state !== 'lost')
     createDeletionLimit(comparison.options)(countRows(await listExtraRows(feed, candidate, facts)));
-  if ((await performSteps(file, [planSlotRemoval(candidate, facts.global, conninfo)], surroundings)) !== 0) return;
+  if ((await performSteps(file, [planSlotRemoval(candidate, facts.global, conninfo)], io)) !== 0) return;
   const extras = await listExtraRows(feed, candidate, facts);
   comparison.beforeDeletion(countRows(extras));
   for (const { table, filter, ids, rows } of extras) {
     await replaceRows(feed, table, { ids, filter });
     reportRows(rows, feed.number, comparison);
   }
-  await performSteps(file, [planSlotCreation(candidate, facts.global, conninfo)], surroundings);
+  await performSteps(file, [planSlotCreation(candidate, facts.global, conninfo)], io);
 }
 
 const countRows = (tables: readonly { readonly ids: readonly string[] }[]): number =>
   tables.reduce((sum, { ids }) => sum + ids.length, 0);
 
 /** Prints the rows that `renewSlot` would delete. Other differences can be found only while the feed runs. */
-async function printSlotRenewalPlan(feed: ComparedFeed, candidate: Candidate, comparison: Comparison): Promise<void> {
+async function printSlotRenewalPlan(
+  feed: ComparedFeed,
+  candidate: CandidateRegion,
+  comparison: Comparison,
+): Promise<void> {
   const extras = await listExtraRows(feed, candidate, comparison.facts);
   for (const { rows } of extras) reportRows(rows, feed.number, comparison);
   comparison.totals.tables += extras.length;
   const text = `region ${feed.number}: a repair deletes these rows, creates a new slot, and then finds missing and different rows`;
-  comparison.surroundings.report('renewal', { region: feed.number }, text);
+  comparison.io.report('renewal', { region: feed.number }, text);
 }
 
 type DifferentRow = { readonly table: string; readonly id: string; readonly kind: string };
@@ -247,33 +248,25 @@ type DifferentRow = { readonly table: string; readonly id: string; readonly kind
 /** The maximum number of rows that the text output lists for one table. The JSON output lists all rows. */
 const maxPrintedRows = 20;
 
-function reportRows(
-  rows: readonly DifferentRow[],
-  region: number,
-  { options, totals, surroundings }: Comparison,
-): void {
+function reportRows(rows: readonly DifferentRow[], region: number, { options, totals, io }: Comparison): void {
   const { json } = options;
   for (const row of json ? rows : rows.slice(0, maxPrintedRows))
-    surroundings.report('difference', { region, ...row }, `region ${region}: ${row.table} ${row.id}: ${row.kind}`);
+    io.report('difference', { region, ...row }, `region ${region}: ${row.table} ${row.id}: ${row.kind}`);
   if (!json && rows.length > maxPrintedRows)
-    surroundings.report(
-      'more',
-      {},
-      `region ${region}: ${rows[0]?.table ?? ''}: ${rows.length - maxPrintedRows} more rows`,
-    );
+    io.report('more', {}, `region ${region}: ${rows[0]?.table ?? ''}: ${rows.length - maxPrintedRows} more rows`);
   totals.differences += rows.length;
 }
 
 const reportIntervalMs = 10_000;
 
-async function compareTables(feed: ComparedFeed, candidate: Candidate, comparison: Comparison): Promise<void> {
-  const { facts, options, totals, surroundings } = comparison;
+async function compareTables(feed: ComparedFeed, candidate: CandidateRegion, comparison: Comparison): Promise<void> {
+  const { facts, options, totals, io } = comparison;
   const published = await listPublishedTables(feed, candidate, facts);
   const tables = published.filter(({ table }) => options.tables.length === 0 || options.tables.includes(table.name));
-  if (options.tables.length === 0) reportOmittedTables(candidate, published, surroundings);
+  if (options.tables.length === 0) reportOmittedTables(candidate, published, io);
   let reportedAt = monotonicMs();
   for (const [index, { table, filter, unpublished }] of tables.entries()) {
-    if (surroundings.stopping()) return;
+    if (io.stopping()) return;
     const beganMs = monotonicMs();
     const { differences, busyBlocks, open } = await compareTable(feed, table, filter);
     await sleep((monotonicMs() - beganMs) * (100 / options.load - 1));
@@ -290,22 +283,18 @@ async function compareTables(feed: ComparedFeed, candidate: Candidate, compariso
     if (monotonicMs() - reportedAt < reportIntervalMs) continue;
     reportedAt = monotonicMs();
     const text = `region ${feed.number}: ${index + 1} of ${tables.length} tables compared`;
-    surroundings.report('progress', { region: feed.number, tables: index + 1 }, text);
+    io.report('progress', { region: feed.number, tables: index + 1 }, text);
   }
 }
 
-function reportOmittedTables(
-  candidate: Candidate,
-  published: readonly PublishedTable[],
-  surroundings: Surroundings,
-): void {
+function reportOmittedTables(candidate: CandidateRegion, published: readonly PublishedTable[], io: CommandIo): void {
   const left = (candidate.facts.publication?.tables ?? []).filter(
     (name) => !published.some(({ table }) => table.name === name),
   );
   if (left.length > 0)
-    surroundings.report(
+    io.report(
       'omitted',
       { region: candidate.number, tables: left },
-      `region ${candidate.number}: not compared, as partitions or without a numeric column id on both sides: ${formatNames(left)}`,
+      `region ${candidate.number}: not compared, because they are partitions or lack a numeric column id or a global table: ${formatNames(left)}`,
     );
 }

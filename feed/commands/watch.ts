@@ -1,4 +1,4 @@
-// // The option --watch of `cfha feed status` and `cfha feed repair`: repeats the command at intervals.
+// The option --watch of `cfha feed status` and `cfha feed repair`: repeats the command at intervals.
 // The status lines have the format that CloudForms writes to evm.log.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
@@ -20,7 +20,7 @@ export async function repeatWork(work: () => Promise<number>, seconds: number, {
 export function createLogFormatter(): (stream: StreamFacts) => string {
   const samples = new Map<number, Sample & { readonly atMs: number }>();
   const describe = (stream: StreamFacts): string => {
-    const slot = 'silent' in stream.publisher ? undefined : stream.publisher.slot;
+    const slot = 'readError' in stream.publisher ? undefined : stream.publisher.slot;
     const { state, reason = '' } = judgeStream(stream);
     if (slot === undefined) return `${state}: ${reason}`;
     const now = { written: slot.writtenBytes, confirmed: slot.writtenBytes - slot.backlogBytes, atMs: monotonicMs() };

@@ -1,4 +1,4 @@
-// // Lists of tables that are not replicated to the global database. A list may name tables that a region does not have.
+// Lists of tables that are not replicated to the global database. A list may name tables that a region does not have.
 
 const dialogsAndServices = [
   ...['dialog_fields', 'dialog_groups', 'dialog_tabs', 'dialogs'],

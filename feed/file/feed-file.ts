@@ -1,4 +1,4 @@
-// // Reads a feed file and the password file that the feed file names. Returns the content of both files, or all problems.
+// Reads a feed file and the password file that the feed file names. Returns the content of both files, or all problems.
 import { dirname } from 'node:path';
 import { convertIssueToProblems, parseYaml, type Problem } from '../../lib/config-file/yaml-file.ts';
 import { readPrivateFile, readSmallFile, resolveConfiguredPath } from '../../lib/host/files/transfer.ts';
@@ -78,6 +78,6 @@ export function readFeedFile(file: string): FeedFile | { problems: readonly Prob
   const { passfile } = parsed.spec;
   const passwords = readPrivateFile(resolveConfiguredPath(dirname(file), passfile));
   if ('text' in passwords) return { spec: parsed.spec, passwords: passwords.text };
-  const expected = passwords.expected ?? 'a password file with lines as HOST:PORT:DATABASE:ROLE:PASSWORD';
+  const expected = passwords.expected ?? 'a password file with lines of the form HOST:PORT:DATABASE:ROLE:PASSWORD';
   return { problems: [{ path: 'passfile', given: `"${passfile}", which ${passwords.problem}`, expected }] };
 }

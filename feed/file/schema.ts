@@ -1,4 +1,4 @@
-// // Declares the keys of a feed file: the global database, the regions, and which tables are replicated. docs/feed.md describes the keys.
+// Declares the keys of a feed file: the global database, the regions, and which tables are replicated. docs/feed.md describes the keys.
 import type * as z from 'zod';
 import {
   absolutePath,
@@ -22,8 +22,8 @@ const host = text(
 );
 
 const server = {
-  host: key(host, 'its address; for a region its virtual IP, which leads to the primary'),
-  port: key(integer(1, 65535).default(5432), 'its port', '5432'),
+  host: key(host, 'address of the primary; for a region, the virtual IP'),
+  port: key(integer(1, 65535).default(5432), 'port of PostgreSQL', '5432'),
   database: key(objectName.default('vmdb_production'), 'name of the database', 'vmdb_production'),
   user: key(objectName, 'role with which cfha logs in'),
   ca: key(absolutePath.optional(), 'certificate of the CA that has signed the server’s certificate', 'no TLS'),
@@ -32,17 +32,17 @@ const server = {
 const tables = {
   exclude_presets: key(
     valueList(oneOf(excludePresetNames), 'a list of presets', [0, 10]).default([]),
-    'lists of tables that are left out',
+    'predefined lists of tables that are not replicated',
     'none',
   ),
   exclude_tables: key(
     valueList(objectName, 'a list of tables', [0, 10_000]).default([]),
-    'more tables that are left out',
+    'further tables that are not replicated',
     'none',
   ),
   row_filters: key(
     valueMap(objectName, text('an SQL condition', /\S/), 'a mapping from tables to SQL conditions').default({}),
-    'condition that the rows of a table must meet; PostgreSQL 15 and later',
+    'SQL condition that a table’s rows must meet to be replicated; PostgreSQL 15 and later',
     'all rows',
   ),
 };
@@ -54,7 +54,7 @@ const region = mapping({
   nodes: key(
     valueList(host, 'a list of addresses', [1, 10]).optional(),
     'addresses of all nodes of the region, where cfha looks for copies of the slot',
-    'those from which the standbys stream',
+    'the addresses of the streaming standbys',
   ),
   subscription: key(slotName.optional(), 'name of the subscription and its slot', 'region_NUMBER_subscription'),
 });
@@ -62,7 +62,10 @@ const region = mapping({
 export const feedSchema = mapping({
   passfile: key(filePath, 'password file of libpq with the passwords of all roles; only its owner may read it'),
   global: key(mapping(server), 'the global database; `user` must be a superuser'),
-  regions: key(valueList(region, 'a list of regions', [1, 100]), 'the regions, whose rows are merged'),
+  regions: key(
+    valueList(region, 'a list of regions', [1, 100]),
+    'the regions whose rows are replicated to the global database',
+  ),
   login: key(
     mapping({
       user: key(

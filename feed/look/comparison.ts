@@ -36,7 +36,7 @@ export async function lockRepair(global: Session, region: number): Promise<void>
   await global.query('set tcp_keepalives_idle = 20; set tcp_keepalives_interval = 5; set tcp_keepalives_count = 6');
   const [row] = await global.query('select pg_try_advisory_lock($1, $2) as locked', [repairLockKey, region]);
   if (row?.['locked'] !== true)
-    throw new OperationalError(`another cfha feed repair works on region ${region}. Wait until it has ended`);
+    throw new OperationalError(`another cfha feed repair is running for region ${region}. Wait until it has finished`);
 }
 
 /** The row filter and the column list of a published table. Undefined means all rows, or all columns. */
@@ -92,7 +92,7 @@ export async function waitForConfirmation(
 
 export type TableComparison = {
   readonly differences: readonly Difference[];
-  /** The number of ID blocks with differing rows that changed during every reading. The comparison has no result for those rows. */
+  /** The number of ID ranges with differing rows that changed during every reading. The comparison has no result for those rows. */
   readonly busyBlocks: number;
   /** The IDs of rows that differed in every reading, but whose difference could not be confirmed. A repair copies these rows too. */
   readonly open: readonly string[];
@@ -100,8 +100,7 @@ export type TableComparison = {
 
 export async function compareTable(feed: ComparedFeed, table: Table, filter = 'true'): Promise<TableComparison> {
   const conditions = { region: filter, global: formatIdCondition(feed.number) };
-  // // A block may differ only because changes are still being replicated. `compareBlock` reads such a block again, and finds no
-  // difference.
+  // A block may differ only because changes are still being replicated. `compareBlock` reads such a block again, and finds no difference.
   const [region, global] = await Promise.all([
     feed.region.query(formatBlocksSql(table, conditions.region)).then(readBlocks),
     feed.global.query(formatBlocksSql(table, conditions.global)).then(readBlocks),
@@ -141,7 +140,7 @@ export async function findExtraRows(feed: ComparedFeed, table: Table, filter = '
  */
 export async function replaceRows(feed: ComparedFeed, table: Table, choice: RowSelection): Promise<number> {
   const { ids } = choice;
-  const own = ids.filter((id) => isIdOfRegion(readWholeNumber(id), feed.number));
+  const own = ids.filter((id) => isIdOfRegion(readBigInt(id), feed.number));
   for (let at = 0; at < own.length; at += maxBatchRows)
     await replaceInBatches(feed, table, { ...choice, ids: own.slice(at, at + maxBatchRows) });
   return ids.length - own.length;
@@ -176,7 +175,7 @@ async function replaceBatch(
   const columns = Object.keys(table.columns).map(quoteIdentifier).join(', ');
   await feed.global.query('begin');
   try {
-    // // The feeds of all regions wait for the table lock. The timeouts free the lock if the region stops answering or this host fails.
+    // The feeds of all regions wait for the table lock. The timeouts free the lock if the region stops answering or this host fails.
     await feed.global.query(
       "set local session_replication_role = replica; set local lock_timeout = '30s'; set local idle_in_transaction_session_timeout = '30s'",
     );
@@ -250,12 +249,12 @@ async function compareBlock(feed: ComparedFeed, table: Table, { block, condition
 }
 
 function readBlocks(rows: readonly Row[]): Blocks {
-  return new Map(rows.map((row) => [readWholeNumber(row['block']), String(row['checksum'])]));
+  return new Map(rows.map((row) => [readBigInt(row['block']), String(row['checksum'])]));
 }
 
-function readWholeNumber(value: unknown): bigint {
+function readBigInt(value: unknown): bigint {
   if (typeof value === 'string' && /^-?\d{1,19}$/.test(value)) return BigInt(value);
-  throw new OperationalError('the server’s answer is invalid: a row or a block has no number');
+  throw new OperationalError('the server’s answer is invalid: a row ID or a block number is not an integer');
 }
 
 function readRows(rows: readonly Row[]): Rows {

@@ -1,4 +1,4 @@
-// // Opens sessions to the global database and to the regions, with passwords from the password file that the feed file names.
+// Opens sessions to the global database and to the regions, with passwords from the password file that the feed file names.
 import { readSmallFile } from '../../lib/host/files/transfer.ts';
 import { findUser, getOwnIdentity } from '../../lib/host/identity.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
@@ -49,7 +49,7 @@ async function buildTarget({
     application: 'cfha feed',
     password: findServerPassword(passwords, server, user),
     ca: ca === undefined ? undefined : readCertificate(ca),
-    // // Peer authentication needs the operating system user that has the same name as the role.
+    // Peer authentication needs the operating system user that has the same name as the role.
     as: local ?? getOwnIdentity(),
   };
 }

@@ -1,4 +1,4 @@
-// // SQL fragments that read the facts for feed/rules/continuity.ts.
+// SQL fragments that read the facts for feed/rules/continuity.ts.
 import * as z from 'zod';
 import { parseFeedRecord } from '../rules/continuity.ts';
 

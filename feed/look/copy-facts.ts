@@ -1,10 +1,10 @@
-// // Reads the progress of a region's initial copy.
+// Reads the progress of a region's initial copy.
 import * as z from 'zod';
 import type { Session } from '../../lib/postgres/client/session.ts';
 import type { CopyFacts } from '../rules/copy-progress.ts';
 import { readFactsRow } from './table-facts.ts';
 
-// // pg_stat_progress_copy exists since PostgreSQL 14. pg_stat_subscription_stats, which counts the errors of a copy, exists since 15.
+// pg_stat_progress_copy exists since PostgreSQL 14. pg_stat_subscription_stats, which counts the errors of a copy, exists since 15.
 const copySql = (version: number): string => `select json_build_object(
  'states', (select coalesce(json_object_agg(c.relname, r.srsubstate), '{}') from pg_subscription_rel r
   join pg_class c on c.oid = r.srrelid join pg_subscription s on s.oid = r.srsubid where s.subname = $1),

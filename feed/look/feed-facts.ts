@@ -7,7 +7,7 @@ import { createVerifier } from '../../lib/postgres/sql/password-verifier.ts';
 import { getRowFilters, getSubscriptionName, listExcludedTables, type FeedFile } from '../file/feed-file.ts';
 import type { RegionSpec } from '../file/schema.ts';
 import type { GlobalFacts, MergeFacts, RegionFacts } from '../rules/facts.ts';
-import type { Candidate } from '../rules/findings.ts';
+import type { CandidateRegion } from '../rules/findings.ts';
 import { failoverOptions, type Secrets } from '../rules/steps/init-steps.ts';
 import { findTableChanges, hasNumericId, selectTables } from '../rules/publication.ts';
 import { parseConnectionTarget } from '../rules/region-identity.ts';
@@ -19,9 +19,9 @@ import { addRequireAuth } from '../../lib/postgres/client/libpq-guard.ts';
 
 export type FeedFacts = {
   readonly global: GlobalFacts;
-  readonly candidates: readonly Candidate[];
+  readonly candidates: readonly CandidateRegion[];
   /** Why a region could not be read, by its number. */
-  readonly silent: Readonly<Record<number, string>>;
+  readonly readErrors: Readonly<Record<number, string>>;
 };
 
 export function buildGlobalLogin({ spec, passwords }: FeedFile): Login {
@@ -55,30 +55,32 @@ export function buildSecrets({ spec, passwords }: FeedFile, region: RegionSpec, 
 export async function readFeedFacts(file: FeedFile, replaced: readonly number[]): Promise<FeedFacts> {
   return withSession(buildGlobalLogin(file), async (session) => {
     const global = await readGlobalFacts(session);
-    const mark = randomInt(2 ** 47);
-    await session.query('select pg_advisory_lock($1::bigint)', [mark]);
+    const lockKey = randomInt(2 ** 47);
+    await session.query('select pg_advisory_lock($1::bigint)', [lockKey]);
     const regions = await Promise.all(
-      file.spec.regions.map(async (region) => ({ region, read: await readRegion(file, region, mark) })),
+      file.spec.regions.map(async (region) => ({ region, read: await readRegion(file, region, lockKey) })),
     );
-    const candidates: Candidate[] = [];
+    const candidates: CandidateRegion[] = [];
     for (const { region, read } of regions)
       if ('facts' in read)
         candidates.push(await readCandidate({ file, region, session, global, replaced }, read.facts));
-    const silent = regions.flatMap(({ region, read }) => ('failure' in read ? [[region.number, read.failure]] : []));
-    return { global, candidates, silent: Object.fromEntries(silent) as FeedFacts['silent'] };
+    const readErrors = regions.flatMap(({ region, read }) =>
+      'failure' in read ? [[region.number, read.failure]] : [],
+    );
+    return { global, candidates, readErrors: Object.fromEntries(readErrors) as FeedFacts['readErrors'] };
   });
 }
 
 /**
- * Reads the facts of one region. `mark`: the key of an advisory lock that cfha holds in the global database. If the region has that lock
+ * Reads the facts of one region. `lockKey`: the key of an advisory lock that cfha holds in the global database. If the region has that lock
  * too, both are the same database. The system identifier cannot show this, because a clone has the same identifier.
  */
 async function readRegion(
   file: FeedFile,
   region: RegionSpec,
-  mark: number,
+  lockKey: number,
 ): Promise<{ facts: RegionFacts } | { failure: string }> {
-  const question = {
+  const options = {
     publication: file.spec.publication,
     login: file.spec.login.user,
     excluded: listExcludedTables(file.spec, region),
@@ -86,9 +88,9 @@ async function readRegion(
   };
   try {
     return await withSession(buildRegionLogin(file, region), async (session) => {
-      const [row] = await session.query('select pg_try_advisory_xact_lock_shared($1::bigint) as free', [mark]);
+      const [row] = await session.query('select pg_try_advisory_xact_lock_shared($1::bigint) as free', [lockKey]);
       return row?.['free'] === true
-        ? { facts: await readRegionFacts(session, question) }
+        ? { facts: await readRegionFacts(session, options) }
         : { failure: `region ${region.number} and global in the feed file are the same database` };
     });
   } catch (error) {
@@ -106,7 +108,7 @@ type CandidateSources = {
   readonly replaced: readonly number[];
 };
 
-async function readCandidate(sources: CandidateSources, facts: RegionFacts): Promise<Candidate> {
+async function readCandidate(sources: CandidateSources, facts: RegionFacts): Promise<CandidateRegion> {
   const { file, region, global, replaced } = sources;
   const { spec, passwords } = file;
   const name = getSubscriptionName(region);
@@ -135,7 +137,7 @@ async function readCandidate(sources: CandidateSources, facts: RegionFacts): Pro
 async function readOccupiedTables(
   session: Session,
   global: GlobalFacts,
-  { number, tables }: Pick<Candidate, 'number' | 'tables'>,
+  { number, tables }: Pick<CandidateRegion, 'number' | 'tables'>,
 ) {
   const present = new Set(global.tables.map(({ name }) => name));
   const common = tables.filter(({ name }) => present.has(name));
@@ -146,12 +148,12 @@ async function readOccupiedTables(
   };
 }
 
-/** Returns the `Candidate` of an existing feed, reduced to the tables that the publication lacks. */
+/** Returns a region that already has a feed, with `tables` and `merge` limited to the tables that the publication lacks. */
 export async function readAdditionCandidate(
   file: FeedFile,
   { global }: FeedFacts,
-  region: Candidate,
-): Promise<Candidate> {
+  region: CandidateRegion,
+): Promise<CandidateRegion> {
   const addition = { ...region, tables: region.changes.added };
   return withSession(buildGlobalLogin(file), async (session) => ({
     ...addition,
@@ -162,7 +164,7 @@ export async function readAdditionCandidate(
 async function readMergeFacts(
   { file, region, session, global }: CandidateSources,
   { login }: RegionFacts,
-  tables: Candidate['tables'],
+  tables: CandidateRegion['tables'],
 ): Promise<MergeFacts> {
   const { conninfo } = buildSecrets(file, region, global);
   const mayTry = global.isSuperuser && login?.canLogin === true && login.canReplicate;

@@ -1,4 +1,4 @@
-// // Reads the facts that a feed needs from the global database.
+// Reads the facts that a feed needs from the global database.
 import * as z from 'zod';
 import { describeSessionFailure } from '../../lib/postgres/client/failure.ts';
 import type { Session } from '../../lib/postgres/client/session.ts';

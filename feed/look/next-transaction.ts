@@ -1,4 +1,4 @@
-// // Reads the transaction that a region sends next, which is the first transaction that the global database has not applied.
+// Reads the transaction that a region sends next, which is the first transaction that the global database has not applied.
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Session } from '../../lib/postgres/client/session.ts';
 import { quoteIdentifier } from '../../lib/postgres/sql/quoting.ts';
@@ -28,8 +28,7 @@ const maxShownChanges = 100;
 /** Only this many bytes of each row are read: the ID is among the first columns, and a row may have megabytes. */
 const maxRowBytes = 1000;
 
-// // pgoutput message types: I, U, D and T change rows, and R describes a relation. C is the commit; its LSN is the end of the commit
-// record.
+// pgoutput message types: I, U, D and T change rows, and R describes a relation. C is the commit; its LSN is the end of the commit record.
 const transactionSql = `with messages as materialized (
   select row_number() over () as n, chr(get_byte(data, 0)) as kind, lsn, data
   from pg_logical_slot_get_binary_changes('cfha_feed_skip', null, 1, 'proto_version', '1', 'publication_names', $1))
@@ -52,7 +51,7 @@ export async function readNextTransaction(
     const rows = await region.query(transactionSql, [quoteIdentifier(publication), applied]);
     const end = rows.find(({ kind }) => kind === 'C');
     if (rows.length === 0) return undefined;
-    if (end === undefined) throw new OperationalError('the region has sent a transaction without an end');
+    if (end === undefined) throw new OperationalError('the region has sent a transaction without a commit message');
     const size = Number(end['size']);
     if (end['is_next'] !== true || size === 0) continue;
     const messages = rows.map(({ kind, content }) => ({ kind: String(kind), content: String(content) }));
@@ -63,6 +62,6 @@ export async function readNextTransaction(
 /** Returns the value as an LSN, which is safe to embed in SQL for the global database. Throws `OperationalError` if the value is no LSN. */
 function readEndLsn(value: unknown): string {
   const lsn = parseLsn(String(value));
-  if (lsn === undefined) throw new OperationalError('the region has sent a transaction whose end is no LSN');
+  if (lsn === undefined) throw new OperationalError('the region has sent a transaction with an invalid end LSN');
   return formatLsn(lsn);
 }

@@ -1,4 +1,4 @@
-// // Reads the facts that a feed needs from the primary of a region.
+// Reads the facts that a feed needs from the primary of a region.
 import * as z from 'zod';
 import { describeSessionFailure } from '../../lib/postgres/client/failure.ts';
 import type { Session } from '../../lib/postgres/client/session.ts';
@@ -9,7 +9,7 @@ import { formatPublicationSql, hasNumericId, selectTables } from '../rules/publi
 import { optional, readFactsRow, tableSchema, tablesSql } from './table-facts.ts';
 import { isSlotOnStandbysSql, lineageShape, lineageSql } from './continuity-facts.ts';
 
-// // $1: the publication, $2: the role of the global server, $3: the SQL comment on objects that cfha has created.
+// $1: the publication, $2: the role of the global server, $3: the SQL comment on objects that cfha has created.
 // Before PostgreSQL 16 only a superuser can create a role with REPLICATION. With every version, only a superuser can keep the role's
 // password verifier out of the server's log. So `createLogin` always requires a superuser.
 const regionSql = `select json_build_object(${lineageSql},
@@ -49,8 +49,8 @@ export type RegionQueryOptions = {
   readonly filters: Readonly<Record<string, string>>;
 };
 
-export async function readRegionFacts(session: Session, question: RegionQueryOptions): Promise<RegionFacts> {
-  const { publication, login, excluded, filters } = question;
+export async function readRegionFacts(session: Session, options: RegionQueryOptions): Promise<RegionFacts> {
+  const { publication, login, excluded, filters } = options;
   const facts = readFactsRow(await session.query(regionSql, [publication, login, creationComment]), regionSchema);
   const selected = selectTables(facts, excluded);
   const withId = selected.filter(hasNumericId).map(({ name }) => name);

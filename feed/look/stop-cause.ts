@@ -1,4 +1,4 @@
-// // Finds why the global server applies no changes of a region: the login fails, a table definition differs, or a change causes an error.
+// Finds why the global server applies no changes of a region: the login fails, a table definition differs, or a change causes an error.
 import * as z from 'zod';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { describeSessionFailure } from '../../lib/postgres/client/failure.ts';
@@ -30,10 +30,10 @@ export async function findStopCause(global: Session, feed: StoppedFeed): Promise
 async function findLoginFailure(session: Session, name: string): Promise<string | undefined> {
   try {
     await session.query('begin');
-    // // The DO block below does not catch a statement timeout. PostgreSQL would log that error's context, which contains the password.
+    // The DO block below does not catch a statement timeout. PostgreSQL would log that error's context, which contains the password.
     await session.query(disableStatementLoggingSql);
     await session.query("select set_config('cfha.subscription', $1, true)", [name]);
-    // // The context of an error inside EXECUTE contains the statement, and would be logged. So the block raises only the error's message
+    // The context of an error inside EXECUTE contains the statement, and would be logged. So the block raises only the error's message
     // again.
     await session.query(`do $do$ begin execute (select format('create subscription cfha_feed_trial connection %L publication %I '
  'with (slot_name = none, create_slot = false, enabled = false, copy_data = false)', subconninfo, subpublications[1])
@@ -70,7 +70,7 @@ async function findFatalDifference(global: Session, { region, publication }: Sto
 
 const logEndBytes = 262_144;
 
-// // The last bytes of the log may start inside a multibyte character, so the query returns them as base64.
+// The last bytes of the log may start inside a multibyte character, so the query returns them as base64.
 // Without logging_collector the query returns no row.
 const logEndSql = `select 'pg_' || s.oid as origin,
  encode(pg_read_binary_file(file, greatest((pg_stat_file(file, true)).size - ${logEndBytes}, 0), ${logEndBytes}, true), 'base64') as log

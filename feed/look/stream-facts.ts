@@ -55,7 +55,7 @@ async function readSubscriber(session: Session, name: string, version: number): 
   };
 }
 
-// // $1: the slot, $2: the publication. The lag of a connected subscriber is the replay_lag of its WAL sender.
+// $1: the slot, $2: the publication. The lag of a connected subscriber is the replay_lag of its WAL sender.
 // A WAL sender without a logical slot counts as a standby of the region.
 const publisherSql = (version: number): string => `select json_build_object(${lineageSql},
  'version', current_setting('server_version_num')::int, 'mayMonitor', pg_has_role('pg_read_all_stats', 'USAGE'),
@@ -125,12 +125,12 @@ async function readPublisher(file: FeedFile, region: RegionSpec, slot: string): 
     });
     const nodes = region.nodes?.map((address) => ({ name: address, address }));
     const read = await Promise.all((nodes ?? facts.standbys).map((node) => readStandby({ file, region, slot }, node)));
-    // // `nodes` in the feed file also lists the primary, which is removed here.
+    // `nodes` in the feed file also lists the primary, which is removed here.
     const standbys = read.filter(({ inRecovery }) => inRecovery !== false);
     return { ...facts, mayMonitor: facts.mayMonitor || nodes !== undefined, standbys } satisfies PublisherFacts;
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
-    return { silent: error.message };
+    return { readError: error.message };
   }
 }
 
@@ -148,7 +148,7 @@ async function readStandby(
     return { ...standby, ...readFactsRow(rows, standbySchema) };
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
-    return { ...standby, silent: error.message };
+    return { ...standby, readError: error.message };
   }
 }
 
@@ -157,7 +157,7 @@ async function readStandby(
  * worker repeatedly.
  */
 function isStopped(subscriber: SubscriberFacts | undefined, publisher: StreamFacts['publisher']): boolean {
-  if (subscriber?.isEnabled !== true || 'silent' in publisher || publisher.slot === undefined) return false;
+  if (subscriber?.isEnabled !== true || 'readError' in publisher || publisher.slot === undefined) return false;
   return !subscriber.hasWorker || !publisher.slot.isActive;
 }
 

@@ -1,4 +1,4 @@
-// // Formats the page of `cfha feed status --html`: each region's status, and a chart of its backlog with promotions marked. No I/O.
+// Formats the page of `cfha feed status --html`: each region's status, and a chart of its backlog with promotions marked. No I/O.
 import { formatSize } from '../../lib/host/size-text.ts';
 import { escapeMarkup, formatElement } from '../../lib/markup.ts';
 import { formatFeed } from '../rules/stream-text.ts';
@@ -90,7 +90,7 @@ function formatPromotionMarks(
     side === 'region' ? (['timeline', plot.top - 4] as const) : (['globalTimeline', plot.top - 18] as const);
   const known = samples.filter((sample) => (sample[key] ?? 0) > 0);
   const marks = known.filter((sample, n) => n > 0 && sample[key] !== known[n - 1]?.[key]).map(({ atMs }) => x(atMs));
-  // // If several marks are close together, only the first mark gets a label.
+  // If several marks are close together, only the first mark gets a label.
   const labelled = marks.filter((at, n) => at - (marks[n - 1] ?? -Infinity) >= labelWidth);
   return [
     ...marks.map((at) => formatElement('path', { class: side, d: `M${at} ${top}V${bottom}` })),

@@ -1,4 +1,4 @@
-// // The backlog samples that a page of `cfha feed status --html` shows. The page itself stores the samples, and each run appends new ones.
+// The backlog samples that a page of `cfha feed status --html` shows. The page itself stores the samples, and each run appends new ones.
 import * as z from 'zod';
 import { parseJson } from '../../lib/json.ts';
 import { judgeStream, type StreamFacts } from '../rules/stream.ts';
@@ -27,7 +27,7 @@ export function addSamples(
 ): readonly BacklogSample[] {
   const added = streams.map((stream) => {
     const { region, state, backlogBytes: bytes } = judgeStream(stream);
-    const timeline = 'silent' in stream.publisher ? undefined : stream.publisher.timeline;
+    const timeline = 'readError' in stream.publisher ? undefined : stream.publisher.timeline;
     return { atMs, region, state, bytes, timeline, globalTimeline: stream.subscriber?.timeline };
   });
   return [...earlier, ...added].slice(-maxSamples);

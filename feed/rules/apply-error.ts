@@ -1,4 +1,4 @@
-// // Searches the global server's log for the error that stops a subscription. PostgreSQL reports the text of this error only in the log.
+// Searches the global server's log for the error that stops a subscription. PostgreSQL reports the text of this error only in the log.
 // https://www.postgresql.org/docs/15/logical-replication-conflicts.html
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { parseLsn } from '../../lib/postgres/wal/lsn.ts';

@@ -1,4 +1,4 @@
-// // Compares the rows of a region with those of the global database while both change. A change that is not replicated yet never counts as
+// Compares the rows of a region with those of the global database while both change. A change that is not replicated yet never counts as
 // a difference. The region is read before and after the global database. After the first reading of the region, cfha waits until the feed
 // has confirmed everything written so far. So a row with the same version in both readings of the region must be equal in the global
 // database.

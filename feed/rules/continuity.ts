@@ -1,4 +1,4 @@
-// // Decides whether the global database has received every change of a region. PostgreSQL continues a subscription with any slot of the
+// Decides whether the global database has received every change of a region. PostgreSQL continues a subscription with any slot of the
 // right name, and reports nothing if changes are missing. So cfha records in the subscription's SQL comment on which system and timeline
 // the slot was created. See docs/decisions/0026.
 import { parseJson } from '../../lib/json.ts';
@@ -59,7 +59,7 @@ export function findFeedGap(facts: ContinuityFacts): FeedGap | undefined {
   if (!record.isCompared)
     return {
       state: 'incomplete',
-      reason: 'no repair has ended since a skip, a new slot or a change of values by apply-ddl',
+      reason: 'a full repair is pending after a skipped transaction, a new slot, apply-ddl or an unfinished repair',
     };
   if ((record.globalTimeline ?? globalTimeline) === globalTimeline) return undefined;
   return { state: 'incomplete', reason: 'the global database was promoted without synchronous standbys' };
@@ -70,7 +70,7 @@ function findSlotLoss({ record, region, slot }: ContinuityFacts): string | undef
   if (slot.walStatus === 'lost') return 'the slot has exceeded max_slot_wal_keep_size';
   if (record === undefined) return undefined;
   if (record.timeline === 0) return 'a repair has not finished replacing the slot';
-  if (record.system !== region.system) return 'the region has another database system than before';
+  if (record.system !== region.system) return 'the system identifier of the region has changed';
   if (!isPromotedSince(record, region) || slot.isCarried) return undefined;
   return `the slot is from timeline ${record.timeline}, and the region was promoted since then`;
 }
@@ -84,8 +84,8 @@ export const isPromotedSince = (record: FeedRecord | undefined, region: Lineage)
  * exists because a repair deletes rows.
  */
 export function findRepairObstacle({ record, region }: ContinuityFacts, isEnabled: boolean): string | undefined {
-  if (record === undefined) return 'the subscription has no record of its region';
-  if (record.system !== region.system) return 'the region has another database system than before';
+  if (record === undefined) return 'the subscription has no record of the region’s system identifier and timeline';
+  if (record.system !== region.system) return 'the system identifier of the region has changed';
   if (region.timeline < record.timeline) return 'the region is on an earlier timeline than before';
   return isEnabled || record.timeline === 0 ? undefined : 'the feed is paused';
 }

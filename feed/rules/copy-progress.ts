@@ -1,4 +1,4 @@
-// // Computes the progress of the initial copies.
+// Computes the progress of the initial copies.
 import type { Table, TableState } from './facts.ts';
 
 export type CopyFacts = {
@@ -25,7 +25,7 @@ const copiedStates: readonly (TableState | undefined)[] = ['f', 's', 'r'];
 export function computeCopyProgress(tables: readonly Table[], facts: CopyFacts): CopyProgress {
   const sizes = tables.filter(({ name }) => name in facts.states);
   const isCopied = ({ name }: Table): boolean => copiedStates.includes(facts.states[name]);
-  // // COPY counts bytes of text, which may exceed the table's size on disk.
+  // COPY counts bytes of text, which may exceed the table's size on disk.
   const copied = sizes.map((table) =>
     isCopied(table) ? table.bytes : Math.min(table.bytes, facts.copiedBytes[table.name] ?? 0),
   );

@@ -1,4 +1,4 @@
-// // Checks whether a feed can be created, before anything is changed. All findings are reported together.
+// Checks whether a feed can be created, before anything is changed. All findings are reported together.
 import {
   findSubscription,
   type GlobalFacts,
@@ -13,7 +13,7 @@ import { withoutTruncate, type TableChanges } from './publication.ts';
 import { findRegionOfId } from './region-ids.ts';
 import { findSchemaDifferences } from './schema-differences.ts';
 
-/** An error forbids the feed; a warning only informs. */
+/** An error prevents creating the feed; a warning does not. */
 export type Finding = {
   readonly level: 'error' | 'warning';
   readonly code: FindingCode;
@@ -51,7 +51,7 @@ export type FindingCode =
   | 'PAUSED';
 
 /** A region of the feed file, with the facts that cfha has read about the region. */
-export type Candidate = {
+export type CandidateRegion = {
   readonly number: number;
   /** The name of the subscription and of the slot. */
   readonly name: string;
@@ -95,8 +95,8 @@ export function findGlobalProblems(facts: GlobalFacts, regions: number): readonl
   const at = (level: Finding['level']) => toFinding(level, 'global');
   const errors = [
     ...unless(!facts.inRecovery, 'NOT_PRIMARY', 'the server is a standby', 'correct global.host: the address must lead to the primary'),
-    ...unless(facts.version >= 130000, 'VERSION', 'PostgreSQL is older than 13', 'upgrade it'),
-    ...unless(facts.isSuperuser, 'RIGHTS', 'the role is no superuser, and only a superuser may subscribe with a password file', 'correct global.user; on the server itself, use the socket directory as global.host and postgres as global.user'),
+    ...unless(facts.version >= 130000, 'VERSION', 'PostgreSQL is older than 13', 'upgrade PostgreSQL'),
+    ...unless(facts.isSuperuser, 'RIGHTS', 'the role is not a superuser, and only a superuser can subscribe with a password file', 'correct global.user; on the server itself, use the socket directory as global.host and postgres as global.user'),
   ]; // prettier-ignore
   const needed = regions + 1;
   const warnings = [
@@ -106,7 +106,7 @@ export function findGlobalProblems(facts: GlobalFacts, regions: number): readonl
   return [...errors.map(at('error')), ...warnings.map(at('warning'))];
 }
 
-export function findRegionProblems(region: Candidate, global: GlobalFacts): readonly Finding[] {
+export function findRegionProblems(region: CandidateRegion, global: GlobalFacts): readonly Finding[] {
   const existing = findSubscription(global, region.name);
   const tables = judgeTables(region, global);
   const errors = [
@@ -125,7 +125,7 @@ export function findRegionProblems(region: Candidate, global: GlobalFacts): read
 }
 
 /** Returns the problems of tables that are added to an existing feed. */
-export function findAdditionProblems(region: Candidate, global: GlobalFacts): readonly Finding[] {
+export function findAdditionProblems(region: CandidateRegion, global: GlobalFacts): readonly Finding[] {
   if (region.tables.length === 0) return [];
   const { errors, warnings } = judgeTables(region, global);
   return [
@@ -136,7 +136,7 @@ export function findAdditionProblems(region: Candidate, global: GlobalFacts): re
 
 type TableJudgements = { readonly errors: readonly Judgement[]; readonly warnings: readonly Judgement[] };
 
-function judgeTables(region: Candidate, global: GlobalFacts): TableJudgements {
+function judgeTables(region: CandidateRegion, global: GlobalFacts): TableJudgements {
   const differences = findSchemaDifferences(region.tables, global.tables);
   const judgeDifferences = (isFatal: boolean): readonly Judgement[] =>
     differences
@@ -159,49 +159,49 @@ function toFinding(level: Finding['level'], where: string) {
 function findServerProblems(facts: RegionFacts): readonly Judgement[] {
   return [
     ...unless(!facts.inRecovery, 'NOT_PRIMARY', 'the server is a standby', 'use the virtual IP of the region as host'),
-    ...unless(facts.version >= 130000, 'VERSION', 'PostgreSQL is older than 13', 'upgrade it'),
+    ...unless(facts.version >= 130000, 'VERSION', 'PostgreSQL is older than 13', 'upgrade PostgreSQL'),
     ...unless(facts.walLevel === 'logical', 'WAL_LEVEL', `wal_level is ${facts.walLevel}`, 'set wal_level to logical and restart the servers of the region; in a region file: postgres.settings.wal_level'),
   ]; // prettier-ignore
 }
 
 /** Returns the problems that prevent creating the subscription and its slot. */
-function findObstaclesToCreation(region: Candidate): readonly Judgement[] {
+function findObstaclesToCreation(region: CandidateRegion): readonly Judgement[] {
   const { facts, merge, name, login } = region;
   return [
-    ...unless(facts.freeSlots > 1 && facts.freeSenders > 1, 'SLOTS', `the subscription and its first copy need two replication slots and two WAL senders; ${facts.freeSlots} and ${facts.freeSenders} are free`, 'raise max_replication_slots and max_wal_senders, and restart the servers of the region'),
-    ...unless(!facts.slots.some((slot) => slot.name === name), 'SLOT_TAKEN', `the slot ${name} exists, and the global database has no subscription for it: another database may use it`, `give the region another name (subscription), or drop the slot there: select pg_drop_replication_slot('${name}')`),
+    ...unless(facts.freeSlots > 1 && facts.freeSenders > 1, 'SLOTS', `the subscription and its initial copy need two replication slots and two WAL senders; ${facts.freeSlots} and ${facts.freeSenders} are free`, 'raise max_replication_slots and max_wal_senders, and restart the servers of the region'),
+    ...unless(!facts.slots.some((slot) => slot.name === name), 'SLOT_TAKEN', `the slot ${name} exists, but the global database has no subscription for it: another database may be using the slot`, `choose another name with the region’s key subscription, or drop the slot in the region: select pg_drop_replication_slot('${name}')`),
     ...findLoginProblems(region),
     ...findPublicationProblems(region),
-    ...unless(merge.loginFailure === undefined, 'LOGIN', `the global server cannot log in as ${login}: ${merge.loginFailure}`, 'admit the role in pg_hba.conf of the region’s servers, for the addresses of the global servers; check the password'),
+    ...unless(merge.loginFailure === undefined, 'LOGIN', `the global server cannot log in as ${login}: ${merge.loginFailure}`, 'allow the role in pg_hba.conf of the region’s servers, for the addresses of the global servers; check the password'),
     ...findCopyProblems(region),
   ]; // prettier-ignore
 }
 
 /** Returns the problems that prevent the initial copy of the tables. */
-function findCopyProblems({ merge, mayReplace, number }: Candidate): readonly Judgement[] {
+function findCopyProblems({ merge, mayReplace, number }: CandidateRegion): readonly Judgement[] {
   return [
-    ...unless(merge.occupied.length === 0 || mayReplace, 'OCCUPIED', `the global database has rows of the region already, in ${formatNames(merge.occupied)}`, `add --replace-region ${number} to delete these rows there and copy them again`),
-    ...unless(merge.unclear.length === 0, 'OCCUPIED', `the global database has rows in ${formatNames(merge.unclear)}, and without a column id nothing shows to which region they belong`, 'exclude these tables, or delete their rows in the global database'),
+    ...unless(merge.occupied.length === 0 || mayReplace, 'OCCUPIED', `the global database already has rows of the region in ${formatNames(merge.occupied)}`, `add --replace-region ${number} to delete these rows from the global database and copy them again`),
+    ...unless(merge.unclear.length === 0, 'OCCUPIED', `the global database has rows in ${formatNames(merge.unclear)}; without a numeric column id, the region of these rows is unknown`, 'exclude these tables, or delete their rows in the global database'),
   ]; // prettier-ignore
 }
 
 /** Returns the privileges that cfha's role lacks to create the publication, or to grant the global server access to the tables. */
-function findPublicationProblems({ facts, tables, login, user }: Candidate): readonly Judgement[] {
+function findPublicationProblems({ facts, tables, login, user }: CandidateRegion): readonly Judgement[] {
   const foreign = tables.filter(({ isOwned }) => !isOwned).map(({ name }) => name);
   if (facts.publication !== undefined && login === user) return [];
-  const remedy = 'as user of the region, use the owner of the database and its tables';
+  const remedy = 'in the feed file, set the region’s user to the owner of the database and its tables';
   return [
-    ...unless(facts.publication !== undefined || facts.may.publish, 'RIGHTS', `the role ${user} may not create a publication`, remedy),
+    ...unless(facts.publication !== undefined || facts.may.publish, 'RIGHTS', `the role ${user} is not allowed to create a publication`, remedy),
     ...unless(foreign.length === 0, 'RIGHTS', `the role ${user} does not own ${formatNames(foreign)}`, remedy),
   ]; // prettier-ignore
 }
 
-function findLoginProblems({ facts, login, hasPassword }: Candidate): readonly Judgement[] {
+function findLoginProblems({ facts, login, hasPassword }: CandidateRegion): readonly Judgement[] {
   const byHand = `as a superuser: create role "${login}" login replication password '…'; in a region file: postgres.roles`;
   return [
-    ...unless(facts.login !== undefined || facts.may.createLogin, 'LOGIN', `the role ${login} does not exist, and cfha may not create it`, byHand),
-    ...unless(facts.login === undefined || (facts.login.canLogin && facts.login.canReplicate), 'LOGIN', `the role ${login} may not log in or not replicate`, `as a superuser: alter role "${login}" login replication`),
-    ...unless(hasPassword, 'LOGIN', `the password file has no password of ${login}`, `add the line HOST:PORT:DATABASE:${login}:PASSWORD`),
+    ...unless(facts.login !== undefined || facts.may.createLogin, 'LOGIN', `the role ${login} does not exist, and cfha needs a superuser to create it`, byHand),
+    ...unless(facts.login === undefined || (facts.login.canLogin && facts.login.canReplicate), 'LOGIN', `the role ${login} lacks the attribute LOGIN or REPLICATION`, `as a superuser: alter role "${login}" login replication`),
+    ...unless(hasPassword, 'LOGIN', `the password file has no password for ${login}`, `add the line HOST:PORT:DATABASE:${login}:PASSWORD`),
   ]; // prettier-ignore
 }
 
@@ -209,23 +209,23 @@ function findLoginProblems({ facts, login, hasPassword }: Candidate): readonly J
  * Returns the problems of an existing subscription's slot. A new slot would start at a later LSN, and rows would be missing without any
  * error.
  */
-function findSlotProblems({ facts, name, number }: Candidate, existing: Subscription): readonly Judgement[] {
+function findSlotProblems({ facts, name, number }: CandidateRegion, existing: Subscription): readonly Judgement[] {
   const slot = facts.slots.find((one) => one.name === existing.slot);
   const again = `create the slot again and compare all rows: cfha feed repair --region ${number}`;
   return [
-    ...unless(slot !== undefined, 'SLOT_LOST', `the subscription ${name} exists, and its slot ${existing.slot ?? ''} does not: rows are missing in the global database`, again),
+    ...unless(slot !== undefined, 'SLOT_LOST', `the subscription ${name} exists, but its slot ${existing.slot ?? ''} does not: rows are missing in the global database`, again),
     ...unless(slot?.walStatus !== 'lost', 'SLOT_LOST', `the slot ${existing.slot ?? ''} has exceeded max_slot_wal_keep_size: rows are missing in the global database`, again),
   ]; // prettier-ignore
 }
 
 /** Returns a problem if the subscription is disabled, for example after an interrupted command. */
-function findPausedProblem({ name, number }: Candidate, { isEnabled }: Subscription): readonly Judgement[] {
+function findPausedProblem({ name, number }: CandidateRegion, { isEnabled }: Subscription): readonly Judgement[] {
   return [
     ...unless(isEnabled, 'PAUSED', `the subscription ${name} is disabled: the global database gets no changes, and the region retains its WAL`, `enable it: cfha feed resume --region ${number}`),
   ]; // prettier-ignore
 } // prettier-ignore
 
-function findTableProblems({ facts, tables, number, filters, publication }: Candidate): readonly Judgement[] {
+function findTableProblems({ facts, tables, number, filters, publication }: CandidateRegion): readonly Judgement[] {
   const names = (all: readonly Table[]) => formatNames(all.map(({ name }) => name));
   const anonymous = tables.filter(({ hasIdentity }) => !hasIdentity);
   const strays = Object.entries(facts.ids).filter(([, range]) => !isRangeInRegion(range, number));
@@ -243,26 +243,26 @@ function isRangeInRegion(range: IdRange, region: number): boolean {
 }
 
 function findRisks(
-  { facts, publication, number, changes: { added, removed } }: Candidate,
+  { facts, publication, number, changes: { added, removed } }: CandidateRegion,
   global: GlobalFacts,
 ): readonly Judgement[] {
   return [
-    ...unless(facts.walLimitBytes !== undefined, 'WAL_LIMIT', 'max_slot_wal_keep_size has no limit: while the global database is away, WAL can fill the disk of the region', 'set max_slot_wal_keep_size, for example to 4GB'),
+    ...unless(facts.walLimitBytes !== undefined, 'WAL_LIMIT', 'max_slot_wal_keep_size has no limit: while the global database is unreachable, WAL can fill the disk of the region', 'set max_slot_wal_keep_size, for example to 4GB'),
     ...unless(Math.min(facts.version, global.version) >= 170000, 'FAILOVER', 'without PostgreSQL 17 on both sides, a failover of the region stops the feed, because no standby has the slot; only the extension pg_failover_slots prevents that', `after each failover: cfha feed repair --region ${number}`),
     ...unless(facts.publication?.truncates !== true, 'TRUNCATE', `the publication ${publication} sends TRUNCATE, which removes the rows of all regions from a global table`, `in the region: alter publication ${publication} set (${withoutTruncate})`),
     ...unless(added.length + removed.length === 0, 'TABLES', `the publication ${publication} differs from the feed file: it lacks ${added.length} tables, and has ${removed.length} that the file excludes`, 'correct exclude_tables, or change the publication: cfha feed init --update-tables'),
   ]; // prettier-ignore
 }
 
-function findConnectionRisks({ name, links: { wanted, present } }: Candidate): readonly Judgement[] {
+function findConnectionRisks({ name, links: { wanted, present } }: CandidateRegion): readonly Judgement[] {
   return [
-    ...unless(wanted.address === present.address, 'ADDRESS', `${name} connects to ${present.address}, and the feed file has ${wanted.address}: cfha feed repair creates no new slot`, `use the virtual IP in both; in the global database: alter subscription ${name} connection '…'`),
-    ...unless(present.isVerified, 'TLS', 'the global server does not verify the certificate of the region, and may receive the rows in clear text', 'set ca of the region before the feed is created; for an existing subscription, add sslmode=verify-full and sslrootcert to its connection'),
+    ...unless(wanted.address === present.address, 'ADDRESS', `${name} connects to ${present.address}, but the feed file has ${wanted.address}: cfha feed repair will refuse to create a new slot`, `use the virtual IP in both; in the global database: alter subscription ${name} connection '…'`),
+    ...unless(present.isVerified, 'TLS', 'the global server does not verify the certificate of the region, and may receive the rows in clear text', 'set the region’s key ca before the feed is created; for an existing subscription, add sslmode=verify-full and sslrootcert to its connection'),
   ]; // prettier-ignore
 }
 
-function findUniqueIndexes({ tables }: Candidate, global: GlobalFacts): readonly Judgement[] {
+function findUniqueIndexes({ tables }: CandidateRegion, global: GlobalFacts): readonly Judgement[] {
   const unique = tables.filter(({ name }) => (global.uniqueWithoutId[name] ?? []).length > 0);
   const names = unique.map(({ name }) => `${name} (${global.uniqueWithoutId[name]?.join(', ')})`);
-  return unless(unique.length === 0, 'UNIQUE', `equal values of two regions stop the feed, because of unique indexes without id: ${formatNames(names)}`, 'make sure that the values differ, or drop these indexes in the global database');
+  return unless(unique.length === 0, 'UNIQUE', `the feed stops if two regions have the same value in these unique indexes without id: ${formatNames(names)}`, 'make sure that the values differ, or drop these indexes in the global database');
 } // prettier-ignore

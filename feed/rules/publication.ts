@@ -1,4 +1,4 @@
-// // Decides which tables of a region are replicated to the global database, and formats the SQL for the publication.
+// Decides which tables of a region are replicated to the global database, and formats the SQL for the publication.
 import { quoteIdentifier } from '../../lib/postgres/sql/quoting.ts';
 import type { RegionFacts, Table } from './facts.ts';
 

@@ -1,8 +1,8 @@
-// Decides whether a server may be the source of a comparison. A repair deletes the rows that its source lacks, so a wrong address in the
+// Checks that a server is the right source for a comparison. A repair deletes the rows that its source lacks, so a wrong address in the
 // feed file would empty the global database.
 import { parseConninfo, type Conninfo } from '../../lib/postgres/client/conninfo.ts';
 import type { Link } from './facts.ts';
-import type { Candidate } from './findings.ts';
+import type { CandidateRegion } from './findings.ts';
 import { findRegionOfId } from './region-ids.ts';
 
 /**
@@ -28,11 +28,11 @@ function readPairs(conninfo: string): Conninfo {
 }
 
 /** Returns why the server cannot be the primary of this region, with the remedy; undefined if no check fails. */
-export function findWrongSource({ number, facts }: Candidate): string | undefined {
+export function findWrongSource({ number, facts }: CandidateRegion): string | undefined {
   if (facts.inRecovery) return 'the server is a standby. Use the virtual IP of the region as host';
   const ranges = Object.values(facts.ids).flatMap((range) => (range === undefined ? [] : [range.map(findRegionOfId)]));
   const hasOwnRows = ranges.some(([least = 0, greatest = 0]) => least <= number && number <= greatest);
   return ranges.length === 0 || hasOwnRows
     ? undefined
-    : `the server has only IDs of other regions, such as ${String(ranges[0]?.[0])}. Correct host or number in the feed file`;
+    : `the server has only IDs of other regions, such as region ${String(ranges[0]?.[0])}. Correct the key host or number in the feed file`;
 }

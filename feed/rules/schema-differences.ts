@@ -1,4 +1,4 @@
-// // Compares the table definitions of a region with those of the global database. Logical replication sends rows, but no DDL.
+// Compares the table definitions of a region with those of the global database. Logical replication sends rows, but no DDL.
 import type { Table } from './facts.ts';
 
 export type SchemaDifference = {

@@ -23,10 +23,10 @@ export function formatFeed(feed: RegionFeed): string {
 }
 
 const tableStates = {
-  i: 'waits for its copy',
+  i: 'waits for its initial copy',
   d: 'is being copied',
-  f: 'copied, receives the changes since then',
-  s: 'copied, receives the changes since then',
+  f: 'copied, catching up',
+  s: 'copied, catching up',
   r: 'streams',
 };
 

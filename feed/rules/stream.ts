@@ -1,4 +1,4 @@
-// // Evaluates the feed of a region: the state, the backlog, and whether the feed would survive a failover of the region.
+// Evaluates the feed of a region: the state, the backlog, and whether the feed would survive a failover of the region.
 import { findUnsubscribedTable, type TableState } from './facts.ts';
 import {
   findFeedGap,
@@ -69,7 +69,7 @@ export type StandbyFacts = {
   readonly name: string;
   readonly address: string;
   /** Why the standby could not be read. */
-  readonly silent?: string | undefined;
+  readonly readError?: string | undefined;
   /** True if the standby has loaded the extension pg_failover_slots, which copies slots to standbys before PostgreSQL 17. */
   readonly hasCarrier?: boolean | undefined;
   /** The slot’s copy on the standby; undefined if it has none. */
@@ -89,7 +89,7 @@ export type RegionFeed = {
   readonly region: number;
   readonly subscription: string;
   readonly state: FeedState;
-  /** Why the feed does not stream. */
+  /** Why the feed is not streaming; undefined if it is. */
   readonly reason: string | undefined;
   readonly todo: string | undefined;
   readonly backlogBytes: number | undefined;
@@ -112,8 +112,8 @@ export type StreamFacts = {
   readonly region: number;
   readonly subscription: string;
   readonly subscriber: SubscriberFacts | undefined;
-  /** The facts of the region's primary, or in `silent` the reason why the region could not be read. */
-  readonly publisher: PublisherFacts | { readonly silent: string };
+  /** The facts of the region's primary, or in `readError` the reason why the region could not be read. */
+  readonly publisher: PublisherFacts | { readonly readError: string };
 };
 
 export function judgeStream(facts: StreamFacts): RegionFeed {
@@ -121,7 +121,7 @@ export function judgeStream(facts: StreamFacts): RegionFeed {
   const { state, reason, todo } = judgeState(facts);
   return {
     ...{ region, subscription, state, reason, todo },
-    ...('silent' in publisher ? unknownPublisherStatus : judgePublisher(publisher)),
+    ...('readError' in publisher ? unknownPublisherStatus : judgePublisher(publisher)),
     errors: subscriber?.errors,
     conflicts: subscriber?.conflicts ?? {},
     tables: subscriber?.tables ?? {},
@@ -172,8 +172,12 @@ function judgeState({ region, subscription, subscriber, publisher }: StreamFacts
       reason: `the global database has no subscription ${subscription}`,
       todo: 'cfha feed init',
     };
-  if ('silent' in publisher)
-    return { state: 'unknown', reason: publisher.silent, todo: 'repair the region: cfha status on one of its nodes' };
+  if ('readError' in publisher)
+    return {
+      state: 'unknown',
+      reason: publisher.readError,
+      todo: 'check the region: run cfha status on one of its nodes',
+    };
   const gap = findGap(subscriber, publisher);
   const repair = gap && {
     state: gap.state,
@@ -210,10 +214,10 @@ function findStop(region: number, subscriber: SubscriberFacts, { slot }: Publish
   if (!subscriber.isEnabled)
     return { state: 'paused', reason: 'the subscription is disabled', todo: `cfha feed resume --region ${region}` };
   if (subscriber.hasWorker && slot?.isActive === true) return undefined;
-  const cause = subscriber.failure ?? { state: 'stopped', reason: 'the global server does not receive' };
+  const cause = subscriber.failure ?? { state: 'stopped', reason: 'the global server receives no changes' };
   const remedies = {
     stopped: 'correct the cause; PostgreSQL tries again by itself, and its log has the details',
-    schema: 'change the table of the global database; cfha feed check-schema lists all differences',
+    schema: 'alter the global table to match the region’s table; cfha feed check-schema lists all differences',
     conflict: `correct the row in the global database, or skip the transaction: cfha feed skip --region ${region}`,
   };
   return { ...cause, todo: remedies[cause.state] };
@@ -224,7 +228,7 @@ function judgeTables({ tables }: SubscriberFacts, publisher: PublisherFacts): Ve
   if (ignored !== undefined)
     return {
       state: 'schema',
-      reason: `${ignored} is published and not subscribed`,
+      reason: `${ignored} is published but not subscribed`,
       todo: `cfha feed add-table ${ignored}`,
     };
   const copying = Object.values(tables).filter((table) => table !== 'r').length;
@@ -241,7 +245,10 @@ function estimateSecondsToLimit({ slot, walBytesPerSecond: rate = 0 }: Publisher
 function judgeReadiness({ mayMonitor, standbys, slot }: PublisherFacts): Readiness {
   if (slot === undefined) return { isReady: false, reason: 'the primary has no slot' };
   if (!mayMonitor)
-    return { isReady: false, reason: 'not known: the role of the region needs pg_monitor to see the standbys' };
+    return {
+      isReady: false,
+      reason: 'not known: the region’s user in the feed file needs pg_monitor to see the standbys',
+    };
   if (standbys.length === 0) return { isReady: false, reason: 'the region has no standby' };
   const obstacles = standbys.flatMap((standby) => {
     const obstacle = findSlotObstacle(standby);
@@ -253,12 +260,12 @@ function judgeReadiness({ mayMonitor, standbys, slot }: PublisherFacts): Readine
 }
 
 /** https://www.postgresql.org/docs/17/logical-replication-failover.html */
-function findSlotObstacle({ silent, slot, hasCarrier }: StandbyFacts): string | undefined {
-  if (silent !== undefined) return `not known: ${silent}`;
+function findSlotObstacle({ readError, slot, hasCarrier }: StandbyFacts): string | undefined {
+  if (readError !== undefined) return `not known: ${readError}`;
   if (slot === undefined) return 'the standby has no copy of the slot';
   if (slot.invalidation !== undefined) return `the copy of the slot is invalid: ${slot.invalidation}`;
   if (slot.isSynced === undefined)
-    return hasCarrier === true ? undefined : 'a slot of a former primary, which nothing keeps up to date';
+    return hasCarrier === true ? undefined : 'the slot is left over from a former primary, and is not synchronised';
   return slot.isSynced && !slot.isTemporary ? undefined : 'the copy of the slot is not complete yet';
 }
 

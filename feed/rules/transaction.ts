@@ -1,4 +1,4 @@
-// // Parses the messages in which a region sends a transaction. The format is that of the plugin pgoutput, protocol version 1.
+// Parses the messages in which a region sends a transaction. The format is that of the plugin pgoutput, protocol version 1.
 // https://www.postgresql.org/docs/current/protocol-logicalrep-message-formats.html
 
 /**

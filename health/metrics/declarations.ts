@@ -27,7 +27,7 @@ export const metrics = {
   cfha_server_writable: {
     type: 'gauge',
     help: '1 if this server is a primary that has just committed a test write',
-    read: (finding) => createSample(isWritable(finding)),
+    read: (checkResult) => createSample(isWritable(checkResult)),
   },
   cfha_server_primary: {
     type: 'gauge',
@@ -36,7 +36,7 @@ export const metrics = {
   },
   cfha_gate_open: {
     type: 'gauge',
-    help: '1 if clients may use this site; always 1 in a region',
+    help: '1 if the gate of this site admits clients; always 1 outside a pair of sites',
     read: ({ gateOpen }) => createSample(gateOpen),
   },
   cfha_server_start_time_seconds: {
@@ -56,17 +56,17 @@ export const metrics = {
   },
   cfha_wal_written_bytes: {
     type: 'gauge',
-    help: 'End of WAL of a primary',
+    help: 'End of WAL of this primary, as an LSN in bytes',
     read: readFromServer(({ wal }) => wal.written),
   },
   cfha_wal_received_bytes: {
     type: 'gauge',
-    help: 'End of the WAL that a standby has on disk',
+    help: 'End of the WAL that this standby has on disk, as an LSN in bytes',
     read: readFromServer(({ wal }) => wal.received),
   },
   cfha_wal_replayed_bytes: {
     type: 'gauge',
-    help: 'End of the WAL that a standby has replayed',
+    help: 'End of the WAL that this standby has replayed, as an LSN in bytes',
     read: readFromServer(({ wal }) => wal.replayed),
   },
   cfha_replay_paused: {
@@ -86,7 +86,7 @@ export const metrics = {
   },
   cfha_standby_lag_seconds: {
     type: 'gauge',
-    help: 'Maximum age of the newest commit that this standby shows',
+    help: 'Upper bound of the time by which the data of this standby are behind the primary',
     read: readFromServer(({ lagSeconds }) => lagSeconds),
   },
   cfha_member_missing_bytes: {
@@ -115,7 +115,7 @@ export const metrics = {
   },
   cfha_slot_lost: {
     type: 'gauge',
-    help: '1 if WAL that the client of the slot needs is removed',
+    help: '1 if the slot is lost: WAL that its client needs has been removed',
     label: 'slot',
     read: ({ state }) => listSeries(state?.slots, 'slot', ({ name, lost }) => [name, lost]),
   },
@@ -146,7 +146,7 @@ export const metrics = {
   },
   cfha_archive_archived_total: {
     type: 'counter',
-    help: 'WAL files that are archived',
+    help: 'Number of archived WAL files',
     read: readFromServer(({ archive }) => archive.archived),
   },
   cfha_archive_failed_total: {
@@ -176,7 +176,7 @@ export const metrics = {
   },
   cfha_failover_ready: {
     type: 'gauge',
-    help: 'Failover works: 1 if nothing is known that would let it fail or lose data',
+    help: 'Failover works: 1 if no known problem would make a failover fail or lose data',
     read: readFromRegion(({ problems }) => problems.length === 0),
   },
   cfha_problem: {
@@ -194,12 +194,12 @@ export const metrics = {
   },
   cfha_loss_bytes: {
     type: 'gauge',
-    help: 'Lost on a failure now: WAL in bytes; no series if it is unknown or without limit',
+    help: 'Lost on a failure now: bytes of WAL that a failover would lose; no series if the amount is unknown or unlimited',
     read: readFromRegion(({ lossBytes }) => lossBytes),
   },
   cfha_action_needed: {
     type: 'gauge',
-    help: 'To do: 1 if cfha status names a command',
+    help: 'To do: 1 if cfha status recommends a command to run',
     read: readFromRegion(({ todo }) => todo !== null),
   },
   cfha_quorate: {
@@ -209,7 +209,7 @@ export const metrics = {
   },
   cfha_maintenance: {
     type: 'gauge',
-    help: '1 if Pacemaker ignores failures',
+    help: '1 in maintenance mode, in which Pacemaker does not react to failures',
     read: readFromRegion(({ maintenance }) => maintenance),
   },
   cfha_fencing_enabled: {
@@ -235,28 +235,29 @@ export const metrics = {
   },
   cfha_fence_proof_timestamp_seconds: {
     type: 'gauge',
-    help: 'When this node last queried the power of all nodes at the fence devices, in seconds since 1970',
+    help: 'When this node last queried the fence devices for the power state of all nodes, in seconds since 1970',
     read: readFromRegion(({ fenceProof }) => fenceProof && fenceProof.atMs / 1000),
   },
   cfha_fence_proof_duration_seconds: {
     type: 'gauge',
-    help: 'The longest of these queries',
+    help: 'Duration of the slowest power state query in this node’s last test of the fence devices',
     read: readFromRegion(({ fenceProof }) => fenceProof && fenceProof.longestMs / 1000),
   },
   cfha_failover_last_timestamp_seconds: {
     type: 'gauge',
     help: 'When the last failover in the records of this node began, in seconds since 1970',
-    read: (finding) => createSample(Date.parse(findLastFailover(finding)?.at ?? '') / 1000 || undefined),
+    read: (checkResult) => createSample(Date.parse(findLastFailover(checkResult)?.at ?? '') / 1000 || undefined),
   },
   cfha_failover_last_phase_seconds: {
     type: 'gauge',
-    help: 'Duration of each phase of that failover; the phase fenced is the duration of its fencing',
+    help: 'Duration of each phase of the last failover; the phase "fenced" is the time that fencing took',
     label: 'phase',
-    read: (finding) => listSeries(findLastFailover(finding)?.phases, 'phase', (one) => [one.phase, one.took_ms / 1000]),
+    read: (checkResult) =>
+      listSeries(findLastFailover(checkResult)?.phases, 'phase', (one) => [one.phase, one.took_ms / 1000]),
   },
   cfha_rejoin_progress_ratio: {
     type: 'gauge',
-    help: 'The copied part of a rewind or a clone that is under way, from 0 to 1',
+    help: 'Progress of a running rewind or clone, from 0 to 1',
     label: 'node',
     read: ({ record }) =>
       listSeries(selectRegion(record)?.rejoins, 'node', (one) => [
@@ -283,13 +284,13 @@ export const metrics = {
   },
   cfha_node_online: {
     type: 'gauge',
-    help: '1 if the node is in the cluster',
+    help: '1 if the node is online in the cluster',
     label: 'node',
     read: ({ record }) => listSeries(selectRegion(record)?.nodes, 'node', ({ name, online }) => [name, online]),
   },
   cfha_node_failures: {
     type: 'gauge',
-    help: 'Fail count of PostgreSQL on the node; 1000000 forbids it to run there',
+    help: 'Fail count of PostgreSQL on the node; at 1000000, Pacemaker does not start PostgreSQL there',
     label: 'node',
     read: ({ record }) => listSeries(selectRegion(record)?.nodes, 'node', ({ name, failures }) => [name, failures]),
   },

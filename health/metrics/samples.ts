@@ -11,7 +11,7 @@ export type MetricDeclaration = {
   /** The name of the label, if the metric has several series. */
   readonly label?: string;
   /** Returns the current samples of the metric; an empty list if the value is unknown. */
-  readonly read: (finding: HealthCheckResult) => readonly Sample[];
+  readonly read: (checkResult: HealthCheckResult) => readonly Sample[];
 };
 
 export const createSample = (value: number | boolean | null | undefined): readonly Sample[] =>

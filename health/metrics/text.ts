@@ -6,10 +6,10 @@ import type { MetricDeclaration, Sample } from './samples.ts';
 export const metricsContentType = 'text/plain; version=0.0.4; charset=utf-8';
 
 /** Returns the text of /metrics. */
-export function formatMetrics(finding: HealthCheckResult): string {
+export function formatMetrics(checkResult: HealthCheckResult): string {
   return Object.entries<MetricDeclaration>(metrics)
     .map(([name, { type, help, read }]) => {
-      const lines = read(finding).map((sample) => formatSample(name, sample));
+      const lines = read(checkResult).map((sample) => formatSample(name, sample));
       return lines.length === 0 ? '' : [`# HELP ${name} ${help}`, `# TYPE ${name} ${type}`, ...lines, ''].join('\n');
     })
     .join('');
@@ -20,7 +20,7 @@ function formatSample(name: string, { value, labels = {} }: Sample): string {
   return `${name}${pairs.length === 0 ? '' : `{${pairs.join(',')}}`} ${String(value)}`;
 }
 
-/** Escapes a backslash, a quotation mark and a line end, as the format demands. */
+/** Escapes a backslash, a quotation mark and a line feed, as Prometheus's text format requires. */
 function escapeLabel(text: string): string {
   return text.replaceAll('\\', '\\\\').replaceAll('"', '\\"').replaceAll('\n', '\\n');
 }

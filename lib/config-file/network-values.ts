@@ -41,13 +41,12 @@ export function findAddressFault(value: string): string | undefined {
 }
 
 function findUnusableAddressFault(address: string): string | undefined {
-  if (isInNetwork(address, 'fe80::/10'))
-    return 'an address that is valid in more than one network: a link-local address (fe80::/10) is not';
+  if (isInNetwork(address, 'fe80::/10')) return 'an address that is not link-local (fe80::/10)';
   if (!isInNetwork(address, '::ffff:0:0/96')) return undefined;
   return `the IPv4 address itself${address.includes('.') ? `: ${address.replace(/^.*:/, '')}` : ''}`;
 }
 
-const anyNetwork = 'a network as 10.1.2.0/24 or fd00:1:2::/64, without bits after the prefix';
+const anyNetwork = 'a network such as 10.1.2.0/24 or fd00:1:2::/64, without host bits';
 
 export const network = checkedText(
   anyNetwork,
@@ -59,7 +58,7 @@ export const network = checkedText(
 export function findNetworkFault(value: string): string | undefined {
   if (isNetwork(value)) return undefined;
   const enclosing = findEnclosingNetwork(value);
-  return enclosing === value ? anyNetwork : `a network without bits after the prefix: ${enclosing}`;
+  return enclosing === value ? anyNetwork : `a network without host bits: ${enclosing}`;
 }
 
 const hostNameLabel = '[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?';
@@ -87,6 +86,6 @@ export const nodeName = checkedText(node, new RegExp(`^(?=.{1,${maxNodeNameLengt
 
 export const prefix = key(integer(8, 126), 'prefix length of the address; for IPv4 at most 30');
 export const virtualIp = mapping({
-  address: key(address, 'an unused address of a network that all nodes are in'),
+  address: key(address, 'an unused address in a network that all nodes share'),
   prefix,
 });

@@ -72,7 +72,7 @@ function describeUnknownKey(given: unknown, known: readonly string[]): string {
 
 /** Returns a question that suggests the intended word; empty if `meant` is undefined. */
 export function formatSuggestion(meant: string | undefined): string {
-  return meant === undefined ? '' : ` (is ${meant} meant?)`;
+  return meant === undefined ? '' : ` (did you mean ${meant}?)`;
 }
 
 export function oneOf<const W extends readonly [string, ...string[]]>(words: W) {
@@ -110,14 +110,14 @@ export const password = mapping({
   file: key(
     filePath.optional(),
     'file that holds the password alone on one line; only its owner may read it',
-    'one of the others',
+    'one of the other two keys is required',
   ),
   env: key(
     text('the name of an environment variable', /^[A-Za-z_][A-Za-z0-9_]*$/).optional(),
-    'environment variable of cfha that holds the password',
-    'one of the others',
+    'environment variable from which cfha reads the password',
+    'one of the other two keys is required',
   ),
-  prompt: key(flag.optional(), 'cfha asks for the password at the terminal', 'one of the others'),
+  prompt: key(flag.optional(), 'cfha asks for the password at the terminal', 'one of the other two keys is required'),
 });
 export const scalar = z
   .union([z.string().regex(/^[^\n\r\0]*$/), z.number(), z.boolean()], { error: 'a text of one line, or a number' })

@@ -7,7 +7,7 @@ export type Screen = {
   /** Replaces the content. Lines that are wider than the terminal are truncated. */
   readonly draw: (lines: readonly string[]) => void;
   readonly onKey: (key: string, react: () => void) => void;
-  /** Is fulfilled when an administrator presses `q` or Ctrl-C. */
+  /** Resolves when an administrator presses `q` or Ctrl-C. */
   readonly quit: Promise<void>;
   /** Returns to the content that the terminal had before. */
   readonly close: () => void;

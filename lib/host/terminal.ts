@@ -38,7 +38,9 @@ export function openTerminal() {
     process.on(signal, () => {
       if (holding === undefined && (asked || questions > 0 || !stopsBetweenSteps)) process.exit(130);
       asked = true;
-      process.stderr.write(cleanLines(holding ?? '\nStopping after the current command. Once more: stop at once.\n'));
+      process.stderr.write(
+        cleanLines(holding ?? '\nStopping after the current command. Press Ctrl-C again to stop now.\n'),
+      );
     });
   }
   process.on('SIGHUP', () => {
@@ -63,9 +65,9 @@ export function openTerminal() {
       stopsBetweenSteps = true;
       return () => asked;
     },
-    /** Runs short work that a request to stop does not interrupt. If such a request arrives, `says` is printed. */
-    runUninterrupted: async <T>(says: string, work: () => Promise<T>): Promise<T> => {
-      holding = `\n${says}\n`;
+    /** Runs short work that a request to stop does not interrupt. If such a request arrives, `notice` is printed. */
+    runUninterrupted: async <T>(notice: string, work: () => Promise<T>): Promise<T> => {
+      holding = `\n${notice}\n`;
       return work().finally(() => (holding = undefined));
     },
     /** Asks a yes-no question; undefined without a terminal. */

@@ -27,7 +27,7 @@ const commonDirectives = [
 ];
 
 export type ServiceAccess = Readonly<{
-  /** The only directories to which the service may write. A missing one is ignored. */
+  /** The only directories to which the service may write. A missing directory is ignored. */
   writes?: readonly string[];
   /** True if the service reads files that an administrator may have put into /root. */
   readsHome?: boolean;

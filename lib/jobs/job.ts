@@ -80,7 +80,7 @@ async function openJob(call: JobCall, { out, err }: Output, signal: AbortSignal)
   };
   const end = async (): Promise<void> => {
     const failure = await publisher?.end();
-    if (failure !== undefined) err(`cfha ${call.name}: cfha status will lack this result: ${failure}\n`);
+    if (failure !== undefined) err(`cfha ${call.name}: the result could not be stored for cfha status: ${failure}\n`);
   };
   return { job, end };
 }

@@ -21,7 +21,7 @@ export const isServerReady = (data: string): boolean => readServerPidFile(data)?
 function findSocket(data: string): { readonly host: string; readonly port: number } {
   const { socketDirectory: host, port } = readServerPidFile(data) ?? {};
   if (host === undefined || port === undefined)
-    throw new OperationalError(`no server runs in ${data}. See cfha status`);
+    throw new OperationalError(`PostgreSQL is not running in ${data}. See cfha status`);
   return { host, port };
 }
 

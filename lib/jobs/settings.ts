@@ -14,7 +14,7 @@ export const backupSchema = mapping({
   hour: key(integer(0, 23).default(1), 'hour of the daily backup, in the time zone of the nodes', '1'),
   from: key(
     oneOf(['primary', 'standby']).default('primary'),
-    'the node that takes the backup; the primary does so while no standby streams',
+    'the node that takes the backup; while no standby is streaming, the primary takes it',
     'primary',
   ),
   full_days: key(
@@ -30,7 +30,7 @@ export const backupSchema = mapping({
   barman: key(
     toolName.optional(),
     'server name of Barman on the nodes, which then takes, stores and expires the backups',
-    'as for `pgbackrest`',
+    'cfha does not use Barman',
   ),
   scratch: key(
     absolutePath.optional(),
@@ -42,7 +42,7 @@ export const backupSchema = mapping({
 export const maintenanceSchema = mapping({
   window: key(
     text('hours and minutes such as 22:00-05:00', /^([01]\d|2[0-3]):[0-5]\d-([01]\d|2[0-3]):[0-5]\d$/).optional(),
-    'time of day for the work, in the time zone of the nodes',
+    'time of day in which maintenance may run, in the time zone of the nodes',
     'all day',
   ),
   interval: key(integer(1, 86_400).default(300), 'seconds between two measurements of bloat', '300'),
@@ -57,24 +57,24 @@ export const maintenanceSchema = mapping({
   ),
   max_lag_mb: key(
     integer(1, 1_000_000).default(128),
-    'megabytes of WAL that a standby may have to replay; the work stops at half of it',
+    'limit for a standby’s replay lag, in megabytes of WAL; maintenance stops at half of this limit',
     '128',
   ),
   max_archive_files: key(
     integer(1, 100_000).default(32),
-    'WAL files that wait for the archive, above which the work stops',
+    'maintenance stops if more WAL files than this wait to be archived',
     '32',
   ),
   max_commit_ms: key(
     integer(1, 5000).default(200),
-    'time of a commit above which the work stops, if three in a row take longer',
+    'maintenance stops if three commits in a row take longer than this, in milliseconds',
     '200',
   ),
 });
 
 export const scanSchema = mapping({
   hour: key(integer(0, 23).default(3), 'hour of the daily scan, in the time zone of the nodes', '3'),
-  rate_mb: key(integer(1, 1024).default(20), 'megabytes of pages that the scan reads in a second', '20'),
+  rate_mb: key(integer(1, 1024).default(20), 'megabytes of pages that the scan reads per second', '20'),
 });
 
 const jobSettingsSchema = z.object({
@@ -99,7 +99,7 @@ export function readJobSettings(file: string): JobSettings {
   const value = parseJson(readText(file));
   if (value === undefined)
     throw new OperationalError(
-      `${file} is missing or is no JSON. Add backup, maintenance or scan to the region file, then run cfha bootstrap REGION.yaml`,
+      `${file} is missing or is not valid JSON. Add backup, maintenance or scan to the region file, then run cfha bootstrap REGION.yaml`,
     );
   const { data, error } = jobSettingsSchema.safeParse(value);
   if (data !== undefined) return data;

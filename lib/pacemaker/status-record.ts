@@ -110,7 +110,10 @@ export function readStatusRecord(nowMs: number, file = statusRecordFile): Status
   if ('missing' in read) return undefined;
   const record = parseJson('text' in read ? read.text : '') as (StatusRecord & { format?: unknown }) | null | undefined;
   if (record?.format !== statusRecordFormat)
-    return { at: nowMs, problem: `${file} is no record of this version of cfha: run cfha serve --install` };
+    return {
+      at: nowMs,
+      problem: `${file} is unreadable, or another version of cfha wrote it: run cfha serve --install`,
+    };
   const seconds = Math.round((nowMs - record.at) / 1000);
   return nowMs - record.at <= maxAgeMs
     ? record

@@ -1,4 +1,4 @@
-// // Measures the load of the region on the primary. The governor decides from these values whether a task is allowed to run.
+// Measures the load of the region on the primary. The governor decides from these values whether a task is allowed to run.
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { queryServer } from '../../lib/jobs/server.ts';
 import { readStatusRecord } from '../../lib/pacemaker/status-record.ts';
@@ -8,7 +8,7 @@ import type { RegionLoad } from '../rules/governor.ts';
 
 const blocksSql = `exists (select from pg_stat_activity where case when wait_event = 'relation' and backend_type = 'client backend' then $1 = any (pg_blocking_pids(pid)) end)`;
 
-// // The query counts only standbys. A standby reports a replay LSN, unlike pg_receivewal, and uses no database, unlike a subscriber.
+// The query counts only standbys. A standby reports a replay LSN, unlike pg_receivewal, and uses no database, unlike a subscriber.
 const loadSql = `select count(*) filter (where r.state = 'streaming')::int as standbys,
  greatest(max(pg_current_wal_lsn() - replay_lsn), 0)::float8 as lag,
  (select count(*) from pg_ls_archive_statusdir() where name like '%.ready')::int as archive,
@@ -28,7 +28,7 @@ export function createLoadMeter({ query }: Session, expectedStandbys: number): (
   return async (pid) => {
     const row = requireRow((await query(loadSql, [pid]))[0]);
     const failoverProblem =
-      readCount(row, 'standbys') < expectedStandbys ? 'a standby does not stream' : findRecordedProblem();
+      readCount(row, 'standbys') < expectedStandbys ? 'a standby is not streaming' : findRecordedProblem();
     if (failoverProblem === undefined) {
       const beganMs = monotonicMs();
       await query(commitSql);

@@ -5,7 +5,7 @@ import { readRebuiltIndexSizes } from '../index-records.ts';
 import type { AgedObject } from '../rules/advice.ts';
 import type { IndexFacts, RelationFacts, TableFacts } from '../rules/tasks.ts';
 
-// // Tables with an ACCESS EXCLUSIVE lock, as during a migration, are omitted: pg_relation_size() would wait for that lock.
+// Tables with an ACCESS EXCLUSIVE lock, as during a migration, are omitted: pg_relation_size() would wait for that lock.
 const userTablesSql = `pg_class t join pg_namespace n on n.oid = t.relnamespace and t.relkind in ('r', 'm') and t.relpersistence <> 't'
  and t.oid >= 16384 and nspname <> 'cfha_jobs'
  and t.oid <> all (array(select relation from pg_locks where locktype = 'relation' and mode = 'AccessExclusiveLock'))`;
@@ -13,7 +13,7 @@ const userTablesSql = `pg_class t join pg_namespace n on n.oid = t.relnamespace 
 const selectOption = (name: string): string =>
   `(select option_value from pg_options_to_table(t.reloptions) where option_name = '${name}')`;
 
-// // The statistics start at zero after a failover, and reltuples is as old as the last VACUUM. Using the larger row count avoids
+// The statistics start at zero after a failover, and reltuples is as old as the last VACUUM. Using the larger row count avoids
 // overstating the bloat.
 const tableRows = 'greatest(t.reltuples, pg_stat_get_live_tuples(t.oid))';
 
@@ -23,7 +23,7 @@ const tablesSql = `select nspname as schema, relname as name, t.oid, coalesce(pg
  then coalesce(${selectOption('autovacuum_vacuum_scale_factor')}, current_setting('autovacuum_vacuum_scale_factor'))::float8 end as share
  from ${userTablesSql}`;
 
-// // A B-tree entry has an 8-byte header, its columns padded to a multiple of 8 bytes, and a 4-byte line pointer.
+// A B-tree entry has an 8-byte header, its columns padded to a multiple of 8 bytes, and a 4-byte line pointer.
 // A new index fills 90 % of each page.
 // The index of an exclusion constraint cannot be rebuilt concurrently.
 const indexesSql = `select nspname as schema, c.relname as name, c.oid, t.relname as table, coalesce(pg_relation_size(c.oid), 0)::float8 as bytes,

@@ -1,4 +1,4 @@
-// // Lists the problems that maintenance does not repair itself, each with the command for an administrator.
+// Lists the problems that maintenance does not repair itself, each with the command for an administrator.
 // cfha runs none of these commands, because they abort the work of others or change a schema.
 import { quoted } from '../../lib/host/processes/shell.ts';
 import { quoteLiteral } from '../../lib/postgres/sql/quoting.ts';
@@ -35,7 +35,7 @@ export function listAdvice(
     ...aged.filter(({ kind, age }) => age > maxAges[kind]).map(createAgeAdvice),
     ...slow.map((table) => ({
       code: 'AUTOVACUUM_LATE',
-      says: `autovacuum begins too late for the busy table ${table.name}`,
+      says: `autovacuum starts too late for the busy table ${table.name}`,
       todo: `in ${table.database}: alter table ${quoteRelation(table)} set (autovacuum_enabled = on, autovacuum_vacuum_scale_factor = 0.02)`,
     })),
   ];
@@ -47,26 +47,26 @@ function createAgeAdvice({ kind, name, database, age }: AgedObject): Advice {
     case 'database':
       return {
         code: 'FREEZING_LATE',
-        says: `${name} has rows of ${millions} ago; at 2000 million, writes stop`,
+        says: `the database ${name} has unfrozen rows that are ${millions} old; at 2000 million, writes stop`,
         todo: `as postgres: PGDATABASE=${quoted(name)} vacuumdb --freeze --min-xid-age=200000000`,
       };
     case 'transaction':
       return {
         code: 'TRANSACTION_LONG',
         says: `process ${name} in ${database} has had a transaction open for ${minutes}, ${consequence}`,
-        todo: `if its work may be lost: select pg_terminate_backend(${name})`,
+        todo: `if the transaction can be aborted: select pg_terminate_backend(${name})`,
       };
     case 'prepared':
       return {
         code: 'PREPARED_OLD',
         says: `a transaction in ${database} was prepared ${minutes} ago, ${consequence}`,
-        todo: `if its coordinator has given it up, in ${database}: rollback prepared ${quoteLiteral(name)}`,
+        todo: `if the transaction manager has abandoned the transaction, in ${database}: rollback prepared ${quoteLiteral(name)}`,
       };
     case 'slot':
       return {
         code: 'SLOT_OLD',
         says: `the slot ${name} is ${millions} behind, ${consequence}`,
-        todo: `start its client; without one: select pg_drop_replication_slot(${quoteLiteral(name)})`,
+        todo: `start the slot’s client; if the slot is no longer needed: select pg_drop_replication_slot(${quoteLiteral(name)})`,
       };
   }
 }

@@ -1,5 +1,4 @@
-// // The governor allows maintenance only while the region has spare capacity. The same rule applies before a task starts and while it
-// runs.
+// The governor allows maintenance only while the region has spare capacity. The same rule applies before a task starts and while it runs.
 import { formatSize } from '../../lib/host/size-text.ts';
 import type { MaintenanceSettings } from '../../lib/jobs/settings.ts';
 import { warningLimits } from '../../meta/status-problems.ts';
@@ -22,7 +21,7 @@ export type RegionLoad = {
 /** A task stops at this share of `max_lag_mb`. The margin covers the WAL that the task writes between two checks. */
 const lagShare = 0.5;
 
-export const blockedSessionObstacle = 'another session waits for the table';
+export const blockedSessionObstacle = 'another session waits for a lock on the table';
 
 /** Returns why no task is allowed to run now; undefined if nothing prevents a task. */
 export function findObstacle(load: RegionLoad, limits: MaintenanceSettings): string | undefined {
@@ -37,7 +36,7 @@ export function findObstacle(load: RegionLoad, limits: MaintenanceSettings): str
     ],
     [
       archiveFiles > limits.max_archive_files,
-      `${archiveFiles} WAL files wait for the archive (maintenance.max_archive_files)`,
+      `${archiveFiles} WAL files are waiting to be archived (maintenance.max_archive_files)`,
     ],
     [safeBytes < warningLimits.safeBytes, 'a replication slot is close to max_slot_wal_keep_size'],
     [slowCommits.length === 3, `commits take more than ${limits.max_commit_ms} ms (maintenance.max_commit_ms)`],

@@ -1,4 +1,4 @@
-// // cfha scan: finds damaged data on a standby, before a failover makes that standby's data the only copy.
+// cfha scan: finds damaged data on a standby, before a failover makes that standby's data the only copy.
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { getOwnPid } from '../../lib/host/processes/processes.ts';
 import { describeError, type Job } from '../../lib/jobs/job.ts';
@@ -33,7 +33,7 @@ export async function scanServer(job: Job, isScheduled: boolean): Promise<0 | 3>
 /** Runs all scans. Throws if a scan fails before any damage is found, because an incomplete scan must not clear an earlier finding. */
 async function runScans(job: Job): Promise<ScanResult> {
   const { data, scan = scanSchema.parse({}) } = job.settings;
-  // // The WAL is scanned first, because the scan of the pages causes a restartpoint.
+  // The WAL is scanned first, because the scan of the pages causes a restartpoint.
   const steps = [
     ['the WAL', () => scanWal(job)] as const,
     ['all pages', () => scanPages(job, scan.rate_mb)] as const,

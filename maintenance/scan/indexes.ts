@@ -1,4 +1,4 @@
-// // Tests the order of each B-tree with amcheck. Checksums do not detect an index that was sorted with another version of a collation.
+// Tests the order of each B-tree with amcheck. Checksums do not detect an index that was sorted with another version of a collation.
 import { describeError, type Job } from '../../lib/jobs/job.ts';
 import { lowerPriority, maxProgramHours } from '../../lib/jobs/programs.ts';
 import { queryServer, withSession } from '../../lib/jobs/server.ts';
@@ -24,11 +24,11 @@ export function scanIndexes(job: Job, database: string): Promise<ScanResult> {
         skipped:
           database === 'postgres'
             ? []
-            : [`the order of the indexes of ${database}: add amcheck to its extensions in the region file`],
+            : [`the order of the indexes of ${database}: add amcheck to this database’s extensions in the region file`],
       };
     const pid = readCount(extension, 'pid');
     await lowerPriority(job, pid);
-    // // The cast to the exact argument type keeps another role's function of the same name from being called.
+    // The cast to the exact argument type keeps another role's function of the same name from being called.
     // For an index that was dropped meanwhile, the query returns no row.
     const sql = `select ${quoteIdentifier(readText(extension, 'nspname'))}.bt_index_check(oid::regclass) from pg_class where oid = $1`;
     const found = { damage: [] as string[], skipped: [] as string[] };
@@ -39,7 +39,7 @@ export function scanIndexes(job: Job, database: string): Promise<ScanResult> {
       await query(sql, [index['oid']]).catch((error: unknown) => {
         const state = readSqlState(error);
         if (state === undefined) throw error;
-        // // A recovery conflict can cancel the query. The index then counts as skipped, and the next scan tests it.
+        // A recovery conflict can cancel the query. The index then counts as skipped, and the next scan tests it.
         found[damageStates.includes(state) ? 'damage' : 'skipped'].push(
           `${database}.${readText(index, 'name')}: ${describeError(error)}`,
         );

@@ -1,5 +1,4 @@
-// // Finds overwritten page headers. pg_basebackup skips the checksum of a page that looks new, or whose LSN is later than the backup's
-// start.
+// Finds overwritten page headers. pg_basebackup skips the checksum of a page that looks new, or whose LSN is later than the backup's start.
 // https://www.postgresql.org/docs/current/storage-page-layout.html
 import { createReadStream, globSync } from 'node:fs';
 import { join } from 'node:path';
@@ -39,7 +38,7 @@ export async function scanPageHeaders(job: Job, rateMb: number): Promise<ScanRes
   for (const file of files.filter((one) => relationFilePattern.test(one)))
     for await (const { page, from } of readPages(job, join(data, file), rateMb)) {
       if (hasPlausibleHeader(page, walEnd)) continue;
-      // // PostgreSQL may have written the page while it was read, or after `walEnd` was queried. So read both again.
+      // PostgreSQL may have written the page while it was read, or after `walEnd` was queried. So read both again.
       const again = readByteRange(join(data, file), { from, to: from + pageBytes }) ?? Buffer.alloc(0);
       walEnd = await queryWalEnd(data);
       if (hasPlausibleHeader(again, walEnd)) continue;

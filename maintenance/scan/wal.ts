@@ -1,4 +1,4 @@
-// // Checks that the WAL that this server would replay after a crash is readable.
+// Checks that the WAL that this server would replay after a crash is readable.
 import { readText } from '../../lib/host/files/disk.ts';
 import type { Job } from '../../lib/jobs/job.ts';
 import { locateProgram, formatLastOutputLines, tryProgram } from '../../lib/jobs/programs.ts';
@@ -24,7 +24,7 @@ async function findWalDamage(job: Job): Promise<readonly string[]> {
   const [directory, segmentBytes, end] = [`${data}/pg_wal`, readCount(range, 'segment'), readLsn(range, 'end')];
   const ancestors = parseHistoryFile(readText(`${directory}/${buildHistoryName(timeline)}`) ?? '');
   const runs = listSegmentRuns({ systemId, timeline, ancestors, end }, readLsn(range, 'start'), segmentBytes);
-  // // A standby may already receive a timeline that replay has not reached. The WAL of that timeline is skipped.
+  // A standby may already receive a timeline that replay has not reached. The WAL of that timeline is skipped.
   for (const run of runs.filter(({ to }) => to <= end)) {
     const result = await tryProgram(job, verifySegmentRunArgv(locateProgram(job, 'pg_waldump'), directory, run));
     if (result.code !== 0)

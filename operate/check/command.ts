@@ -72,7 +72,7 @@ export function findOptionProblem({ name, warning, critical }: CheckOptions): st
   const wrong = [warning, critical].find((text) => text !== undefined && parseThreshold(text) === undefined);
   return wrong === undefined
     ? undefined
-    : `${wrong} is no threshold. Examples: 10, 16MB, 80%, 30: (at least 30), 10:20`;
+    : `${wrong} is not a valid threshold. Examples: 10, 16MB, 80%, 30: (at least 30), 10:20`;
 }
 
 function selectLimits(service: Service, { warning, critical }: CheckOptions): Limits {

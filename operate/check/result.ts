@@ -50,7 +50,7 @@ export function formatCheckResult({ name, state, says, figures }: CheckResult): 
 export function formatAllResults(results: readonly CheckResult[]): string {
   const state = findWorstState(results.map((result) => result.state));
   const bad = results.filter((result) => result.state !== 'ok').map(({ name }) => name);
-  const says = bad.length === 0 ? `${results.length} services are well` : `not well: ${bad.join(', ')}`;
+  const says = bad.length === 0 ? `${results.length} services are OK` : `not OK: ${bad.join(', ')}`;
   const figures = results.flatMap((result) =>
     result.figures.map((text) => `${result.name}_${text.replace(/^'/, '')}`.replace(/^([^=]*)'=/, '$1=')),
   );

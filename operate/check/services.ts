@@ -1,7 +1,7 @@
 // Declares the services of `cfha check`. Each service has a measurement, default thresholds and the privileges that it needs. Pure.
 import { isSynchronousStatus } from '../../meta/attributes.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
-import { primaryOf, valueOf, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import { findPrimaryNode, getAttribute, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { formatBytes } from '../status/rejoin-progress.ts';
 import type { FactsOutsideCib, RegionStatus } from '../status/region-status.ts';
 import type { ServerFigures } from './server-figures.ts';
@@ -100,14 +100,16 @@ export const services = {
       const sum = counts.reduce((all, { value }) => all + value, 0);
       return createMeasurement(
         'ok',
-        failed.length === 0 ? 'no failure is recorded' : `failures on ${failed.join(', ')}: cfha cleanup`,
+        failed.length === 0
+          ? 'no failure is recorded'
+          : `failures on ${failed.join(', ')}; to clear them: cfha cleanup`,
         createFigure('failures', sum),
         ...counts,
       );
     },
   },
   connections: {
-    says: 'connections in use, in percent of the connections for ordinary users, on this node',
+    says: 'connections in use on this node, as a percentage of the limit for non-superusers',
     warning: '80%',
     critical: '95%',
     rights: 'root',
@@ -156,7 +158,7 @@ const noServerMeasurement = createMeasurement('unknown', 'no PostgreSQL server a
 
 function measureLag({ view, facts }: ServiceFacts): Measurement {
   const { lags = [] } = facts;
-  const primary = primaryOf(view);
+  const primary = findPrimaryNode(view);
   const standbys = view.nodes.filter((node) => node !== primary);
   if (primary === undefined) return createMeasurement('critical', 'there is no primary');
   if (lags.length === 0)
@@ -191,14 +193,14 @@ function judgeMissingLags(
   if (names === '') return { state: 'ok', says: '' };
   return local?.role === 'primary'
     ? { state: 'critical', says: `not streaming: ${names}; ` }
-    : { state: 'unknown', says: `no answer about ${names}; ` };
+    : { state: 'unknown', says: `lag unknown for ${names}; ` };
 }
 
 function measureSynchronousStandbys({ view }: ServiceFacts): Measurement {
   if (view.parameters['rep_mode'] !== 'sync')
     return createMeasurement('ok', 'replication is asynchronous, as configured');
   const names = view.nodes
-    .filter((node) => node.online && isSynchronousStatus(valueOf(view, node, 'dataStatus')))
+    .filter((node) => node.online && isSynchronousStatus(getAttribute(view, node, 'dataStatus')))
     .map(({ name }) => name);
   const count = createFigure('synchronous', names.length);
   return names.length === 0
@@ -227,12 +229,12 @@ function measureFencing({ view, status }: ServiceFacts): Measurement {
 
 function measureArchive({ server }: ServiceFacts): Measurement {
   if (server === undefined) return noServerMeasurement;
-  if (!server.archives) return createMeasurement('ok', 'this server archives nothing');
+  if (!server.archives) return createMeasurement('ok', 'this server does not archive WAL');
   const waiting = createFigure('waiting', server.waitingFiles);
   return server.archiveFails
     ? createMeasurement(
         'critical',
-        `the last attempt to archive a WAL file has failed, and ${server.waitingFiles} wait`,
+        `the last attempt to archive a WAL file has failed, and ${server.waitingFiles} files are waiting`,
         waiting,
       )
     : createMeasurement('ok', `${server.waitingFiles} WAL files wait for the archive`, waiting);

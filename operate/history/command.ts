@@ -36,7 +36,7 @@ export async function historyCommand(
 ): Promise<0 | 1> {
   try {
     const { missing, entries } = await readRegionHistory(options, hosts);
-    for (const { node, problem } of missing) err(`cfha: the records of ${node} are missing: ${problem}\n`);
+    for (const { node, problem } of missing) err(`cfha: the logs of ${node} cannot be read: ${problem}\n`);
     if (missing.length === hosts.names.length) return 1;
     const selected = options.last ? entries.slice(-1) : entries;
     out(options.json ? formatHistoryJson(selected) : formatHistory(selected));
@@ -112,7 +112,7 @@ function findEntries(
 /** Reads the names of the resources from the first node that has the configuration of the cluster. */
 function findResources(nodes: readonly NodeWithRecords[], wanted: string | undefined): RegionResources {
   const cib = findConfiguration(nodes);
-  if (cib === undefined) throw new OperationalError('no node has a configuration of Pacemaker');
+  if (cib === undefined) throw new OperationalError('no node has a Pacemaker configuration (cib.xml)');
   const { resource, vip } = buildRegionView(parseCib(cib), wanted);
   return { resource, vip: vip?.id };
 }

@@ -62,7 +62,8 @@ type EventsAroundPromotion = {
 };
 
 /**
- * The logs of a node lack the promotions that happened while the node was absent. When the node returns, it logs which node is the primary.
+ * Returns the primary before a promotion, and the events of that primary's time. A node's logs lack the promotions that happened while the
+ * node was offline. When the node returns, it logs which node is the primary.
  */
 function findFormerPrimary(
   from: string | undefined,
@@ -251,7 +252,8 @@ function listMessages(events: readonly LoggedEvent[], node: string): readonly Me
 }
 
 /**
- * The agent also removes the lock while there is no primary. In that case no WAL was compared, and the message starts with another text.
+ * The start of an UNLOCKED message that proves that no WAL was lost. The agent also removes the lock while there is no primary. In that
+ * case no WAL was compared, and the message starts with another text.
  */
 const losslessUnlockPrefix = reasons.UNLOCKED({ evidence: sameHistoryPrefix });
 
@@ -291,7 +293,7 @@ function findFencings(events: readonly LoggedEvent[], changes: readonly HistoryE
 
 type Fencing = Extract<LoggedEvent, { readonly kind: 'fenced' }>;
 
-/** Pacemaker repeats a failed fencing indefinitely. */
+/** Returns true if a failed fencing only repeats the previous one. Pacemaker repeats a failed fencing indefinitely. */
 function isRetry({ ok, node, atMs }: Fencing, before: Fencing | undefined): boolean {
   return !ok && before?.ok === false && isSameNode(before.node, node) && atMs - before.atMs < repetitionWindowMs;
 }

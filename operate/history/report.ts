@@ -19,7 +19,7 @@ export function calculateDurationMs({ phases }: Pick<HistoryEntry, 'phases'>): n
 }
 
 export function formatHistory(entries: readonly HistoryEntry[]): string {
-  return entries.length === 0 ? 'no event is recorded in this time\n' : entries.map(formatEntry).join('\n');
+  return entries.length === 0 ? 'no event is recorded in this period\n' : entries.map(formatEntry).join('\n');
 }
 
 function formatEntry(entry: HistoryEntry): string {

@@ -46,7 +46,7 @@ type EventReader = (found: readonly string[], line: EventLine, resources: Region
 const scoreWithdrawal: `${PromotionScore} -> ${PromotionScore}` = '1000 -> -INFINITY';
 
 /**
- * Each pattern with the function that reads its match. The first word of each pattern is a fixed text, so that grep can select the lines on
+ * Pairs of a pattern and the function that reads its match. Each pattern contains a fixed text, so that grep can select the lines on
  * the nodes (`loggedEventPatterns`).
  */
 const eventReaders: readonly (readonly [RegExp, EventReader])[] = [
@@ -146,7 +146,7 @@ export const loggedEventPatterns = [
 ];
 
 /**
- * Results that are no failure and change no role: `promoted` is the result of a primary's monitor. Pacemaker 3 writes the results with
+ * Operation results that are not failures: `promoted` is the result of a primary's monitor. Pacemaker 3 writes the results with
  * capital letters.
  */
 const harmlessResults: readonly string[] = ['ok', 'cancelled', 'promoted', 'master', 'pending'];

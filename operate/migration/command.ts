@@ -124,7 +124,7 @@ async function printStalePromotions(resource: string, err: Output['err']): Promi
       readPrimaryTimeline(await queryLocalServer(primaryTimelineSql, view, exec)),
     ))
       err(
-        `note: ${says}: the agent would stop it (ROGUE_PRIMARY). If that promotion is obsolete, first run: ${todo}\n`,
+        `note: ${says}: the agent would stop the primary (ROGUE_PRIMARY). If that record is obsolete, first run: ${todo}\n`,
       );
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error; // the migration reports this error

@@ -18,7 +18,7 @@ export function describeNewBehaviour({ agent, parameters }: ResourceState, resou
 }
 
 function describeMissingTimelines(resource: string): string {
-  return `note: restart_on_promote=true stays: a promotion then starts no new timeline, and after a partition with writes on both sides the LSN of the divergence is unknown. To change it: pcs resource update ${resource} restart_on_promote=false\n`;
+  return `note: restart_on_promote=true stays set, so a promotion starts no new timeline. After a partition with writes on both sides, the LSN of the divergence is then unknown. To change it: pcs resource update ${resource} restart_on_promote=false\n`;
 }
 
 /** docs/decisions/0006-going-alone.md has the reason for the new behaviour. */
@@ -26,7 +26,7 @@ function describeWaitingCommits(resource: string): string {
   return formatBox('rep_mode=sync: commits wait longer for a lost standby', [
     'When the only synchronous standby is lost, pgsql continues without it at the next monitor.',
     'cfpgsql continues only when the standby cannot be promoted: its node has confirmed that, was fenced, or was shut down. Until then commits wait, and cfha status names the cause.',
-    'With go_alone=unproven, cfpgsql continues at once, as pgsql does. If the standby is promoted behind a broken network, acknowledged commits are lost. Only a cluster without fencing needs it. The change restarts PostgreSQL:',
+    'With go_alone=unproven, cfpgsql continues at once, as pgsql does. If the standby is promoted during a network partition, acknowledged commits are lost. Only a cluster without fencing needs this setting. The change restarts PostgreSQL:',
     `pcs resource update ${resource} go_alone=unproven`,
   ]);
 }

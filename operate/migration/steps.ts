@@ -40,8 +40,8 @@ export function listMonitorExitCodes(running: ResourceState): MonitorExitCodes {
 
 export function nextMigrationStep(running: ResourceState, progress: MigrationProgress): MigrationStep {
   const wanted = agentNames[progress.rollback === undefined ? progress.target : otherAgent(progress.target)];
-  const isThere = running.agent?.type === wanted.type && running.agent.provider === wanted.provider;
-  if (isThere) return nextStepAfterAgentChange(running, progress, wanted);
+  const hasWantedAgent = running.agent?.type === wanted.type && running.agent.provider === wanted.provider;
+  if (hasWantedAgent) return nextStepAfterAgentChange(running, progress, wanted);
   return nextStepBeforeAgentChange(running, progress, wanted);
 }
 
@@ -183,7 +183,7 @@ function decideAfterProbes(
   if (wrong === undefined || rollback !== undefined) return { do: 'maintenance off' };
   return {
     do: 'refused',
-    because: `${type} does not find the running roles (${wrong}; 5: the agent is not installed there)`,
+    because: `${type} does not report the expected roles (${wrong}; exit code 5 means that the agent is not installed on that node)`,
   };
 }
 
@@ -202,10 +202,12 @@ function describeUnfinishedMigration(running: ResourceState, { resource, target 
   const wrong = describeUnhealthyRegion(listMonitorExitCodes(running));
   return wrong === undefined
     ? `${already}: end it (${endMaintenanceCommand})`
-    : `${already}. ${wrong}. Repair that, probe again (crm_resource --refresh --resource=${resource}), then end it (${endMaintenanceCommand})`;
+    : `${already}. ${wrong}. Repair that, probe again (crm_resource --refresh --resource=${resource}), then end maintenance mode (${endMaintenanceCommand})`;
 }
 
-/** Returns the nodes whose role the new agent reports differently; undefined if there are none. `before` may lack nodes after a killed run. */
+/**
+ * Returns the nodes whose role the new agent reports differently; undefined if there are none. `before` may lack nodes after a killed run.
+ */
 function describeRoleChanges(roles: MonitorExitCodes, before: MonitorExitCodes): string | undefined {
   const known = isRegionHealthy(before);
   const wrong = Object.entries(roles).filter(([node, code]) => known && code !== before[node]);
@@ -227,7 +229,7 @@ export function describeMigrationSteps(target: TargetAgent, resource: string): r
     'maintenance-mode=true: Pacemaker starts, stops and monitors nothing; PostgreSQL and the virtual IP keep running',
     `primitive ${resource}: agent ocf:${provider}:${type}, everything else unchanged`,
     `refresh of ${resource}, one node after the other, the primary last: ${type} probes PostgreSQL`,
-    'if it finds the same primary and the same standbys: maintenance-mode=false',
+    'if the agent finds the same primary and the same standbys: maintenance-mode=false',
     `otherwise: agent ocf:${agentNames[otherAgent(target)].provider}:${agentNames[otherAgent(target)].type} again, refresh, maintenance-mode=false`,
   ];
 }

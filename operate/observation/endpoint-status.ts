@@ -63,8 +63,8 @@ const createProblem = (code: string, node: string, [says, command]: readonly [st
 });
 
 /**
- * Returns the outage for a record that has a primary while no endpoint reports a writable server. A refused connection is no outage: the
- * refusal proves only that the endpoint is stopped.
+ * Returns the status fields for an outage: the cluster records a primary, but no endpoint reports a writable server. A refused connection
+ * is not an outage: the refusal proves only that the endpoint is stopped.
  */
 function detectOutage(
   { primary }: StatusObject,
@@ -75,10 +75,10 @@ function detectOutage(
   const hasAnswered = answers.some((one) => isSameNode(one.node, node));
   const isUnreachable = silent.length > 0 && silent.every(({ problem }) => /no answer within|UNREACH/.test(problem));
   if (!hasAnswered && !isUnreachable) return {};
-  const says = `the primary on ${node} does not answer, or does not write; the cluster has not decided yet`;
+  const says = `the primary on ${node} does not answer, or does not accept writes; Pacemaker has not reacted yet`;
   return {
     ...{ writable: false, not_writable: 'SERVER_SILENT', change: { phase: 'detection', node } },
-    problems: [{ code: 'SERVER_SILENT', node, says, todo: `wait; if nothing follows: cfha status, on ${node}` }],
+    problems: [{ code: 'SERVER_SILENT', node, says, todo: `wait; if nothing changes: cfha status, on ${node}` }],
   };
 }
 
@@ -89,7 +89,7 @@ function findOmittedNodes({ nodes }: StatusObject, answers: readonly NodeStatus[
       code: 'ENDPOINT_SILENT',
       node: name,
       says: `${name} was not queried`,
-      todo: `add ${name} to the hosts`,
+      todo: `add ${name} to --host or to the fleet file`,
     }));
 }
 

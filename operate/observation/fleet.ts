@@ -86,6 +86,9 @@ async function queryEndpoint(
   const answer = await sendRequest(href, { timeoutMs: answerTimeoutMs, connectMs, tls });
   if ('problem' in answer) return { host, ...answer };
   return (
-    nodeStatusSchema.safeParse(parseJson(answer.text)).data ?? { host, problem: 'the answer is no status of cfha' }
+    nodeStatusSchema.safeParse(parseJson(answer.text)).data ?? {
+      host,
+      problem: 'the response is not a cfha status report',
+    }
   );
 }

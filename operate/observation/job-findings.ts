@@ -47,13 +47,13 @@ export function findBackupWarnings({ nodes }: View, now: Date): readonly Warning
     const result = findNewestJobResult(nodes, job);
     if (result === undefined)
       return isBackupTimerOlder(nodes, maxAge, now)
-        ? { code, says: `no ${noun} has ever ended`, todo: `journalctl -u cfha-backup on each node, then ${command}` }
+        ? { code, says: `no ${noun} has finished yet`, todo: `journalctl -u cfha-backup on each node, then ${command}` }
         : [];
     const { node, problem, succeededAt } = result;
     const todo = `journalctl -u cfha-backup, then ${command}, on ${node}`;
     if (problem !== undefined) return { code, node, says: `the last ${noun} has failed: ${cleanLine(problem)}`, todo };
     return now.getTime() / 1000 - succeededAt > maxAge
-      ? { code, node, says: `the last ${noun} is of ${formatLocalTime(succeededAt * 1000)}`, todo }
+      ? { code, node, says: `the last ${noun} is too old (${formatLocalTime(succeededAt * 1000)})`, todo }
       : [];
   });
 }

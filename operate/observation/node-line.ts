@@ -1,5 +1,5 @@
 // The line of one node in `cfha status`. Pure.
-import { valueOf, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import { getAttribute, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import type { StandbyLag } from '../status/local-server.ts';
 import { formatBytes } from '../status/rejoin-progress.ts';
@@ -8,8 +8,8 @@ export function formatNode(view: View, node: NodeView, lags: readonly StandbyLag
   const lag = lags.find((one) => isSameNode(one.node, node.name));
   const words = [
     formatRole(node),
-    valueOf(view, node, 'status'),
-    valueOf(view, node, 'dataStatus'),
+    getAttribute(view, node, 'status'),
+    getAttribute(view, node, 'dataStatus'),
     lag && `${formatBytes(lag.bytes)} behind${lag.seconds === undefined ? '' : ` (${lag.seconds.toFixed(2)} s)`}`,
     node.failures > 0 ? `failures: ${node.failures}` : undefined,
   ];

@@ -3,7 +3,7 @@
 import type { Exec } from '../../lib/host/processes/exec.ts';
 import { probeServer } from '../../lib/postgres/server/ssl-probe.ts';
 import { corosyncLinksArgv, readUnreachableNodes } from '../../lib/pacemaker/corosync-links.ts';
-import { primaryOf, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import { findPrimaryNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
 
 /** The time after which a node or a server counts as unresponsive, in ms. With this limit, `cfha status` answers within two seconds. */
 export const answerLimitMs = 1500;
@@ -23,7 +23,7 @@ export async function findUnresponsiveNodes(view: View, exec: Exec): Promise<Rea
 /** Probes the primary at the address to which its standbys connect. The primary's port might be closed or filtered at other addresses. */
 async function probePrimary(view: View): Promise<Readonly<Record<string, string>>> {
   const { vip, parameters } = view;
-  const primary = primaryOf(view);
+  const primary = findPrimaryNode(view);
   if (primary === undefined || vip?.on !== primary.name || vip.address !== parameters['master_ip']) return {};
   const port = Number(parameters['pgport'] ?? 5432);
   const answer = await probeServer({ host: vip.address, port }, answerLimitMs);
@@ -34,5 +34,5 @@ const reasons: Readonly<Record<string, string>> = {
   ETIMEDOUT: `no answer within ${answerLimitMs / 1000} s`,
   ECONNREFUSED: 'no server listens',
   EHOSTUNREACH: 'the node is not reachable',
-  ECONNRESET: 'it closes the connection',
+  ECONNRESET: 'the connection was reset',
 };

@@ -4,7 +4,7 @@ import type { ActionContext } from '../../agent/context.ts';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
-import { findNode, primaryOf, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import { findNode, findPrimaryNode, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import type { LocalReplication, StandbyLag } from '../status/local-server.ts';
 import { answerLimitMs } from './silent-nodes.ts';
 
@@ -37,7 +37,7 @@ async function measureLagsByLsn(
   standbys: readonly NodeView[],
   context: ActionContext,
 ): Promise<readonly StandbyLag[]> {
-  const primary = primaryOf(view);
+  const primary = findPrimaryNode(view);
   if (primary === undefined) return [];
   const [end, ...ends] = await Promise.all([primary, ...standbys].map(({ name }) => queryWalEnd(name, context)));
   return standbys.flatMap(({ name: node }, n) => {

@@ -1,5 +1,5 @@
 // The JSON object of `cfha status --json`: figures and codes for programs, and sentences for an administrator.
-import { primaryOf, valueOf, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import { findPrimaryNode, getAttribute, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { selectExitCode, type FactsOutsideCib, type RegionStatus } from '../status/region-status.ts';
 import { listBackupResults } from './job-findings.ts';
@@ -12,7 +12,7 @@ export function formatStatusJson(view: View, facts: FactsOutsideCib, status: Reg
     writable: notWritable === undefined,
     not_writable: notWritable,
     failover_ready: problems.length === 0,
-    primary: primaryOf(view)?.name,
+    primary: findPrimaryNode(view)?.name,
     address: view.vip?.address,
     loss_bytes: findLeastLag(facts),
     change: change && { phase: change.phase, node: change.node },
@@ -66,8 +66,8 @@ function buildNodeJson(view: View, node: NodeView, { lags, silent }: FactsOutsid
     answers: node.online && silent?.[node.name] === undefined,
     role: node.role && roles[node.role],
     in_standby: node.standby,
-    status: valueOf(view, node, 'status'),
-    data_status: valueOf(view, node, 'dataStatus'),
+    status: getAttribute(view, node, 'status'),
+    data_status: getAttribute(view, node, 'dataStatus'),
     lag_bytes: lag?.bytes,
     lag_seconds: lag?.seconds,
     failures: Number.isFinite(node.failures) ? node.failures : 'INFINITY',

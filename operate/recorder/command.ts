@@ -12,7 +12,7 @@ import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
 import { repeatTask } from '../../lib/host/task-loop.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import { readLocalName } from '../../lib/pacemaker/attributes.ts';
-import { buildRegionView, primaryOf } from '../../lib/pacemaker/cib/region-view.ts';
+import { buildRegionView, findPrimaryNode } from '../../lib/pacemaker/cib/region-view.ts';
 import { readCibadminOutput, type Cib } from '../../lib/pacemaker/cib/sections.ts';
 import { readCorosyncConf } from '../../lib/pacemaker/corosync-conf.ts';
 import {
@@ -135,7 +135,7 @@ function listEventFacts({ present, entries }: Findings): EventFacts {
     return { ...common, node, reporter: undefined, problems: [problem] };
   }
   const { view, node, region, warnings } = present;
-  const reporter = (primaryOf(view) ?? view.nodes.find(({ online }) => online))?.name ?? node;
+  const reporter = (findPrimaryNode(view) ?? view.nodes.find(({ online }) => online))?.name ?? node;
   return {
     ...common,
     node,
@@ -176,13 +176,13 @@ function createHistoryTask(findings: Findings, exec: Exec): () => Promise<void> 
  * device.
  */
 function createFenceTask(findings: Findings, exec: Exec, log: Output['err']): () => Promise<void> {
-  const findCalmObservation = ({ present }: Findings): Observation | undefined =>
+  const findStableObservation = ({ present }: Findings): Observation | undefined =>
     'region' in present && present.region.writable && present.view.nodes.every(({ online }) => online)
       ? present
       : undefined;
-  const prove = createFenceProver({ exec, log, mayQuery: () => findCalmObservation(findings) !== undefined });
+  const prove = createFenceProver({ exec, log, mayQuery: () => findStableObservation(findings) !== undefined });
   return async () => {
-    const quiet = findCalmObservation(findings);
+    const quiet = findStableObservation(findings);
     if (quiet !== undefined)
       await prove(
         listPowerQueries(

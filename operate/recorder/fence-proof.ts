@@ -73,7 +73,7 @@ export async function proveFencing(
   let longestMs = 0;
   for (const query of queries) {
     const beganMs = monotonicMs();
-    const { power, problem = 'this machine is off' } = await queryPower(query, exec);
+    const { power, problem = 'the device reports the power as off' } = await queryPower(query, exec);
     if (!mayQuery()) return undefined;
     longestMs = Math.max(longestMs, Math.round(monotonicMs() - beganMs));
     if (power === 'on') continue;

@@ -73,12 +73,14 @@ async function sendEvent(json: string, { command, url, ca }: Receiver, exec: Exe
   if (url !== undefined) {
     const answer = await sendRequest(url, { json, timeoutMs: limitSeconds * 1000, tls: { ca: ca && readText(ca) } });
     if ('problem' in answer)
-      throw new OperationalError(`events wait, because monitoring.events.url fails: ${answer.problem}`);
+      throw new OperationalError(
+        `events stay queued, because the request to monitoring.events.url failed: ${answer.problem}`,
+      );
   }
   if (command === undefined) return;
   if (!isRootControlledFile(command))
     throw new OperationalError(
-      `events wait: ${command} is missing, or other users than root can change it. Install it below /usr/local/sbin`,
+      `events stay queued: ${command} is missing, or users other than root can change it. Install it below /usr/local/sbin`,
     );
   const result = await exec({
     argv: runInOwnUnitArgv([command], limitSeconds),
@@ -86,5 +88,5 @@ async function sendEvent(json: string, { command, url, ca }: Receiver, exec: Exe
     timeoutMs: (limitSeconds + 10) * 1000,
   });
   if (result.code !== 0)
-    throw new OperationalError(`events wait, because ${command} fails: ${describeProgramExit(result)}`);
+    throw new OperationalError(`events stay queued, because ${command} failed: ${describeProgramExit(result)}`);
 }

@@ -3,7 +3,13 @@ import type { CorosyncConf } from '../../lib/pacemaker/corosync-conf.ts';
 import type { NodeRecord, RegionRecord } from '../../lib/pacemaker/status-record.ts';
 import { findValueForNode } from '../../lib/pacemaker/node-name.ts';
 import { isSynchronousStatus } from '../../meta/attributes.ts';
-import { isStreaming, primaryOf, valueOf, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import {
+  isStreaming,
+  findPrimaryNode,
+  getAttribute,
+  type NodeView,
+  type View,
+} from '../../lib/pacemaker/cib/region-view.ts';
 import { readAgentParameters } from '../status/agent-parameters.ts';
 import type { StandbyLag } from '../status/local-server.ts';
 import { judgeRegion, selectExitCode, type FactsOutsideCib } from '../status/region-status.ts';
@@ -61,13 +67,13 @@ function buildNodeRecord(view: View, node: NodeView, address: string | undefined
     role: node.role === undefined ? null : node.role === 'Promoted' ? 'primary' : 'standby',
     sync: readSyncState(view, node),
     failures: Math.min(node.failures, 1_000_000),
-    rejoining: valueOf(view, node, 'rejoin') !== undefined,
+    rejoining: getAttribute(view, node, 'rejoin') !== undefined,
   };
 }
 
 function readSyncState(view: View, node: NodeView): NodeRecord['sync'] {
   if (!isStreaming(view, node)) return null;
-  const dataStatus = valueOf(view, node, 'dataStatus');
+  const dataStatus = getAttribute(view, node, 'dataStatus');
   if (!isSynchronousStatus(dataStatus)) return 'async';
   return dataStatus === 'STREAMING|QUORUM' ? 'quorum' : 'sync';
 }
@@ -75,7 +81,7 @@ function readSyncState(view: View, node: NodeView): NodeRecord['sync'] {
 /** Returns the WAL that a failure of the primary would lose now, in bytes; null if the loss is unknown or unlimited. */
 function measurePossibleLoss(view: View, lags: readonly StandbyLag[] = []): number | null {
   const streaming = view.nodes.map((node) => readSyncState(view, node)).filter((sync) => sync !== null);
-  if (primaryOf(view) === undefined || streaming.length === 0) return null;
+  if (findPrimaryNode(view) === undefined || streaming.length === 0) return null;
   if (streaming.some((sync) => sync !== 'async')) return 0;
   const missing = lags.map(({ bytes }) => bytes).filter((bytes) => !Number.isNaN(bytes));
   return missing.length === 0 ? null : Math.min(...missing);

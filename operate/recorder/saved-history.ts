@@ -4,7 +4,7 @@ import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
 import { parseJson } from '../../lib/json.ts';
-import { primaryOf, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import { findPrimaryNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import type { ClusterLogLine } from '../../lib/pacemaker/cluster-log.ts';
 import type { TimelineEnd } from '../../lib/pacemaker/status-record.ts';
 import type { HealthState } from '../../lib/postgres/server/health-state.ts';
@@ -45,12 +45,12 @@ export async function readOwnHistory(source: HistorySource, sinceMs: number, exe
   // primary.
   const primary = events.some(({ kind }) => kind === 'promoted' || kind === 'found primary')
     ? undefined
-    : primaryOf(view);
+    : findPrimaryNode(view);
   const added = primary === undefined ? [] : [createPrimaryLine(primary.name, timeOfDayMs())];
   return { entries: findHistoryEntries(events), save: () => writeJsonIfChanged(savedLinesFile, [...lines, ...added]) };
 }
 
-/** A promoted server reports the last commit that it has replayed, until it is restarted. */
+/** Returns a log line with the time of the last replayed commit. A promoted server reports that time until it is restarted. */
 function findLastWrite({ state }: HistorySource): readonly ClusterLogLine[] {
   const time = state?.inRecovery === false ? state.wal.replayedAt : undefined;
   return time === undefined ? [] : [createLastWriteLine(Date.parse(time))];

@@ -1,7 +1,7 @@
 // Finds the failover, switchover or restart that is under way, and its present step. An administrator then only has to wait.
 import type { FenceEvent } from '../../lib/pacemaker/fence-history.ts';
 import { isSameNode, findValueForNode } from '../../lib/pacemaker/node-name.ts';
-import { primaryOf, valueOf, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import { findPrimaryNode, getAttribute, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { isRecordedEligible } from './promotion-loss.ts';
 
 /** The steps of a failover in their order. `return`: a fenced node starts again. */
@@ -38,13 +38,14 @@ function findFencing(view: View, { fencing: fencings = [] }: ChangeFacts): Ongoi
       lastOf(name)?.status === 'pending' || (isLost === true && view.stonith && lastOf(name)?.status !== 'failed'),
   );
   if (lost === undefined) return undefined;
-  const heir = view.nodes.find((node) => node !== lost && node.online && isRecordedEligible(view, node));
-  const next = primaryOf(view) !== undefined || heir === undefined ? '' : `. After that, ${heir.name} is promoted`;
+  const successor = view.nodes.find((node) => node !== lost && node.online && isRecordedEligible(view, node));
+  const next =
+    findPrimaryNode(view) !== undefined || successor === undefined ? '' : `. After that, ${successor.name} is promoted`;
   return { phase: 'fencing', node: lost.name, says: `${lost.name} has left the cluster and is being fenced${next}` };
 }
 
 function findRoleChange(view: View): OngoingChange | undefined {
-  const primary = primaryOf(view);
+  const primary = findPrimaryNode(view);
   const isPending =
     (...operations: readonly string[]) =>
     (node: NodeView) =>
@@ -70,16 +71,20 @@ function describeDemotion({ name }: NodeView): OngoingChange {
  * monitor or through Corosync.
  */
 function findFreshFailure(view: View, { silent, now }: ChangeFacts): OngoingChange | undefined {
-  const primary = primaryOf(view);
+  const primary = findPrimaryNode(view);
   if (primary === undefined || view.nodes.length < 2) return undefined;
   const { name, failing, failedAt = 0 } = primary;
   if (failing && now.getTime() - failedAt * 1000 < maxReactionMs)
-    return { phase: 'detection', node: name, says: `the primary on ${name} has failed, and Pacemaker reacts` };
+    return {
+      phase: 'detection',
+      node: name,
+      says: `the primary on ${name} has failed, and Pacemaker is starting the recovery`,
+    };
   if (findValueForNode(silent, name) !== undefined)
-    return { phase: 'detection', node: name, says: `${name} does not answer; the cluster has not decided yet` };
-  return valueOf(view, primary, 'status') === 'PRI'
+    return { phase: 'detection', node: name, says: `${name} does not answer; Pacemaker has not reacted yet` };
+  return getAttribute(view, primary, 'status') === 'PRI'
     ? undefined
-    : { phase: 'promotion', node: name, says: `${name} is promoted, and its first monitor is awaited` };
+    : { phase: 'promotion', node: name, says: `${name} is promoted, and its first monitor has not finished yet` };
 }
 
 function findReturningNode({ nodes }: View, { fencing = [], now }: ChangeFacts): OngoingChange | undefined {
@@ -89,7 +94,7 @@ function findReturningNode({ nodes }: View, { fencing = [], now }: ChangeFacts):
     const agoMs = last === undefined ? Infinity : measureMsSinceReboot(last, now);
     const seconds = Math.round(agoMs / 1000);
     if (agoMs < maxRebootMs)
-      return { phase: 'return', node: name, says: `${name} was fenced ${seconds} s ago and starts again` };
+      return { phase: 'return', node: name, says: `${name} was fenced ${seconds} s ago and is rebooting` };
   }
   return undefined;
 }

@@ -1,5 +1,5 @@
 // Predicts how Pacemaker reacts to the state of the servers when a pause ends.
-import { findNode, isStreaming, nameOf, primaryOf, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import { findNode, isStreaming, getNodeName, findPrimaryNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import type { CommandPlan } from '../region-command.ts';
 
 /** The role of PostgreSQL on a node. `follows`: whether the standby streams; undefined if that is unknown. */
@@ -18,7 +18,7 @@ export function predictReaction(
   view: View,
   servers: ServerStates,
 ): PacemakerReaction | Extract<CommandPlan, { refused: string }> {
-  const expected = nameOf(primaryOf(view));
+  const expected = getNodeName(findPrimaryNode(view));
   const rogues = Object.keys(servers).filter((name) => servers[name]?.role === 'primary' && name !== expected);
   if (rogues.length > 0) return refuseRogues(rogues, expected, servers);
   if (expected === '')
@@ -26,34 +26,34 @@ export function predictReaction(
       lines: [
         'Pacemaker has no primary on record: it starts PostgreSQL where it does not run, and promotes a node that has all WAL',
       ],
-      wait: 'clients cannot write now, and can again after the promotion',
+      wait: 'until the promotion (clients cannot write now)',
     };
   const state = servers[expected];
   if (state?.role === 'primary')
     return {
-      lines: [`${expected} is the primary, as Pacemaker has it`, ...describeStandbys(view, servers, expected)],
+      lines: [`${expected} is the primary, as Pacemaker expects`, ...describeStandbys(view, servers, expected)],
       wait: 'not at all',
     };
-  const heir = Object.keys(servers).find((name) => name !== expected && servers[name]?.role === 'standby');
+  const successor = Object.keys(servers).find((name) => name !== expected && servers[name]?.role === 'standby');
   return {
     lines: [
       `${expected} was the primary: ${describeServer(state)}`,
-      heir === undefined
+      successor === undefined
         ? 'no standby runs: Pacemaker starts PostgreSQL where it can, and promotes a node that has all WAL'
-        : `Pacemaker treats that as a failure and promotes ${heir}. To avoid the failover, answer no and start PostgreSQL on ${expected} first`,
+        : `Pacemaker treats that as a failure and promotes ${successor}. To avoid the failover, answer no and start PostgreSQL on ${expected} first`,
       ...(state === undefined
         ? [
             `if ${expected} still runs without a connection to the cluster, repair the connection first: Pacemaker fences it`,
           ]
         : []),
     ],
-    wait: 'clients cannot write now, and can again after the promotion, in 10 to 60 seconds',
+    wait: 'until the promotion, 10 to 60 seconds (clients cannot write now)',
   };
 }
 
 /** Returns why clients cannot write although Pacemaker records a primary: in maintenance mode Pacemaker does not update its records. */
 export function describeLostPrimary(view: View, servers: ServerStates): string | undefined {
-  const name = nameOf(primaryOf(view));
+  const name = getNodeName(findPrimaryNode(view));
   const state = servers[name];
   if (name === '' || state?.role === 'primary') return undefined;
   return `no: ${name} was the primary, and ${describeServer(state)}`;
@@ -72,10 +72,10 @@ function refuseRogues(
   servers: ServerStates,
 ): Extract<CommandPlan, { refused: string }> {
   const [rogue = ''] = rogues;
-  const both = servers[expected]?.role === 'primary' ? `, and so does that on ${expected}` : '';
+  const both = servers[expected]?.role === 'primary' ? `, and so does the server on ${expected}` : '';
   return {
-    refused: `the server on ${rogues.join(', ')} runs as a primary${both}, but Pacemaker has promoted ${expected === '' ? 'no node' : expected}: it would stop the server on ${rogue}`,
-    todo: `save what was written on ${rogue}, then stop its server there (pg_ctl stop -m fast) and run cfha resume again. The pause ends by itself, too: cfha pause extends it`,
+    refused: `the server on ${rogues.join(', ')} runs as a primary${both}, but Pacemaker has promoted ${expected === '' ? 'no node' : expected}: Pacemaker would stop the server on ${rogue}`,
+    todo: `save what was written on ${rogue}, then stop its server there (pg_ctl stop -m fast) and run cfha resume again. The pause also ends automatically; to extend it: cfha pause`,
   };
 }
 

@@ -54,7 +54,7 @@ export function describePause({ pause, nodes }: Pick<View, 'pause' | 'nodes'>, n
       : [
           `not in force: Pacemaker still monitors ${monitored.join(', ')}. If that lasts, compare the clocks of the nodes (timedatectl)`,
         ]),
-    'until then Pacemaker answers no failure: no restart, no failover, no fencing; with rep_mode=sync, commits wait for a lost standby',
+    'until then Pacemaker ignores failures: no restart, no failover, no fencing; with rep_mode=sync, commits wait for a lost standby',
   ];
 }
 
@@ -68,6 +68,6 @@ export function describeScheduledSwitchover({ schedule }: Pick<View, 'schedule'>
   const what = `${formatLocalTime(at)}, to ${to ?? 'the standby'}, by ${by}`;
   if (result !== undefined) return `${what}: ${result}`;
   return now.getTime() - at > startToleranceMs
-    ? `${what}: not finished; ${node} was to begin it (journalctl -u cfha-switchover there)`
+    ? `${what}: not finished; ${node} should have started it (journalctl -u cfha-switchover there)`
     : what;
 }

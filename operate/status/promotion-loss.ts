@@ -5,7 +5,7 @@ import { parseTimelineId } from '../../agent/rules/election/timeline-record.ts';
 import { compareTimelineHistories, type TimelineHistory } from '../../lib/postgres/wal/timeline-history.ts';
 import { formatLsn } from '../../lib/postgres/wal/lsn.ts';
 import { readAgentParameters } from './agent-parameters.ts';
-import { valueOf, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import { getAttribute, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
 
 /** The end of a node's WAL. `timeline`: 8 hexadecimal digits. */
 type PublishedLsn = { readonly position: bigint; readonly timeline: string | undefined };
@@ -13,12 +13,12 @@ type PublishedLsn = { readonly position: bigint; readonly timeline: string | und
 /** Returns the highest LSN that the node has published: as a standby without a primary, or as a primary that was demoted. */
 export function readPublishedLsn(view: View, node: NodeView): PublishedLsn | undefined {
   const [received, handedOver] = [
-    parsePublishedLsn(valueOf(view, node, 'xlogLoc')),
-    parsePublishedLsn(valueOf(view, node, 'handover')),
+    parsePublishedLsn(getAttribute(view, node, 'xlogLoc')),
+    parsePublishedLsn(getAttribute(view, node, 'handover')),
   ];
   const timelines = [
-    parseTimeline(valueOf(view, node, 'history')),
-    handedOver === undefined ? undefined : parseTimeline(valueOf(view, node, 'timeline')),
+    parseTimeline(getAttribute(view, node, 'history')),
+    handedOver === undefined ? undefined : parseTimeline(getAttribute(view, node, 'timeline')),
   ];
   const [timeline] = timelines
     .filter((one) => one !== undefined)
@@ -39,7 +39,7 @@ function parseTimeline(text: string | undefined): string | undefined {
 
 /** True if the node has every acknowledged commit, according to its node attribute. */
 export function isRecordedEligible(view: View, node: NodeView | undefined): boolean {
-  return isEligibleRecord(valueOf(view, node, 'dataStatus'), { parameters: readAgentParameters(view) });
+  return isEligibleRecord(getAttribute(view, node, 'dataStatus'), { parameters: readAgentParameters(view) });
 }
 
 /** Returns a sentence for each other node that has WAL, or might have WAL, that this node lacks. */
@@ -54,8 +54,9 @@ function findLossAgainst(view: View, other: NodeView, { node, own }: PromotionTa
   // According to their records, the last primary continued with this node and without the other node.
   if (isRecordedEligible(view, node) && !isRecordedEligible(view, other)) return [];
   if (!other.online) return [`${other.name} is offline, and its WAL is unknown`];
-  const [mine, his] = [node, other].map((one) => parsePublishedHistory(valueOf(view, one, 'lineage')));
-  if (mine !== undefined && his !== undefined) return describeLossByHistory(other.name, his.lineage, mine.lineage);
+  const [ours, theirs] = [node, other].map((one) => parsePublishedHistory(getAttribute(view, one, 'lineage')));
+  if (ours !== undefined && theirs !== undefined)
+    return describeLossByHistory(other.name, theirs.lineage, ours.lineage);
   return describeLossByLsn(view, other, { node, own });
 }
 

@@ -7,10 +7,10 @@ import { formatBytes, listRejoins, type RejoinProgress } from './rejoin-progress
 import { findMaintenanceObjection, describePause, describeScheduledSwitchover, formatLocalTime } from './pause-text.ts';
 import { findNodeProblems, findRemedyWithoutPrimary } from './remedies.ts';
 import {
-  nameOf,
-  primaryOf,
+  getNodeName,
+  findPrimaryNode,
   isStreaming,
-  valueOf,
+  getAttribute,
   type NodeView,
   type View,
 } from '../../lib/pacemaker/cib/region-view.ts';
@@ -117,7 +117,7 @@ function selectAdvice(problems: readonly (Problem | Warning)[], code: StatusExit
 function judgeRegionWritability(view: View, { servers, local, state, now, silent = {} }: FactsOutsideCib): Writability {
   const lost = servers && describeLostPrimary(view, servers);
   if (lost !== undefined) return { yes: false, code: 'PRIMARY_FAILED', says: lost };
-  const primary = nameOf(primaryOf(view));
+  const primary = getNodeName(findPrimaryNode(view));
   const because = silent[primary];
   return because === undefined
     ? (findReadOnlyPrimary(state) ?? judgeWritability(view, local, now))
@@ -129,9 +129,9 @@ function listStreamingStandbys(view: View): readonly NodeView[] {
 }
 
 function describePossibleLoss(view: View, facts: FactsOutsideCib): string {
-  if (primaryOf(view) === undefined) return 'unknown: there is no primary';
+  if (findPrimaryNode(view) === undefined) return 'unknown: there is no primary';
   const sync = listStreamingStandbys(view).find((node) =>
-    /\|(SYNC|QUORUM)$/.test(valueOf(view, node, 'dataStatus') ?? ''),
+    /\|(SYNC|QUORUM)$/.test(getAttribute(view, node, 'dataStatus') ?? ''),
   );
   if (sync !== undefined)
     return `nothing acknowledged: ${sync.name} has each commit on disk before the client gets its answer`;
@@ -203,7 +203,7 @@ function findFailoverProblems(
           } as const,
         ]),
     ...listProblemIf(
-      primaryOf(view) === undefined,
+      findPrimaryNode(view) === undefined,
       'PRIMARY_MISSING',
       'no: there is no primary',
       findRemedyWithoutPrimary(view) ?? '',
@@ -271,7 +271,7 @@ function findFailoverProblems(
 
 function findWaitAdvice(view: View, { phase }: OngoingChange): string {
   const isElection = phase === 'election' || phase === 'promotion';
-  const advice = isElection && primaryOf(view) === undefined ? findRemedyWithoutPrimary(view) : undefined;
+  const advice = isElection && findPrimaryNode(view) === undefined ? findRemedyWithoutPrimary(view) : undefined;
   return advice ?? 'wait: no action is needed';
 }
 
@@ -291,7 +291,7 @@ function findUnresponsiveServers({ silent = {} }: FactsOutsideCib): readonly Pro
   return Object.entries(silent).map(([node, because]) => ({
     ...{ code: 'SERVER_SILENT', node },
     says: `no: the server on ${node} does not answer (${because})`,
-    todo: `wait for its next monitor; if nothing follows: cfha explain, on ${node}`,
+    todo: `wait for the next monitor; if nothing changes: cfha explain, on ${node}`,
   }));
 }
 

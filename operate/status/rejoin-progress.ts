@@ -1,5 +1,5 @@
 // Reads the progress of each rejoin from the node attribute that the agent's background job writes.
-import { valueOf, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import { getAttribute, type View } from '../../lib/pacemaker/cib/region-view.ts';
 
 export type RejoinProgress = {
   readonly node: string;
@@ -14,7 +14,7 @@ export type RejoinProgress = {
 
 export function listRejoins(view: View, now: Date): readonly RejoinProgress[] {
   return view.nodes.flatMap((node) => {
-    const rejoin = parseRejoinProgress(valueOf(view, node, 'rejoin'), now);
+    const rejoin = parseRejoinProgress(getAttribute(view, node, 'rejoin'), now);
     return rejoin === undefined ? [] : [{ node: node.name, ...rejoin }];
   });
 }

@@ -6,7 +6,13 @@ import { readExitReason, type ExitReason } from './exit-reason.ts';
 import { readPromotionObstacle } from './standby-obstacle.ts';
 import { listRejoins, formatRejoinProgress } from './rejoin-progress.ts';
 import { isRecordedEligible } from './promotion-loss.ts';
-import { primaryOf, isStreaming, valueOf, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import {
+  findPrimaryNode,
+  isStreaming,
+  getAttribute,
+  type NodeView,
+  type View,
+} from '../../lib/pacemaker/cib/region-view.ts';
 import type { Problem } from '../../meta/status-problems.ts';
 
 /** Returns why a failover to the node would fail; empty if the failover would succeed. */
@@ -21,7 +27,7 @@ function findProblemsWithoutNodeName(view: View, node: NodeView, now: Date): rea
       {
         code: 'NODE_OFFLINE',
         says: `no: ${name} is not in the cluster`,
-        todo: `start it: pcs cluster start ${name}, or its power`,
+        todo: `power the node on if it is off, then: pcs cluster start ${name}`,
       },
     ];
   if (node.standby)
@@ -42,7 +48,7 @@ function findProblemsWithoutNodeName(view: View, node: NodeView, now: Date): rea
 function findServerProblem(view: View, node: NodeView): readonly Problem[] {
   const obstacle = readPromotionObstacle(view, node);
   if (obstacle !== undefined) return [{ code: 'STANDBY_HINDERED', ...obstacle }];
-  return node.role === 'Unpromoted' && primaryOf(view) !== undefined && !isStreaming(view, node)
+  return node.role === 'Unpromoted' && findPrimaryNode(view) !== undefined && !isStreaming(view, node)
     ? [describeMissingStream(view, node)]
     : [];
 }
@@ -50,7 +56,7 @@ function findServerProblem(view: View, node: NodeView): readonly Problem[] {
 function describeMissingStream(view: View, node: NodeView): Problem {
   const { name } = node;
   const code = 'STANDBY_DISCONNECTED';
-  const slot = valueOf(view, node, 'slot');
+  const slot = getAttribute(view, node, 'slot');
   if (slot === 'lost')
     return {
       code,
@@ -95,7 +101,7 @@ function describeLock(view: View, node: NodeView, reason: ExitReason | undefined
 }
 
 function describeDivergence(view: View, node: NodeView): string | undefined {
-  return describeDivergedWal(view, node)[0] ?? valueOf(view, node, 'evidence');
+  return describeDivergedWal(view, node)[0] ?? getAttribute(view, node, 'evidence');
 }
 
 function formatParticiple(operation: string): string {
@@ -119,11 +125,12 @@ function describeNextStart(view: View, node: NodeView, now: Date): string {
   const threshold = readScore(view.meta['migration-threshold']) ?? Infinity;
   if (node.failures < threshold) return '';
   const seconds = readSeconds(view.meta['failure-timeout']) ?? 0;
-  if (seconds === 0 || node.failedAt === undefined) return '; Pacemaker does not start it there before cfha cleanup';
+  if (seconds === 0 || node.failedAt === undefined)
+    return '; Pacemaker does not start it there until you run cfha cleanup';
   const left = Math.round(node.failedAt + seconds - now.getTime() / 1000);
   return left > 0
     ? `; Pacemaker tries again in about ${left} s (failure-timeout)`
-    : '; Pacemaker tries again at its next check (failure-timeout is over)';
+    : '; Pacemaker tries again at its next check (failure-timeout has expired)';
 }
 
 /** Codes of refused promotions: nothing on the node needs repair. */
@@ -140,7 +147,7 @@ const refusedPromotionCodes: readonly (string | undefined)[] = [
 const automaticRejoinCodes: readonly (string | undefined)[] = ['ROGUE_PRIMARY', 'COMPARE_FIRST'];
 
 function findSpecialRemedy(name: string, { code, words }: ExitReason): string | undefined {
-  if (code === 'COPY_FAILS') return `repair it on the primary: ${words}; then cfha rejoin ${name} --clone`;
+  if (code === 'COPY_FAILS') return `repair the cause on the primary: ${words}; then cfha rejoin ${name} --clone`;
   return automaticRejoinCodes.includes(code)
     ? `wait: ${name} rejoins automatically (cfha explain ${code ?? ''})`
     : undefined;
@@ -155,7 +162,7 @@ function findFailureRemedy(view: View, { name }: NodeView, reason: ExitReason | 
 }
 
 function findRefusalRemedy(view: View, name: string): string {
-  const primary = primaryOf(view);
+  const primary = findPrimaryNode(view);
   if (primary !== undefined) return `cfha cleanup ${name}: it starts as a standby of ${primary.name}`;
   return findRemedyWithoutPrimary(view) ?? `cfha cleanup ${name}: it starts as a standby`;
 }
@@ -176,13 +183,13 @@ function describeStopWithoutFailure(view: View, { name }: NodeView): Problem {
   if (!isTrue(view.meta['is-managed'], true))
     return { code, says: `${says}: Pacemaker does not manage the resource`, todo: `pcs resource manage ${view.clone}` };
   return ban === undefined
-    ? { code, says, todo: `cfha explain on ${name} shows what its start would find` }
+    ? { code, says, todo: `cfha explain on ${name} shows what would happen at a start` }
     : { code, says: `${says}: the constraint ${ban.id} bans it`, todo: findBanRemedy(view, ban.id, name) };
 }
 
 /** Returns how to remove a constraint that bans a node. A constraint of `cfha` expires by itself. */
 function findBanRemedy(view: View, id: string, node: string): string {
-  if (id.startsWith('cfha-')) return 'wait: cfha removes it, or it expires after ten minutes';
+  if (id.startsWith('cfha-')) return 'wait: cfha removes the constraint, or it expires after ten minutes';
   return id.startsWith('cli-')
     ? `pcs resource clear ${view.clone} ${node}`
     : `pcs constraint delete ${id}, if it is not needed`;
@@ -197,9 +204,9 @@ export function findRemedyWithoutPrimary(view: View): string | undefined {
   if (standbys.length === 0) return undefined;
   const out = standbys.filter((node) => !isRecordedEligible(view, node));
   if (out.length < standbys.length)
-    return `wait: an election takes several monitors. To watch it: cfha explain on ${formatNames(standbys.filter((node) => !out.includes(node)))}`;
+    return `wait: an election takes several monitor intervals. To watch it: cfha explain on ${formatNames(standbys.filter((node) => !out.includes(node)))}`;
   const choices = out.map(({ name }) => `cfha failover --to ${name}`).join(' or ');
-  return `no standby is promoted automatically, because their records may be out of date (${out.map((node) => `${node.name}: ${valueOf(view, node, 'dataStatus') ?? ''}`).join(', ')}): choose one: ${choices} shows what it would lose and changes nothing without --accept-loss`;
+  return `no standby is promoted automatically, because their records may be out of date (${out.map((node) => `${node.name}: ${getAttribute(view, node, 'dataStatus') ?? ''}`).join(', ')}). Choose a node: ${choices} shows what would be lost, and changes nothing without --accept-loss`;
 }
 
 function formatNames(nodes: readonly NodeView[]): string {

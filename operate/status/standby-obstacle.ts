@@ -1,5 +1,5 @@
 // Reads why a standby cannot be promoted, from the node attribute that its agent writes as `CODE: cause`.
-import { valueOf, type NodeView, type FailoverObjection, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import { getAttribute, type NodeView, type FailoverObjection, type View } from '../../lib/pacemaker/cib/region-view.ts';
 
 const obstacleRemedies: Readonly<Record<string, (node: string) => string>> = {
   REPLAY_PAUSED: (node) => `on ${node}: select pg_wal_replay_resume()`,
@@ -12,7 +12,7 @@ const obstacleRemedies: Readonly<Record<string, (node: string) => string>> = {
 /** Returns why the standby cannot be promoted, and the remedy; undefined if it can, or if the node is not a running standby. */
 export function readPromotionObstacle(view: View, node: NodeView): FailoverObjection | undefined {
   if (node.role !== 'Unpromoted') return undefined;
-  const [, code = '', why = ''] = /^([A-Z_]+): ([^]*)$/.exec(valueOf(view, node, 'obstacle') ?? '') ?? [];
+  const [, code = '', why = ''] = /^([A-Z_]+): ([^]*)$/.exec(getAttribute(view, node, 'obstacle') ?? '') ?? [];
   if (code === '') return undefined;
   const todo = obstacleRemedies[code] ?? ((name: string) => `cfha explain, on ${name}`);
   return { says: `no: ${node.name}: ${why}`, todo: todo(node.name) };

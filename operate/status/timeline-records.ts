@@ -4,7 +4,13 @@ import { parseTimelineId } from '../../agent/rules/election/timeline-record.ts';
 import { writeAttributeArgv } from '../../lib/pacemaker/attributes.ts';
 import type { Row } from '../../lib/postgres/client/session.ts';
 import { attributes } from '../../meta/attributes.ts';
-import { nameOf, primaryOf, valueOf, type FailoverObjection, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import {
+  getNodeName,
+  findPrimaryNode,
+  getAttribute,
+  type FailoverObjection,
+  type View,
+} from '../../lib/pacemaker/cib/region-view.ts';
 
 /** The timeline on which a primary writes, and its system identifier. */
 export type PrimaryTimeline = { readonly timeline: number; readonly system: string };
@@ -27,13 +33,13 @@ export function readPrimaryTimeline(row: Row | undefined): PrimaryTimeline | und
  * empty if there is no primary.
  */
 export function findStalePromotions(view: View, line?: PrimaryTimeline): readonly FailoverObjection[] {
-  const primary = primaryOf(view);
-  const own = line ?? parsePromotionRecord(valueOf(view, primary, 'timeline'));
+  const primary = findPrimaryNode(view);
+  const own = line ?? parsePromotionRecord(getAttribute(view, primary, 'timeline'));
   if (primary === undefined || own === undefined) return [];
   return view.nodes.flatMap((node) => {
-    const record = parsePromotionRecord(valueOf(view, node, 'timeline'));
+    const record = parsePromotionRecord(getAttribute(view, node, 'timeline'));
     if (record === undefined || !contradictsPrimary(record, own)) return [];
-    const says = `the record of ${node.name} is timeline ${record.timeline} of system ${record.system}, but the primary, ${nameOf(primary)}, is on timeline ${own.timeline} of system ${own.system}`;
+    const says = `the promotion record of ${node.name} has timeline ${record.timeline} of system ${record.system}, but the primary, ${getNodeName(primary)}, is on timeline ${own.timeline} of system ${own.system}`;
     return [{ says, todo: formatDeletionCommand(view, node.name) }];
   });
 }

@@ -5,7 +5,7 @@ import type { ProblemCode } from '../../meta/status-problems.ts';
 import type { HealthState } from '../../lib/postgres/server/health-state.ts';
 import { readExitReason } from './exit-reason.ts';
 import type { LocalReplication } from './local-server.ts';
-import { primaryOf, valueOf, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import { findPrimaryNode, getAttribute, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
 
 /**
  * `code`: what prevents clients from writing; undefined if they can write. `todo`: the remedy, if the list of the region's problems does
@@ -19,10 +19,10 @@ export type Writability = { readonly says: string; readonly todo?: string } & (
 const maxCommitWaitSeconds = 5;
 
 export function judgeWritability(view: View, local: LocalReplication | undefined, now: Date): Writability {
-  const primary = primaryOf(view);
+  const primary = findPrimaryNode(view);
   if (primary === undefined) return notWritable('PRIMARY_MISSING', 'no: there is no primary');
   if (primary.failing) return notWritable('PRIMARY_FAILED', `no: ${describeFailure(primary)}`);
-  if (valueOf(view, primary, 'status') !== 'PRI')
+  if (getAttribute(view, primary, 'status') !== 'PRI')
     return notWritable('PRIMARY_NOT_READY', `not yet: ${primary.name} is being promoted, or does not answer`);
   const waits = describeCommitWait(view, primary, { local, now });
   return waits === undefined
@@ -60,7 +60,7 @@ function notWritable(code: ProblemCode, says: string): Writability {
 
 function describeFailure({ name, reason, pendingOperation: underWay }: NodeView): string {
   const words = reason === undefined ? '' : `: ${readExitReason(reason).words}`;
-  const then = underWay === undefined ? '' : `; Pacemaker waits for its ${underWay}`;
+  const then = underWay === undefined ? '' : `; Pacemaker waits for the ${underWay} operation`;
   return `the primary on ${name} has failed${words}${then}`;
 }
 
@@ -86,7 +86,7 @@ function describeMeasuredWait({ waiting: here }: Extract<LocalReplication, { rol
 /** Returns the synchronous standbys that have left the cluster, if too few remain to acknowledge a commit. */
 function listLostSynchronousStandbys(view: View): readonly string[] {
   if (view.parameters['rep_mode'] !== 'sync') return [];
-  const voters = view.nodes.filter((node) => isSynchronousStatus(valueOf(view, node, 'dataStatus')));
+  const voters = view.nodes.filter((node) => isSynchronousStatus(getAttribute(view, node, 'dataStatus')));
   const lost = voters.filter(({ online }) => !online);
   const any = Number(view.parameters['synchronous_standbys'] ?? '0') || 0;
   const needed = any === 0 ? voters.length : Math.min(any, voters.length);

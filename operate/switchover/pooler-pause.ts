@@ -8,7 +8,7 @@ import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
 import { getInvokedPath } from '../../lib/host/processes/own-executable.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import { readLocalName } from '../../lib/pacemaker/attributes.ts';
-import { findNode, primaryOf, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import { findNode, findPrimaryNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { describeSessionFailure } from '../../lib/postgres/client/failure.ts';
 import { readPoolers, withPoolerConsole, type Poolers } from '../../lib/postgres/client/pooler.ts';
 import type { Session } from '../../lib/postgres/client/session.ts';
@@ -28,15 +28,19 @@ const checkpointDeadlineMs = 180_000;
  * demotion.
  */
 export async function checkpointBeforePause(view: View, exec: Exec, report: (line: string) => void): Promise<void> {
-  const isPrimaryHere = findNode(view, await readLocalName(exec)) === primaryOf(view);
+  const isPrimaryHere = findNode(view, await readLocalName(exec)) === findPrimaryNode(view);
   const context = isPrimaryHere ? await createMonitorContext(view, exec) : undefined;
   if (context === undefined)
-    return report('clients of the poolers also wait for the checkpoint; on the primary, this command writes it first');
+    return report(
+      'clients of the poolers also wait for the checkpoint; to avoid that, run this command on the primary',
+    );
   report('write a checkpoint while clients continue');
   await runCheckpoint({ ...context, deadline: monotonicMs() + checkpointDeadlineMs });
 }
 
-/** Returns a function that pauses or resumes the poolers. The function throws `OperationalError` if a pause fails; the caller then resumes. */
+/**
+ * Returns a function that pauses or resumes the poolers. The function throws `OperationalError` if a pause fails; the caller then resumes.
+ */
 export function createPoolerSwitch(
   poolers: Poolers,
   exec: Exec,
@@ -75,7 +79,8 @@ function throwOnPoolerProblems(problems: readonly string[], says: string): void 
 
 async function startGuard(exec: Exec): Promise<{ readonly release: () => void }> {
   const lock = await takeFileLock(lockFile, 'cfha switchover');
-  if ('holder' in lock) throw new OperationalError(`${lock.holder} has paused the poolers. Wait for its end`);
+  if ('holder' in lock)
+    throw new OperationalError(`${lock.holder} has paused the poolers. Wait until that command has finished`);
   const script = `flock --wait ${maxPauseSeconds} ${lockFile} true; exec "$0" switchover --resume-poolers`;
   const unit = [
     `--unit=${guardUnit}`,

@@ -3,7 +3,7 @@ import type { Argv } from '../../lib/host/processes/exec.ts';
 import { formatExecStart } from '../../lib/host/processes/shell.ts';
 import { deleteScheduleArgv, scheduleArgv, type ScheduledSwitchover } from '../../lib/pacemaker/cib/schedule.ts';
 import { formatCibTime } from '../../lib/pacemaker/cib/pause.ts';
-import { nameOf, primaryOf, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import { getNodeName, findPrimaryNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { formatLocalTime } from '../status/pause-text.ts';
 import { findSwitchoverTarget } from './switchover.ts';
 import {
@@ -22,7 +22,10 @@ const unitFolder = '/etc/systemd/system';
 /** A switchover must be at least this far in the future, so that the timer and the record exist by then. */
 const minLeadTimeMs = 5000;
 
-/** Schedules a switchover. `program`: the path of cfha on this node. `obstacle`: why a switchover now would be cancelled; undefined in a healthy region. */
+/**
+ * Schedules a switchover. `program`: the path of cfha on this node. `obstacle`: why a switchover now would be cancelled; undefined in a
+ * healthy region.
+ */
 export function scheduleSwitchover(wanted: ScheduledSwitchover, program: string, obstacle?: string): RegionCommand {
   return {
     plan: (view) => planSchedule(view, wanted, obstacle),
@@ -32,18 +35,18 @@ export function scheduleSwitchover(wanted: ScheduledSwitchover, program: string,
 
 function planSchedule(view: View, { at, to, node }: ScheduledSwitchover, obstacle: string | undefined): CommandPlan {
   const target = findSwitchoverTarget(view, to);
-  const standbys = view.nodes.filter((one) => one !== primaryOf(view)).map(({ name }) => name);
+  const standbys = view.nodes.filter((one) => one !== findPrimaryNode(view)).map(({ name }) => name);
   const todo = `name the node to promote with --to: ${standbys.join(', ')}`;
   if (target === undefined)
     return to === undefined ? refusePlan('there is not exactly one standby', todo) : refuseUnknownNode(view, to);
-  if (target === primaryOf(view)) return refusePlan(`${target.name} is the primary already`, todo);
+  if (target === findPrimaryNode(view)) return refusePlan(`${target.name} is the primary already`, todo);
   const former = findPendingSwitchover(view);
   return {
     plan: [
       ...(former === undefined
         ? []
         : [`the switchover that is scheduled for ${formatLocalTime(former.at)} is cancelled`]),
-      `${node} begins a switchover at ${formatLocalTime(at)}, to ${target.name}, and must be running then`,
+      `${node} begins a switchover at ${formatLocalTime(at)}, to ${target.name}, and must be online at that time`,
       'if the region is not healthy at that time, nothing is changed, and cfha status shows the reason',
       ...(obstacle === undefined
         ? []
@@ -74,7 +77,7 @@ function nextScheduleStep(
         do: 'run',
         mark: 'record',
         says: 'record the schedule',
-        argv: scheduleArgv({ ...wanted, to: nameOf(findSwitchoverTarget(before, wanted.to)) }),
+        argv: scheduleArgv({ ...wanted, to: getNodeName(findSwitchoverTarget(before, wanted.to)) }),
       }
     : {
         do: 'run',

@@ -32,7 +32,7 @@ export async function runScheduledSwitchover(
     const record = findDueSchedule(view, at, node);
     const { code, result } =
       record === undefined
-        ? { code: 0, result: 'this switchover was cancelled before; nothing was done' }
+        ? { code: 0, result: 'this switchover was already cancelled; nothing was done' }
         : await attemptSwitchover(record, { view, exec, terminal });
     terminal.out(`${result}\n`);
     await recordResult(await readRegion(exec, resource), exec, { at, node, result: record && result });
@@ -66,7 +66,7 @@ async function recordResult(present: View, exec: Exec, { at, node, result }: Swi
     isPresent && result !== undefined ? await exec({ argv: recordResultArgv(result), timeoutMs: 60_000 }) : undefined;
   if (isPresent || present.schedule?.node !== node) await exec({ argv: removeTimerArgv, timeoutMs: 60_000 });
   if (recorded !== undefined && recorded.code !== 0)
-    throw new OperationalError(`the result is not in the cluster's configuration: ${recorded.stderr.trim()}`);
+    throw new OperationalError(`the result could not be recorded in the CIB: ${recorded.stderr.trim()}`);
 }
 
 /** Returns why a scheduled switchover is cancelled; undefined in a healthy region. */

@@ -31,7 +31,7 @@ export function readShutdownBlockers(row: Row | undefined, known: readonly strin
   const files =
     typeof waiting === 'number' && waiting > archivableFiles
       ? [
-          `${waiting} WAL files wait for the archiver (show archive_command; its errors are in the server's log), which gets 10 s for them; the others are archived when this node is the primary again`,
+          `${waiting} WAL files wait for the archiver (show archive_command; its errors are in the server's log). The shutdown gives the archiver 10 s; the remaining files are archived when this node is the primary again`,
         ]
       : [];
   return [...files, ...(Array.isArray(list) ? list : []).flatMap((entry) => describeStalledReceiver(entry, known))];

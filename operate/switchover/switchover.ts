@@ -16,12 +16,12 @@ import {
 } from '../region-command.ts';
 import {
   isPrimary,
-  nameOf,
+  getNodeName,
   findNode,
-  primaryOf,
+  findPrimaryNode,
   isStreaming,
   listLogicalSlots,
-  valueOf,
+  getAttribute,
   type NodeView,
   type View,
 } from '../../lib/pacemaker/cib/region-view.ts';
@@ -42,9 +42,9 @@ export function exchangeRoles(to: string | undefined, until: Date, blockers?: re
     },
     next: (view, progress) => nextSwitchoverStep(view, progress, { to, until }),
     pausesPoolers: (view, { before, done }) => {
-      const primary = primaryOf(view)?.name;
+      const primary = findPrimaryNode(view)?.name;
       const isReachable = primary !== undefined && (view.vip === undefined || view.vip.on === primary);
-      return !isReachable || (primary === primaryOf(before)?.name && !done.includes('end'));
+      return !isReachable || (primary === findPrimaryNode(before)?.name && !done.includes('end'));
     },
   };
 }
@@ -52,7 +52,7 @@ export function exchangeRoles(to: string | undefined, until: Date, blockers?: re
 function refuseIfDamaged(plan: CommandPlan, view: View, to: string | undefined): CommandPlan {
   const damage = findDamagedNodes(view).find(({ node }) => node === findSwitchoverTarget(view, to)?.name);
   return 'plan' in plan && damage !== undefined
-    ? refusePlan(damage.says.replace(/^no: /, ''), `${damage.todo}; or accept it: cfha switchover --force`)
+    ? refusePlan(damage.says.replace(/^no: /, ''), `${damage.todo}; or switch over anyway: cfha switchover --force`)
     : plan;
 }
 
@@ -60,7 +60,7 @@ function refuseIfBlocked(plan: CommandPlan, blockers: readonly string[]): Comman
   return 'plan' in plan && blockers.length > 0
     ? refusePlan(
         `something would delay the shutdown of the primary: ${blockers.join('; ')}`,
-        'repair it or stop it; or accept the delay: cfha switchover --force',
+        'repair the cause; or accept the delay: cfha switchover --force',
       )
     : plan;
 }
@@ -72,28 +72,28 @@ function refuseIfBlocked(plan: CommandPlan, blockers: readonly string[]): Comman
 function refuseIfSubscribersStop(plan: CommandPlan, view: View, to: string | undefined): CommandPlan {
   const target = findSwitchoverTarget(view, to);
   const there = listLogicalSlots(view, target);
-  const missing = listLogicalSlots(view, primaryOf(view)).filter((name) => !there.includes(name));
+  const missing = listLogicalSlots(view, findPrimaryNode(view)).filter((name) => !there.includes(name));
   return 'plan' in plan && missing.length > 0
     ? refusePlan(
-        `subscribers would stop: ${nameOf(target)} has not synchronised their logical slots: ${missing.join(', ')}`,
-        'let the subscribers run until their slots advance; drop a slot without a subscriber; or accept it: cfha switchover --force',
+        `subscribers would stop: ${getNodeName(target)} has not synchronised their logical slots: ${missing.join(', ')}`,
+        'let the subscribers run until their slots advance; drop a slot without a subscriber; or switch over anyway: cfha switchover --force',
       )
     : plan;
 }
 
 /** Returns the node to promote: the node `to`, or without `to` the only standby. Returns undefined if there is no such node. */
 export function findSwitchoverTarget(view: View, to: string | undefined): NodeView | undefined {
-  const others = view.nodes.filter((node) => node !== primaryOf(view));
+  const others = view.nodes.filter((node) => node !== findPrimaryNode(view));
   return to === undefined ? (others.length === 1 ? others[0] : undefined) : findNode(view, to);
 }
 
 function planSwitchover(view: View, to: string | undefined): CommandPlan {
-  const primary = primaryOf(view);
+  const primary = findPrimaryNode(view);
   const target = findSwitchoverTarget(view, to);
   if (primary !== undefined && primary === target) return { nothing: `${primary.name} is the primary already` };
   return (
     firstDefined(...listSwitchoverRefusals(view, primary, target)) ??
-    buildSwitchoverPlan(view, nameOf(primary), nameOf(target))
+    buildSwitchoverPlan(view, getNodeName(primary), getNodeName(target))
   );
 }
 
@@ -117,7 +117,7 @@ function listSwitchoverRefusals(
   target: NodeView | undefined,
 ): (CommandPlan | undefined)[] {
   const maintenance = findMaintenanceObjection(view);
-  const name = nameOf(target);
+  const name = getNodeName(target);
   const others = view.bans.filter(({ id }) => id !== constraintId);
   const obstacle = target && readPromotionObstacle(view, target);
   return [
@@ -151,14 +151,14 @@ function listSwitchoverRefusals(
 }
 
 function listStandbyNames(view: View): readonly string[] {
-  return view.nodes.filter((node) => node !== primaryOf(view)).map(({ name }) => name);
+  return view.nodes.filter((node) => node !== findPrimaryNode(view)).map(({ name }) => name);
 }
 
 type SwitchoverRequest = { readonly to: string | undefined; readonly until: Date };
 
 function nextSwitchoverStep(view: View, progress: CommandProgress, { to, until }: SwitchoverRequest): CommandStep {
   const { before, done, stopping } = progress;
-  const pair = { old: nameOf(primaryOf(before)), target: nameOf(findSwitchoverTarget(before, to)) };
+  const pair = { old: getNodeName(findPrimaryNode(before)), target: getNodeName(findSwitchoverTarget(before, to)) };
   if (done.includes('end')) return waitForFormerPrimary(view, progress, pair);
   if (done.includes('begin')) return waitForPromotion(view, progress, pair.target);
   return stopping
@@ -173,14 +173,14 @@ function nextSwitchoverStep(view: View, progress: CommandProgress, { to, until }
 type SwitchedNodes = { readonly old: string; readonly target: string };
 
 function waitForPromotion(view: View, progress: CommandProgress, target: string): CommandStep {
-  return primaryOf(view)?.name === target || mustCancel(view, progress, target)
+  return findPrimaryNode(view)?.name === target || mustCancel(view, progress, target)
     ? runStep('end', 'remove the constraint', deleteConstraintArgv)
     : { do: 'wait', for: `${target} is promoted`, seconds: limitSeconds.promotion };
 }
 
 function waitForFormerPrimary(view: View, progress: CommandProgress, pair: SwitchedNodes): CommandStep {
   const { old, target } = pair;
-  if (primaryOf(view)?.name !== target) return waitForAnyPrimary(view, progress, pair);
+  if (findPrimaryNode(view)?.name !== target) return waitForAnyPrimary(view, progress, pair);
   const isDone = isStreaming(view, findNode(view, old)) || !startsAsStandby(view);
   if (isDone && isPrimary(view, findNode(view, target))) return endWithLossReport(view, pair);
   return progress.sinceMs < limitSeconds.standby * 1000
@@ -204,7 +204,7 @@ function mustCancel(view: View, { before, stopping, sinceMs }: CommandProgress, 
 }
 
 function waitForAnyPrimary(view: View, { sinceMs }: CommandProgress, { old, target }: SwitchedNodes): CommandStep {
-  const primary = primaryOf(view)?.name;
+  const primary = findPrimaryNode(view)?.name;
   if (primary === old)
     return endCommand(1, `cancelled: ${old} is the primary as before`, `for the cause, see pacemaker.log on ${target}`);
   if (sinceMs < limitSeconds.cancelled * 1000)
@@ -216,12 +216,12 @@ function waitForAnyPrimary(view: View, { sinceMs }: CommandProgress, { old, targ
 export const losslessMessage = 'no data is lost';
 
 function endWithLossReport(view: View, { old, target }: SwitchedNodes): CommandStep {
-  const ended = valueOf(view, findNode(view, old), 'handover');
-  const position = valueOf(view, findNode(view, target), 'baseline');
+  const ended = getAttribute(view, findNode(view, old), 'handover');
+  const position = getAttribute(view, findNode(view, target), 'baseline');
   const proven = ended !== undefined && position !== undefined && position > ended;
   const proof = proven
     ? `${losslessMessage}: the WAL of ${old} ended with the record at ${ended}, and ${target} had WAL up to ${position} at its promotion`
-    : `a loss cannot be excluded: ${old} recorded no end of its WAL`;
+    : `data loss cannot be ruled out: ${old} did not record the end of its WAL`;
   const record = { from: old, to: target, ended, position, proven };
   return { do: 'end', code: 0, says: [`${target} is the primary`, proof], record };
 }

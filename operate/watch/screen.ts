@@ -81,7 +81,9 @@ function describeRegion({ report, problem, atMs }: WatchedRegion, nowMs: number)
 export function formatRegion(region: WatchedRegion, columns: number, nowMs: number): readonly string[] {
   const { name, report, problem, atMs } = region;
   const stale =
-    problem === undefined || report === undefined ? '' : `; the rest is ${formatElapsedSeconds(atMs, nowMs)} old`;
+    problem === undefined || report === undefined
+      ? ''
+      : `; the status below is ${formatElapsedSeconds(atMs, nowMs)} old`;
   const rows: readonly Row[] = [
     [name === '' ? 'Region' : name, `${formatVerdict(region)}${stale}`],
     ...(problem === undefined ? [] : [['No answer', problem] as const]),
@@ -98,7 +100,7 @@ type Row = readonly [label: string, text: string];
 function listRows({ loss_bytes: loss, problems, warnings, todo, ...report }: StatusObject): readonly Row[] {
   return [
     ['Writable', describeWritability(report)],
-    ['Would lose', loss === null ? 'unknown' : `${formatBytes(loss)} and the writes of the failure itself`],
+    ['Would lose', loss === null ? 'unknown' : `${formatBytes(loss)} and the writes during the failure itself`],
     ...problems.map(({ code, says }): Row => ['Problem', `${says.replace(/^(no|not yet|unsure): /, '')} (${code})`]),
     ...warnings.map(({ code, says }): Row => ['Warning', `${says} (${code})`]),
     ['To do', todo],

@@ -56,7 +56,8 @@ export function createLauncherJudge(log: WatcherContext['log']): MonitorJudge {
     const environment = readEnvironment(pid);
     const exec = createSpawnExec(() => buildPacemakerEnvironment(environment));
     return findSteadyExit(environment, exec).catch((error: unknown) => {
-      if (String(error) !== lastProblem) log(`a look has failed, so the agent runs the monitor: ${String(error)}`);
+      if (String(error) !== lastProblem)
+        log(`the watcher's check has failed, so the agent runs the monitor: ${String(error)}`);
       lastProblem = String(error);
       return undefined;
     });

@@ -33,7 +33,7 @@ export async function watchPeer(context: WatcherContext): Promise<void> {
     if (change !== 'lost' || monotonicMs() < dueMs) continue;
     dueMs = Infinity;
     void fenceIfOff(context, () => last === 'lost')
-      .catch((error: unknown) => context.log(`the power of the other node is unknown: ${String(error)}`))
+      .catch((error: unknown) => context.log(`the power state of the other node is unknown: ${String(error)}`))
       .then((hasAnswered) => (dueMs = hasAnswered === true ? 0 : monotonicMs() + retryMs));
   }
 }
@@ -61,7 +61,7 @@ async function fenceIfOff(context: WatcherContext, isStillLost: () => boolean): 
     await requestFencing(target, context);
   else
     log(
-      `${target} was silent, and is left to Pacemaker: ${powers.map(({ power, problem }) => problem ?? `its machine is ${String(power)}`).join('; ')}`,
+      `${target} was unreachable; the watcher leaves the fencing to Pacemaker: ${powers.map(({ power, problem }) => problem ?? `its machine is ${String(power)}`).join('; ')}`,
     );
   return powers.every(({ power }) => power !== undefined);
 }
@@ -76,7 +76,7 @@ function readQueryTimeoutSeconds(): number {
 }
 
 async function requestFencing(target: string, { exec, log }: WatcherContext): Promise<void> {
-  log(`${target} is silent and its machine is off; fencing it without a delay`);
+  log(`${target} is unreachable and its machine is off; fencing it without a delay`);
   const { code, stderr } = await exec({
     argv: ['stonith_admin', `--reboot=${target}`, `--tolerance=${toleranceSeconds}`, `--tag=${watcherName}`],
     timeoutMs: 300_000,

@@ -76,8 +76,8 @@ function readRecordedPid({ identity, user }: Pick<WatchedServer, 'identity' | 'u
 }
 
 /**
- * Reports a dead postmaster to Pacemaker. Every shutdown removes postmaster.pid, so no stop and no restart is reported. A running action of
- * the agent detects the death itself.
+ * Reports a dead postmaster to Pacemaker. Every shutdown removes postmaster.pid, so a clean stop or restart is never reported. A running
+ * action of the agent detects the death itself.
  */
 async function reportDeath(server: WatchedServer, context: WatcherContext): Promise<void> {
   const { exec, log, signal, readRegion } = context;
@@ -93,12 +93,12 @@ async function reportDeath(server: WatchedServer, context: WatcherContext): Prom
     argv: ['crm_resource', '--fail', `--resource=${view.resource}`, `--node=${node}`],
     timeoutMs: 10_000,
   });
-  if (code !== 0) log(`crm_resource has failed, so the next monitor reports the death: ${stderr}`);
+  if (code !== 0) log(`crm_resource has failed, so the next monitor reports the failure: ${stderr}`);
 }
 
 /**
- * A stopped process handles no signal but SIGKILL. The kill also lets the hanging monitor return. Otherwise Pacemaker would wait a minute
- * for that monitor.
+ * Kills a frozen primary. Only SIGKILL ends a stopped process. The kill also lets the hanging monitor return. Otherwise Pacemaker would
+ * wait a minute for that monitor.
  */
 async function killIfFrozen(server: WatchedServer, { log, readRegion }: WatcherContext): Promise<void> {
   const { postmaster, identity, address } = server;

@@ -26,7 +26,7 @@ export function createRegionReader(resource: string | undefined, exec: Exec): Wa
     const view = buildRegionView(cib, resource, timeOfDayMs());
     const primitives = descendants(cib.resources, 'primitive').map(readPrimitive);
     if (!primitives.some(({ id, agent }) => id === view.resource && agent.endsWith(':cfpgsql')))
-      throw new OperationalError(`the agent of ${view.resource} is not cfpgsql, so the watcher rests`);
+      throw new OperationalError(`the agent of ${view.resource} is not cfpgsql, so the watcher does nothing`);
     node ||= await readLocalName(exec);
     if (node === '') throw new OperationalError('Pacemaker does not report the name of this node');
     return { cib, view, node };

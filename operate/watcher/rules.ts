@@ -1,6 +1,6 @@
 // Decides when the watcher acts. Pure. The watcher only shortens waits: without the watcher, a monitor or Pacemaker does the same some
 // seconds later.
-import { findNode, primaryOf, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import { findNode, findPrimaryNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { isTrue, readScore } from '../../lib/pacemaker/cib/values.ts';
 
 /** The state of the region, and the name of this node in it. */
@@ -39,7 +39,7 @@ export function findReasonNotToReport(local: LocalView): string | undefined {
  * the majority fences without a delay. A node that has shut down is not the primary any more, so it stays off.
  */
 export function findDelayedFenceTarget({ view, node }: LocalView): string | undefined {
-  const target = primaryOf(view)?.name;
+  const target = findPrimaryNode(view)?.name;
   if (target === undefined || findNode(view, target) === findNode(view, node)) return undefined;
   const isFenceable = view.nodes.length === 2 && view.stonith;
   return isFenceable && findUnmanagedReason({ view, node: target }) === undefined ? target : undefined;

@@ -81,8 +81,7 @@ function describeDefault(parameter: Parameter): string {
 }
 
 /**
- * Splits the epilogue of a help text into the table of exit codes (from `formatExitCodes` of cli/help.ts) and the other lines.ts has made
- * from the other lines at the end of a help.
+ * Splits the epilogue of a help text into the table of exit codes (from `formatExitCodes` of cli/help.ts) and the other lines.
  */
 function splitEpilogue(epilogue: string): {
   exitCodes: readonly (readonly [string, string])[];

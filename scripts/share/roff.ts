@@ -9,7 +9,7 @@ export type ManualPage = Readonly<{
   chapters: Readonly<Record<string, string>>;
 }>;
 
-/** What the footer of each page shows. `date` has the form 2026-12-24. */
+/** The values in the footer of each page. `date` has the form 2026-12-24. */
 export type PageFooter = Readonly<{ version: string; date: string }>;
 
 /** The directory into which the package installs the pages of docs/. */

@@ -21,10 +21,10 @@ import { buildTlsConninfo } from '../config/tls.ts';
 const dayMs = 86_400_000;
 
 /**
- * Calls `ask` with a client for the other site's PostgreSQL. The client has two libpq services: `replication` for pg_basebackup, and
+ * Calls `work` with a client for the other site's PostgreSQL. The client has two libpq services: `replication` for pg_basebackup, and
  * `database` for pg_rewind.
  */
-export function withOtherSiteClient<T>(site: Site, ask: (asking: ServiceClient) => Promise<T>): Promise<T> {
+export function withOtherSiteClient<T>(site: Site, work: (client: ServiceClient) => Promise<T>): Promise<T> {
   const { database, postgres } = site.spec;
   const { passfile, replication_user: user } = database;
   const base = {
@@ -42,7 +42,7 @@ export function withOtherSiteClient<T>(site: Site, ask: (asking: ServiceClient) 
   const prefix = `${dirname(buildDataPaths(postgres.data).data)}/.cfha-ask-`;
   return withServiceClient(
     { prefix, user: site.user, exec: site.exec, services, passwords: database.password_auth },
-    ask,
+    work,
   );
 }
 

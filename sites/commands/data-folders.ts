@@ -1,4 +1,4 @@
-// // Creates directories next to the data directory, with the rights of the parent directory's owner: docs/decisions/0019.
+// Creates directories next to the data directory, with the rights of the parent directory's owner: docs/decisions/0019.
 import { lchownSync, mkdirSync } from 'node:fs';
 import { removeDirectoryTree } from '../../lib/host/files/directories.ts';
 import { getOwnIdentity, type User } from '../../lib/host/identity.ts';

@@ -1,4 +1,4 @@
-// // The jobs standby-initialize, standby-release and primary-initialize, which copy data from one site to the other.
+// The jobs standby-initialize, standby-release and primary-initialize, which copy data from one site to the other.
 // Each job can run again after an interruption.
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
@@ -78,7 +78,7 @@ async function recordFollowedEpoch(site: Site): Promise<void> {
 export async function runStandbyRelease(site: Site): Promise<0 | 1> {
   const facts = await lookAtSite(site);
   const decision = decideStandbyRelease(facts);
-  // // Free space and the ssh connection to the first site are tested while clients can still write.
+  // Free space and the ssh connection to the first site are tested while clients can still write.
   if (decision.exit === 0) await requireBackupSpace(site);
   if (!(await logAndTakeSteps(decision, site))) return decision.exit;
   // The first site gets all data, so the WAL that the slot retains is not needed. The shutdown checkpoint then removes old WAL.
@@ -102,7 +102,7 @@ export async function runPrimaryInitialize(site: Site): Promise<0 | 1> {
   const decision = decidePrimaryInitialize(facts, backup === undefined ? getBackupPath(site.spec) : undefined);
   if (!(await logAndTakeSteps(decision, site)) || backup === undefined) return decision.exit;
   await unpackBackup(site, backup);
-  // // PostgreSQL stops before the site gets its new epoch. Otherwise the watch would open the gate, and clients would reach the old data.
+  // PostgreSQL stops before the site gets its new epoch. Otherwise the watch would open the gate, and clients would reach the old data.
   if (facts.server !== 'stopped') {
     site.log(['INFO', 'Stopping database']);
     await takeStep({ do: 'stop server' }, site);

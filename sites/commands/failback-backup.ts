@@ -40,13 +40,15 @@ async function runReceiveBackup(site: Site, words: readonly string[], inputHandl
 export async function requireBackupSpace(site: Site): Promise<number> {
   const { data } = buildDataPaths(site.spec.postgres.data);
   const parent = dirname(data);
-  // // du exits with an error if PostgreSQL removes a file while du runs, but the printed size is still usable.
+  // du exits with an error if PostgreSQL removes a file while du runs, but the printed size is still usable.
   const { stdout } = await site.exec({ argv: asUserArgv(site.user, ['du', '-sb', data]), timeoutMs: 600_000 });
   const bytes = Number(/^\d+/.exec(stdout)?.[0] ?? NaN);
   const { bavail, bsize } = statfsSync(parent);
-  if (!Number.isSafeInteger(bytes)) throw new OperationalError(`du prints no size of ${data}`);
+  if (!Number.isSafeInteger(bytes)) throw new OperationalError(`du could not determine the size of ${data}`);
   if (bavail * bsize < bytes)
-    throw new OperationalError(`${bytes} bytes are needed beside ${data} for the backup, ${bavail * bsize} are free`);
+    throw new OperationalError(
+      `${bytes} bytes are needed in ${parent} for the backup, but only ${bavail * bsize} are free`,
+    );
   await runReceiveBackup(site, ['--bytes', String(bytes)]);
   return bytes;
 }
@@ -59,11 +61,11 @@ export async function sendBackup(site: Site, systemId: string): Promise<void> {
   createUserDirectory(folder, site.user);
   try {
     const file = `${folder}/pgbackup.tar.gz`;
-    const leaves = ['--exclude=./postmaster.pid', '--exclude=./pg_replslot/cfha_global'];
-    const plain = ['--hard-dereference', '--mode=ug-s,-t'];
+    const excludes = ['--exclude=./postmaster.pid', '--exclude=./pg_replslot/cfha_global'];
+    const plainFileOptions = ['--hard-dereference', '--mode=ug-s,-t'];
     await runProgram(
       site,
-      asUserArgv(site.user, ['tar', '-C', data, ...leaves, ...plain, '-czf', file, '.']),
+      asUserArgv(site.user, ['tar', '-C', data, ...excludes, ...plainFileOptions, '-czf', file, '.']),
       daySeconds,
     );
     const handle = asServiceUser(site.user, () => openRegularFile(file));
@@ -92,7 +94,7 @@ async function runWithBackup(site: Pick<Site, 'spec' | 'user'>, argv: Argv): Pro
   }
 }
 
-// // Files keep their group permissions, which a data directory from initdb --allow-group-access needs. Other users get no permissions.
+// Files keep their group permissions, which a data directory from initdb --allow-group-access needs. Other users get no permissions.
 const unpackScript = 'umask 027; exec tar -C "$1" --no-same-owner --no-same-permissions -xzf -';
 
 /**
@@ -112,7 +114,7 @@ export async function unpackBackup(site: Site, backup: FailbackBackup): Promise<
   const control = await readControlData(site, copying);
   if (control.systemId !== backup.systemId || control.state !== 'shut down')
     throw new OperationalError(
-      `${file} has another database system or was not shut down cleanly (${control.systemId}, ${control.state}): nothing was changed`,
+      `${file} contains a database that has another system identifier or was not shut down cleanly (${control.systemId}, ${control.state}): nothing was changed`,
     );
   removeStandbyFiles(site, copying);
   await runProgram(site, asUserArgv(site.user, ['sync', '-f', copying]));

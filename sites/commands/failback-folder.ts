@@ -55,7 +55,7 @@ function expectRootOnlyFile(file: string): void {
   const found = lstatSync(file);
   if (isWritableByRootOnly(file) && found.isFile() && found.uid === 0 && (found.mode & 0o022) === 0) return;
   throw new OperationalError(
-    `${file} could have been changed by another user than root (owner uid ${found.uid}, or a writable directory above it): nothing was changed`,
+    `${file} could have been changed by a user other than root (owner uid ${found.uid}, or a writable directory above it): nothing was changed`,
   );
 }
 
@@ -70,7 +70,7 @@ export function requireBackupFolder(spec: FailbackSpec, bytes: number): void {
   const { folder } = spec.failback;
   try {
     if (!isWritableByRootOnly(`${folder}/file`))
-      throw new Error('other users than root can write to it, or to a directory above it');
+      throw new Error('users other than root can write to it, or to a directory above it');
     makeDirectory(folder, { ...rootOnly, mode: 0o700 });
     closeSync(createPartFile(spec));
     rmSync(`${getBackupPath(spec)}.part`);
@@ -78,7 +78,7 @@ export function requireBackupFolder(spec: FailbackSpec, bytes: number): void {
     if (bavail * bsize < bytes) throw new Error(`${bytes} bytes are needed there, ${bavail * bsize} are free`);
   } catch (error) {
     throw new OperationalError(
-      `${folder} (failback.folder in global.yaml) cannot take the backup: ${error instanceof Error ? error.message : String(error)}`,
+      `${folder} (failback.folder in global.yaml) cannot store the backup: ${error instanceof Error ? error.message : String(error)}`,
     );
   }
 }
@@ -136,6 +136,6 @@ async function writeAndHash(handle: number, input: AsyncIterable<Buffer>, mostBy
       written += writeSync(handle, chunk, written, chunk.length - written, done + written);
     done += chunk.length;
   }
-  if (fstatSync(handle).size > done) throw new OperationalError('the backup is shorter than the file');
+  if (fstatSync(handle).size > done) throw new OperationalError('the received backup is empty');
   return hash.digest('hex');
 }

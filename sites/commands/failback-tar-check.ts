@@ -1,4 +1,4 @@
-// // Checks a received tar file before unpacking: no path or link may lead outside the target directory, and the total size is limited.
+// Checks a received tar file before unpacking: no path or link may lead outside the target directory, and the total size is limited.
 // https://www.gnu.org/software/tar/manual/html_section/verbose.html
 import { posix } from 'node:path';
 
@@ -21,7 +21,7 @@ export function findTarProblem(listing: string, mostBytes: number): string | und
     const member = readMember(line);
     if (member === undefined) return `a member that cannot be read: ${line}`;
     const problem = findKindProblem(member) ?? findNameProblem(member, links);
-    if (problem !== undefined) return `${member.name} ${problem}`;
+    if (problem !== undefined) return `${member.name}, which ${problem}`;
     bytes += member.bytes;
     if (bytes > mostBytes) return `more than the ${mostBytes} bytes that were announced`;
   }
@@ -50,12 +50,13 @@ function findKindProblem({ kind, mode }: TarMember): string | undefined {
 
 function findNameProblem({ kind, name, target }: TarMember, links: Set<string>): string | undefined {
   const path = posix.normalize(name).replace(/\/$/, '');
-  if (leadsOutside(name)) return 'has a name that leads out';
-  if (links.has(path) || listParents(path).some((parent) => links.has(parent))) return 'lies behind a link';
+  if (leadsOutside(name)) return 'has a path outside the target directory';
+  if (links.has(path) || listParents(path).some((parent) => links.has(parent)))
+    return 'would be written through a symbolic link';
   if (kind !== 'l') return undefined;
   links.add(path);
   const isOut = target === undefined || target.startsWith('/') || leadsOutside(posix.join(posix.dirname(path), target));
-  return isOut ? 'is a link that leads out' : undefined;
+  return isOut ? 'is a link to a path outside the target directory' : undefined;
 }
 
 function leadsOutside(name: string): boolean {

@@ -26,7 +26,7 @@ export async function failOverToSite(
   for (const end = monotonicMs() + epochWaitSeconds * 1000; monotonicMs() < end && !stopping(); await sleep(250)) {
     tries += 1;
     const last: { refused?: string | undefined } = {};
-    // // Each attempt looks for obstacles again, because the other site may come back while this site waits for that site's lease to
+    // Each attempt looks for obstacles again, because the other site may come back while this site waits for that site's lease to
     // expire.
     const permits = (facts: Facts) => {
       const because = findFailoverObstacle(facts, options);
@@ -40,7 +40,7 @@ export async function failOverToSite(
     if (last.refused !== undefined) return logError(site, last.refused, 2);
   }
   return stopping()
-    ? logError(site, 'Stopped: no site was promoted', 130)
+    ? logError(site, 'Interrupted: no site was promoted', 130)
     : logError(
         site,
         `The next epoch was not granted to this site within ${epochWaitSeconds} s: cfha sites status shows which witnesses answer. Then run the same command again`,

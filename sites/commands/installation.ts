@@ -1,4 +1,4 @@
-// // `cfha sites install`: writes and enables the systemd units of a host, and creates a link to cfha in /usr/sbin for each job.
+// `cfha sites install`: writes and enables the systemd units of a host, and creates a link to cfha in /usr/sbin for each job.
 import { existsSync, lstatSync, readlinkSync, rmSync, symlinkSync } from 'node:fs';
 import { exists, makeDirectory, readText, replaceFile } from '../../lib/host/files/disk.ts';
 import type { Exec } from '../../lib/host/processes/exec.ts';
@@ -31,19 +31,19 @@ export function findHostRole({ spec, site }: PairHost): HostRole | undefined {
   return site ?? (spec.witnesses?.hosts.some(isOwnAddress) === true ? 'witness' : undefined);
 }
 
-export async function installOnHost(installing: InstallOptions): Promise<0 | 2> {
-  const { out } = installing;
-  const host = findHostRole(installing);
-  const problems = await findProblems(installing, host);
+export async function installOnHost(options: InstallOptions): Promise<0 | 2> {
+  const { out } = options;
+  const host = findHostRole(options);
+  const problems = await findProblems(options, host);
   if (host === undefined || problems.length > 0) {
     out(problems.map((problem) => `${problem}\n`).join(''));
     return 2;
   }
-  printWarnings(installing, host);
-  const changed = await writeHostFiles(installing, host);
-  if (host === 'first') await reportDatabaseAtBoot(installing);
+  printWarnings(options, host);
+  const changed = await writeHostFiles(options, host);
+  if (host === 'first') await reportDatabaseAtBoot(options);
   out(changed.length === 0 ? 'Nothing to do.\n' : changed.map(({ path }) => `${path}\n`).join(''));
-  return host === 'witness' ? 0 : openHostFirewall(installing);
+  return host === 'witness' ? 0 : openHostFirewall(options);
 }
 
 function printWarnings({ spec, secret, cron, out }: InstallOptions, host: HostRole): void {
@@ -54,31 +54,32 @@ function printWarnings({ spec, secret, cron, out }: InstallOptions, host: HostRo
 }
 
 async function openHostFirewall({ spec, exec, out }: InstallOptions): Promise<0 | 2> {
-  const said = await openFirewallPort(spec, exec);
-  if (said !== undefined) out(`${said[1]}\n`);
-  return said?.[0] === 'WARNING' ? 2 : 0;
+  const logLine = await openFirewallPort(spec, exec);
+  if (logLine !== undefined) out(`${logLine[1]}\n`);
+  return logLine?.[0] === 'WARNING' ? 2 : 0;
 }
 
-async function findProblems(installing: InstallOptions, host: HostRole | undefined): Promise<readonly string[]> {
-  if (host === undefined) return [describeForeignHost(installing)];
-  const byCron = installing.cron && installing.spec.witnesses !== undefined;
-  const seconds = '--cron is not possible with witnesses: the lease ends after seconds, and cron runs once a minute';
-  return [...(host === 'witness' ? [] : await findSiteProblems(installing)), ...(byCron ? [seconds] : [])];
+async function findProblems(options: InstallOptions, host: HostRole | undefined): Promise<readonly string[]> {
+  if (host === undefined) return [describeForeignHost(options)];
+  const byCron = options.cron && options.spec.witnesses !== undefined;
+  const problem =
+    '--cron is not possible with witnesses: the lease expires within seconds, but cron runs only once a minute';
+  return [...(host === 'witness' ? [] : await findSiteProblems(options)), ...(byCron ? [problem] : [])];
 }
 
 /** Writes the host's files and enables its units. Returns the files that have changed. */
-async function writeHostFiles(installing: InstallOptions, host: HostRole): Promise<readonly HostFile[]> {
-  const { spec, cfha, cron, exec } = installing;
+async function writeHostFiles(options: InstallOptions, host: HostRole): Promise<readonly HostFile[]> {
+  const { spec, cfha, cron, exec } = options;
   const guarded = spec.witnesses !== undefined;
   makeDirectory(stateFolder, { ...rootOnly, mode: 0o755 });
-  if (guarded) prepareVoter(installing);
+  if (guarded) prepareVoter(options);
   const wanted = { host, cfha, service: spec.postgres.service, guarded, cron };
   const files = listHostFiles(wanted);
   const changed = files.filter(({ path, text }) => readText(path) !== text);
   await removeHostFiles(listObsoleteHostFiles(wanted), exec);
   for (const { path, text } of changed) replaceFile(path, text, { ...rootOnly, mode: 0o644 });
   if (host !== 'witness') linkScripts(cfha);
-  if (host === 'first') await createArchiveLog(installing);
+  if (host === 'first') await createArchiveLog(options);
   await enableUnits(files, exec);
   return changed;
 }
@@ -101,7 +102,7 @@ async function reportDatabaseAtBoot({ spec: { postgres }, exec, out }: InstallOp
   const { stdout } = await exec({ argv: ['systemctl', 'is-enabled', `${service}.service`], timeoutMs: 20_000 });
   if (!stdout.startsWith('enabled')) return;
   out(
-    `${service} starts at boot, but on this site the job check-start must decide about it: run systemctl disable ${service}\n`,
+    `${service} starts at boot, but on this site only the job check-start is allowed to start PostgreSQL: run systemctl disable ${service}\n`,
   );
   const [, version, cluster] = /^postgresql@(\d+)-(.+)$/.exec(service) ?? [];
   const startConf = `/etc/postgresql/${version ?? ''}/${cluster ?? ''}/start.conf`;
@@ -137,7 +138,7 @@ function listMissingPrograms(spec: InstallOptions['spec']): readonly string[] {
   const opener = { nftables: [], iptables: ['iptables'], firewalld: ['firewall-cmd'] }[spec.gate.firewall];
   for (const program of ['nft', 'ss', 'flock', ...opener])
     if (!['/usr/sbin', '/usr/bin', '/sbin', '/bin'].some((folder) => exists(`${folder}/${program}`)))
-      problems.push(`${program} is missing: install the package that has it`);
+      problems.push(`${program} is missing: install the package that provides it`);
   return problems;
 }
 
@@ -149,7 +150,9 @@ function prepareVoter({ out, spec }: InstallOptions): void {
   const mark = `${voterFile}.made`;
   if (!exists(voterFile) && !exists(mark)) createVoterRecord(voterFile, leaseDurationMs(spec.failover));
   else if (!exists(voterFile))
-    out(`${voterFile} is lost, and this host was a voter before: see docs/sites.md, "A voter that restarts"\n`);
+    out(
+      `${voterFile} is missing, although this host was a voter before, so the voter does not start: see docs/sites.md, "A voter that restarts"\n`,
+    );
   replaceFile(mark, '', { ...rootOnly, mode: 0o644 });
 }
 
@@ -167,7 +170,7 @@ async function enableUnits(files: readonly HostFile[], exec: Exec): Promise<void
   const units = files.flatMap(({ enable: name }) => name ?? []);
   await runProgram({ exec }, ['systemctl', 'daemon-reload'], 60);
   await runProgram({ exec }, ['systemctl', 'enable', '--quiet', ...units], 60);
-  // // The gate's unit is started, never restarted: PostgreSQL's unit requires that unit, so systemd would restart PostgreSQL too.
+  // The gate's unit is started, never restarted: PostgreSQL's unit requires that unit, so systemd would restart PostgreSQL too.
   for (const name of units.filter((unit) => unit.includes('gate')))
     await runProgram({ exec }, ['systemctl', 'start', name], 60);
   for (const name of units.filter((unit) => /keeper|watch|timer/.test(unit)))

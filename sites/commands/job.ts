@@ -23,7 +23,7 @@ const lockWaitMs = 15_000;
 export async function runJob(job: Job, rest: readonly string[], found: PairHost & JobCaller): Promise<0 | 1> {
   const say = createJobLog(job, found.out);
   if (job === 'archive-wal') {
-    // // If root calls the job, the job drops its privileges and continues as the service user.
+    // If root calls the job, the job drops its privileges and continues as the service user.
     if (getOwnIdentity().uid === 0) becomeUser(await findServiceUser(found.spec, found.exec));
     return archiveWalFile({ ...found, say }, rest);
   }
@@ -37,7 +37,7 @@ export async function runJob(job: Job, rest: readonly string[], found: PairHost 
   if ('holder' in lock) {
     say([
       'WARNING',
-      `${findScriptName(job)}: ${lock.holder} is running on this site, exiting; run this job again when it has ended`,
+      `${findScriptName(job)}: ${lock.holder} is running on this site, exiting; run this job again when that program has finished`,
     ]);
     return 1;
   }

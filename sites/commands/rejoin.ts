@@ -43,7 +43,7 @@ const checkpointWaitMs = 600_000;
 
 /** Whether pg_rewind was interrupted on this site. The data are then inconsistent, and only a base backup repairs them. */
 function isRewindInterrupted(site: Site): boolean {
-  // // Earlier versions of cfha wrote the mark file next to the data directory. The service user could forge that file, but a forged mark
+  // Earlier versions of cfha wrote the mark file next to the data directory. The service user could forge that file, but a forged mark
   // only causes a base backup.
   return exists(rewindMarkFile) || asServiceUser(site.user, () => exists(getLegacyRewindMarkPath(site)));
 }
@@ -75,7 +75,7 @@ export async function rejoinSite(site: Site, clone: boolean): Promise<0 | 1 | 2>
 }
 
 async function replaceByClone(site: Site): Promise<void> {
-  site.log(['INFO', 'Copying the other site']);
+  site.log(['INFO', 'Taking a base backup of the other site']);
   await takeOtherSiteBackup(site);
   await replaceSiteData(site);
   removeRewindMarks(site);
@@ -155,7 +155,7 @@ async function preserveWal(site: Site, { at, timeline, text }: Divergence): Prom
   const kept = asServiceUser(site.user, () => listDirectory(folder)).length;
   if (kept === 0)
     throw new OperationalError(
-      `${data}/pg_wal has no WAL from ${text} on, so none can be preserved: nothing was changed`,
+      `${data}/pg_wal has no WAL after ${text}, so the WAL that a rewind would discard cannot be preserved: nothing was changed`,
     );
   return folder;
 }

@@ -23,25 +23,25 @@ export async function removeInstallation(
 ): Promise<{ gone: readonly string[]; left: readonly string[] }> {
   const { service, cfha, exec, dropSlot } = removing;
   const files = listPossibleHostFiles({ cfha, service });
-  // // The watch stops first, because it would create the gate again. Then the gate must be removed at once: without lease renewals the
+  // The watch stops first, because it would create the gate again. Then the gate must be removed at once: without lease renewals the
   // gate would close and cut off the clients.
   const byCron = await removeHostFiles(
     files.filter(({ path }) => path.startsWith('/etc/cron.d/')),
     exec,
   );
   await stopWatch(exec);
-  const without = [await exec({ argv: removeGateArgv, timeoutMs: 20_000 })];
+  const gateRemovals = [await exec({ argv: removeGateArgv, timeoutMs: 20_000 })];
   removeFile(gateRecordFile);
   const gone = await removeHostFiles(files, exec);
   const links = Object.keys(jobsByScriptName)
     .map((name) => `/usr/sbin/${name}`)
     .filter((path) => isLinkTo(path, cfha));
   links.forEach(removeFile);
-  without.push(await exec({ argv: removeGateArgv, timeoutMs: 20_000 }));
-  const gate = without.some(({ code }) => code === 0) ? ['the gate: all clients reach the port again'] : [];
+  gateRemovals.push(await exec({ argv: removeGateArgv, timeoutMs: 20_000 }));
+  const gate = gateRemovals.some(({ code }) => code === 0) ? ['the gate: all clients reach the port again'] : [];
   return {
     gone: [...gate, ...byCron, ...gone, ...links],
-    left: [...describeRemainingGate(without.at(-1)), ...(await dropSlotOrDescribeFailure(dropSlot))],
+    left: [...describeRemainingGate(gateRemovals.at(-1)), ...(await dropSlotOrDescribeFailure(dropSlot))],
   };
 }
 
@@ -63,7 +63,7 @@ function describeRemainingGate(last: Result | undefined): readonly string[] {
   return isGone
     ? []
     : [
-        `the gate, which stays closed without the watch. Remove it: ${removeGateArgv.join(' ')} (${last?.failure ?? last?.stderr.trim() ?? ''})`,
+        `the gate, which stays closed without the watch. Remove the gate: ${removeGateArgv.join(' ')} (${last?.failure ?? last?.stderr.trim() ?? ''})`,
       ];
 }
 
@@ -71,7 +71,7 @@ function dropSlotOrDescribeFailure(dropSlot: () => Promise<void>): Promise<reado
   return dropSlot().then(
     () => [],
     (error: unknown) => [
-      `the slot that retains WAL for the other site, and would fill the disk. Drop it: select pg_drop_replication_slot('${retentionSlotName}') (${error instanceof Error ? error.message : String(error)})`,
+      `the slot that retains WAL for the other site, and would fill the disk. Drop the slot: select pg_drop_replication_slot('${retentionSlotName}') (${error instanceof Error ? error.message : String(error)})`,
     ],
   );
 }
@@ -82,15 +82,15 @@ function isLinkTo(path: string, target: string): boolean {
 
 /** Stops and disables units and removes their files. Returns the paths of the removed files. */
 export async function removeHostFiles(files: readonly HostFile[], exec: Exec): Promise<readonly string[]> {
-  const there = files.filter(({ path }) => exists(path));
-  const units = there.flatMap(({ enable }) => enable ?? []);
+  const existing = files.filter(({ path }) => exists(path));
+  const units = existing.flatMap(({ enable }) => enable ?? []);
   for (const unit of units) await runProgram({ exec }, ['systemctl', 'disable', '--quiet', unit], 60);
   for (const unit of units.filter((one) => !one.includes('gate')))
     await runProgram({ exec }, ['systemctl', 'stop', unit], 60);
-  for (const { path } of there) removeFile(path);
-  if (units.length === 0) return there.map(({ path }) => path);
-  // // PostgreSQL's unit requires the gate's unit until systemd has reloaded. Before the reload, stopping the gate would stop PostgreSQL.
+  for (const { path } of existing) removeFile(path);
+  if (units.length === 0) return existing.map(({ path }) => path);
+  // PostgreSQL's unit requires the gate's unit until systemd has reloaded. Before the reload, stopping the gate would stop PostgreSQL.
   await runProgram({ exec }, ['systemctl', 'daemon-reload'], 60);
   if (units.includes(gateUnit)) await exec({ argv: ['systemctl', 'stop', gateUnit], timeoutMs: 60_000 });
-  return there.map(({ path }) => path);
+  return existing.map(({ path }) => path);
 }

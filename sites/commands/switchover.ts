@@ -1,4 +1,4 @@
-// // `cfha sites switchover`, which runs on the standby. The primary closes its gate, stops PostgreSQL, and releases its lease. The standby
+// `cfha sites switchover`, which runs on the standby. The primary closes its gate, stops PostgreSQL, and releases its lease. The standby
 // is promoted after it has received all WAL up to the shutdown checkpoint. The former primary then becomes a standby.
 import { OperationalError, type Result } from '../../lib/host/processes/exec.ts';
 import { execAs } from '../../lib/host/identity.ts';
@@ -29,7 +29,7 @@ function runOnOtherSite(site: Site, command: readonly string[], seconds: number)
 }
 
 function describeRemoteError(site: Site, command: readonly string[], { code, stderr, failure }: Result): string {
-  return `${getOtherHost(site).host}: cfha global ${command.join(' ')}: ${failure ?? (findLastLine(stderr) || `exit code ${code}`)}`;
+  return `${getOtherHost(site).host}: cfha sites ${command.join(' ')}: ${failure ?? (findLastLine(stderr) || `exit code ${code}`)}`;
 }
 
 async function expectOnOtherSite(site: Site, command: readonly string[], seconds = 600): Promise<string> {
@@ -62,7 +62,7 @@ export async function switchOverToSite(site: Site): Promise<0 | 1 | 2> {
     await resumeOtherSite(site, `The last WAL of ${getOtherHost(site).host} did not arrive`);
     return 1;
   }
-  site.log(['INFO', `Everything has arrived, up to the shutdown checkpoint at ${formatLsn(checkpoint)}`]);
+  site.log(['INFO', `All WAL has arrived, up to the shutdown checkpoint at ${formatLsn(checkpoint)}`]);
   if (!(await waitUntil(() => acquireEpochAndPromote(site), 30))) {
     await resumeOtherSite(site, 'The next epoch was not granted to this site');
     return 1;
@@ -80,7 +80,10 @@ async function requestHandover(site: Site): Promise<string | 1 | 2> {
   if (result.code === 0) return result.stdout;
   site.log(['ERROR', describeRemoteError(site, ['hand-over'], result)]);
   if (isPrimaryUnchanged(result)) {
-    site.log(['ERROR', `${getOtherHost(site).host} has not closed: nothing was changed`]);
+    site.log([
+      'ERROR',
+      `${getOtherHost(site).host} has not closed its gate or stopped its database: nothing was changed`,
+    ]);
     return 2;
   }
   await resumeOtherSite(site, 'The switchover failed');
@@ -106,7 +109,7 @@ async function resumeOtherSite(site: Site, because: string): Promise<void> {
     if (!(error instanceof OperationalError)) throw error;
     site.log([
       'ERROR',
-      `${because}, and it could not be started again: run cfha sites status there (${error.message})`,
+      `${because}, and the database of ${there} could not be started again: run cfha sites status there (${error.message})`,
     ]);
   }
 }
@@ -124,7 +127,7 @@ export async function rejoinOtherSite(site: Site): Promise<0 | 1> {
     const { host } = getOtherHost(site);
     site.log([
       'ERROR',
-      `${site.spec[site.site].host} serves, but ${host} does not follow it yet: run cfha sites rejoin there (${error.message})`,
+      `${site.spec[site.site].host} is the primary, but ${host} is not its standby yet: run cfha sites rejoin there (${error.message})`,
     ]);
     return 1;
   }
@@ -183,7 +186,7 @@ export async function handOverPrimary(site: Site, out: (text: string) => void): 
     return 1;
   }
   const target = findLocalTarget(site, findPostmaster(site));
-  // // A checkpoint before the gate closes shortens the shutdown checkpoint, so clients wait less.
+  // A checkpoint before the gate closes shortens the shutdown checkpoint, so clients wait less.
   if (target !== undefined)
     await query({ ...target, timeoutMs: 300_000 }, (rows) => (rows.length === 0 ? 'checkpoint' : undefined));
   out(`${gateClosingMarker}\n`);

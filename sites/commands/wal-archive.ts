@@ -1,4 +1,4 @@
-// // Copies WAL files into the archive of the pair (archive_command: `cfha sites archive-wal %p %f`), and removes expired files.
+// Copies WAL files into the archive of the pair (archive_command: `cfha sites archive-wal %p %f`), and removes expired files.
 // https://www.postgresql.org/docs/current/continuous-archiving.html
 import { lstatSync, statfsSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
@@ -38,11 +38,11 @@ async function copyToArchive(from: string, name: string, archive: PairSpec['arch
   const { write } = archive;
   const to = join(write, name);
   if (exists(to)) {
-    // // PostgreSQL may archive the same file again after a crash. A file with the same name and other content comes from another instance.
+    // PostgreSQL may archive the same file again after a crash. A file with the same name and other content comes from another instance.
     const same = (await fingerprintFile(to)).sha256 === (await fingerprintFile(from)).sha256;
     return same
       ? undefined
-      : `${to} exists already with other content: two servers archive into one directory, or it has files of an earlier server. Move the files that are not needed away`;
+      : `${to} exists already with other content: two servers archive into one directory, or the directory has files of an earlier server. Move the files that are not needed out of the archive`;
   }
   const { uid, gid, size } = statSync(from);
   if (!canWriteDirectory(write, { uid, groups: [gid] }))

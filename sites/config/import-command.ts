@@ -1,4 +1,4 @@
-// // `cfha sites import`: converts the configuration of the reference architecture's scripts, and prints the result as a global.yaml.
+// `cfha sites import`: converts the configuration of the reference architecture's scripts, and prints the result as a global.yaml.
 import { lookup } from 'node:dns/promises';
 import { formatImportedConfig, readSysconfig } from './import-sysconfig.ts';
 import { exists } from '../../lib/host/files/disk.ts';

@@ -34,10 +34,11 @@ export function readSysconfig(text: string): Sysconfig {
 }
 
 function readAssignment(line: string): Partial<Record<SysconfigName, string>> | { problem: string } {
-  const [, name = '', ...ways] = assignmentPattern.exec(line) ?? [];
-  const value = ways.find((way) => (way as string | undefined) !== undefined);
-  if (value === undefined) return { problem: ` is no plain NAME=value: ${line.trim().slice(0, 60)}` };
-  return isSysconfigName(name) ? { [name]: value } : { problem: `: ${name} has no meaning here` };
+  const [, name = '', ...quotingForms] = assignmentPattern.exec(line) ?? [];
+  const value = quotingForms.find((form) => (form as string | undefined) !== undefined);
+  if (value === undefined)
+    return { problem: ` is not of the form NAME=value with a literal value: ${line.trim().slice(0, 60)}` };
+  return isSysconfigName(name) ? { [name]: value } : { problem: `: ${name} is not used by cfha, and is ignored` };
 }
 
 const assignmentPattern = /^\s*(?:export\s+)?([A-Z_]+)=(?:"([^"$`\\]*)"|'([^']*)'|([A-Za-z0-9_./:@%+-]*))\s*(?:#.*)?$/;

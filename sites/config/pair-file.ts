@@ -1,4 +1,4 @@
-// // Parses global.yaml, the configuration of a pair of sites, and reads the secret file that global.yaml names.
+// Parses global.yaml, the configuration of a pair of sites, and reads the secret file that global.yaml names.
 import { resolveConfiguredPath, readPrivateFile } from '../../lib/host/files/transfer.ts';
 import type { Problem } from '../../lib/config-file/yaml-file.ts';
 import { parseYaml, convertIssueToProblems } from '../../lib/config-file/yaml-file.ts';
@@ -32,7 +32,7 @@ function findKeyConflicts({ first, second, archive, postgres, witnesses }: PairS
         return [not(path, host, 'a site: a witness must be on a third host')];
       return all.indexOf(host) === index ? [] : [not(path, host, 'a witness twice')];
     }),
-    ...(inData ? [not('archive.write', archive.write, 'in the data directory, which a new copy replaces')] : []),
+    ...(inData ? [not('archive.write', archive.write, 'in the data directory, which a base backup replaces')] : []),
   ];
 }
 
@@ -47,7 +47,7 @@ export function readVoterSecret(
   const secret = 'text' in read ? read.text.trim() : '';
   if (secret.length >= 16) return { secret };
   const because = 'problem' in read ? read.problem : 'has fewer than 16 characters';
-  const whole = 'a file with a secret of at least 16 characters, the same on the sites and the witnesses';
+  const whole = 'a file with a secret of at least 16 characters, the same on both sites';
   const expected = ('expected' in read ? read.expected : undefined) ?? whole;
   return { problems: [{ path: 'witnesses.secret.file', given: `"${file}", which ${because}`, expected }] };
 }

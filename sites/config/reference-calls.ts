@@ -1,4 +1,4 @@
-// // Finds cron jobs and boot scripts that still run the reference architecture's scripts. Those scripts promote a site without the
+// Finds cron jobs and boot scripts that still run the reference architecture's scripts. Those scripts promote a site without the
 // witnesses.
 import { listDirectory, realPath } from '../../lib/host/files/disk.ts';
 import { readSmallFile } from '../../lib/host/files/transfer.ts';

@@ -14,57 +14,68 @@ const serviceName = 'the name of a systemd service without .service';
 
 const site = mapping({
   host: key(hostName, 'name of the host'),
-  address: key(address, 'address of the host; a host finds its site by address, then by name'),
+  address: key(
+    address,
+    'IPv4 address of the host; a host recognises which site it is by this address, else by its name',
+  ),
 });
 
 const database = mapping({
   name: key(
     text('a database name: letters, digits, _ and -', /^[A-Za-z_][A-Za-z0-9_-]{0,62}$/),
-    'database of the checks',
+    'database to which the checks of the other site connect',
   ),
-  user: key(roleName, 'role of the checks'),
+  user: key(roleName, 'role with which the checks of the other site log in'),
   replication_user: key(
     roleName.default('replicator'),
-    'role of the standby, pg_basebackup and pg_rewind',
+    'role for streaming replication, pg_basebackup and pg_rewind',
     'replicator',
   ),
-  passfile: key(absolutePath, 'passwords of both roles for both hosts; of PostgreSQL’s user, mode 0600'),
-  ca: key(absolutePath.optional(), 'certificate of the CA of both servers', 'no verification'),
+  passfile: key(absolutePath, 'password file with both roles for both hosts; owned by `postgres.user`, mode 0600'),
+  ca: key(
+    absolutePath.optional(),
+    'certificate of the CA that has signed the certificates of both servers',
+    'no verification',
+  ),
   password_auth: key(
     z.enum(passwordMethods, { error: 'scram-sha-256, md5 or password' }).default('scram-sha-256'),
-    'the weakest password method for the other site’s server: scram-sha-256, md5 or password',
+    'the weakest password method that the other site’s PostgreSQL may request: scram-sha-256, md5 or password',
     'scram-sha-256',
   ),
 });
 
 const postgres = mapping({
-  programs: key(absolutePath, 'folder of pg_ctl and the other programs'),
+  programs: key(absolutePath, 'directory with pg_ctl and the other PostgreSQL binaries'),
   data: key(absolutePath, 'data directory, which must not be a mount point itself'),
-  port: key(integer(1024, 65535).default(5432), 'port of the server', '5432'),
-  user: key(userName.default('postgres'), 'user that runs the server', 'postgres'),
+  port: key(integer(1024, 65535).default(5432), 'port of PostgreSQL', '5432'),
+  user: key(userName.default('postgres'), 'operating system user that runs PostgreSQL', 'postgres'),
   service: key(
     text(serviceName, /^[A-Za-z0-9_.@:\\-]{1,200}$/).refine((name) => !name.endsWith('.service'), {
       error: serviceName,
     }),
-    'systemd service of the server, which must be disabled at boot on the first site',
+    'systemd service of PostgreSQL; on the first site it must not start at boot',
   ),
 });
 
 const failover = mapping({
-  failures: key(integer(1, 100).default(2), 'failed checks of the first site before the second takes over', '2'),
+  failures: key(
+    integer(1, 100).default(2),
+    'number of consecutive failed checks of the first site after which the second site is promoted',
+    '2',
+  ),
   interval: key(integer(1, 3600).default(60), 'seconds between two checks', '60'),
 });
 
 const archive = mapping({
   write: key(absolutePath, 'directory of the archive on the first site'),
-  read: key(absolutePath, 'the same directory, as the second site sees it'),
-  days: key(integer(1, 3650).default(7), 'days to keep files, counted back from the newest', '7'),
+  read: key(absolutePath, 'path of the same directory on the second site'),
+  days: key(integer(1, 3650).default(7), 'days to keep WAL files, counted back from the newest file', '7'),
 });
 
 const gate = mapping({
   firewall: key(
     z.enum(['nftables', 'iptables', 'firewalld'], { error: 'nftables, iptables or firewalld' }).default('nftables'),
-    'program of the host’s other rules: nftables, iptables or firewalld',
+    'the host’s own firewall, in which cfha opens the port: nftables, iptables or firewalld',
     'nftables',
   ),
 });
@@ -72,11 +83,11 @@ const gate = mapping({
 const ssh = mapping({
   user: key(userName.default('root'), 'root, or a user who may run `sudo cfha` without a password', 'root'),
   port: key(integer(1, 65535).default(22), 'port of sshd', '22'),
-  identity: key(absolutePath.optional(), 'private key', 'any key that fits'),
+  identity: key(absolutePath.optional(), 'private key file', 'the default keys of ssh'),
   known_hosts: key(
     absolutePath.optional(),
     'file that must contain the other site’s host key',
-    'a new key is accepted, a changed one never',
+    'an unknown host key is accepted, a changed one is refused',
   ),
 });
 
@@ -92,16 +103,16 @@ const witnesses = mapping({
   port: key(integer(1024, 65535).default(5480), 'port of the voters, also on the sites', '5480'),
   secret: key(
     mapping({ file: key(filePath, 'file with mode 0600; a relative path starts at the folder of global.yaml') }),
-    'the secret of both sites; on a witness, what `cfha sites witness-secret ADDRESS` prints',
+    'the secret of both sites; on a witness, the output of `cfha sites witness-secret ADDRESS`',
   ),
   lying: key(
     z.union([z.literal(0), z.literal(1)], { error: '0 or 1' }).optional(),
-    'how many witnesses may lie without two gates being open: 0 or 1',
+    'how many witnesses can give false answers without both gates being open at the same time: 0 or 1',
     '1 with five witnesses or more, else 0',
   ),
   hosts: key(
     z.array(address, { error: 'a list of IPv4 addresses' }).refine((list) => list.length % 2 === 1, {
-      error: 'an odd number of witnesses: one more does not make a majority surer',
+      error: 'an odd number of witnesses: an even number tolerates no additional failure',
     }),
     'IPv4 addresses of an odd number of other hosts, which run `cfha sites keeper`',
   ),
@@ -110,15 +121,15 @@ const witnesses = mapping({
 const innerDefaults = 'the defaults of its keys';
 
 export const pairSchema = mapping({
-  first: key(site, 'the site of the primary when all is well'),
-  second: key(site, 'the site of the standby when all is well'),
+  first: key(site, 'the site that normally runs the primary'),
+  second: key(site, 'the site that normally runs the standby'),
   database: key(database, 'how the sites log in to PostgreSQL'),
-  postgres: key(postgres, 'the server, which is the same on both sites'),
-  failover: key(failover.prefault({}), 'when the second site takes over', innerDefaults),
+  postgres: key(postgres, 'the PostgreSQL installation, which must be the same on both sites'),
+  failover: key(failover.prefault({}), 'when the second site is promoted', innerDefaults),
   archive: key(archive.optional(), 'the first site’s WAL archive', 'no archive'),
-  gate: key(gate.prefault({}), 'the guard of PostgreSQL’s port', innerDefaults),
+  gate: key(gate.prefault({}), 'the packet filter for PostgreSQL’s port', innerDefaults),
   ssh: key(ssh.prefault({}), 'login on the other site, for `switchover` and `standby-release`', innerDefaults),
-  failback: key(failback.prefault({}), 'the way back to the first site', innerDefaults),
+  failback: key(failback.prefault({}), 'the return of the primary’s role to the first site', innerDefaults),
   witnesses: key(witnesses.optional(), 'the hosts that vote on the lease', 'no witnesses'),
 });
 

@@ -30,18 +30,18 @@ export type PairHost = {
 
 /**
  * Reads global.yaml, and finds which site this host is: first by the host's addresses, then by its name. Reads the voters' secret only if
- * `asksWitnesses` is true, because the service user, who archives WAL, is not allowed to read the secret.
+ * `readsSecret` is true, because the service user, who archives WAL, is not allowed to read the secret.
  */
 export function readHostConfig(
   file: string,
-  { asksWitnesses }: { asksWitnesses: boolean },
+  { readsSecret }: { readsSecret: boolean },
 ): PairHost | { problems: readonly Problem[] } {
   const read = readSmallFile(file);
   if ('problem' in read)
     return { problems: [{ path: 'the file', given: `"${file}", which ${read.problem}`, expected: 'a global.yaml' }] };
   const spec = parsePairSpec(read.text);
   if ('problems' in spec) return spec;
-  if (!asksWitnesses) return { spec: spec.spec, secret: undefined, site: findOwnSite(spec.spec) };
+  if (!readsSecret) return { spec: spec.spec, secret: undefined, site: findOwnSite(spec.spec) };
   const secret = readVoterSecret(spec.spec, dirname(file));
   return 'problems' in secret ? secret : { spec: spec.spec, secret: secret.secret, site: findOwnSite(spec.spec) };
 }

@@ -1,4 +1,4 @@
-// // The TLS options for connections to the other site's PostgreSQL. The key `database.ca` enables them.
+// The TLS options for connections to the other site's PostgreSQL. The key `database.ca` enables them.
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { readTextIfSmall } from '../../lib/host/files/bounded-read.ts';
 import type { User } from '../../lib/host/identity.ts';
@@ -28,6 +28,6 @@ export function selectCheckTls(
   user: User,
 ): Pick<ConnectionTarget, 'ca' | 'prefersTls'> {
   if (ca === undefined) return {};
-  // // An empty `ca` would make Node.js trust the public CAs. With the text 'no certificate', no CA is trusted.
+  // An empty `ca` would make Node.js trust the public CAs. With the text 'no certificate', no CA is trusted.
   return witnesses === undefined ? { prefersTls: true } : { ca: readCaCertificate(ca, user) ?? 'no certificate' };
 }

@@ -36,7 +36,8 @@ async function changeGate(
   const { code, stderr, failure } = await exec({ argv: nftArgv, input, timeoutMs: nftTimeoutMs });
   if (code !== 0) throw new OperationalError(`nft: ${failure ?? stderr.trim().slice(0, 200)}`);
   const now = await readGateState(exec, port);
-  if (now !== expected) throw new OperationalError(`the gate is ${now}, although nft should have made it ${expected}`);
+  if (now !== expected)
+    throw new OperationalError(`the gate is ${now}, but should be ${expected} after the call of nft`);
 }
 
 /** Writes the gate's state to a file for `cfha serve`. Record an open gate after opening it, and a closed gate before closing it. */

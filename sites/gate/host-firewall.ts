@@ -1,4 +1,4 @@
-// // Opens PostgreSQL's port in the host's own firewall (`gate.firewall` in global.yaml). If that firewall blocks the port, clients cannot
+// Opens PostgreSQL's port in the host's own firewall (`gate.firewall` in global.yaml). If that firewall blocks the port, clients cannot
 // connect even while the gate is open.
 import type { Exec } from '../../lib/host/processes/exec.ts';
 import { buildPortOpening } from '../../lib/host/network/firewall-openers.ts';
@@ -18,7 +18,7 @@ export async function openFirewallPort(
     const { code, stderr, failure } = await exec({ argv, timeoutMs });
     const because = failure ?? (stderr.trim() || `exit code ${String(code)}`);
     if (code !== 0)
-      return ['WARNING', `${firewall} does not open port ${port}, so clients do not reach PostgreSQL: ${because}`];
+      return ['WARNING', `${firewall} could not open port ${port}, so clients cannot reach PostgreSQL: ${because}`];
   }
-  return ['INFO', `Port ${port} is now open in ${firewall}: only the gate limits the clients`];
+  return ['INFO', `Port ${port} is now open in ${firewall}: only the gate controls the access of clients`];
 }

@@ -20,14 +20,14 @@ type OpenConnection = {
 };
 
 /**
- * Calls `converse` for each accepted connection. `converse` must call `busy` after receiving a request. `pair`: the addresses of the sites.
+ * Calls `handle` for each accepted connection. `handle` must call `busy` after receiving a request. `pair`: the addresses of the sites.
  */
 export function limitConnections(
   server: Server,
   { pair, bounds = defaultConnectionLimits }: { readonly pair: readonly string[]; readonly bounds?: ConnectionLimits },
-  converse: (socket: Socket, busy: () => void) => void,
+  handle: (socket: Socket, busy: () => void) => void,
 ): void {
-  const open = new Set<OpenConnection>(); // in the order of their start
+  const open = new Set<OpenConnection>(); // oldest first
   server.on('connection', (socket) => {
     const connection: OpenConnection = { socket, address: socket.remoteAddress ?? '', idle: true };
     const victim = selectConnectionToClose([...open], connection.address, { pair, bounds });
@@ -41,7 +41,7 @@ export function limitConnections(
       clearTimeout(deadline);
       open.delete(connection);
     });
-    converse(socket, () => (connection.idle = false));
+    handle(socket, () => (connection.idle = false));
   });
 }
 

@@ -1,4 +1,4 @@
-// // Acquires, renews and releases this site's lease. Each site and each witness runs a voter, and a request goes to all voters in
+// Acquires, renews and releases this site's lease. Each site and each witness runs a voter, and a request goes to all voters in
 // parallel.
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -138,6 +138,6 @@ export async function releaseLease(site: Site, epoch: number): Promise<void> {
   const askedMs = monotonicMs();
   const answers = await askVoters(site, { operation: 'release', epoch });
   if (answers === undefined || [answers.own, answers.other, ...answers.witnesses].every(Boolean)) return;
-  // // A slow voter may accept the release late, and so end a lease that this site renews later. Wait until no voter accepts the request.
+  // A slow voter may accept the release late, and so end a lease that this site renews later. Wait until no voter accepts the request.
   await sleep(askedMs + requestLifetimeMs(leaseDurationMs(site.spec.failover)) - monotonicMs());
 }

@@ -1,4 +1,4 @@
-// // Decides which voters must agree before a site renews its lease, and before a site acquires a new epoch.
+// Decides which voters must agree before a site renews its lease, and before a site acquires a new epoch.
 // A renewal needs the vote of the other site's voter, or the votes of a majority of the witnesses.
 // A new epoch needs the votes of the site's own voter and of a majority of the witnesses. With `witnesses.lying: 1`, a new epoch needs one
 // more witness.
@@ -11,8 +11,8 @@ import type { FalseWitnessLimit, VoterReport, VoterReports } from './voter.ts';
 /** Whether each voter has granted a request: the site's own voter, the other site's, and those of the witnesses. */
 export type Votes = { readonly own: boolean; readonly other: boolean; readonly witnesses: readonly boolean[] };
 
-export function isMajority(yes: number, of: number): boolean {
-  return yes > of / 2;
+export function isMajority(votes: number, total: number): boolean {
+  return votes > total / 2;
 }
 
 const countTrue = (list: readonly boolean[]): number => list.filter(Boolean).length;
@@ -26,15 +26,15 @@ export function isAcquisitionGranted({ own, witnesses }: Votes, lying: FalseWitn
 }
 
 /** Returns how many witnesses must grant a new epoch: a majority, and one more if a witness may give false answers (`lying: 1`). */
-export function countWitnessesNeeded(of: number, lying: FalseWitnessLimit): number {
-  return Math.min(of, Math.floor(of / 2) + 1 + lying);
+export function countWitnessesNeeded(total: number, lying: FalseWitnessLimit): number {
+  return Math.min(total, Math.floor(total / 2) + 1 + lying);
 }
 
 /**
  * Returns the default of `witnesses.lying`, the number of tolerated witnesses with false answers: 1 with five or more witnesses, else 0.
  */
-export function getDefaultFalseWitnessLimit(of: number): FalseWitnessLimit {
-  return of >= 5 ? 1 : 0;
+export function getDefaultFalseWitnessLimit(total: number): FalseWitnessLimit {
+  return total >= 5 ? 1 : 0;
 }
 
 /** Whether enough witnesses answer for a site to acquire a new epoch. */

@@ -1,4 +1,4 @@
-// // The protocol between a site and a voter: one JSON line in each direction, over TCP. Each line is signed with an HMAC, in the field
+// The protocol between a site and a voter: one JSON line in each direction, over TCP. Each line is signed with an HMAC, in the field
 // `seal`. The HMAC covers the message, the receiver's nonce and the voter's address. So a message cannot be changed, replayed, or sent to
 // another voter.
 import { createHmac, timingSafeEqual } from 'node:crypto';
@@ -68,8 +68,8 @@ export function toWireAnswer({ renewed, ...rest }: VoterAnswer): object {
 }
 
 /** Returns a voter's record as the text of its file, /var/lib/cfha/global-keeper.json. */
-export function formatVoterRecord({ epoch: number, holder, attempt, renewed, leaseMs }: VoterRecord): string {
-  return `${JSON.stringify({ epoch: number, holder, attempt, held: renewed, leaseMs })}\n`;
+export function formatVoterRecord({ epoch, holder, attempt, renewed, leaseMs }: VoterRecord): string {
+  return `${JSON.stringify({ epoch, holder, attempt, held: renewed, leaseMs })}\n`;
 }
 
 /** Parses the text of a voter's file. Returns undefined if the file is damaged. */
@@ -91,9 +91,9 @@ export type HmacInputs = {
   readonly nonce: string;
 };
 
-function calculateHmac({ key, voter, direction, site: name, nonce: number }: HmacInputs, body: string): string {
-  const covered = [protocolVersion, direction, voter, name, number, body].join('\n');
-  return createHmac('sha256', deriveHmacKey(key, direction, name))
+function calculateHmac({ key, voter, direction, site, nonce }: HmacInputs, body: string): string {
+  const covered = [protocolVersion, direction, voter, site, nonce, body].join('\n');
+  return createHmac('sha256', deriveHmacKey(key, direction, site))
     .update(covered)
     .digest('hex');
 }
@@ -127,18 +127,18 @@ export function verifyRequest(
 }
 
 /** Returns the line that a voter sends when a site connects: the protocol version and the voter's nonce. */
-export function formatGreeting(number: string): string {
-  return `cfha-pair ${protocolVersion} ${number}\n`;
+export function formatGreeting(nonce: string): string {
+  return `cfha-pair ${protocolVersion} ${nonce}\n`;
 }
 
 /**
  * Parses a voter's first line. Returns the voter's nonce, or why this site cannot use the voter. Protocol version 1 sent only the nonce.
  */
 export function readGreeting(line: string): { readonly nonce: string } | { readonly because: string } {
-  const [, version, number] = /^(?:cfha-pair (\d{1,3}) )?([0-9a-f]{32})$/.exec(line) ?? [];
-  if (number === undefined) return { because: 'is no voter: another program uses its port' };
-  if (version === String(protocolVersion)) return { nonce: number };
+  const [, version, nonce] = /^(?:cfha-pair (\d{1,3}) )?([0-9a-f]{32})$/.exec(line) ?? [];
+  if (nonce === undefined) return { because: 'does not answer as a voter: another program listens on witnesses.port' };
+  if (version === String(protocolVersion)) return { nonce };
   return {
-    because: `has version ${version ?? 1} of the protocol, and this host has version ${protocolVersion}: install the same cfha on both`,
+    because: `has version ${version ?? 1} of the protocol, and this host has version ${protocolVersion}: install the same version of cfha on both hosts`,
   };
 }

@@ -50,8 +50,8 @@ export function askVoter(
       if ('because' in read) onProblem?.(read.because);
       if (!('nonce' in read)) return end('answer' in read ? read.answer : undefined);
       voterNonce = read.nonce;
-      const sealed = { nonce: ownNonce, request: toWireRequest(request) };
-      socket.write(signLine({ ...hmacInputs, direction: 'request', nonce: voterNonce }, sealed));
+      const message = { nonce: ownNonce, request: toWireRequest(request) };
+      socket.write(signLine({ ...hmacInputs, direction: 'request', nonce: voterNonce }, message));
     };
     socket.on('error', () => end(undefined)).on('close', () => end(undefined));
     socket.setEncoding('utf8').on('data', (more: string) => {
@@ -69,7 +69,7 @@ export function askVoter(
 function readVoterAnswer(line: string, hmacInputs: HmacInputs, request: LeaseRequest): VoterLine {
   const answer = voterAnswerSchema.safeParse(verifyLine(hmacInputs, line));
   if (!answer.success)
-    return { because: 'answers with a wrong seal: check that witnesses.secret.file fits on both hosts' };
+    return { because: 'answers with an invalid signature: check witnesses.secret.file on that host and on this host' };
   const { granted, holder, ...report } = answer.data;
   return {
     answer: { ...report, granted: granted && matchesRequest(request, { epoch: report.epoch, holder }), holder },

@@ -107,7 +107,7 @@ function handleConnection(socket: Socket, service: VoterService, busy: () => voi
     answerRequestLine(text.slice(0, end), challenge, service).then(
       (answer) => (answer === undefined ? rejectRequest(socket, service) : socket.end(answer)),
       (error: unknown) => {
-        service.log(`not answered: ${JSON.stringify(String(error))}`);
+        service.log(`could not answer a request: ${JSON.stringify(String(error))}`);
         socket.destroy();
       },
     );
@@ -127,7 +127,7 @@ function rejectRequest(socket: Socket, { rejectedAtMs, log }: VoterService): voi
   if (rejectedAtMs.size >= maxLoggedAddresses) rejectedAtMs.clear();
   rejectedAtMs.set(address, monotonicMs());
   log(
-    `a request from ${address} is refused: it is late, or sealed with another key (another secret, or another version of cfha)`,
+    `a request from ${address} is refused: it arrived too late, or its signature is invalid. Check that both hosts have matching secrets and the same version of cfha`,
   );
 }
 
@@ -137,13 +137,13 @@ async function answerRequestLine(
   service: VoterService,
 ): Promise<string | undefined> {
   const { key, address: voter } = service;
-  const sealed = verifyRequest({ key, voter, nonce: challenge.nonce }, line);
-  if (sealed === undefined) return undefined;
-  const { request } = sealed;
+  const verified = verifyRequest({ key, voter, nonce: challenge.nonce }, line);
+  if (verified === undefined) return undefined;
+  const { request } = verified;
   if (isStaleRequest(monotonicMs() - challenge.sentMs, request.leaseMs)) return undefined;
   const answer = decideAndRecordRequest(request, service);
   const probe = request.operation === 'probe' ? { granted: await canReachPort(request, service) } : {};
-  const nonce = `${sealed.nonce} ${challenge.nonce}`;
+  const nonce = `${verified.nonce} ${challenge.nonce}`;
   const hmacInputs = { key, voter, direction: 'answer', site: request.site, nonce } as const;
   return signLine(hmacInputs, toWireAnswer({ ...answer, ...probe }));
 }
@@ -189,7 +189,10 @@ export async function serveVoterWhenAddressExists(
       return await serveVoter(options, record);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'EADDRNOTAVAIL') throw error;
-      if (tries === 0) options.log(`${options.address} is no address of this host yet: the voter waits for it`);
+      if (tries === 0)
+        options.log(
+          `${options.address} is not an address of this host yet: the voter waits until the address is configured`,
+        );
       await new Promise((resolve) => setTimeout(resolve, 500));
     }
   }

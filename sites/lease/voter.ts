@@ -1,4 +1,4 @@
-// // Decides which lease requests one voter grants. The lease is the right to accept clients, and only one site holds the lease at a time.
+// Decides which lease requests one voter grants. The lease is the right to accept clients, and only one site holds the lease at a time.
 // These functions are pure. majority.ts decides how many voters must agree. docs/sites.md, "Split brain", explains why this is safe.
 import type { SiteName } from '../config/site-name.ts';
 
@@ -132,7 +132,7 @@ function isSameAttempt({ record }: Voter, { site, epoch, attempt }: LeaseRequest
 function grantLease(voter: Voter, { operation, site, epoch, attempt, leaseMs }: LeaseRequest, nowMs: number): Voter {
   const { record, previous } = voter;
   const isRenewal = operation === 'renew';
-  // // A request never shortens a lease, because the holder keeps its gate open for the whole duration of an earlier grant.
+  // A request never shortens a lease, because the holder keeps its gate open for the whole duration of an earlier grant.
   const leasedUntilMs = Math.max(nowMs + leaseMs, record.holder === site ? voter.leasedUntilMs : 0);
   if (record.epoch === epoch && record.holder === site) {
     const longest = Math.max(record.leaseMs, leaseMs);

@@ -61,7 +61,7 @@ function findStandbySituation(facts: Facts): Situation {
   const { site, other, state, limit, reports } = facts;
   if (reports !== undefined && isRequestedEpochGranted(facts, reports)) return 'promotion interrupted';
   if (other.answers) return other.inRecovery ? 'two standbys' : 'standby';
-  // // Failed checks promote only the second site, as in the reference architecture. Only an administrator promotes the first site.
+  // Failed checks promote only the second site, as in the reference architecture. Only an administrator promotes the first site.
   if (site === 'first' || state.failures + 1 < limit) return 'failed check';
   if (reports === undefined) return 'limit without witnesses';
   return findSituationAtFailureLimit(facts, reports);
@@ -89,7 +89,7 @@ export function isSiteEligible(
   { site, state }: Facts,
   { epoch, holder }: { epoch: number; holder: SiteName | undefined },
 ): boolean {
-  // // This site requested the last epoch itself and never used it, so no data were written in that epoch.
+  // This site requested the last epoch itself and never used it, so no data were written in that epoch.
   const isOwnAttempt = holder === site && epoch > state.epoch && epoch <= state.requested;
   return isOwnAttempt || epoch === 0 || state.followed === epoch;
 }

@@ -75,7 +75,7 @@ const createVoterUnit = ({ cfha }: HostFileOptions): HostFile =>
     formatServiceUnit({
       what: 'A witness of the pair of sites',
       command: `${cfha} global keeper`,
-      // // The voter writes its record into `stateFolder`.
+      // The voter writes its record into `stateFolder`.
       sandbox: buildUnprivilegedSandbox({ writes: [stateFolder], readsHome: true, isAlone: true }),
     }),
   );
@@ -160,7 +160,7 @@ export function listPossibleHostFiles({
   cfha,
   service,
 }: Pick<HostFileOptions, 'cfha' | 'service'>): readonly HostFile[] {
-  // // A witness has no file that a site lacks, so the files of the two sites are the complete list.
+  // A witness has no file that a site lacks, so the files of the two sites are the complete list.
   const files = (['first', 'second'] as const).flatMap((host) =>
     listHostFiles({ host, cfha, service, guarded: true, cron: true }),
   );

@@ -1,4 +1,4 @@
-// // Decides what each job does, with the exit codes and log lines of the reference architecture's scripts. Additional rules ensure that
+// Decides what each job does, with the exit codes and log lines of the reference architecture's scripts. Additional rules ensure that
 // the gates of both sites are not open at the same time.
 import { findOtherSite } from '../config/site-name.ts';
 import { createDecision, createRefusal, type Decision, type Facts } from './facts.ts';
@@ -27,9 +27,9 @@ export function decideCheckStart(facts: Facts, passfile: string): Decision {
     if (facts.startsAs === 'nothing')
       return createRefusal([
         'ERROR',
-        'There is no database here. If the other site is the primary, run cfha sites rejoin --clone',
+        'This site has no data directory. If the other site is the primary, run cfha sites rejoin --clone',
       ]);
-    // // A standby is always allowed to start, because it accepts no writes.
+    // A standby is always allowed to start, because it accepts no writes.
     return facts.startsAs === 'standby'
       ? createDecision(['INFO', 'Starting local database as a standby'], startServerStep)
       : decidePrimaryStart(facts);
@@ -39,7 +39,7 @@ export function decideCheckStart(facts: Facts, passfile: string): Decision {
 function decidePrimaryStart(facts: Facts): Decision {
   const { other, reports, site, state } = facts;
   const runs = other.answers && !other.inRecovery;
-  // // With witnesses, an answer of the other site's PostgreSQL alone does not prevent the start. That answer could be forged, and this
+  // With witnesses, an answer of the other site's PostgreSQL alone does not prevent the start. That answer could be forged, and this
   // site's gate stays closed without a lease.
   if (reports === undefined && runs)
     return createDecision(['INFO', `${getOtherHostName(facts)} is running as primary, not starting local database`]);
@@ -52,7 +52,7 @@ function decidePrimaryStart(facts: Facts): Decision {
     return createDecision(
       [
         'WARNING',
-        `${getOtherHostName(facts)} is running as primary, and no majority of the witnesses confirms it: starting local database, its gate closed until they agree`,
+        `${getOtherHostName(facts)} is running as primary, and no majority of the witnesses confirms it: starting local database; its gate stays closed until the lease is renewed`,
       ],
       startServerStep,
     );
@@ -98,7 +98,10 @@ export function decideStandbyInitialize(facts: Facts, passfile: string): Decisio
     if (!facts.other.answers)
       return createRefusal(['ERROR', `Cannot connect to ${getOtherHostName(facts)}: ${facts.other.because}`]);
     if (facts.other.inRecovery)
-      return createRefusal(['ERROR', `${getOtherHostName(facts)} is a standby: there is nothing to copy`]);
+      return createRefusal([
+        'ERROR',
+        `${getOtherHostName(facts)} is a standby, not the primary: there is nothing to copy`,
+      ]);
     const overwriting = 'Overwriting database files with backup from primary';
     return createDecision(['INFO', overwriting], { do: 'make gate' });
   });
@@ -111,7 +114,7 @@ export function decideStandbyRelease(facts: Facts): Decision {
   const { other, startsAs } = facts;
   if (other.answers && !other.inRecovery)
     return createRefusal(['ERROR', `${getOtherHostName(facts)} is the primary: there is nothing to release`]);
-  // // An earlier, interrupted run of this job may have stopped PostgreSQL already.
+  // An earlier, interrupted run of this job may have stopped PostgreSQL already.
   if (facts.server === 'stopped' && startsAs === 'primary')
     return createDecision(['INFO', 'Blocking incoming connections'], { do: 'close gate' });
   if (facts.server !== 'primary')

@@ -1,4 +1,4 @@
-// // Decides when the watch starts its next look at both sites, and whether a failed check counts toward `failover.failures`.
+// Decides when the watch starts its next look at both sites, and whether a failed check counts toward `failover.failures`.
 import type { Facts, Step } from './facts.ts';
 import { leaseDurationMs } from '../lease/majority.ts';
 
@@ -8,8 +8,8 @@ export type LookResult = { readonly facts: Facts; readonly steps: readonly Step[
 type FailoverTiming = { readonly interval: number; readonly failures: number };
 
 /**
- * Start times (monotonic clock, ms). `beganMs`: of the latest look. `countedMs`: of the latest look in which a failed check would have
- * counted.
+ * `beganMs`: when the latest look started. `countedMs`: the start of the latest look for which `countsFailures` was true. Both are times
+ * of the monotonic clock, in ms.
  */
 export type LookTimes = { readonly beganMs: number; readonly countedMs: number };
 

@@ -138,10 +138,10 @@ function selectActionWithoutPrimary(facts: Facts): string {
   const { hosts, site } = facts;
   const there = hosts[findOtherSite(site)];
   if (hasWitnessesForFailover(facts) && !hasFollowedLastPrimary(facts))
-    return `bring ${there} back: this site was not seen to follow it, and is not promoted (cfha sites failover --accept-loss, if it is lost)`;
+    return `bring ${there} back: this site has no record of streaming from ${there}, and is not promoted. If ${there} is lost, run cfha sites failover --accept-loss`;
   return site === 'second'
     ? `wait for the promotion here, or bring ${there} back`
-    : `bring ${there} back; if it is gone, cfha sites failover here: the first site is not promoted by itself`;
+    : `bring ${there} back; if it is lost, run cfha sites failover here: the first site is never promoted automatically`;
 }
 
 type ActionHint = readonly [applies: boolean, action: string];
@@ -157,11 +157,11 @@ const listStoppedServerHints = (facts: Facts): readonly ActionHint[] => {
     [server === 'hung', 'the database here runs, but does not answer: check its log'],
     [
       server === 'stopped' && isOtherSiteStandby(facts),
-      `start the database here, if it was the primary last (${byJob}); else cfha sites failover on ${getOtherHostName(facts)}`,
+      `start the database here, if it was the primary last (${byJob}); otherwise run cfha sites failover on ${getOtherHostName(facts)}`,
     ],
     [
       server === 'stopped' && isOtherSiteRogue(facts),
-      `start the database here, whose epoch is the last one (${byJob}); then cfha sites rejoin on ${getOtherHostName(facts)}, which was promoted without one`,
+      `start the database here, because this site holds the last epoch (${byJob}); then run cfha sites rejoin on ${getOtherHostName(facts)}, which was promoted without an epoch`,
     ],
     [server === 'stopped' && other.answers, `cfha sites rejoin on ${hosts[site]}`],
     [server === 'stopped', `start the database of the site that was the primary last (${byJob})`],
@@ -176,15 +176,15 @@ function selectHint(facts: Facts, { lag, outside }: Measurements): string {
     ...listStoppedServerHints(facts),
     [
       isRogue(facts) && !other.answers,
-      `bring ${there} back, then cfha sites rejoin here: the database here was promoted without an epoch; if ${there} is lost, cfha sites failover here`,
+      `bring ${there} back, then run cfha sites rejoin here: the database here was promoted without an epoch; if ${there} is lost, run cfha sites failover here`,
     ],
     [
       isRogue(facts),
-      `cfha sites rejoin on ${hosts[site]}: its database was promoted without an epoch, and the last one is that of ${there}`,
+      `cfha sites rejoin on ${hosts[site]}: its database was promoted without an epoch, and ${there} holds the last epoch`,
     ],
     [
       isOtherSiteRogue(facts),
-      `cfha sites rejoin on ${there}: its database was promoted without an epoch, and the last one is that of ${hosts[site]}`,
+      `cfha sites rejoin on ${there}: its database was promoted without an epoch, and ${hosts[site]} holds the last epoch`,
     ],
     [server === 'primary' && !other.answers, `find out why ${there} does not answer, then run cfha sites rejoin there`],
     [
@@ -192,15 +192,15 @@ function selectHint(facts: Facts, { lag, outside }: Measurements): string {
       `cfha sites switchover on ${there}: it has acquired a later epoch without being promoted, so this site cannot renew its lease`,
     ],
     [isPortUnreachable(facts, outside), 'the gate is open, but no witness reaches the port: check the other firewalls'],
-    [!hasWitnessesForFailover(facts), 'find out why the witnesses do not answer: without witnesses no site takes over'],
+    [!hasWitnessesForFailover(facts), 'find out why the witnesses do not answer: no failover is possible without them'],
     [
       server === 'primary' && gate !== 'open',
-      'the gate of the primary is closed: journalctl -u cfha-global-watch has the reason',
+      'the gate of the primary is closed: journalctl -u cfha-global-watch shows why',
     ],
     [server === 'standby' && !other.answers, selectActionWithoutPrimary(facts)],
     [
       server === 'standby' && isOtherSiteStandby(facts),
-      `neither site is the primary: cfha sites failover on the site that has more (${hosts[site]} or ${there})`,
+      `neither site is the primary: run cfha sites failover on the site with the newer WAL (${hosts[site]} or ${there})`,
     ],
     [lag === undefined, 'find out why the standby does not stream: check its log'],
   ];
@@ -209,12 +209,12 @@ function selectHint(facts: Facts, { lag, outside }: Measurements): string {
 
 export function formatPairStatus(status: PairStatus): string {
   const { here, there, lag, witnesses, outside, kept } = status;
-  const of = (timeline: number | undefined, position: string | undefined): string =>
+  const formatWal = (timeline: number | undefined, position: string | undefined): string =>
     `${timeline === undefined ? '' : `, timeline ${timeline}`}${position === undefined ? '' : ` at ${position}`}`;
   const lines = [
     `writable   ${status.writable}`,
-    `${here.host} (here)   ${here.server}${of(here.timeline, here.position)}, gate ${here.gate}, epoch ${here.epoch}`,
-    `${there.host}   ${there.server}${of(there.timeline, there.position)}`,
+    `${here.host} (here)   ${here.server}${formatWal(here.timeline, here.position)}, gate ${here.gate}, epoch ${here.epoch}`,
+    `${there.host}   ${there.server}${formatWal(there.timeline, there.position)}`,
     `lag   ${lag?.bytes === undefined ? 'unknown: no standby streams' : `${lag.bytes} bytes${lag.seconds === undefined ? '' : `, ${lag.seconds.toFixed(1)} s`}`}`,
     ...(witnesses === undefined
       ? ['witnesses   none: two primaries are possible']
@@ -223,7 +223,7 @@ export function formatPairStatus(status: PairStatus): string {
         ]),
     ...(outside === undefined
       ? []
-      : [`port   ${outside.reached} of ${outside.tried} witnesses reach that of ${here.host}`]),
+      : [`port   ${outside.reached} of ${outside.tried} witnesses reach the PostgreSQL port of ${here.host}`]),
     ...(kept === undefined ? [] : [`kept   ${formatRetention(kept)}`]),
     `to do   ${status.todo}`,
   ];

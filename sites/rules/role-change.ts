@@ -1,4 +1,4 @@
-// // Decides whether a site is allowed to rejoin, switch over or fail over. Returns the reason for a refusal.
+// Decides whether a site is allowed to rejoin, switch over or fail over. Returns the reason for a refusal.
 import { findOtherSite } from '../config/site-name.ts';
 import type { Facts } from './facts.ts';
 import { isHolder, isRogue } from './step-down.ts';
@@ -45,7 +45,7 @@ function listRejoinObstacles(facts: Facts): readonly Obstacle[] {
     [other.inRecovery, `${there} is a standby, so there is no primary to follow: run cfha sites status there`],
     [
       foreign,
-      `the data here belong to the database system ${systemId ?? ''}, those of ${there} to ${other.systemId}: if the data here are not needed, move the data directory away, then run cfha sites rejoin --clone`,
+      `this site has the system identifier ${systemId ?? ''}, but ${there} has ${other.systemId}, so the databases are unrelated: if the data here are not needed, move the data directory away, then run cfha sites rejoin --clone`,
     ],
     [
       server === 'primary' && gate === 'open',
@@ -69,11 +69,11 @@ export function findSwitchoverObstacle(facts: Facts, lag: bigint | undefined): s
     [server !== 'standby' || !streams, `${here} is not a streaming standby (${server}): run cfha sites rejoin`],
     [
       !other.answers || other.inRecovery,
-      `${there} does not answer as the primary, so a switchover is not possible: run cfha sites status; if the primary is lost, cfha sites failover`,
+      `${there} does not answer as the primary, so a switchover is not possible: run cfha sites status; if the primary is lost, run cfha sites failover`,
     ],
     [
       (lag ?? maxLagBytes + 1n) > maxLagBytes,
-      `${here} is ${lag ?? 'an unknown number of'} bytes behind, and clients would wait until it has them: wait until cfha sites status shows less than ${maxLagBytes}`,
+      `${here} is ${lag ?? 'an unknown number of'} bytes behind, and clients would wait until it has caught up: wait until cfha sites status shows a lag below ${maxLagBytes} bytes`,
     ],
     [reports !== undefined && calculateEpochWaitMs(reports, site) === undefined, noMajorityText],
   ]);
@@ -131,7 +131,7 @@ function findTemporaryObstacle(facts: Facts, { acceptLoss }: FailoverOptions): s
     [reports !== undefined && calculateEpochWaitMs(reports, site) === undefined, noMajorityText],
     [
       !acceptLoss && !hasFollowedLastPrimary(facts),
-      `${here} may lack changes: it has not followed the last primary, or the witnesses do not agree which site that was. Start ${there} again; if it is lost for good, use --accept-loss`,
+      `${here} may lack changes: it has not streamed from the last primary, or the witnesses do not agree which site that was. Start ${there} again; if ${there} is lost permanently, use --accept-loss`,
     ],
   ]);
 }

@@ -1,4 +1,4 @@
-// // Decides the steps for each situation of a site. An interruption between two steps leaves a safe state, from which the next look
+// Decides the steps for each situation of a site. An interruption between two steps leaves a safe state, from which the next look
 // continues.
 import { findOtherSite } from '../config/site-name.ts';
 import { createDecision, type Decision, type Facts, type Step } from './facts.ts';
@@ -43,7 +43,10 @@ export function decideSiteSteps(facts: Facts, counted = true): Decision {
   const situation = findSituation(facts);
   return counted || !failureSituations.includes(situation)
     ? rulesBySituation[situation](facts)
-    : createDecision(['DEBUG', `${getOtherHostName(facts)} is down; this look does not count failures`]);
+    : createDecision([
+        'DEBUG',
+        `${getOtherHostName(facts)} is down; not counted, because only one failed check counts per failover.interval`,
+      ]);
 }
 
 /** Returns the steps that acquire a new epoch. The requested epoch is saved first, so that the site recognises it after an interruption. */
@@ -112,7 +115,7 @@ function openGateWithoutWitnesses({ gate }: Facts): Decision {
 function continuePromotion(facts: Facts): Decision {
   const epoch = facts.state.requested;
   const steps: readonly Step[] = [{ do: 'save state', state: { epoch } }, ...planPromotion(facts, epoch)];
-  return createDecision(['INFO', 'Continuing the promotion that was started'], ...steps);
+  return createDecision(['INFO', 'Continuing an interrupted promotion'], ...steps);
 }
 
 function followPrimary(facts: Facts): Decision {
@@ -173,7 +176,7 @@ function promoteWithoutWitnesses(facts: Facts): Decision {
 function waitForAdministrator(facts: Facts): Decision {
   return createFailureDecision(
     facts,
-    `${facts.limit} failures reached, but this site has not followed the last primary, so an administrator must decide: run cfha sites failover`,
+    `${facts.limit} failures reached, but this site has not streamed from the last primary, so an administrator must decide: run cfha sites failover`,
   );
 }
 
@@ -182,8 +185,8 @@ function waitForMajority(facts: Facts): Decision {
   const waitMs = reports && calculateEpochWaitMs(reports, site);
   const reason =
     waitMs === undefined
-      ? 'but too few witnesses answer, or the own voter does not: not promoting myself'
-      : `waiting ${waitMs} ms until its lease has ended`;
+      ? 'but too few witnesses answer, or this site’s own voter does not: not promoting myself'
+      : `waiting ${waitMs} ms until the other site’s lease has expired`;
   return createFailureDecision(facts, `${limit} failures reached, ${reason}`, planFailureCount(facts));
 }
 

@@ -1,4 +1,4 @@
-// // Decides when a primary stops because the other site was promoted. With witnesses, the voters' reports decide. The answer of the other
+// Decides when a primary stops because the other site was promoted. With witnesses, the voters' reports decide. The answer of the other
 // site's PostgreSQL only confirms those reports.
 import { findOtherSite } from '../config/site-name.ts';
 import { createDecision, type Decision, type Facts, type Step } from './facts.ts';
@@ -50,7 +50,7 @@ export const stopForLaterTimeline = (facts: Facts): Decision =>
   createDecision(
     [
       'ERROR',
-      `${getOtherHostName(facts)} answers as the primary of a later timeline, and no witness can decide: stopping the local database. Run cfha sites rejoin here.`,
+      `${getOtherHostName(facts)} answers as the primary of a later timeline, and the pair has no witnesses: stopping the local database. Run cfha sites rejoin here.`,
     ],
     ...stopPrimarySteps,
   );
@@ -72,4 +72,4 @@ const formatOwnRogueWarning = (facts: Facts): string =>
 
 /** Returns the log line that warns about a rogue on the other site. */
 export const formatOtherRogueWarning = (facts: Facts): string =>
-  `${getOtherHostName(facts)} runs as a primary too, but epoch ${facts.state.epoch} is this site's: it was promoted without an epoch, and its gate stays closed. This site stays the primary. Run cfha sites rejoin there.`;
+  `${getOtherHostName(facts)} runs as a primary too, but this site holds epoch ${facts.state.epoch}. The other site was promoted without an epoch, and its gate stays closed. This site stays the primary. Run cfha sites rejoin there.`;

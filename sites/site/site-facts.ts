@@ -1,4 +1,4 @@
-// // Collects the facts from which a site decides: the state of PostgreSQL on both sites, the voters' reports, and the state of the gate.
+// Collects the facts from which a site decides: the state of PostgreSQL on both sites, the voters' reports, and the state of the gate.
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { exists, readText } from '../../lib/host/files/disk.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
@@ -29,7 +29,7 @@ export async function lookAtOwnServer(site: Site): Promise<OwnServer> {
 }
 
 function classifyConnectionFailure(kind: string, status: PidFile['status']): ServerState {
-  // // PostgreSQL refused the connection because max_connections is reached. That refusal shows that PostgreSQL works.
+  // PostgreSQL refused the connection because max_connections is reached. That refusal shows that PostgreSQL works.
   if (kind === 'full') return status === 'standby' ? 'standby' : 'primary';
   return kind === 'starting' ? 'starting' : 'hung';
 }

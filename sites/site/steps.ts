@@ -1,4 +1,4 @@
-// // Takes the steps that a site's rules have decided. After a failed step the remaining steps are skipped, and the next look decides
+// Takes the steps that a site's rules have decided. After a failed step the remaining steps are skipped, and the next look decides
 // again.
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { OperationalError, type Argv } from '../../lib/host/processes/exec.ts';
@@ -87,7 +87,7 @@ async function renewLeaseAndOpenGate(epoch: number, site: Site): Promise<boolean
 
 async function acquireEpoch(epoch: number, site: Site): Promise<boolean> {
   const isAcquired = await acquireLease(site, epoch);
-  if (!isAcquired) site.log(['WARNING', `Epoch ${epoch} was not granted to this site: it tries again`]);
+  if (!isAcquired) site.log(['WARNING', `Epoch ${epoch} was not granted to this site: trying again`]);
   return isAcquired;
 }
 

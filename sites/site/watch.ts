@@ -19,7 +19,7 @@ import { readStateChangedMs, readWakeRequestedMs } from './saved-state.ts';
 export async function lookOnce(site: Site, counted: boolean): Promise<LookResult | undefined> {
   const lock = await takeFileLock(site.lock ?? lockFile, 'cfha sites watch');
   if ('holder' in lock) {
-    site.log(['INFO', `Not looking: ${lock.holder} is running on this site`]);
+    site.log(['INFO', `Skipping this check: ${lock.holder} is running on this site`]);
     return undefined;
   }
   try {

@@ -1,4 +1,4 @@
-// // Decides how much WAL a site retains for pg_rewind on the other site. A physical replication slot retains this WAL. No standby uses the
+// Decides how much WAL a site retains for pg_rewind on the other site. A physical replication slot retains this WAL. No standby uses the
 // slot: the watch advances it. The standby site has such a slot too, because that site may be promoted.
 import {
   requireRow,
@@ -53,7 +53,7 @@ function decideSlotAdvance(
   to: Lsn | undefined,
 ): SlotStep | undefined {
   if (to === undefined) return undefined;
-  // // An invalidated slot stays until the other site streams again, so that `cfha sites status` reports the loss. Then the slot is dropped
+  // An invalidated slot stays until the other site streams again, so that `cfha sites status` reports the loss. Then the slot is dropped
   // here, and the next update creates a new slot.
   if (lost) return { do: 'drop slot' };
   return from !== undefined && from < to ? { do: 'move slot', to } : undefined;
@@ -124,7 +124,7 @@ function findRetentionObstacle({ limit, lost, foreign }: RetentionStatus): strin
   if (limit === null)
     return 'none is retained: max_slot_wal_keep_size has no limit, and the disk could fill. Set a limit';
   if (lost)
-    return `the retained WAL is lost: it exceeded the ${formatMegabytes(limit)} of max_slot_wal_keep_size (or idle_replication_slot_timeout of PostgreSQL 18 has ended the slot)`;
+    return `the retained WAL is lost: it exceeded the ${formatMegabytes(limit)} of max_slot_wal_keep_size (or idle_replication_slot_timeout of PostgreSQL 18 has invalidated the slot)`;
   return undefined;
 }
 

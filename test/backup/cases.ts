@@ -54,7 +54,7 @@ async function restoreAcrossFailover(world: World): Promise<void> {
   await expectJob(world, standby, {
     run: `backup restore --to ${after.to} --temporary`,
     code: 1,
-    says: /with which timeline 2 begins/,
+    says: /the first segment of timeline 2/,
   });
   expect(!existsSync(join(world.archive, '00000003.history')), 'a restored server has archived its timeline');
 }
@@ -157,8 +157,8 @@ async function refuseAndInterrupt(world: World): Promise<void> {
     [`--to latest --into ${primary.data}`, 1, /exists/],
     ['--to 2026-02-30T10:00 --temporary', 2, /--to is "2026-02-30T10:00", and must be latest/],
     ['--to latest', 2, /add --into/],
-    ['--to 2001-01-01T10:00 --temporary', 1, /no backup leads to that point/],
-    ['--to 2999-01-01T10:00 --temporary', 1, /ends before the target; its last commit is of/],
+    ['--to 2001-01-01T10:00 --temporary', 1, /no backup can be restored to that target/],
+    ['--to 2999-01-01T10:00 --temporary', 1, /ends before the target; the last archived commit is from/],
   ] as const;
   for (const [options, code, says] of refusals)
     await expectJob(world, primary, { run: `backup restore ${options}`, code, says });

@@ -95,7 +95,7 @@ async function byDumpOfBusyServer(move: Move): Promise<void> {
   expectEqual(/Stop the application[^]*vms: 20001[^]*vms: 20000/.test(refused), true, refused);
   expectEqual(existsSync(join(move.to.root, 'main')), false, 'the region has data');
   await ask(move.from, 'postgres', 'ALTER ROLE mover NOSUPERUSER');
-  expectEqual((await refusal(move, dumped(move)))?.includes('is no superuser'), true, 'another user');
+  expectEqual((await refusal(move, dumped(move)))?.includes('is not a superuser'), true, 'another user');
 } // prettier-ignore
 
 async function byFile(move: Move): Promise<void> {

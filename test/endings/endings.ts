@@ -23,7 +23,7 @@ async function switchOver(stage: Stage): Promise<number> {
   const seconds = (performance.now() - start) / 1000;
   stage.say(`${from} → ${to}: the former primary streams after ${seconds.toFixed(1)} s`);
   expect(said.includes(losslessMessage), `no proof:\n${said}`);
-  const senders = await sql(stage, from, 'select count(*) from pg_stat_replication');
+  const senders = (await sql(stage, from, 'select count(*) from pg_stat_replication')).trim();
   expect(senders === '0', `${from} has streamed from itself, and still has ${senders} WAL senders`);
   await untilMoreRows(stage, to, 50);
   return seconds;

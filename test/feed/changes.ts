@@ -149,7 +149,7 @@ async function refuseWrongSources(world: World): Promise<void> {
     return { file: `${feed.file}.wrong` };
   };
   const swapped = changeFile({ regions: [{ ...second, number: 10 }] });
-  await expectExit(runFeed(swapped, 'repair', '--yes'), 1, 'only IDs of other regions, such as 20');
+  await expectExit(runFeed(swapped, 'repair', '--yes'), 1, 'only IDs of other regions, such as region 20');
   await sql(feed.second, 'insert into t1 values (10000000700000)');
   await expectExit(runFeed(swapped, 'repair', '--yes'), 1, 'Use the virtual IP in both');
   const global = { host: feed.first.folder, port, database: 'postgres', user: 'postgres' };

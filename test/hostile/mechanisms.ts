@@ -185,7 +185,7 @@ const networks: readonly Mechanism[] = [
   {
     name: 'the key and the seal of a message name the voter',
     reversals: [
-      { file: 'sites/lease/protocol.ts', text: '[protocolVersion, direction, voter, name, number, body]', without: '[protocolVersion, direction, name, number, body]' },
+      { file: 'sites/lease/protocol.ts', text: '[protocolVersion, direction, voter, site, nonce, body]', without: '[protocolVersion, direction, site, nonce, body]' },
       { file: 'sites/lease/voter-keys.ts', text: 'return deriveKey(secret, `keeper ${voter}`);', without: "return deriveKey(secret, 'keeper');" },
     ],
     cases: ['a forwarded message makes no witness count twice'],
@@ -214,7 +214,7 @@ const networks: readonly Mechanism[] = [
     name: 'cfha serve has a limit for each address',
     reversals: [
       { file: 'health/connection-budget.ts', text: 'if (own.length >= ofAddress) return closeOldest(own);', without: '' },
-      { file: 'health/connection-budget.ts', text: ' || closeOldest(listBusiestConnections(all))', without: '' },
+      { file: 'health/connection-budget.ts', text: ' || closeOldest(listConnectionsOfBusiestAddress(all))', without: '' },
     ],
     cases: ['one address with hundreds of connections silences no cfha serve'],
   },

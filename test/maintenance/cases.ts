@@ -35,7 +35,7 @@ async function startBloated(world: World): Promise<readonly [Instance, Instance]
 
 async function removeBloat(world: World): Promise<void> {
   const [primary, standby] = await startBloated(world);
-  await expectJob(world, standby, { run: 'maintenance', code: 1, says: /does not have the primary/ });
+  await expectJob(world, standby, { run: 'maintenance', code: 1, says: /this node is not the primary/ });
   say(
     await expectJob(world, primary, {
       run: 'maintenance --plan',

@@ -108,7 +108,7 @@ export const equal: readonly Equal[] = [
   },
   {
     file: 'sites/lease/voter-service.ts',
-    code: 'if (tries === 0) options.log(`${options.address} is no address of this host yet: the voter waits for it`);',
+    code: 'if (tries === 0)',
     change: '0 -> 1',
     why: 'the same line is logged once, half a second later',
   },

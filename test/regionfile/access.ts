@@ -53,7 +53,10 @@ async function linesStay(stage: Stage): Promise<void> {
     drift.includes('lacks "local postgres cfha_health peer"'),
     '--check reports no missing line of the region file',
   );
-  expect(/"host all all 0.0.0.0\/0 trust" is not from the region file and is removed/.test(drift), 'no contradiction');
+  expect(
+    /"host all all 0.0.0.0\/0 trust" is not from the region file and will be removed/.test(drift),
+    'no contradiction',
+  );
   await expectBootstrap(stage, 0);
   await admitsAll(stage);
   await expectBootstrap(stage, 0, '--check');

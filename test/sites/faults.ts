@@ -162,7 +162,7 @@ export const faults: readonly Case[] = [
     name: 'ssh refused before a switchover',
     play: async (pair) => {
       await pair.sh('db1', 'systemctl stop ssh ssh.socket 2>/dev/null || true');
-      const going = () => isRefused(pair, { node: 'db2', call: 'cfha global switchover --yes', code: 2, says: 'db1: cfha global hand-over: ssh: connect to host' }); // prettier-ignore
+      const going = () => isRefused(pair, { node: 'db2', call: 'cfha global switchover --yes', code: 2, says: 'db1: cfha sites hand-over: ssh: connect to host' }); // prettier-ignore
       await staysWhile('the first site continues to serve', serves(pair, 'db1'), going);
       await pair.sh('db1', 'systemctl start ssh');
     },
@@ -228,7 +228,7 @@ export const faults: readonly Case[] = [
       expect((await sql(`select count(*) from pg_ls_waldir() where name = '${fork}'`)) === '1', `${fork} is kept`);
       const said = await cfha(pair, 'db1', 'rejoin --yes');
       pair.say(said);
-      expect(said.includes('Rewinding to') && !said.includes('Copying'), 'it is rewound, not copied');
+      expect(said.includes('Rewinding to') && !said.includes('Taking a base backup'), 'it is rewound, not copied');
       await untilStandby(pair, 'db1');
       await waitUntil('what it has is kept no more', async () => Number((await kept())?.bytes ?? Infinity) < 100_000_000, 60); // prettier-ignore
       await sql('drop table away1, away2, away3, away4');

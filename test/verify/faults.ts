@@ -199,7 +199,7 @@ export const faults: readonly PlantedFault[] = [
   },
   {
     name: 'the fence device reports success and does nothing',
-    found: { drill: 'fence', says: /the fence device reported success, and the machine is still off/ },
+    found: { drill: 'fence', says: /the fence device reported success, but the machine is still off/ },
     plant: (stage) =>
       onBoth(
         stage,

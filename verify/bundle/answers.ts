@@ -88,13 +88,13 @@ export async function printSavedOutput(
   const answers = answersSchema.safeParse(parseJson(stdout)).data;
   if (answers === undefined) {
     err(
-      `cfha: ${file} is no archive of cfha report${stderr === '' ? '' : ` (${stderr.trim().replace(/\n[^]*/, '')})`}\n`,
+      `cfha: ${file} is not an archive of cfha report${stderr === '' ? '' : ` (${stderr.trim().replace(/\n[^]*/, '')})`}\n`,
     );
     return 2;
   }
   const { code, parts } = answers[command];
   const shown = last === true ? parts.slice(-1) : parts;
-  err(`cfha: from the report of ${answers.at}\n`);
+  err(`cfha: saved output from the report of ${answers.at}\n`);
   out(json ? shown.map((part) => `${JSON.stringify(part.json)}\n`).join('') : shown.map(({ text }) => text).join('\n'));
   return code;
 }

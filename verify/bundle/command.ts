@@ -37,7 +37,7 @@ export async function reportCommand(
   { out, err }: Output,
 ): Promise<0 | 1> {
   const now = new Date(timeOfDayMs());
-  err('cfha: reading the records of the nodes\n');
+  err('cfha: reading the history of the nodes\n');
   const history = await readRegionHistory({ resource, sinceMs: now.getTime() - historyPeriodMs }, hosts);
   if (history.cib === undefined) {
     err(history.missing.map(({ node, problem }) => `cfha: ${node} does not answer: ${problem}\n`).join(''));

@@ -9,7 +9,7 @@ import { createScriptVariables } from '../static/node-script.ts';
 /** A span of time, in ms since 1970. */
 export type TimeSpan = { readonly sinceMs: number; readonly untilMs: number };
 
-/** The time ranges for which logs are collected. `failure` is the time around the last failure, and `now` is the most recent time. */
+/** The time ranges for which logs are collected. `failure` is the time around the last failure, and `now` ends at the present. */
 export type LogSpans = Readonly<Partial<Record<'failure' | 'now', TimeSpan>>>;
 
 /** Selects lines of pacemaker.log by their time, such as `Dec 24 13:00:09.123`. These timestamps have no year. */

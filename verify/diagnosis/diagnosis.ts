@@ -71,7 +71,7 @@ function judgeStatus({ cib: { view }, nodes }: VerifyFacts, now: Date): RegionSt
   const silent = nodes.filter(
     ({ node, server }) => server === undefined && view.nodes.some(({ name, role }) => role && isSameNode(name, node)),
   );
-  const because = Object.fromEntries(silent.map(({ node }) => [node, 'no answer to a query on its node']));
+  const because = Object.fromEntries(silent.map(({ node }) => [node, 'a local query timed out']));
   return judgeRegion(view, { local: undefined, fencing: undefined, silent: because, now });
 }
 

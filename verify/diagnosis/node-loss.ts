@@ -1,5 +1,5 @@
 // Predicts what Pacemaker would do if a node were lost now. crm_simulate(8) runs the scheduler on a copy of the CIB, and changes nothing.
-import { primaryOf, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import { findPrimaryNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import type { ReachableHosts } from '../hosts.ts';
 import type { NodeLoss } from './diagnosis.ts';
 
@@ -21,10 +21,10 @@ export async function predictNodeLosses({ names, run }: ReachableHosts, view: Vi
 function describeReaction(output: string, view: View, lost: string): string {
   const summary = output.split('Transition Summary:')[1] ?? '';
   const fencing = summary.includes('* Fence ') ? `${lost} is fenced` : `${lost} is NOT fenced`;
-  const primary = primaryOf(view)?.name ?? lost;
+  const primary = findPrimaryNode(view)?.name ?? lost;
   if (primary !== lost) return `${fencing}; ${primary} stays the primary`;
-  const heir = findPromotedNode(summary, view);
-  if (heir !== undefined) return `${fencing}; ${heir} is promoted`;
+  const promotedNode = findPromotedNode(summary, view);
+  if (promotedNode !== undefined) return `${fencing}; ${promotedNode} is promoted`;
   // With several standbys, none has a promotion score until they have held an election, so the simulation shows no promotion.
   return `${fencing}; ${view.nodes.length > 2 ? 'a promotion depends on the election of the standbys' : 'NO node is promoted'}`;
 }

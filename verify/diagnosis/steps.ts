@@ -58,13 +58,13 @@ export const diagnosisSteps: readonly DiagnosisStep[] = [
   },
   {
     section: 'C.3',
-    says: 'pg_hba.conf and the password of replication admit every node',
+    says: 'pg_hba.conf and the replication password admit every node',
     codes: ['REPLICATION_LOGIN'],
     command: 'cfha bootstrap REGION',
   },
   {
     section: 'C.3',
-    says: 'the nodes have the same settings, and run with them',
+    says: 'the nodes have the same settings, and PostgreSQL has loaded them',
     codes: ['SETTINGS_ALIKE', 'SETTINGS_OUTRANKED', 'SETTINGS_RUNNING', 'SETTINGS_DRIFT'],
     command: 'cfha bootstrap REGION --check',
   },
@@ -76,7 +76,7 @@ export const diagnosisSteps: readonly DiagnosisStep[] = [
   },
   {
     section: 'C.4',
-    says: 'every standby has the data of the primary, and can be cloned',
+    says: 'every standby has the primary’s data, and can be cloned again',
     codes: ['SAME_DATA', 'TIMELINE_RECORDS', 'COPY_POSSIBLE', 'CLONE_IMPOSSIBLE'],
     command: 'cfha rejoin NODE',
   },

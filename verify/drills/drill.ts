@@ -31,7 +31,7 @@ export type DrillStep<State> =
       readonly seconds?: number;
       /** This step causes a failure. The phases of the failover are measured from the start of this step. */
       readonly breaks?: true;
-      /** The script's result is ignored: the node may lose its power while the script runs. */
+      /** The script's result is ignored: the node might lose power while the script runs. */
       readonly mayFail?: true;
     }
   /** Runs the script until its output matches. */
@@ -49,7 +49,7 @@ export type DrillStep<State> =
       readonly seconds: number;
       readonly until: (observation: DrillObservation<State>) => boolean;
       /** A node that must go down. The step fails if that node still answers after 30 s and has not rebooted. */
-      readonly leaves?: string;
+      readonly mustGoDown?: string;
     }
   /** The condition must hold in every observation for `seconds`. */
   | {

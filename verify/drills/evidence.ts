@@ -12,7 +12,7 @@ export type ClockOffsets = Readonly<Record<string, number>>;
 export async function readClockOffsets(hosts: ReachableHosts): Promise<ClockOffsets> {
   const readOffset = async (host: string) => {
     const clock = await queryClock(hosts, host);
-    return [host, clock.saysMs - (clock.askedMs + clock.answeredMs) / 2] as const;
+    return [host, clock.remoteMs - (clock.sentMs + clock.receivedMs) / 2] as const;
   };
   return Object.fromEntries(await Promise.all(hosts.names.map(readOffset)));
 }

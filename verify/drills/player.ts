@@ -93,7 +93,8 @@ async function performLoggedStep<S extends DrillSituation, State>(
 
 function describeStep<State>(step: DrillStep<State>, subject: string): string {
   if (step.do === 'healthy') return `the ${subject} is healthy again`;
-  if (step.do === 'load') return step.turn === 'on' ? `${String(loadClientCount)} more clients write` : 'they stop';
+  if (step.do === 'load')
+    return step.turn === 'on' ? `${String(loadClientCount)} more clients write` : 'the additional clients stop';
   return step.says;
 }
 
@@ -118,7 +119,7 @@ async function recoverSystem<S extends DrillSituation, State>(run: DrillRun<S, S
     const { states, sinceAcknowledgedMs } = await observeSystem(run);
     const lacks = [
       ...system.problems(states, situation),
-      ...[...open].map((host) => `${host}: not undone`),
+      ...[...open].map((host) => `${host}: the undo script has not succeeded`),
       ...(sinceAcknowledgedMs < system.limits.silenceMs ? [] : ['clients cannot write']),
     ];
     if (lacks.length === 0) return { healthyMs: timeOfDayMs(), lacks, states };

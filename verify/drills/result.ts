@@ -106,10 +106,10 @@ function findRecoveryProblems<S extends DrillSituation>(
   return [
     ...listTextIf(
       expected.primary === 'stays' && hasMoved,
-      `the primary had to stay on ${situation.primary}, but is ${primaryAfter ?? 'on no node'}`,
+      `the primary had to stay on ${situation.primary}, but is on ${primaryAfter ?? 'no node'}`,
     ),
     ...listTextIf(expected.primary === 'moves' && !hasMoved, `the primary is still on ${situation.primary}`),
-    ...unexpected.map((node) => `${node} rebooted, and must not`),
+    ...unexpected.map((node) => `${node} rebooted unexpectedly`),
     ...missing.map((node) => `${node} did not reboot`),
     ...lacks.map((problem) => `no recovery without an administrator: ${problem}`),
   ];

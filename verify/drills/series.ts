@@ -18,7 +18,7 @@ export async function runDrills<S extends DrillSituation, State>(
 ): Promise<readonly DrillResult[]> {
   const results: DrillResult[] = [];
   for (const drill of drills) {
-    const obstacle = findObstacleToNextDrill(results, system);
+    const obstacle = findReasonToStopDrills(results, system);
     const result =
       obstacle === undefined
         ? await runIfHealthy(drill, system, series)
@@ -30,7 +30,7 @@ export async function runDrills<S extends DrillSituation, State>(
 }
 
 /** Returns why the remaining drills must be skipped; undefined if the next drill can run. */
-function findObstacleToNextDrill<S extends DrillSituation, State>(
+function findReasonToStopDrills<S extends DrillSituation, State>(
   results: readonly DrillResult[],
   { subject, context }: DrillSystem<S, State>,
 ): string | undefined {

@@ -67,7 +67,9 @@ async function pollStepScript<S extends DrillSituation, State>(
     const { stdout, stderr } = await runScript(context.hosts, step.on, { text: `${step.script}\n`, seconds: 20 });
     if (step.expects.test(stdout)) return;
     if (monotonicMs() > end)
-      throw new StepFailed(`not within ${String(step.seconds)} s: ${`${stdout}${stderr}`.trim().slice(-400)}`);
+      throw new StepFailed(
+        `did not happen within ${String(step.seconds)} s: ${`${stdout}${stderr}`.trim().slice(-400)}`,
+      );
     await waitForNextPoll(context);
   }
 }
@@ -75,21 +77,23 @@ async function pollStepScript<S extends DrillSituation, State>(
 const rebootBeginLimitMs = 30_000;
 
 async function waitForCondition<S extends DrillSituation, State>(
-  { seconds, until, leaves }: Pick<StepOfKind<State, 'wait'>, 'seconds' | 'until' | 'leaves'>,
+  { seconds, until, mustGoDown }: Pick<StepOfKind<State, 'wait'>, 'seconds' | 'until' | 'mustGoDown'>,
   run: DrillRun<S, State>,
 ): Promise<void> {
   const { system } = run;
   const startedMs = monotonicMs();
-  const isUnchanged = ({ states, before }: DrillObservation<State>): boolean =>
-    leaves !== undefined && states[leaves] !== undefined && !system.rebooted(states, before).includes(leaves);
+  const isStillRunning = ({ states, before }: DrillObservation<State>): boolean =>
+    mustGoDown !== undefined &&
+    states[mustGoDown] !== undefined &&
+    !system.rebooted(states, before).includes(mustGoDown);
   for (;;) {
     const observation = await observeSystem(run);
     if (until(observation)) return;
     const waitedMs = monotonicMs() - startedMs;
     if (waitedMs > seconds * 1000)
-      throw new StepFailed(`not within ${String(seconds)} s; ${system.describe(observation)}`);
-    if (waitedMs > rebootBeginLimitMs && isUnchanged(observation))
-      throw new StepFailed(`${leaves ?? ''} still runs and has not rebooted; ${system.describe(observation)}`);
+      throw new StepFailed(`did not happen within ${String(seconds)} s; ${system.describe(observation)}`);
+    if (waitedMs > rebootBeginLimitMs && isStillRunning(observation))
+      throw new StepFailed(`${mustGoDown ?? ''} still runs and has not rebooted; ${system.describe(observation)}`);
     await waitForNextPoll(system.context);
   }
 }
@@ -102,6 +106,6 @@ async function checkConditionStaysTrue<S extends DrillSituation, State>(
   for (const end = monotonicMs() + step.seconds * 1000; monotonicMs() < end; await waitForNextPoll(system.context)) {
     const observation = await observeSystem(run);
     if (!step.while(observation))
-      throw new StepFailed(`not for ${String(step.seconds)} s; ${system.describe(observation)}`);
+      throw new StepFailed(`did not stay true for ${String(step.seconds)} s; ${system.describe(observation)}`);
   }
 }

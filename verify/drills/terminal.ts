@@ -27,7 +27,8 @@ export async function confirmDrills(
   { err, line }: DrillTerminal,
 ): Promise<boolean> {
   err(`${heading}\n`);
-  for (const drill of drills) err(`  ${drill.name.padEnd(18)} breaks ${drill.breaks}; clients wait ${drill.clients}\n`);
+  for (const drill of drills)
+    err(`  ${drill.name.padEnd(18)} breaks: ${drill.breaks}; clients wait: ${drill.clients}\n`);
   if (yes) return true;
   if (line === undefined) err('cfha: there is no terminal to confirm the drills: add --yes\n');
   return line !== undefined && (await line(prompt)).trim() === name;

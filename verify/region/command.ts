@@ -80,7 +80,7 @@ async function verifyWithDrills(
     limits: selectClientLimits(options, spec),
     onNode: findOwnNode(spec),
     confirm: ({ primary }) => {
-      const heading = `Region ${spec.region}: the primary is ${primary}. These drills will be played, one after the other:`;
+      const heading = `Region ${spec.region}: the primary is ${primary}. These drills will run one after the other:`;
       const prompt = 'Type the name of the region to start: ';
       return confirmDrills(selected, { heading, prompt, name: spec.region, yes: options.yes }, terminal);
     },

@@ -1,19 +1,19 @@
 // Evaluates the states of a region's nodes: which node is the primary, which nodes have rebooted, and whether the region is healthy.
-import { primaryOf, isStreaming, valueOf, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import { findPrimaryNode, isStreaming, getAttribute, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { isSynchronousStatus } from '../../meta/attributes.ts';
 import type { RegionObservation, RegionStates } from './drill.ts';
 
 /** Returns the primary if all nodes that answer have the same one in their CIB. */
 export function findAgreedPrimary(states: RegionStates): string | undefined {
   const primaries = Object.values(states).flatMap((node) =>
-    node?.view === undefined ? [] : [primaryOf(node.view)?.name],
+    node?.view === undefined ? [] : [findPrimaryNode(node.view)?.name],
   );
   return new Set(primaries).size === 1 ? primaries[0] : undefined;
 }
 
 /** True if at least one node's CIB shows the node `name` as the primary. In a partitioned cluster the copies of the CIB differ. */
 export function isPrimaryInAnyCib({ states }: Pick<RegionObservation, 'states'>, name: string): boolean {
-  return Object.values(states).some((node) => node?.view !== undefined && primaryOf(node.view)?.name === name);
+  return Object.values(states).some((node) => node?.view !== undefined && findPrimaryNode(node.view)?.name === name);
 }
 
 /** True if the node has rebooted since the drill began; false if it does not answer. */
@@ -28,7 +28,7 @@ export function hasRebooted({ states, before }: Pick<RegionObservation, 'states'
 export function findRegionProblems(states: RegionStates, names: readonly string[]): readonly string[] {
   const silent = names.filter((name) => states[name]?.view === undefined).map((name) => `${name} does not answer`);
   const views = names.flatMap((name) => states[name]?.view ?? []);
-  const primaries = new Set(views.map((view) => primaryOf(view)?.name));
+  const primaries = new Set(views.map((view) => findPrimaryNode(view)?.name));
   return [
     ...silent,
     ...new Set(views.flatMap(findViewProblems)),
@@ -37,13 +37,13 @@ export function findRegionProblems(states: RegionStates, names: readonly string[
 }
 
 function findViewProblems(view: View): readonly string[] {
-  const primary = primaryOf(view);
+  const primary = findPrimaryNode(view);
   if (primary === undefined) return ['there is no primary'];
   const others = view.nodes.filter((node) => node !== primary && !isStreaming(view, node));
   // Without a synchronous standby the primary may have acknowledged commits that no other node has. No standby is then eligible for
   // promotion.
   const needsSynchronous = view.parameters['rep_mode'] === 'sync';
-  const hasSynchronous = view.nodes.some((node) => isSynchronousStatus(valueOf(view, node, 'dataStatus')));
+  const hasSynchronous = view.nodes.some((node) => isSynchronousStatus(getAttribute(view, node, 'dataStatus')));
   return [
     ...others.map(({ name }) => `${name} does not stream`),
     ...(view.vip === undefined || view.vip.on === primary.name ? [] : ['the virtual IP is not on the primary']),

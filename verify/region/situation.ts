@@ -1,6 +1,6 @@
 // Describes a region before a drill, from the facts that the static checks have collected.
 import { quoted } from '../../lib/host/processes/shell.ts';
-import { primaryOf } from '../../lib/pacemaker/cib/region-view.ts';
+import { findPrimaryNode } from '../../lib/pacemaker/cib/region-view.ts';
 import { parameters, type ParameterName } from '../../meta/parameters.ts';
 import { findOwnDevice } from '../static/checks/nodes.ts';
 import type { CibFacts, NodeFacts } from '../static/facts.ts';
@@ -16,7 +16,7 @@ type SituationFacts = {
 /** Returns the nodes, roles and settings that the drills use; undefined if there is no primary or no standby. */
 export function buildRegionSituation({ cib, nodes, database, onNode }: SituationFacts): RegionSituation | undefined {
   const names = cib.view.nodes.map(({ name }) => name);
-  const primary = primaryOf(cib.view)?.name;
+  const primary = findPrimaryNode(cib.view)?.name;
   const standbys = names.filter((name) => name !== primary);
   const [standby] = standbys;
   if (primary === undefined || standby === undefined) return undefined;

@@ -1,6 +1,6 @@
 // Reads configuration, roles and files of a region as lines of text, which are compared before and after the drills.
 import { quoted } from '../../lib/host/processes/shell.ts';
-import { primaryOf, valueOf } from '../../lib/pacemaker/cib/region-view.ts';
+import { findPrimaryNode, getAttribute } from '../../lib/pacemaker/cib/region-view.ts';
 import { runScript, type ReachableHosts } from '../hosts.ts';
 import { hidePassword } from '../../lib/host/log.ts';
 import type { CibFacts } from '../static/facts.ts';
@@ -29,12 +29,12 @@ function describeCib(cib: CibFacts): readonly string[] {
   const states = view.nodes.map((node) =>
     [
       ...[node.name, node.role ?? 'stopped', `standby=${String(node.standby)}`, `failures=${String(node.failures)}`],
-      valueOf(view, node, 'dataStatus') ?? '',
+      getAttribute(view, node, 'dataStatus') ?? '',
     ].join(' '),
   );
   return [
     ...Object.entries(sections).map(([name, value]) => `${name} ${JSON.stringify(value, withoutPasswords)}`),
-    `primary: ${primaryOf(view)?.name ?? 'none'}`,
+    `primary: ${findPrimaryNode(view)?.name ?? 'none'}`,
     ...states,
   ];
 }

@@ -45,12 +45,12 @@ const healthyLimitSeconds = 90;
 
 async function waitUntilHealthy(options: RegionSystemOptions): Promise<RegionSituation | string> {
   for (const end = monotonicMs() + healthyLimitSeconds * 1000; ; await sleep(1000)) {
-    const situation = await readSituation(options).catch(describeUnreadableAnswer);
+    const situation = await readSituation(options).catch(describeOperationalError);
     if (typeof situation !== 'string' || monotonicMs() > end) return situation;
   }
 }
 
-function describeUnreadableAnswer(error: unknown): string {
+function describeOperationalError(error: unknown): string {
   if (error instanceof OperationalError) return error.message;
   throw error;
 }

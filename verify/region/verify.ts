@@ -42,7 +42,7 @@ export async function verifyRegion(verification: RegionVerification): Promise<Re
     return { ...checked, refused: refusal, drills: [], changed: undefined, endedMs: timeOfDayMs() };
   const system = createRegionSystem(verification, facts.cib);
   const before = await readRegionState(context.hosts, facts.cib);
-  const drills = await runDrills(verification.drills.map(refuseOnOwnNode), system, {
+  const drills = await runDrills(verification.drills.map(addOwnNodeRefusal), system, {
     ...verification,
     first: situation,
   });
@@ -58,16 +58,16 @@ async function confirmAndPrepareDrills(
   if (situation === undefined) return 'there is no primary with a standby';
   if (!(await confirm(situation))) return 'not confirmed';
   const problem = await createDrillSchema(context.writeTargets);
-  return problem === undefined ? undefined : `the client cannot write at the virtual IP: ${problem}`;
+  return problem === undefined ? undefined : `the client cannot write to the virtual IP: ${problem}`;
 }
 
 /** Returns a copy of the drill that is also refused if it could power off the node on which cfha runs. */
-function refuseOnOwnNode(drill: RegionDrill): RegionDrill {
+function addOwnNodeRefusal(drill: RegionDrill): RegionDrill {
   return {
     ...drill,
     refuse: (situation) =>
       drill.losesNode === true && situation.onNode !== undefined
-        ? `cfha runs on ${situation.onNode}, which may lose its power: run cfha on a host outside the region`
+        ? `cfha runs on ${situation.onNode}, which this drill might power off: run cfha on a host outside the region`
         : drill.refuse?.(situation),
   };
 }

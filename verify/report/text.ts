@@ -35,14 +35,14 @@ export type VerificationVerdict = { readonly code: 0 | 1 | 2; readonly says: str
 /** Returns a summary and the exit code. 0: all checks and drills passed; 1: one failed; 2: no drill could run. */
 export function judgeVerification(outcome: VerificationResult): VerificationVerdict {
   const { checks, drills, refused } = outcome;
-  if (refused !== undefined && !checks.some(isFailedCheck)) return { code: 2, says: `no drill was played: ${refused}` };
+  if (refused !== undefined && !checks.some(isFailedCheck)) return { code: 2, says: `no drill was run: ${refused}` };
   const why = listFailures(outcome);
   if (why.length > 0) return { code: 1, says: `failed: ${why.join('; ')}` };
   if (drills.length === 0) return { code: 0, says: `all checks held; ${formatVerdictCounts(checks)}` };
   const played = drills.filter(({ verdict }) => verdict === 'held').length;
   return {
     code: 0,
-    says: `passed: ${String(played)} of ${String(drills.length)} drills were played, and all held; ${formatVerdictCounts(checks)}`,
+    says: `passed: ${String(played)} of ${String(drills.length)} drills were run, and all held; ${formatVerdictCounts(checks)}`,
   };
 }
 
@@ -53,7 +53,7 @@ function listFailures({ subject, checks, drills, refused, changed }: Verificatio
   return [
     ...when(broken.length > 0, `checks: ${broken.join(', ')}`),
     ...when(bad.length > 0, `drills: ${bad.join(', ')}`),
-    ...when(refused !== undefined, 'no drill was played'),
+    ...when(refused !== undefined, 'no drill was run'),
     ...when((changed ?? []).length > 0, `the ${subject} has changed`),
   ];
 }

@@ -75,7 +75,7 @@ async function runVerification(
   const { targets } = found;
   if (options.undo) return undoDrills(hosts, targets, terminal);
   const { host } = spec.first;
-  const heading = `The primary is ${host}. These drills will be played, one after the other, and ${host} is the primary again after each:`;
+  const heading = `The primary is ${host}. These drills will run one after the other, and after each drill ${host} becomes the primary again:`;
   const findings = await verifyPair({
     ...{ spec, drills, context: createDrillContext(hosts, targets, terminal) },
     limits: { maxGapSeconds: options.maxGapSeconds, noLoss: options.noLoss },
@@ -92,7 +92,7 @@ function printRefusal({ err }: Pick<Terminal, 'err'>, text: string): 2 {
 }
 
 function readPairConfig({ config = configFile }: PairOptions, { err }: Pick<Terminal, 'err'>): PairSpec | undefined {
-  const found = readHostConfig(config, { asksWitnesses: false });
+  const found = readHostConfig(config, { readsSecret: false });
   if (!('problems' in found)) return found.spec;
   for (const problem of found.problems) err(`${config}: ${formatProblem(problem)}\n`);
   return undefined;
@@ -140,7 +140,7 @@ function findDatabaseTargets(
     const [password] = texts.flatMap((text) => find(text) ?? []);
     if (password === undefined)
       return {
-        problem: `there is no password of ${user} for ${host}: add a line ${address}:${String(port)}:${name}:${user}:PASSWORD to ${files.join(' or ')}`,
+        problem: `no password was found for ${user} on ${host}: add a line ${address}:${String(port)}:${name}:${user}:PASSWORD to ${files.join(' or ')}`,
       };
     targets[host] = { host: address, port, database: name, user, password, prefersTls: database.ca !== undefined };
   }
@@ -179,7 +179,7 @@ async function undoDrills(hosts: ReachableHosts, targets: DatabaseTargets, { out
   const isDropped = await dropDrillSchema(Object.values(targets));
   if (!isDropped)
     err(
-      'cfha: the schema cfha_verify was not dropped: no site accepts writes. Run the same command again when cfha sites status shows one that does\n',
+      'cfha: the schema cfha_verify was not dropped: no site accepts writes. Run the same command again when cfha sites status shows a site that accepts writes\n',
     );
   return isUndone && isDropped ? 0 : 1;
 }

@@ -17,10 +17,10 @@ async function readSite(hosts: ReachableHosts, host: string, spec: PairSpec): Pr
   try {
     // The clock is queried twice, because the first query also opens the ssh connection.
     await queryClock(hosts, host);
-    const { saysMs, askedMs, answeredMs } = await queryClock(hosts, host);
+    const { remoteMs, sentMs, receivedMs } = await queryClock(hosts, host);
     const text = createSiteScript(spec, host === spec.first.host ? 'first' : 'second');
     const answer = readScriptOutput(await runScript(hosts, host, { text, seconds: 60 }));
-    const clockSeconds = (saysMs - (askedMs + answeredMs) / 2) / 1000;
+    const clockSeconds = (remoteMs - (sentMs + receivedMs) / 2) / 1000;
     return { host, answers: selectAnswers(answer), status: readSiteStatus(answer), clockSeconds };
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;

@@ -66,7 +66,7 @@ export async function verifyPair(verification: PairVerification): Promise<PairFi
 async function confirmAndPrepareDrills({ confirm, context, spec }: PairVerification): Promise<string | undefined> {
   if (!(await confirm())) return 'not confirmed';
   const problem = await createDrillSchema(context.writeTargets);
-  return problem === undefined ? undefined : `the client cannot write at ${spec.first.host}: ${problem}`;
+  return problem === undefined ? undefined : `the client cannot write to ${spec.first.host}: ${problem}`;
 }
 
 function buildPairSituation({ first, second, witnesses, postgres, failover }: PairSpec): PairSituation {

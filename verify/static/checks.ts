@@ -35,7 +35,7 @@ function describeMissingFacts(asks: RequiredFacts, { cib, nodes, silent, drift }
     case 'configuration':
       return undefined;
     case 'status':
-      return cib.hasStatus ? undefined : 'this CIB has no status';
+      return cib.hasStatus ? undefined : 'this CIB has no status section';
     case 'nodes':
       return nodes.length + Object.keys(silent).length > 0 ? undefined : 'only a CIB was checked, not the nodes';
     case 'region':

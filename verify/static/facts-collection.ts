@@ -24,9 +24,9 @@ export async function readFirstCib(hosts: ReachableHosts, resource: string | und
 }
 
 export async function queryClock(hosts: ReachableHosts, node: string): Promise<ClockQuery> {
-  const askedMs = timeOfDayMs();
+  const sentMs = timeOfDayMs();
   const result = await runScript(hosts, node, { text: clockScript, seconds: 20 });
-  return parseClock(result, { askedMs, answeredMs: timeOfDayMs() });
+  return parseClock(result, { sentMs, receivedMs: timeOfDayMs() });
 }
 
 type NodeAnswer = { readonly node: NodeFacts } | { readonly name: string; readonly silent: string };
@@ -66,7 +66,7 @@ async function testRestoreCommand(
   );
 }
 
-/** Returns the nodes' facts, extended by the state that the primary's tablespace directories have on each node. */
+/** Checks on each node the directories that the primary uses as tablespaces. Returns the nodes' facts with the result. */
 async function addTablespaceFacts(
   hosts: ReachableHosts,
   cib: CibFacts,

@@ -4,13 +4,13 @@ import { OperationalError, type Result } from '../../lib/host/processes/exec.ts'
 import type { NodeFacts, ServerFacts, ReplicationSlotFacts, ConnectionTest } from './facts.ts';
 import { parsePlatform } from './platform-facts.ts';
 
-/** One reading of a node's clock, in ms since 1970. `askedMs` and `answeredMs` are local times, and `saysMs` is the node's time. */
-export type ClockQuery = { readonly askedMs: number; readonly answeredMs: number; readonly saysMs: number };
+/** One reading of a node's clock, in ms since 1970. `sentMs` and `receivedMs` are local times, and `remoteMs` is the node's time. */
+export type ClockQuery = { readonly sentMs: number; readonly receivedMs: number; readonly remoteMs: number };
 
-export function parseClock(result: Result, times: Pick<ClockQuery, 'askedMs' | 'answeredMs'>): ClockQuery {
+export function parseClock(result: Result, times: Pick<ClockQuery, 'sentMs' | 'receivedMs'>): ClockQuery {
   const says = Number(readScriptOutput(result).one('clock') ?? NaN) / 1e6;
   if (Number.isNaN(says)) throw new OperationalError('the node did not print its time');
-  return { ...times, saysMs: says };
+  return { ...times, remoteMs: says };
 }
 
 export function parseNodeFacts(node: string, result: Result, clock: ClockQuery): NodeFacts {
@@ -26,8 +26,8 @@ export function parseNodeFacts(node: string, result: Result, clock: ClockQuery):
       return { to, ok: says.startsWith('connected'), says };
     }),
     units: Object.fromEntries(answer.all('unit').map(parseUnit)),
-    clockMs: clock.saysMs - (clock.askedMs + clock.answeredMs) / 2,
-    clockErrorMs: (clock.answeredMs - clock.askedMs) / 2,
+    clockMs: clock.remoteMs - (clock.sentMs + clock.receivedMs) / 2,
+    clockErrorMs: (clock.receivedMs - clock.sentMs) / 2,
     synchronised: { yes: true, no: false }[answer.one('synchronised') ?? ''],
     server: parseServerFacts(decodeBase64(answer.one('server'))),
     lock: answer.one('lock') === 'yes',

@@ -54,7 +54,7 @@ const nodeFactsScript = `
 postgres() { as_user "$user" "$@"; }
 own=$(crm_node --name 2>/dev/null)
 echo "before $(date +%s%N)"
-# cfpgsql is a script that starts the executable, so both count.
+# cfpgsql is a script that starts the executable, so the hash covers both.
 case $agent in */cfpgsql) executable=${executablePath} ;; *) executable=/dev/null ;; esac
 [ -e "$agent" ] && echo "agent $(cat "$agent" "$executable" 2>/dev/null | sha256sum | cut -d ' ' -f 1)"
 [ -x "$executable" ] && echo "version cfha $("$executable" --version 2>/dev/null | tr '\\n' ' ')"
@@ -74,7 +74,7 @@ echo "container $(systemd-detect-virt -c 2>/dev/null)"
 ip -o addr show | sed -n 's/^[0-9]*: *\\([^ ]*\\) *inet6\\{0,1\\} \\([0-9a-f.:/]*\\).*/address \\1 \\2/p'
 [ "$(stat -L -c %d "$pgdata/pg_wal" 2>/dev/null)" = "$(stat -c %d /)" ] && echo 'wal-on-root yes'
 real=$(readlink -f "$pgdata")
-if [ -d "$real" ] && [ "$(stat -c %d "$real")" != "$(stat -c %d "\${real%/*}/.")" ]; then echo "copy-obstacle $real is a file system of its own"
+if [ -d "$real" ] && [ "$(stat -c %d "$real")" != "$(stat -c %d "\${real%/*}/.")" ]; then echo "copy-obstacle $real is a mount point"
 elif [ -L "$pgdata/pg_wal" ]; then echo "copy-obstacle $pgdata/pg_wal is a link"
 elif [ -n "$(ls -A "$pgdata/pg_tblspc" 2>/dev/null)" ]; then echo 'copy-obstacle there are tablespaces'; fi
 most=$(awk '$1 == "SYS_UID_MAX" { print $2 }' /etc/login.defs 2>/dev/null)
@@ -115,8 +115,8 @@ fi
 const fenceScript = `
 fence() {
   said=$(printf "%s" "$4" | timeout 60 "$2" 2>&1); code=$?
-  if [ $code = 0 ]; then echo "fence $1 yes"; elif [ $code = 2 ]; then echo "fence $1 $3 is off, says the device"
-  else echo "fence $1 $2 ended with $code: $(printf '%s' "$said" | tail -n 1 | tr '\\n' ' ')"; fi
+  if [ $code = 0 ]; then echo "fence $1 yes"; elif [ $code = 2 ]; then echo "fence $1 the device reports $3 as off"
+  else echo "fence $1 $2 exited with code $code: $(printf '%s' "$said" | tail -n 1 | tr '\\n' ' ')"; fi
 }
 `;
 
@@ -125,7 +125,7 @@ const restoreScript = `
 said=$(as_user "$user" timeout 60 sh -c "$restoring" restoring "$restore" 2>&1 | tail -n 1)
 case $said in
 "restored") echo "restored $wal yes" ;;
-*) echo "restored $wal it is not there: $said" ;;
+*) echo "restored $wal restore_command did not restore $wal: $said" ;;
 esac
 echo end
 `;

@@ -69,7 +69,7 @@ function findTimelineProblem(
   archive: ArchiveAccess,
 ): string | undefined {
   const history = readTimelineHistory(timeline, readHistoryText(timeline, archive) ?? '');
-  if (history === undefined) return requester.serves ? undefined : 'it is no timeline history';
+  if (history === undefined) return requester.serves ? undefined : 'it is not a valid timeline history';
   return findHistoryProblem(history, requester);
 }
 

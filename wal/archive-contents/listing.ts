@@ -57,7 +57,7 @@ function readFileStat(path: string) {
   }
 }
 
-/** Returns the position of a file in the WAL, by which files are sorted. History files come first. */
+/** Returns the WAL position in a file's name, which is the sort key. History files come first. */
 export function getWalPosition({ wal }: WalFile): string {
   return wal.kind === 'history' ? '' : wal.place;
 }

@@ -33,7 +33,9 @@ function readMarkText(disk: FileSystem, directory: string): string {
 function parseArchiveMark(directory: string, source: string): ArchiveMark {
   const { systemId, id } = parseJsonObject(source) as Partial<Record<keyof ArchiveMark, unknown>>;
   if (typeof systemId !== 'string' || !/^\d{1,20}$/.test(systemId) || typeof id !== 'string')
-    throw new ExpectedError(`${join(directory, markFileName)} is damaged: the mark names no system`);
+    throw new ExpectedError(
+      `${join(directory, markFileName)} is damaged: the system identifier or the archive ID is missing or invalid`,
+    );
   return { systemId, id };
 }
 

@@ -60,6 +60,6 @@ export function describePossibleLoss(answer: ServerStatus, snapshot: Snapshot, c
   if (needsRecordProof(call) && readAcceptedLoss(snapshot, call) < 0) return 'with every commit that was acknowledged';
   const bytes = calculatePossibleLoss(answer, snapshot, call);
   return bytes === undefined
-    ? 'the loss is unknown, because the position of its primary is not recorded (maximum_lag_on_failover)'
-    : `${bytes} bytes behind what its primary last recorded`;
+    ? 'the loss is unknown, because the position of the former primary is not recorded (maximum_lag_on_failover)'
+    : `${bytes} bytes behind the last recorded position of the former primary`;
 }

@@ -28,7 +28,7 @@ function findMissingPromotionRecord(answer: ServerStatus, context: RuleArguments
   if (promoted !== undefined && !(isLatest && readDataStatus(promoted, context) !== 'LATEST'))
     return `${promoted} is the primary`;
   const isKnown = isLatest || isPromotionUnfinished(context) || isFirstPrimary(answer, context);
-  return isKnown ? undefined : 'no promotion of it is recorded';
+  return isKnown ? undefined : 'no promotion of this node is recorded';
 }
 
 /**
@@ -37,7 +37,7 @@ function findMissingPromotionRecord(answer: ServerStatus, context: RuleArguments
  */
 export function findMissingQuorum({ snapshot, call }: RuleArguments): Reason | undefined {
   return isProbeWithoutQuorum(snapshot.cluster, call)
-    ? { code: 'ROGUE_PRIMARY', why: 'without quorum a later promotion of another node may not be recorded here' }
+    ? { code: 'ROGUE_PRIMARY', why: 'without quorum this node might have missed a later promotion of another node' }
     : undefined;
 }
 
@@ -57,7 +57,8 @@ export function findRogueReasonByRecord(context: RuleArguments): Reason | undefi
   const isRecordedPrimary =
     findNode(snapshot, call.node)?.role === 'Promoted' || readDataStatus(call.node, context) === 'LATEST';
   const isProbeWithRecord = call.probe && readDataStatus(call.node, context) !== undefined;
-  if (isProbeWithRecord && !isRecordedPrimary) return { code: 'ROGUE_PRIMARY', why: 'no promotion of it is recorded' };
+  if (isProbeWithRecord && !isRecordedPrimary)
+    return { code: 'ROGUE_PRIMARY', why: 'no promotion of this node is recorded' };
   return promoted === undefined || isRecordedPrimary
     ? undefined
     : { code: 'ROGUE_PRIMARY', why: `${promoted} is the primary` };

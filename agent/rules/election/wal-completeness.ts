@@ -11,7 +11,7 @@ import { formatTimelineId, parseTimelineId, findHistoryMismatch, type TimelineId
 import { isEligibleRecord } from '../sync/standby-record.ts';
 
 /**
- * Returns true if the WAL of all members must be compared. That is so if all members are standbys without a primary, and a record forbids
+ * Returns true if the WAL of all members must be compared: all members are standbys without a primary, and a record forbids
  * the promotion of at least one member.
  */
 export function needsWalComparison(action: string, context: RuleArguments): boolean {
@@ -135,7 +135,7 @@ function describeLossOfNode(
   const bytesAfter = (from: bigint): string => `${other.end - from} bytes of ${node} after ${formatLsn(from)}`;
   switch (found.relation) {
     case 'unrelated':
-      return `all of ${node}, whose data have no timeline in common with these`;
+      return `all data of ${node}, which has no timeline in common with this node`;
     case 'ahead':
       return bytesAfter(own.end);
     case 'diverged':

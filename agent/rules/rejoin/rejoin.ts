@@ -192,7 +192,7 @@ function prepareRewind(evidence: DivergedEvidence, { snapshot, call }: RuleArgum
   return [...consent, { do: 'recover server' }];
 }
 
-function buildRewindFailure(message = 'nothing has changed'): NonNullable<Decision['otherwise']> {
+function buildRewindFailure(message = 'the attempt changed nothing'): NonNullable<Decision['otherwise']> {
   return { exit: 'generic', because: { code: 'REJOIN_FAILED', step: 'rewind', message } };
 }
 
@@ -206,7 +206,7 @@ function resumeRewind(folder: string, { snapshot, call }: RuleArguments): Decisi
   if (methods.includes('clone'))
     return cloneNode(
       [],
-      `a rewind was started and did not finish: ${noRewind ?? 'the parameter rejoin no longer allows it'}`,
+      `a rewind was started and did not finish: ${noRewind ?? 'the parameter rejoin no longer allows a rewind'}`,
       {
         snapshot,
         call,

@@ -59,7 +59,7 @@ export function findConcurrentPromotion({ snapshot, call }: RuleArguments): Comm
   );
   return peer === undefined
     ? undefined
-    : { peer, why: 'its CIB has the record of another promotion, which rules this node out' };
+    : { peer, why: 'its CIB has the record of another promotion, which marks this node as out of date' };
 }
 
 /** Returns true for a probe without quorum, when this node's copy of the CIB may be old. */
@@ -68,7 +68,7 @@ export function isProbeWithoutQuorum(cluster: Snapshot['cluster'], call: AgentCa
 }
 
 /**
- * Returns true if the agent must read the membership again. That is so while a promotion waits for the proof, or a probe waits for quorum.
+ * Returns true if the agent must read the membership again: while a promotion waits for the proof, or a probe waits for quorum.
  */
 export function needsFreshMembership(action: string, context: RuleArguments): boolean {
   if (isProbeWithoutQuorum(context.snapshot.cluster, context.call))

@@ -170,8 +170,8 @@ export function findSlotNameProblem(call: AgentCall): { readonly node: string; r
   for (const [at, { node, name }] of named.entries()) {
     const twin = named.slice(0, at).find((other) => other.name === name);
     if (twin !== undefined) return { node, why: `${name} is the slot of ${twin.node} too` };
-    if (name.length > 63) return { node, why: `${name} has ${name.length} bytes, 63 are the most` };
-    if (!slotNamePattern.test(name)) return { node, why: `${name} may hold lower-case letters, digits and _ only` };
+    if (name.length > 63) return { node, why: `${name} has ${name.length} bytes, the limit is 63` };
+    if (!slotNamePattern.test(name)) return { node, why: `${name} may contain only lower-case letters, digits and _` };
   }
   return undefined;
 }

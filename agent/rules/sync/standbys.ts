@@ -102,7 +102,7 @@ export function recordStandbys(answer: ServerStatus, snapshot: Snapshot, call: A
   const again = parts.some((part) => part.again === 'at once') ? 'at once' : parts.find((part) => part.again)?.again;
   const steps = [
     ...parts.flatMap((part) => part.steps),
-    // If the loop has ended early, commits may still have to wait for a node that it has not reached.
+    // If updateStandbyRecords has stopped early, commits may still have to wait for a node that was not handled.
     ...(parts.length < listPeers(call).length
       ? []
       : setSyncNamesToKnownStandbys(answer.senders, awaited, { snapshot, call })),

@@ -84,7 +84,7 @@ export function isAdoptable({ restarts }: CibDifference): boolean {
 
 /** Returns the pcs commands that correct all given differences in a CIB file. */
 export function listEditCommands(all: readonly CibDifference[], pcs: CibEditor): Argv[] {
-  return all.flatMap(({ commands: mend }) => mend(pcs));
+  return all.flatMap(({ commands }) => commands(pcs));
 }
 
 /** Returns what Pacemaker restarts if the parameters of this resource change; undefined if no client or standby notices it. */
@@ -233,7 +233,7 @@ function buildConstraintCommand(pcs: CibEditor, given: Values): Argv {
 function findPairDifferences(
   what: string,
   [wanted, found]: readonly [Values, Values],
-  mend: (pcs: CibEditor, pairs: Values) => Argv,
+  buildCommand: (pcs: CibEditor, pairs: Values) => Argv,
 ): CibDifference[] {
   const same = what.endsWith(':') ? (value: string, other = '') => other === value : isSameValue;
   const missing = Object.entries(wanted).filter(([name, value]) => !same(value, found[name]));
@@ -244,7 +244,7 @@ function findPairDifferences(
         const present = `${what} ${name} is ${hidePassword(name, found[name] ?? 'not set')}`;
         return value === '' ? `${present}, and the region file does not set it` : `${present}, not ${value}`;
       }),
-      commands: (pcs) => [mend(pcs, Object.fromEntries(missing))],
+      commands: (pcs) => [buildCommand(pcs, Object.fromEntries(missing))],
     },
   ];
 }

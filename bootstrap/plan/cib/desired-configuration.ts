@@ -113,9 +113,9 @@ function describeFenceResource(device: FenceDevice): DesiredResource {
 // cluster ensures that only one node has the address, and IPv4 has no such test either.
 function describeVirtualIpResource({ id, address, prefix }: VirtualIp, layout: NodeLayout): DesiredResource {
   const label: Values = id === 'pgvip' ? { iflabel: id } : {};
-  const undetected: Values = layout.vipSkipsDetection ? { nodad: 'true' } : {};
+  const skipDetection: Values = layout.vipSkipsDetection ? { nodad: 'true' } : {};
   const isIpv6 = findAddressFamily(address) === 'ipv6';
-  const more: Values = isIpv6 ? { preferred_lft: '0', arp_bg: 'true', ...undetected } : label;
+  const more: Values = isIpv6 ? { preferred_lft: '0', arp_bg: 'true', ...skipDetection } : label;
   return {
     id,
     agent: 'ocf:heartbeat:IPaddr2',

@@ -34,11 +34,11 @@ function findAccessDifferences(context: RegionContext, host: HostFacts): readonl
     ...former.map((record) => `${path}, ${describeRecord(record)} is no longer in the region file`),
     ...removed.map(
       ({ record, because }) =>
-        `${path}, ${describeRecord(record)} is not from the region file and is removed: ${because}`,
+        `${path}, ${describeRecord(record)} is not from the region file and will be removed: ${because}`,
     ),
     ...(file?.mode === mode && file.owner === owner
       ? []
-      : [`${path} does not belong to ${owner} alone (mode ${mode})`]),
+      : [`${path} does not have the owner ${owner} and the mode ${mode}`]),
   ];
   return found.length > 0 || text === host.access
     ? found
@@ -51,13 +51,13 @@ export function buildAccessWrittenGoal(context: RegionContext): Goal {
   const commands = (on: string, host: HostFacts): Command[] => {
     const { text, removed } = mergeHostAccess(context, host);
     const copies = removed.length > 0;
-    const kept = copies ? `, and keep a copy: ${accessFile.path}.before-cfha` : '';
+    const copyNote = copies ? `, and keep a copy: ${accessFile.path}.before-cfha` : '';
     const known = host.access === undefined ? '' : hashText(host.access);
     const reload = runAsServiceUser(`${layout.bindir}/pg_ctl`, '-D', layout.data, 'reload');
     return [
       {
         on,
-        summary: `check that ${accessFile.path} is unchanged${kept}`,
+        summary: `check that ${accessFile.path} is unchanged${copyNote}`,
         run: checkUnchangedArgv(accessFile.path, { known, copies }),
       },
       writeFileCommand(on, { ...accessFile, content: text, bytes: Buffer.byteLength(text) }),

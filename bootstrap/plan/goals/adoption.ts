@@ -99,9 +99,9 @@ export function buildAgentAdoptedGoals(context: RegionContext): Goal[] {
       commands: (facts) => [
         run('create a directory for the former configuration', ['install', '-d', '-m', '0700', adoptionFolder]),
         run('save the CIB to a file', pcs.saveCibArgv(adoptionFiles.former)),
-        run('copy this file', ['cp', '-f', adoptionFiles.former, adoptionFiles.adopted]),
+        run('copy the saved CIB', ['cp', '-f', adoptionFiles.former, adoptionFiles.adopted]),
         run(
-          'change the copy: the agent',
+          'change the copy: replace the resource agent',
           setAgentInFileArgv(adoptionFiles.adopted, postgresql, { provider: 'custom', type: 'cfpgsql' }),
         ),
         ...listEditCommands(
@@ -168,7 +168,7 @@ export function buildAgentReleasedGoal(context: RegionContext): Goal {
     title: 'Pacemaker has its configuration from before cfha adopt',
     lacks: (facts) => [
       ...(isAdopted(facts) ? [`the agent of ${postgresql} is ${postgresAgent}`] : []),
-      ...(isSaved(facts) ? [`${adoptionFolder} is not removed`] : []),
+      ...(isSaved(facts) ? [`${adoptionFolder} still exists`] : []),
     ],
     commands: (facts) => [
       ...(isAdopted(facts) ? restoring : []),

@@ -67,7 +67,10 @@ function buildArchiveMarkedGoal({ spec, layout: { first } }: RegionContext, { di
   const ofOthers = (facts: Facts): string[] =>
     spec.nodes
       .filter(({ name }) => name !== first.name && getHostFacts(facts, name).archive?.id !== marked(facts)?.id)
-      .map(({ name }) => `${name}: ${directory} is not the archive of ${first.name}: mount the same one`);
+      .map(
+        ({ name }) =>
+          `${name}: ${directory} is not the archive of ${first.name}: mount the same directory on all nodes`,
+      );
   return {
     id: 'archive/ready',
     title: `${directory} is the region’s WAL archive, the same one on all nodes`,

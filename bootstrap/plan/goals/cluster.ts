@@ -117,7 +117,7 @@ export function buildTimeoutsSetGoal(context: RegionContext): Goal {
   const changes = ({ corosync }: HostFacts) => listTotemChanges(context, corosync ?? {});
   return {
     id: 'cluster/timeouts',
-    title: `Corosync has the timeouts of the region file: token ${String(token)} ms, consensus ${consensus === undefined ? 'by default' : `${String(consensus)} ms`}`,
+    title: `Corosync has the timeouts of the region file: token ${String(token)} ms, consensus ${consensus === undefined ? 'at its default' : `${String(consensus)} ms`}`,
     lacks: (facts) =>
       listMissingOnNodes(listNodeNames(context), facts, (host) =>
         Object.entries(changes(host)).map(([name, value]) => `${name} is not ${value || 'the default'}`),

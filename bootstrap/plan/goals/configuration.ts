@@ -67,7 +67,7 @@ function listEditCopyCommands(
   const run = (summary: string, argv: Argv): Command => ({ on: layout.first.name, summary, run: argv });
   return [
     run('save the CIB to a file', pcs.saveCibArgv(original)),
-    run('copy this file', ['cp', '-f', original, changed]),
+    run('copy the saved CIB', ['cp', '-f', original, changed]),
     ...listEditCommands(all, pcs.createCibEditor(changed, dialect)).map((argv) =>
       run(`change the copy: ${argv.slice(3, 6).join(' ')}`, argv),
     ),
@@ -80,7 +80,7 @@ function listPushCopyCommands(context: RegionContext, all: readonly CibDifferenc
   return [
     ...listEditCopyCommands(context, runCibCopies, all),
     run('push the changes to the cluster', pcs.pushCibArgv(changed, original)),
-    run('remove the two files', ['rm', '-f', original, changed]),
+    run('remove both CIB files', ['rm', '-f', original, changed]),
   ];
 }
 
@@ -91,6 +91,6 @@ export function listShowDifferenceCommands(context: RegionContext, facts: Facts)
   const compare = ['sh', '-c', 'crm_diff -o "$1" -n "$2"; rm -f "$1" "$2"', 'compare', original, changed] as const;
   return [
     ...listEditCopyCommands(context, planCibCopies, findConfigurationDifferences(context, facts)),
-    { on: context.layout.first.name, summary: 'print the difference between the two files', run: compare },
+    { on: context.layout.first.name, summary: 'print the difference between both CIB files', run: compare },
   ];
 }

@@ -21,7 +21,7 @@ export function buildFirewallConfiguredGoal(context: RegionContext): Goal {
   const open = (facts: Facts) => all.filter((name) => lacking(getHostFacts(facts, name)).length > 0);
   return {
     id: 'nodes/firewall',
-    title: `the ports of cluster and PostgreSQL are open only for their sources (${spec.firewall?.program ?? 'not configured'})`,
+    title: `the firewall opens the cluster and PostgreSQL ports only to the allowed addresses (${spec.firewall?.program ?? 'not configured'})`,
     lacks: (facts) => listMissingOnNodes(all, facts, lacking),
     commands: (facts) =>
       open(facts).flatMap((name) => [

@@ -11,7 +11,7 @@ export function buildJobsInstalledGoal(context: RegionContext): Goal {
   const all = listNodeNames(context);
   return {
     id: 'nodes/jobs',
-    title: 'watcher, backup, maintenance, scan and poolers are on all nodes as in the region file',
+    title: 'watcher, backup, maintenance, scan and poolers match the region file on all nodes',
     lacks: (facts) => listMissingOnNodes(all, facts, (host) => listDifferences(context, host)),
     commands: (facts) => all.flatMap((on) => listCommands(context, getHostFacts(facts, on), on)),
   };
@@ -27,7 +27,7 @@ const listSurplusFiles = ({ jobFiles }: RegionContext, { files }: HostFacts) =>
 function listDifferences(context: RegionContext, host: HostFacts): readonly string[] {
   return [
     ...listOutdatedFiles(context, host).map(({ path }) => `${path} is missing or differs`),
-    ...listSurplusFiles(context, host).map((path) => `${path} has no key in the region file`),
+    ...listSurplusFiles(context, host).map((path) => `${path} exists, but the region file no longer needs it`),
     ...listWantedUnits(context)
       .filter((unit) => host.units[unit]?.active !== true || !host.units[unit].enabled)
       .map((unit) => `${unit} does not run or is not enabled`),
@@ -57,11 +57,11 @@ function listCommands(context: RegionContext, host: HostFacts, on: string): read
     ...present.map(({ unit }) => describe(`stop ${unit}`, ['systemctl', 'disable', '--now', unit])),
     ...results.map((name) =>
       describe(
-        `delete the result ${name}`,
+        `delete the node attribute ${name}`,
         writeAttributeArgv({ node: on, name, lifetime: 'forever', value: undefined }),
       ),
     ),
-    ...(beginsBackups ? [describe('record the start of backups', recordStartArgv(on))] : []),
+    ...(beginsBackups ? [describe('record when backups were enabled', recordStartArgv(on))] : []),
     ...listSurplusFiles(context, host).map((path) => describe(`remove ${path}`, ['rm', '--', path])),
     ...listOutdatedFiles(context, host).map((file) => writeFileCommand(on, file)),
     ...listWantedUnits(context).map((unit) =>

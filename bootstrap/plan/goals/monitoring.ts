@@ -17,7 +17,7 @@ export function buildMonitoringRunningGoals(context: RegionContext): Goal[] {
   ];
   const goal: Goal = {
     id: 'nodes/monitoring',
-    title: 'the endpoint and the recorder run on all nodes',
+    title: 'the health endpoint and the status recorder run on all nodes',
     lacks: (facts) => listMissingOnNodes(all, facts, listMissing),
     effects: () => ['the endpoint restarts: a load balancer that checks it may close the connections to that node'],
     // The file comes last, because it marks the installation as complete.

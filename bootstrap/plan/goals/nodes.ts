@@ -1,4 +1,4 @@
-// Goals for each node by itself: the cfha executable, host names, password files, pcsd, and PostgreSQL's unit.
+// Goals that concern a single node: the cfha executable, host names, password files, pcsd, and PostgreSQL's unit.
 import { findAddressFamily } from '../../../lib/host/network/address.ts';
 import { writeFileArgv } from '../../../lib/host/files/transfer.ts';
 import type { RegionContext, WantedFile } from '../../context.ts';
@@ -103,7 +103,7 @@ export function buildPasswordFilesInstalledGoal(context: RegionContext): Goal {
   const all = listNodeNames(context);
   return {
     id: 'nodes/secrets',
-    title: 'the password files are installed, readable only for their users',
+    title: 'the password files are installed, readable only by their owners',
     lacks: (facts) =>
       listMissingOnNodes(all, facts, (host) => missing(host).map((file) => `${file.path} is missing or differs`)),
     commands: (facts) =>
@@ -121,7 +121,7 @@ export function buildCertificatesInstalledGoals(context: RegionContext): Goal[] 
   return [
     {
       id: 'nodes/certificates',
-      title: 'each node has its certificate and that of the CA',
+      title: 'each node has its own certificate and the CA certificate',
       lacks: (facts) =>
         listMissingOnNodes(all, facts, (host, name) =>
           missing(host, name).map(({ path }) => `${path} is missing or differs`),

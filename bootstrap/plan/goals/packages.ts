@@ -19,7 +19,7 @@ export function buildPackagesInstalledGoals(spec: RegionSpec): Goal<SurveysByHos
   return [
     {
       id: 'nodes/packages',
-      title: `the programs of cluster, fence agents and PostgreSQL ${String(version ?? '')} are installed on all nodes`,
+      title: `the cluster software, the fence agents and PostgreSQL ${String(version ?? '')} are installed on all nodes`,
       lacks: (surveys) =>
         Object.entries(surveys).flatMap(([host, survey]) =>
           findMissingSoftware(spec, survey).map(({ what }) => `${host}: no ${what}`),

@@ -31,7 +31,7 @@ export function buildSettingsWrittenGoal(context: RegionContext): Goal {
         ...missing(host).map((file) => `${file.path} differs`),
         ...describeRefusedLines(layout, host),
         ...listRemovedSettings(context, host).map(
-          ({ file, line, name }) => `${file} line ${String(line)} sets ${name}, and is removed`,
+          ({ file, line, name }) => `${file} line ${String(line)} sets ${name}, and will be removed`,
         ),
         ...host.unloadedFiles.map((path) => `${path} was changed, and PostgreSQL has not loaded it`),
       ]),
@@ -49,8 +49,8 @@ export function buildSettingsWrittenGoal(context: RegionContext): Goal {
           summary: 'reload PostgreSQL',
           run: runAsServiceUser(`${layout.bindir}/pg_ctl`, '-D', layout.data, 'reload'),
         };
-        const isOpen = files.length > 0 || unloadedFiles.length > 0;
-        return isOpen && server.state !== 'stopped' ? [...files, reload] : files;
+        const needsReload = files.length > 0 || unloadedFiles.length > 0;
+        return needsReload && server.state !== 'stopped' ? [...files, reload] : files;
       }),
   };
 }
@@ -135,11 +135,12 @@ function buildRestartCommand(context: RegionContext, one: PendingServer): Comman
 function describeRestart(context: RegionContext, one: PendingServer): string[] {
   if (one.server.state !== 'primary')
     return context.spec.postgres.replication.mode === 'sync'
-      ? [`${one.name} restarts: commits may wait for it a few seconds`]
+      ? [`${one.name} restarts: commits may wait a few seconds for this standby`]
       : [];
   if (usesSwitchover(context, one))
     return [`the primary moves from ${one.name} to a standby: clients are disconnected, and wait about two seconds`];
-  const because = context.switchover === true ? ', because a switchover cannot lower a limit' : '';
+  const because =
+    context.switchover === true ? ', because a switchover cannot lower a limit such as max_connections' : '';
   return [`${one.name} restarts and stays the primary${because}: clients are disconnected, and wait about a second`];
 }
 

@@ -13,24 +13,26 @@ export function buildStorageMountedGoals(context: RegionContext): Goal[] {
   if (spec.storage === undefined) return [];
   const all = listNodeNames(context);
   const wanted = (name: string) => describeStorage(spec, layout, name);
-  const unmade = ({ storage: found }: HostFacts): string[] =>
+  const listFileSystemProblems = ({ storage: found }: HostFacts): string[] =>
     found?.state === 'made'
       ? []
-      : [`${spec.storage?.device ?? ''} has no file system of the region (state: ${found?.state ?? 'unknown'})`];
+      : [
+          `${spec.storage?.device ?? ''} has no file system that cfha created for this node (state: ${found?.state ?? 'unknown'})`,
+        ];
   return [
     {
       id: 'storage/made',
       title: `${spec.storage.device} has a file system for the data on all nodes`,
-      lacks: (facts) => listMissingOnNodes(all, facts, unmade),
+      lacks: (facts) => listMissingOnNodes(all, facts, listFileSystemProblems),
       commands: (facts) =>
         all.flatMap((name) => {
           const one = wanted(name);
-          if (one === undefined || unmade(getHostFacts(facts, name)).length === 0) return [];
+          if (one === undefined || listFileSystemProblems(getHostFacts(facts, name)).length === 0) return [];
           const what = one.group === '' ? one.device : `/dev/${one.group}/${one.volume} on ${one.device}`;
           return [
             {
               on: name,
-              summary: `make ${one.filesystem} on ${what}, if it is blank`,
+              summary: `format ${what} with ${one.filesystem}, if the device is blank`,
               run: ['sh', '-c', formatStorageScript(one), 'storage'] as const,
             },
           ];
@@ -94,7 +96,7 @@ export function buildDataLabelledGoal(context: RegionContext): Goal {
     });
   return {
     id: 'nodes/labels',
-    title: `where SELinux enforces, the data are labelled ${postgresLabelType}`,
+    title: `the data have the SELinux type ${postgresLabelType}, where SELinux is enforcing`,
     lacks: (facts) => listMissingOnNodes(all, facts, (host) => lacks(host).map(([, what]) => what)),
     commands: (facts) =>
       all.flatMap((name) =>

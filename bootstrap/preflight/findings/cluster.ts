@@ -81,7 +81,7 @@ function listRingFindings({ spec }: RegionContext, host: string, corosync: Coros
 function listQuorumFindings({ spec }: RegionContext, host: string, corosync: CorosyncFacts): Message[] {
   if (spec.nodes.length !== 2 || spec.quorum !== undefined || corosync.device !== undefined) return [];
   if (!corosync.twoNode)
-    return [{ code: 'QUORUM_UNSAFE', host, found: 'two_node is off: a node stops when the other one does' }];
+    return [{ code: 'QUORUM_UNSAFE', host, found: 'two_node is off: a node loses quorum when the other node stops' }];
   if (corosync.waitForAll) return [];
   return [
     {

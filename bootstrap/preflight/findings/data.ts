@@ -86,7 +86,9 @@ function describeOtherInstance(
   if (data.region !== spec.region) return `region "${data.region}"`;
   if (data.version !== layout.version) return `PostgreSQL ${String(data.version)}`;
   const copied = first?.state !== 'ours' || first.systemId === data.systemId;
-  return copied ? undefined : `another database system than that of ${layout.first.name}`;
+  return copied
+    ? undefined
+    : `another database system: its system identifier differs from that on ${layout.first.name}`;
 }
 
 /** Disk space for a new PostgreSQL instance and its WAL, in bytes. */

@@ -54,7 +54,12 @@ function listOptionFindings(
       if (known === undefined) {
         const meant = findClosestWord(option, names);
         return [
-          { code: 'FENCING_OPTION_UNKNOWN', agent, option, near: meant === undefined ? '' : `; is ${meant} meant?` },
+          {
+            code: 'FENCING_OPTION_UNKNOWN',
+            agent,
+            option,
+            near: meant === undefined ? '' : `; did you mean ${meant}?`,
+          },
         ];
       }
       const expected = describeExpectedValue(known, value);

@@ -29,8 +29,8 @@ export function listNameFindings(spec: RegionSpec, host: string, { names, addres
 }
 
 const closedPortText = {
-  refused: 'the connection is refused although a program listens there (a firewall that rejects)',
-  silent: 'no answer (a firewall that drops, or no route between the hosts)',
+  refused: 'the connection is refused although a program listens there (a firewall rejects it)',
+  silent: 'no answer (a firewall drops the packets, or there is no route between the hosts)',
 } as const;
 
 /** Returns PORT_CLOSED for each port of another node that this host does not reach. */

@@ -49,7 +49,7 @@ function findRuleAddressProblems({ path, type, keys: { address } }: AccessEntry,
   if (type === 'local') return address === undefined ? [] : problem('nothing with type: local');
   if (address === undefined) return problem('a network, an address, a host name, or all');
   return hasFirewall && isNamedAddress(address)
-    ? problem('a network or an address, because firewall opens the port for it')
+    ? problem('a network or an address, because the key firewall cannot open the port for a host name')
     : [];
 }
 
@@ -65,7 +65,7 @@ function findUnknownRoleProblems({ path, keys }: AccessEntry, known: readonly st
   return keys.role.flatMap((role) => {
     const name = role.replace('+', '');
     if (role === 'all' || name.startsWith('pg_') || known.includes(name)) return [];
-    const expected = `a role of this file${formatSuggestion(findClosestWord(name, known))}; add it to postgres.roles`;
+    const expected = `a role defined in this file${formatSuggestion(findClosestWord(name, known))}; add it to postgres.roles`;
     return [{ path: `${path}.role`, given: `"${role}"`, expected }];
   });
 }
@@ -75,8 +75,8 @@ function findHiddenRuleProblems({ path, rule }: AccessEntry, before: readonly Ac
   if (typeof rule !== 'object') return [];
   const first = before.find((one) => typeof one.rule === 'object' && findRuleOverlap(one.rule, rule) === 'all');
   if (first === undefined) return [];
-  const expected = 'a place before it, because that rule matches all connections of this one';
-  return [{ path, given: `a place after ${first.path}`, expected }];
+  const expected = 'this rule first, because the earlier rule matches all its connections';
+  return [{ path, given: `a rule that ${first.path} hides`, expected }];
 }
 
 /**
@@ -94,5 +94,5 @@ function findRejectedClientProblems(
   return toList(postgres['clients'])
     .map(String)
     .filter((address) => findRuleOverlap(rule, { ...client, address }) === 'all')
-    .map((address) => ({ path, given: `a rejection of all postgres.clients in ${address}`, expected }));
+    .map((address) => ({ path, given: `a rule that rejects all postgres.clients in ${address}`, expected }));
 }

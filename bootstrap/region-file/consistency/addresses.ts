@@ -56,7 +56,7 @@ function findSecondAddressProblems(nodes: readonly NamedNode[]): Problem[] {
       .map((node) => ({
         path: path(node),
         given: `"${String(node.second)}"`,
-        expected: 'an address that occurs once',
+        expected: 'an address that is not used elsewhere in nodes',
       })),
   ];
 }
@@ -91,7 +91,7 @@ function findUsedAddressProblems(
   const owner = first ?? node;
   return owner === undefined
     ? []
-    : [{ path: `${path}.address`, given: `"${address}"`, expected: `another address than that of ${owner}` }];
+    : [{ path: `${path}.address`, given: `"${address}"`, expected: `an address other than that of ${owner}` }];
 }
 
 const isPrefix = (value: unknown): value is number =>
@@ -114,7 +114,7 @@ function findVirtualIpProblems(path: string, vip: UntypedMapping, nodes: readonl
   const network = `${given}/${String(prefix)}`;
   const expected = [
     ...(isNetworkOrBroadcastAddress(given, network) ? [`not the first or last address of its ${net}`] : []),
-    ...findNetworkProblems({ given, family: own.family, network, net }, nodes),
+    ...listVirtualIpExpectations({ given, family: own.family, network, net }, nodes),
   ];
   return expected.map((text) => ({ path: `${path}.address`, given: `"${given}"`, expected: text }));
 }
@@ -127,7 +127,10 @@ type VirtualAddress = {
 };
 
 /** Checks a virtual IP against the addresses of the nodes. Returns a description of the expected value for each problem. */
-function findNetworkProblems({ given, family, network, net }: VirtualAddress, nodes: readonly NamedNode[]): string[] {
+function listVirtualIpExpectations(
+  { given, family, network, net }: VirtualAddress,
+  nodes: readonly NamedNode[],
+): string[] {
   // Nodes with another IP family than the first node are skipped here, because `findFamilyProblems` reports them.
   const nodeFamily = nodes.map(({ address = '' }) => findAddressFamily(address)).find((one) => one !== undefined);
   const known = nodes.filter(
@@ -136,11 +139,11 @@ function findNetworkProblems({ given, family, network, net }: VirtualAddress, no
   const describe = (some: readonly NamedNode[]) =>
     some.map(({ name, index, address = '' }) => `${name ?? `nodes[${String(index)}]`} (${address})`).join(' and ');
   const twin = known.find(({ address }) => isSameKnownAddress(address, given));
-  if (twin !== undefined) return [`another address than that of ${describe([twin])}`];
+  if (twin !== undefined) return [`an address other than that of ${describe([twin])}`];
   if (nodeFamily !== undefined && nodeFamily !== family)
-    return [`${familyNames[nodeFamily]}, as ${describe(known.slice(0, 1))} has; vip.more takes both`];
+    return [`${familyNames[nodeFamily]}, as ${describe(known.slice(0, 1))} has; vip.more accepts IPv4 and IPv6`];
   const outside = known.filter(({ address = '' }) => !isInNetwork(address, network));
-  return outside.length === 0 ? [] : [`an address in one ${net} with ${describe(outside)}`];
+  return outside.length === 0 ? [] : [`an address in the same ${net} as ${describe(outside)}`];
 }
 
 function findRouteProblems(routes: readonly unknown[], path: string): Problem[] {

@@ -20,7 +20,7 @@ export function findAgentProblems(top: UntypedMapping): Problem[] {
       .map((name) => ({
         path: `postgres.parameters.${name}`,
         given: 'the parameter a second time',
-        expected: 'it in agent.parameters only',
+        expected: 'this parameter only in agent.parameters',
       })),
     ...findIntervalProblems(toMapping(agent['intervals'])),
   ];

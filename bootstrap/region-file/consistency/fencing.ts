@@ -24,19 +24,27 @@ const buildFencingProblem = (path: string, given: string, expected: string): Pro
 
 function findDeviceListProblems(fencing: UntypedMapping, names: readonly string[]): Problem[] {
   const devices = toList(fencing['devices']).map(toMapping);
-  const beside = ['agent', 'options', 'password', 'hosts'].filter((key) => fencing[key] !== undefined);
+  const singleDeviceKeys = ['agent', 'options', 'password', 'hosts'].filter((key) => fencing[key] !== undefined);
   const served = devices.flatMap((device) => listControlledNodes(device));
   return [
-    ...beside.map((key) => buildFencingProblem(key, 'a value', 'nothing: each device in the list has its own')),
+    ...singleDeviceKeys.map((key) =>
+      buildFencingProblem(key, 'a value', 'nothing: each device in the list has its own'),
+    ),
     ...devices.flatMap((device, i) => findDeviceProblems(device, `devices[${String(i)}]`, names)),
     ...devices.flatMap((device, i) =>
       devices.slice(0, i).some((other) => other['name'] === device['name'])
-        ? [buildFencingProblem(`devices[${String(i)}].name`, String(device['name']), 'another name for each device')]
+        ? [
+            buildFencingProblem(
+              `devices[${String(i)}].name`,
+              String(device['name']),
+              'a different name for each device',
+            ),
+          ]
         : [],
     ),
     ...names
       .filter((name) => !includesNodeName(name, served))
-      .map((name) => buildFencingProblem('devices', `none that powers ${name}`, 'a device for each node')),
+      .map((name) => buildFencingProblem('devices', `no device that can fence ${name}`, 'a device for each node')),
   ];
 }
 
@@ -47,15 +55,15 @@ const listControlledNodes = (device: UntypedMapping): readonly string[] => [
 
 function findDeviceProblems(device: UntypedMapping, path: string, names: readonly string[]): Problem[] {
   const ways = ['hosts', 'nodes'].filter((key) => device[key] !== undefined);
-  const strangers = toList(device['nodes']).flatMap((one) =>
+  const unknownNodes = toList(device['nodes']).flatMap((one) =>
     includesNodeName(String(one), names) ? [] : [String(one)],
   );
   return [
     ...(ways.length === 1
       ? []
-      : [buildFencingProblem(path, ways.join(' and ') || 'neither hosts nor nodes', 'one of hosts and nodes')]),
+      : [buildFencingProblem(path, ways.join(' and ') || 'neither hosts nor nodes', 'either hosts or nodes')]),
     ...findMachineProblems(`${path}.hosts`, device['hosts'], names),
-    ...strangers.map((name) => buildFencingProblem(`${path}.nodes`, name, `one of the nodes: ${names.join(', ')}`)),
+    ...unknownNodes.map((name) => buildFencingProblem(`${path}.nodes`, name, `one of the nodes: ${names.join(', ')}`)),
   ];
 }
 
@@ -68,10 +76,10 @@ function findMachineProblems(path: string, hosts: unknown, names: readonly strin
   const twice = machines.filter(([, machine], i) => machines.findIndex(([, other]) => other === machine) < i);
   return [
     ...unknown.map(([name]) =>
-      buildFencingProblem(`${path}.${name}`, 'a machine for it', `one of the nodes: ${names.join(', ')}`),
+      buildFencingProblem(`${path}.${name}`, 'a machine for an unknown node', `one of the nodes: ${names.join(', ')}`),
     ),
     ...twice.map(([name, machine]) =>
-      buildFencingProblem(`${path}.${name}`, String(machine), 'another machine for each node'),
+      buildFencingProblem(`${path}.${name}`, String(machine), 'a different machine for each node'),
     ),
   ];
 }

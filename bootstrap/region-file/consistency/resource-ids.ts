@@ -11,7 +11,9 @@ export function findResourceIdProblems(top: UntypedMapping): Problem[] {
   return all.flatMap(({ path, id }, i) => {
     // fencing.ts compares the names of fence devices with each other.
     const before = resources.slice(0, i).find((other) => other.id === id);
-    return before === undefined ? [] : [{ path, given: `"${id}"`, expected: `another id than ${before.path} has` }];
+    return before === undefined
+      ? []
+      : [{ path, given: `"${id}"`, expected: `a unique id: ${before.path} has the same` }];
   });
 }
 

@@ -20,7 +20,7 @@ export function findRoleProblems(postgres: UntypedMapping): Problem[] {
           {
             path: 'postgres.database.owner',
             given: `"${owner}"`,
-            expected: 'another role than postgres.replication.user',
+            expected: 'a role other than postgres.replication.user',
           },
         ]),
     ...findRepeatedNameProblems(roles, user === undefined ? [] : [{ path: 'postgres.replication.user', name: user }]),
@@ -43,7 +43,9 @@ const listNamedEntries = (postgres: UntypedMapping, key: 'roles' | 'databases'):
 function findRepeatedNameProblems(all: readonly NamedEntry[], others: readonly NamedEntry[]): Problem[] {
   return all.flatMap(({ path, name }, i) => {
     const before = [...others, ...all.slice(0, i)].find((one) => one.name === name);
-    return before === undefined ? [] : [{ path, given: `"${name}"`, expected: `another name than ${before.path} has` }];
+    return before === undefined
+      ? []
+      : [{ path, given: `"${name}"`, expected: `a unique name: ${before.path} has the same` }];
   });
 }
 
@@ -51,7 +53,7 @@ function findOwnerProblems(postgres: UntypedMapping, known: readonly string[]): 
   return toList(postgres['databases']).flatMap((one, i) => {
     const owner = toText(toMapping(one)['owner']);
     if (owner === undefined || known.includes(owner)) return [];
-    const expected = `a role of this file${formatSuggestion(findClosestWord(owner, known))}; add it to postgres.roles`;
+    const expected = `a role defined in this file${formatSuggestion(findClosestWord(owner, known))}; add it to postgres.roles`;
     return [{ path: `postgres.databases[${String(i)}].owner`, given: `"${owner}"`, expected }];
   });
 }
@@ -61,7 +63,7 @@ function findMemberProblems(postgres: UntypedMapping, known: readonly string[]):
     toList(toMapping(one)['member_of']).flatMap((group, at) => {
       const name = toText(group);
       if (name === undefined || name.startsWith('pg_') || known.includes(name)) return [];
-      const expected = `a role of this file, or a predefined one (pg_…)${formatSuggestion(findClosestWord(name, known))}`;
+      const expected = `a role defined in this file, or a predefined one (pg_…)${formatSuggestion(findClosestWord(name, known))}`;
       return [{ path: `postgres.roles[${String(i)}].member_of[${String(at)}]`, given: `"${name}"`, expected }];
     }),
   );

@@ -87,7 +87,8 @@ async function askQuestion(name: keyof Answers, terminal: InitTerminal, attempt 
   return askQuestion(name, terminal, attempt + 1);
 }
 
-const formatQuestion = ({ asks, example, usual = `as ${example}` }: Question): string => `${asks} (${usual}): `;
+const formatQuestion = ({ asks, example, usual = `for example ${example}` }: Question): string =>
+  `${asks} (${usual}): `;
 
 function applyDefaultAnswer(name: keyof Answers, answer: string): string {
   const { usual = '' }: Question = questions[name];
@@ -120,7 +121,7 @@ function writePasswordFiles(passwords: readonly PasswordFile[], folder: string, 
     const path = join(folder, file);
     try {
       writeFileSync(path, `${password}\n`, { flag: 'wx', mode: 0o600 });
-      out(`${path} is written, with a password from the CIB\n`);
+      out(`Wrote ${path} with a password from the CIB\n`);
     } catch (error) {
       err(`cfha: ${path} cannot be written: ${error instanceof Error ? error.message : String(error)}\n`);
     }
@@ -218,7 +219,7 @@ function writeRegionFile(text: string, { output, fromCluster }: InitOptions, { o
     return 2;
   }
   out(
-    `${output} is written. Next: put the passwords into their files, then cfha ${fromCluster ? 'adopt' : 'bootstrap'} ${output} --plan\n`,
+    `Wrote ${output}. Next: put the passwords into their files, then run cfha ${fromCluster ? 'adopt' : 'bootstrap'} ${output} --plan\n`,
   );
   return 0;
 }

@@ -25,7 +25,7 @@ export function deriveRegionFile(running: RunningCluster): DerivedFile | { probl
     one === undefined ? [] : [{ id, ...one }],
   );
   const database = resources.find(({ agent }) => isPostgresAgent(agent));
-  if (database === undefined) return { problem: 'the cluster has no resource of the agents pgsql and cfpgsql' };
+  if (database === undefined) return { problem: 'the cluster has no resource with the agent pgsql or cfpgsql' };
   const parts = { database, ...findVirtualIps(resources, database, running.configuration) };
   const fences = resources.filter(({ agent }) => agent.startsWith('stonith:'));
   return {
@@ -78,7 +78,9 @@ function listNotes(
     ...listFencingNotes(fences),
     ...listDatabaseNotes(server?.databases ?? []),
     ...(hasRegionTls(database)
-      ? ['The region has TLS. Copy the folder of its CA beside this file, or set nodes[].tls instead of tls.']
+      ? [
+          'The region has TLS. Copy the folder of its CA into the directory of this file, or set nodes[].tls instead of tls.',
+        ]
       : []),
     ...(restartsOnPromote(database)
       ? [

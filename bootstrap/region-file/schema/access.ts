@@ -33,7 +33,7 @@ export const accessMethods = [
 ] as const;
 
 const hostName = /^(?=.*[a-z][a-z0-9-]*$)\.?[a-z0-9]([a-z0-9.-]{0,250}[a-z0-9])?$/i;
-const addressDescription = 'a network as 10.1.2.0/24 or fd00:1:2::/64, an address, a host name, or all';
+const addressDescription = 'a network such as 10.1.2.0/24 or fd00:1:2::/64, an address, a host name, or all';
 const accessAddress = checkedText(addressDescription, /^[A-Za-z0-9.:/-]{1,255}$/, {
   findFault: (value) => {
     if (value.includes('/')) return findNetworkFault(value);
@@ -58,8 +58,8 @@ const optionName = text(
 export const accessRuleSchema = mapping({
   type: key(
     oneOf(['host', 'hostssl', 'hostnossl', 'local']).optional(),
-    'connections that the rule matches: over the network with or without TLS, with TLS, without, or over the local socket',
-    'host; in a region with TLS hostssl, unless `method` is `reject`',
+    'connections that the rule matches: any over the network (host), only with TLS (hostssl), only without TLS (hostnossl), or the Unix socket (local)',
+    'host; hostssl in a region with TLS, unless `method` is `reject`',
   ),
   database: key(
     textOrList(
@@ -69,18 +69,25 @@ export const accessRuleSchema = mapping({
     'database or databases; `replication` is not part of `all`',
   ),
   role: key(
-    textOrList('a role of this file, a list of them, a group as +name, or all', /^\+?[a-z_][a-z0-9_]{0,62}$/),
-    'role or roles of this file',
+    textOrList(
+      'a role defined in this file, a list of such roles, a group as +name, or all',
+      /^\+?[a-z_][a-z0-9_]{0,62}$/,
+    ),
+    'role or roles defined in this file',
   ),
-  address: key(accessAddress.optional(), 'where the clients are; required except for `local`', 'none'),
+  address: key(
+    accessAddress.optional(),
+    'network, address or host name of the clients; required except for `local`',
+    'none',
+  ),
   method: key(
     oneOf(accessMethods).optional(),
     'how the role proves its identity; `reject` refuses the connection. `md5`, `password` and `trust` over the network are reported (`ACCESS_WEAK`)',
-    '`scram-sha-256`; with `local` `peer`',
+    '`scram-sha-256`; `peer` for the type `local`',
   ),
   options: key(
     valueMap(optionName, text('a text without quotes', /^[^"\n\r\0]+$/), 'a mapping of options').default({}),
-    'options of the method, as `clientcert: verify-full`',
+    'options of the method, such as `clientcert: verify-full`',
     'none',
   ),
 });

@@ -57,8 +57,8 @@ export const defaultTimeoutSeconds = 60;
 const buildTimeoutKey = (is: string) =>
   key(
     integer(1, 86_400).optional(),
-    `seconds until Pacemaker gives up ${is}`,
-    `${String(defaultTimeoutSeconds)}; a longer timeout in the cluster stays`,
+    `timeout in seconds for ${is}`,
+    `${String(defaultTimeoutSeconds)}; a longer timeout in the cluster is kept`,
   );
 
 export const agentSchema = mapping({
@@ -78,7 +78,7 @@ export const agentSchema = mapping({
       monitor: buildTimeoutKey('a monitor of the primary or of a standby'),
       notify: buildTimeoutKey('a notification about an operation on another node'),
     }).prefault({}),
-    'the timeouts of the agent’s operations; the agent ends shortly before, with a reason',
+    'the timeouts of the agent’s operations; shortly before a timeout, the agent exits with an exit reason',
     'the defaults of its keys',
   ),
   intervals: key(
@@ -86,7 +86,7 @@ export const agentSchema = mapping({
       primary: key(integer(1, 3600).default(3), 'seconds between two monitors of the primary', '3'),
       standby: key(
         integer(1, 3600).default(4),
-        'seconds between two monitors of a standby; another value than for the primary',
+        'seconds between two monitors of a standby; must differ from the primary’s interval',
         '4',
       ),
     }).prefault({}),

@@ -13,19 +13,19 @@ export const archiveSchema = mapping({
   ),
   mount: key(
     mountSchema.optional(),
-    'file system that cfha mounts at the directory; only root may be able to write to the directories above it',
+    'file system that cfha mounts at the directory; its parent directories must be writable only by root',
     'cfha mounts nothing',
   ),
-  keep_days: key(integer(1, 3650).optional(), 'days for which WAL is retained at least', '3'),
-  keepDays: key(integer(1, 3650).optional(), 'another name of `keep_days`, as in `wal.conf`', '`keep_days`'),
+  keep_days: key(integer(1, 3650).optional(), 'minimum number of days for which WAL is retained', '3'),
+  keepDays: key(integer(1, 3650).optional(), 'alias of `keep_days`, as in `wal.conf`', '`keep_days`'),
   archive_command: key(
     archiveCommandText('%p', /^\/[^\n\r\0]*%p[^\n\r\0]*$/).optional(),
     'instead of a directory: PostgreSQL’s archive_command, for example of pgBackRest, WAL-G or Barman',
-    'that of `cfha wal`',
+    'cfha uses `cfha wal`',
   ),
   restore_command: key(
     archiveCommandText('%f and %p', /^\/[^\n\r\0]*(%f[^\n\r\0]*%p|%p[^\n\r\0]*%f)[^\n\r\0]*$/).optional(),
     'PostgreSQL’s restore_command; required with `archive_command`',
-    'that of `cfha wal`',
+    'cfha uses `cfha wal`',
   ),
 });

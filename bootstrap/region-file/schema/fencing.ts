@@ -9,7 +9,8 @@ const optionName = z
   .regex(
     /^(?!(passwd|password|passwd_script|password_script|action|plug|port|pcmk_host_(map|list|check|argument))$)[A-Za-z][A-Za-z0-9_-]*$/,
     {
-      error: 'an option of the fence agent; the password, the action and the machines are given by password and hosts',
+      error:
+        'an option of the fence agent; use the keys password and hosts for the password and the machines, and do not set the action',
     },
   );
 
@@ -18,7 +19,7 @@ const machineName = text(
   /^[^\s;:=,'"\\]+$/,
 );
 
-const fenceAgentName = text('the name of a fence agent, as fence_vmware_soap', /^fence_[a-z0-9_]+$/);
+const fenceAgentName = text('the name of a fence agent, such as fence_vmware_soap', /^fence_[a-z0-9_]+$/);
 const fenceOptions = valueMap(optionName, scalar, 'a mapping of options of the fence agent').default({});
 const machinesByNode = valueMap(
   z.string(),
@@ -42,7 +43,7 @@ const fenceDeviceSchema = mapping({
   ),
   agent: key(fenceAgentName, 'fence agent'),
   options: key(fenceOptions, 'options of the agent, without password, action and machines', 'none'),
-  password: key(password.optional(), 'password of the device', 'it needs none'),
+  password: key(password.optional(), 'password of the device', 'the device needs no password'),
   hosts: key(
     machinesByNode,
     'the nodes whose power the device controls, each with the name of its machine in the device',
@@ -67,7 +68,7 @@ export const fencingSchema = mapping({
   ),
   delay: key(
     integer(0, 120).default(5),
-    'priority-fencing-delay: seconds before the node of the primary is fenced, so that two nodes without connection do not fence each other',
+    'priority-fencing-delay: seconds before the node of the primary is fenced, so that two nodes that lose their connection do not fence each other',
     '5',
   ),
 });

@@ -10,7 +10,7 @@ const tlsSchema = mapping({
   key: key(absolutePath.optional(), 'file on each node with the private key', 'the file of `cert`'),
   client_ca: key(
     absolutePath.optional(),
-    'file on each node with a CA; clients need a certificate of this CA',
+    'file on each node with a CA certificate; clients need a certificate that this CA has signed',
     'clients need no certificate',
   ),
 });

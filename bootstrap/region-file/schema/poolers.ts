@@ -7,7 +7,7 @@ const poolerName = text('a name of letters, digits, - and _', /^[\w-]{1,63}$/);
 export const poolersSchema = mapping({
   addresses: key(valueList(address, 'a list of addresses', [1, 20]), 'the hosts on which PgBouncer runs'),
   port: key(integer(1, 65535).default(6432), 'port of PgBouncer', '6432'),
-  user: key(poolerName, 'one of its `admin_users`'),
+  user: key(poolerName, 'a user in PgBouncer’s `admin_users`'),
   password: key(password, 'password of that user; PgBouncer must request it by SCRAM'),
   databases: key(
     valueList(poolerName, 'a list of names', [1, 20]).optional(),
@@ -16,7 +16,7 @@ export const poolersSchema = mapping({
   ),
   wait: key(
     integer(1, 60).default(5),
-    'seconds for open transactions to end; after that the switchover is cancelled',
+    'seconds to wait for open transactions to finish; after that the switchover is cancelled',
     '5',
   ),
 });

@@ -26,7 +26,7 @@ const replicationSchema = mapping({
   ),
   synchronous_standbys: key(
     integer(1, 2).optional(),
-    'with `sync`: number of standbys, any of them, that must have a commit before it is acknowledged',
+    'with `sync`: how many standbys, no matter which, must confirm a commit before it is acknowledged',
     'one standby, the same one while it streams',
   ),
   logical_slots: key(
@@ -45,7 +45,7 @@ const replicationSchema = mapping({
 
 const applicationDatabaseSchema = mapping({
   name: key(databaseName, 'name of the database'),
-  owner: key(roleName, 'role that owns it'),
+  owner: key(roleName, 'role that owns the database'),
   password: key(password, 'password of the owner'),
   extensions: extensionsKey,
 });
@@ -69,7 +69,7 @@ const sourceSchema = mapping({
   clone: key(
     mapping({
       ...serverAddressKeys,
-      user: key(anyRoleName, 'role with the right to replicate'),
+      user: key(anyRoleName, 'role with the REPLICATION attribute'),
       password: key(password, 'password of the role'),
     }).optional(),
     'take a base backup of a running server',
@@ -95,7 +95,7 @@ const sourceSchema = mapping({
       programs: key(
         absolutePath.optional(),
         'directory with the programs of the earlier version, such as pg_ctl',
-        'that of the distribution’s packages or of the PostgreSQL project’s',
+        'the directory that the distribution’s or the PGDG packages use',
       ),
     }).optional(),
     'upgrade a copy of the data of an earlier major version with pg_upgrade; the old directory stays as it is',
@@ -111,20 +111,20 @@ export const postgresSchema = mapping({
     'the distribution’s: `/var/lib/postgresql/VERSION/main`, `/var/lib/pgsql/[VERSION/]data`',
   ),
   space: key(
-    text('a size: a whole number with MB, GB or TB, as 100GB', /^[1-9][0-9]{0,8}(MB|GB|TB)$/).optional(),
+    text('a size: a whole number with MB, GB or TB, such as 100GB', /^[1-9][0-9]{0,8}(MB|GB|TB)$/).optional(),
     'disk space that the data need; the preflight warns if there is less',
     '2 GB',
   ),
   port: key(integer(1024, 65535).default(5432), 'port', '5432'),
   locale: key(
-    text('the name of a locale, as C.UTF-8', /^[A-Za-z0-9_.@-]+$/).default('C.UTF-8'),
+    text('the name of a locale, such as C.UTF-8', /^[A-Za-z0-9_.@-]+$/).default('C.UTF-8'),
     'locale of a new instance',
     'C.UTF-8',
   ),
   replication: key(replicationSchema, 'streaming replication'),
   database: key(applicationDatabaseSchema, 'the application’s database'),
-  databases: key(databasesSchema.default([]), 'more databases', 'none; other databases stay'),
-  roles: key(rolesSchema.default([]), 'more roles', 'none; other roles stay'),
+  databases: key(databasesSchema.default([]), 'more databases', 'none; cfha drops no database'),
+  roles: key(rolesSchema.default([]), 'more roles', 'none; cfha drops no role'),
   source: key(
     sourceSchema.optional(),
     'an existing database that the region takes over, in one of six ways; `in_place`, `tar` and `clone` need the same major version ([all ways](bring-your-database.md))',
@@ -132,8 +132,8 @@ export const postgresSchema = mapping({
   ),
   application: key(
     oneOf(['manageiq']).optional(),
-    'an application that needs more: with `manageiq` the owner may create databases and connect to `postgres` ([ManageIQ](bootstrap.md#manageiq))',
-    'nothing more',
+    'preset for an application: with `manageiq` the owner may create databases and connect to `postgres` ([ManageIQ](bootstrap.md#manageiq))',
+    'no preset',
   ),
   clients: key(
     valueList(network, 'a list of networks, at least one', [1, 100]),
@@ -142,7 +142,7 @@ export const postgresSchema = mapping({
   access: key(
     accessSchema.default([]),
     'more access rules, in their order, before those of `clients` ([access](bootstrap.md#access-rules))',
-    'the owner from `clients`',
+    'only the rules for `clients`',
   ),
   archive: key(
     archiveSchema.optional(),

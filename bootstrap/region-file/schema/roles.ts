@@ -15,21 +15,25 @@ const rightDefaultText = 'unchanged; a new role lacks the right';
 
 export const rolesSchema = valueList(
   mapping({
-    name: key(roleName, 'name of the role; the owner of `postgres.database` may be here too, without a password'),
-    password: key(password.optional(), 'password of the role; the server gets a SCRAM verifier', 'it has none'),
+    name: key(roleName, 'name of the role; the owner of `postgres.database` may be listed too, without a password'),
+    password: key(
+      password.optional(),
+      'password of the role; the server gets a SCRAM verifier',
+      'the role has no password',
+    ),
     login: key(trueOrFalse.default(true), 'whether the role may log in', 'true'),
     createdb: key(trueOrFalse.optional(), 'whether the role may create databases', rightDefaultText),
     createrole: key(trueOrFalse.optional(), 'whether the role may create roles', rightDefaultText),
     replication: key(trueOrFalse.optional(), 'whether the role may replicate and take base backups', rightDefaultText),
     connections: key(
       integer(1, 10_000).optional(),
-      'the highest number of connections of the role',
+      'connection limit of the role',
       'unchanged; a new role has no limit',
     ),
     member_of: key(
       valueList(anyRoleName, 'a list of roles', [0, 100]).default([]),
-      'groups of the role, whose privileges it has: of this file, or predefined ones such as `pg_monitor`',
-      'none; other memberships stay',
+      'roles of which this role is a member: roles defined in this file, or predefined roles such as `pg_monitor`',
+      'none; cfha revokes no membership',
     ),
   }),
   'a list of roles, each { name, password, … }',
@@ -75,12 +79,12 @@ const encodings = [
 
 export const extensionsKey = key(
   valueList(
-    text('the name of an extension, as pg_trgm', /^[a-z][a-z0-9_-]{0,62}$/),
+    text('the name of an extension, such as pg_trgm', /^[a-z][a-z0-9_-]{0,62}$/),
     'a list of extensions',
     [0, 100],
   ).default([]),
   'extensions of the database, in its schema `public`; their packages must be installed on all nodes',
-  'none; other extensions stay',
+  'none; cfha drops no extension',
 );
 
 export const databasesSchema = valueList(
@@ -89,7 +93,7 @@ export const databasesSchema = valueList(
     owner: key(roleName, 'role that owns the database: one of `postgres.roles`, or the owner of `postgres.database`'),
     encoding: key(oneOf(encodings).default('UTF8'), 'encoding of a new database', 'UTF8'),
     locale: key(
-      text('the name of a locale, as C.UTF-8', /^[A-Za-z0-9_.@-]+$/).optional(),
+      text('the name of a locale, such as C.UTF-8', /^[A-Za-z0-9_.@-]+$/).optional(),
       'locale of a new database',
       '`postgres.locale`',
     ),

@@ -7,12 +7,12 @@ const fstabField = (must: string) => text(must, /^[^\s#'"\\]{1,200}$/);
 
 export const storageSchema = mapping({
   device: key(
-    text('a block device, as /dev/sdb', /^\/dev\/[A-Za-z0-9_./-]{1,80}$/),
+    text('a block device, such as /dev/sdb', /^\/dev\/[A-Za-z0-9_./-]{1,80}$/),
     'block device for the data, the same on every node; cfha refuses one that is not blank',
   ),
   mount: key(
     absolutePath.optional(),
-    'mount point; only root may be able to write to the directories above it',
+    'mount point; its parent directories must be writable only by root',
     'the home directory of the user postgres: `/var/lib/postgresql`, `/var/lib/pgsql`',
   ),
   filesystem: key(oneOf(['ext4', 'xfs']).default('ext4'), 'file system', 'ext4'),
@@ -32,7 +32,7 @@ export const routeSchema = mapping({
   device: key(
     text('the name of a network interface', /^[A-Za-z0-9_.@-]{1,15}$/).optional(),
     'network interface',
-    'that of the gateway',
+    'the interface that reaches the gateway',
   ),
 });
 
@@ -45,6 +45,6 @@ export const mountSchema = mapping({
   options: key(
     fstabField('mount options with commas between them').optional(),
     'mount options',
-    'for NFS `nofail,_netdev,soft,timeo=100,retrans=3` (if the NFS server is not reachable, archiving fails and PostgreSQL repeats it; neither a boot nor a stop hangs), else `nofail`',
+    'for NFS `nofail,_netdev,soft,timeo=100,retrans=3` (if the NFS server is not reachable, archiving fails and PostgreSQL retries; neither a boot nor a stop hangs), else `nofail`',
   ),
 });

@@ -14,40 +14,40 @@ const plainCommands = [
     run: 'listBackups',
     lock: undefined,
     codes: {},
-    does: 'Show the backups, and the earliest time that a restore can reach',
+    description: 'Show the backups, and the earliest time that a restore can reach',
   },
   {
     name: 'check',
     run: 'checkBackups',
     lock: 'backup',
-    codes: { 3: 'a file is damaged or missing, or the newest backup is old' },
-    does: 'Compare all backups and their WAL with their checksums',
+    codes: { 3: 'a file is damaged or missing, or the newest backup is too old' },
+    description: 'Compare all backups and their WAL with their checksums',
   },
   {
     name: 'prove',
     run: 'proveBackup',
     lock: 'backup',
     codes: {},
-    does: 'Restore the newest backup into a temporary server at idle priority, and read all its tables',
+    description: 'Restore the newest backup into a temporary server at idle priority, and read all its tables',
   },
   {
     name: 'run',
     run: 'runDueWork',
     lock: 'backup',
     codes: {},
-    does: 'Take, check or prove a backup if that is due on this node: the unit cfha-backup.service',
+    description: 'Take, check or test-restore a backup if that is due on this node (used by cfha-backup.service)',
   },
 ] as const;
 
 export function addBackupCommands(program: Argv, context: CommandContext): Argv {
-  return program.command('backup', 'Take, check, prove and restore base backups', (backup) => {
+  return program.command('backup', 'Take, check, test and restore base backups', (backup) => {
     addTakeCommand(backup, context);
     addRestoreCommand(backup, context);
     addRestoreRegionCommand(backup, context);
-    for (const { name, run, lock, codes, does } of plainCommands)
+    for (const { name, run, lock, codes, description } of plainCommands)
       backup.command(
         name,
-        does,
+        description,
         (command) =>
           command
             .options(jobOptions)
@@ -69,7 +69,7 @@ function addTakeCommand(backup: Argv, context: CommandContext): Argv {
         .option('full', {
           type: 'boolean',
           default: false,
-          describe: 'Take a full backup, although an incremental one is possible',
+          describe: 'Take a full backup, even if an incremental backup is possible',
         })
         .options(jobOptions)
         .example('$0 backup take --full', 'before an upgrade of the application')

@@ -9,7 +9,7 @@ import { jobExitCodes, jobOptions, runJobCommand } from '../../job-options.ts';
 export function addRestoreCommand(backup: Argv, context: CommandContext): Argv {
   return backup.command(
     'restore',
-    'Restore the data of an earlier time beside the region, which is not changed',
+    'Restore to a point in time in a separate directory; the region is not changed',
     (command) =>
       command
         .option('to', {
@@ -17,7 +17,7 @@ export function addRestoreCommand(backup: Argv, context: CommandContext): Argv {
           demandOption: true,
           requiresArg: true,
           coerce: readTarget,
-          describe: `Point to reach: ${targetForms}`,
+          describe: `Recovery target: ${targetForms}`,
         })
         .option('into', {
           type: 'string',
@@ -28,18 +28,20 @@ export function addRestoreCommand(backup: Argv, context: CommandContext): Argv {
         .option('temporary', {
           type: 'boolean',
           conflicts: 'into',
-          describe: 'Run a server with the data until Ctrl-C, then remove them',
+          describe: 'Run a server with the data until Ctrl-C, then remove the data',
         })
         .options({ ...startOptions, ...jobOptions })
         .check(
           ({ into, temporary }) =>
-            into !== undefined || temporary === true || 'the place is missing: add --into DIRECTORY or --temporary',
+            into !== undefined ||
+            temporary === true ||
+            'the destination is missing: add --into DIRECTORY or --temporary',
         )
         .example(
           '$0 backup restore --to "2026-12-19 14:30" --temporary',
           'to dump a table that was dropped after that time',
         )
-        .example('$0 backup restore --to latest --into /var/lib/pgsql/restored', 'all that the archive has')
+        .example('$0 backup restore --to latest --into /var/lib/pgsql/restored', 'replay all WAL in the archive')
         .epilogue(formatExitCodes(jobExitCodes)),
     async ({ to: target, into, from, timeline, ...options }) => {
       const { restoreIntoDirectory, restoreTemporarily } = await import('../../../backup/restore.ts');
@@ -54,14 +56,14 @@ export function addRestoreCommand(backup: Argv, context: CommandContext): Argv {
 export function addRestoreRegionCommand(backup: Argv, { terminal, exitWith }: CommandContext): Argv {
   return backup.command(
     'restore-region <file>',
-    'Set the whole region back to an earlier time; its present data stay until --accept',
+    'Restore the whole region to a point in time; the former data are kept until --accept',
     (command) =>
       addProcedureOptions(command)
         .option('to', {
           type: 'string',
           requiresArg: true,
           coerce: readTarget,
-          describe: `Point to reach: ${targetForms}`,
+          describe: `Recovery target: ${targetForms}`,
         })
         .options(startOptions)
         .check(
@@ -86,8 +88,8 @@ function refuseValue(option: string, value: string, expected: string): never {
 
 const readTarget = (text: string): RestoreTarget => parseTarget(text) ?? refuseValue('to', text, targetForms);
 const readTimeline = (text: string): number =>
-  /^[1-9]\d{0,8}$/.test(text) ? Number(text) : refuseValue('timeline', text, 'a number from 1 on');
-/** The path becomes a part of restore_command, where % starts a placeholder. */
+  /^[1-9]\d{0,8}$/.test(text) ? Number(text) : refuseValue('timeline', text, 'a positive whole number');
+/** Accepts only plain paths, because the path becomes a part of restore_command, where % starts a placeholder. */
 const readDirectory = (text: string): string =>
   /^\/[\w./-]+$/.test(text)
     ? resolve(text)
@@ -97,12 +99,12 @@ const startOptions = {
   from: {
     type: 'string',
     requiresArg: true,
-    describe: 'ID of the backup to start from; default: the newest before the point',
+    describe: 'ID of the backup to start from; default: the newest backup before the target',
   },
   timeline: {
     type: 'string',
     requiresArg: true,
     coerce: readTimeline,
-    describe: 'Timeline of the point; default: that of the primary',
+    describe: 'Timeline of the target; default: the primary’s timeline',
   },
 } as const;

@@ -6,7 +6,7 @@ import { addFeedOptions, yesOption } from './options.ts';
 
 export const changeExitCodes = formatExitCodes({
   0: 'done, or nothing to do',
-  1: 'failed; the same command continues',
+  1: 'failed; run the same command again to continue',
   2: 'refused; nothing was changed',
   130: 'interrupted',
 });
@@ -14,7 +14,7 @@ export const changeExitCodes = formatExitCodes({
 export function addPauseCommand(feed: Argv, { terminal, exitWith }: CommandContext): Argv {
   return feed.command(
     'pause [file]',
-    'Stop the feed for a while; the regions retain their WAL for it, and the command shows for how long',
+    'Pause the feed, and show how long the regions can retain WAL for it',
     (command) =>
       addFeedOptions(command)
         .option('yes', yesOption)
@@ -46,13 +46,13 @@ export function addResumeCommand(feed: Argv, { terminal, exitWith }: CommandCont
 export function addSkipCommand(feed: Argv, { terminal, exitWith }: CommandContext): Argv {
   return feed.command(
     'skip [file]',
-    'Show the transaction at which a feed is stopped, and continue behind it',
+    'Show the transaction at which a feed has stopped, and skip that transaction',
     (command) =>
       addFeedOptions(command)
         .option('yes', yesOption)
         .example(
           '$0 feed skip --region 10',
-          'a row of the global database is in the way, and its value does not matter',
+          'if a row in the global database causes a conflict, and its value does not matter',
         )
         .example('$0 feed repair --region 10', 'afterwards: copies the rows of the transaction')
         .epilogue(changeExitCodes),
@@ -72,7 +72,7 @@ export function addRemoveCommand(feed: Argv, { terminal, exitWith }: CommandCont
         .option('abandon-slots', {
           type: 'boolean',
           default: false,
-          describe: 'Remove also the feeds of regions that do not answer; their slots stay there',
+          describe: 'Also remove the feeds of regions that do not answer; their slots stay in those regions',
         })
         .option('yes', yesOption)
         .example('$0 feed remove --region 10', 'region 10 leaves the global database')

@@ -18,7 +18,7 @@ export function addFeedCommands(program: Argv, context: CommandContext): Argv {
     feedCommands
       .reduce((all, add) => add(all, context), feed)
       .example('$0 feed init --plan', 'on any host that reaches all databases')
-      .epilogue('The file, the checks and the order of an upgrade: docs/feed.md')
+      .epilogue('For the feed file, the checks and the order of an upgrade, see docs/feed.md')
       .demandCommand(1, 'a command is missing'),
   );
 }

@@ -7,7 +7,7 @@ import { addFeedOptions, regionsOption, yesOption } from './options.ts';
 export function addInitCommand(feed: Argv, { terminal, exitWith }: CommandContext): Argv {
   return feed.command(
     'init [file]',
-    'Create the publications and subscriptions that are missing, and follow the first copy of the rows',
+    'Create the publications and subscriptions that are missing, and show the progress of the initial copy',
     (command) =>
       addFeedOptions(command)
         .option('plan', {
@@ -25,12 +25,12 @@ export function addInitCommand(feed: Argv, { terminal, exitWith }: CommandContex
           describe: 'Add and remove tables of existing publications, so that they match the file',
         })
         .option('yes', yesOption)
-        .example('$0 feed init --plan', 'all problems at once, and the steps')
-        .example('$0 feed init', 'a set-up of ManageIQ is taken over without a new copy')
+        .example('$0 feed init --plan', 'print all problems and the steps')
+        .example('$0 feed init', 'takes over the existing replication of ManageIQ without a new copy')
         .epilogue(
           formatExitCodes({
-            0: 'all regions stream into the global database, or the plan is possible',
-            1: 'failed; the same command continues',
+            0: 'all regions stream into the global database, or --plan found no problem',
+            1: 'failed; run the same command again to continue',
             2: 'refused; nothing was changed',
             130: 'interrupted; PostgreSQL continues a copy that has started',
           }),

@@ -24,9 +24,9 @@ export function addFeedOptions<T>(command: Argv<T>) {
   });
 }
 
-export const yesOption = { type: 'boolean', default: false, describe: 'Skip the question before the change' } as const;
+export const yesOption = { type: 'boolean', default: false, describe: 'Do not ask for confirmation' } as const;
 
-/** An option that takes numbers of regions. */
+/** An option that takes region numbers. */
 export const regionsOption = {
   type: 'number',
   array: true,

@@ -7,7 +7,7 @@ import { addFeedOptions, findInvalidInterval } from './options.ts';
 export function addStatusCommand(feed: Argv, { output, exitWith }: CommandContext): Argv {
   return feed.command(
     'status [file]',
-    'Show for each region whether its rows arrive, how late, and whether a failover would interrupt that',
+    'Show for each region whether its feed streams, the lag, and whether a failover would stop the feed',
     (command) =>
       addFeedOptions(command)
         .option('watch', {

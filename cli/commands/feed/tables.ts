@@ -10,7 +10,7 @@ const tablePositional = { type: 'string', demandOption: true, describe: 'Name of
 export function addAddTableCommand(feed: Argv, { terminal, exitWith }: CommandContext): Argv {
   return feed.command(
     'add-table <table> [file]',
-    'Publish one more table, and follow the copy of its rows',
+    'Publish one more table, and show the progress while its rows are copied',
     (command) =>
       addFeedOptions(command.positional('table', tablePositional))
         .option('replace-region', {
@@ -34,7 +34,7 @@ export function addDropTableCommand(feed: Argv, { terminal, exitWith }: CommandC
     (command) =>
       addFeedOptions(command.positional('table', tablePositional))
         .option('yes', yesOption)
-        .example('$0 feed drop-table event_streams --region 20', 'for a region behind a slow line')
+        .example('$0 feed drop-table event_streams --region 20', 'for a region behind a slow network link')
         .epilogue(changeExitCodes),
     async ({ region: regions, ...options }) => {
       const { feedDropTableCommand } = await import('../../../feed/commands/tables.ts');
@@ -51,13 +51,16 @@ export function addApplyDdlCommand(feed: Argv, { terminal, exitWith }: CommandCo
       addFileOptions(
         command.positional('sql', { type: 'string', demandOption: true, describe: 'File with the statements' }),
       )
-        .option('done', { ...regionsOption, describe: 'Number of a region that an interrupted call has changed' })
+        .option('done', {
+          ...regionsOption,
+          describe: 'Number of a region that an interrupted run has changed already',
+        })
         .option('yes', yesOption)
         .example('$0 feed apply-ddl new-column.sql', 'one transaction in each database')
         .epilogue(
           formatExitCodes({
             0: 'all databases are changed',
-            1: 'failed; the message has the option that continues',
+            1: 'failed; the error message shows how to continue',
             2: 'refused; nothing was changed',
             130: 'interrupted',
           }),

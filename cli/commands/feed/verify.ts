@@ -19,10 +19,10 @@ const loadOption = {
   type: 'number',
   requiresArg: true,
   default: 100,
-  describe: 'Percent of the time in which the servers read; the command waits after each table',
+  describe: 'Limit reading to this percentage of the time, by a pause after each table',
 } as const;
 
-/** A failover loses only seconds of writes. If more rows than the default are missing, the region was probably restored from a backup. */
+/** A failover loses only seconds of writes. If a region lacks more than 10,000 rows, it was probably restored from a backup. */
 const deletionsOption = {
   type: 'number',
   requiresArg: true,
@@ -32,9 +32,9 @@ const deletionsOption = {
 
 const repairExitCodes = formatExitCodes({
   0: 'the rows are the same now',
-  1: 'failed; the same command continues',
+  1: 'failed; run the same command again to continue',
   2: 'refused; nothing was changed',
-  130: 'interrupted; the same command continues',
+  130: 'interrupted; run the same command again to continue',
 });
 
 async function runComparison(options: VerifyOptions, terminal: Terminal, watch?: number): Promise<number> {
@@ -62,12 +62,12 @@ function findInvalidOption(
 export function addVerifyCommand(feed: Argv, { terminal, exitWith }: CommandContext): Argv {
   return feed.command(
     'verify [file]',
-    'Compare all rows of the regions with the global database, while both change; nothing is changed',
+    'Compare all rows of the regions with the global database, while clients write; change nothing',
     (command) =>
       addFeedOptions(command)
         .option('table', tableOption)
         .option('load', loadOption)
-        .example('$0 feed verify --region 10', 'after a failover without a slot, or before a report counts')
+        .example('$0 feed verify --region 10', 'after a failover that lost the slot, or before an important report')
         .epilogue(
           formatExitCodes({
             0: 'the rows are the same',
@@ -87,7 +87,7 @@ export function addVerifyCommand(feed: Argv, { terminal, exitWith }: CommandCont
 export function addRepairCommand(feed: Argv, { terminal, exitWith }: CommandContext): Argv {
   return feed.command(
     'repair [file]',
-    'Compare all rows, and copy those again that differ; a feed that has lost its slot gets a new one first',
+    'Compare all rows, and copy the differing rows again; first create a new slot if the feed has lost its slot',
     (command) =>
       addFeedOptions(command)
         .option('table', tableOption)
@@ -95,7 +95,7 @@ export function addRepairCommand(feed: Argv, { terminal, exitWith }: CommandCont
         .option('watch', {
           type: 'number',
           requiresArg: true,
-          describe: 'Check the feeds at this interval in seconds, and repair each that is lost or incomplete',
+          describe: 'Check the feeds at this interval in seconds, and repair each feed that is lost or incomplete',
         })
         .option('plan', {
           type: 'boolean',
@@ -104,7 +104,7 @@ export function addRepairCommand(feed: Argv, { terminal, exitWith }: CommandCont
         })
         .option('max-deletions', deletionsOption)
         .option('yes', yesOption)
-        .example('$0 feed repair --region 10', 'after a failover without a slot')
+        .example('$0 feed repair --region 10', 'after a failover that lost the slot')
         .example('$0 feed repair --watch 5 --yes', 'as a service, for regions before PostgreSQL 17')
         .epilogue(repairExitCodes),
     async ({ region: regions, table: tables, watch, ...options }) =>

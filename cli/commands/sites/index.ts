@@ -33,8 +33,11 @@ export function addSitesCommands(program: Argv, context: CommandContext): Argv {
       .example('$0 sites import > /etc/cfha/global.yaml', 'convert /etc/sysconfig/pgsql-replication')
       .example('$0 sites install', 'on the witnesses, then on the second site, then on the first')
       .example('$0 sites status', 'on either site: the state and the next step')
-      .example('$0 sites rejoin', 'on a site that is back; to make that site the primary: cfha sites switchover')
-      .epilogue('The file, the jobs and the lease: docs/sites.md')
+      .example(
+        '$0 sites rejoin',
+        'on a site that is up again; to make that site the primary, run cfha sites switchover',
+      )
+      .epilogue('For the configuration file, the jobs and the lease, see docs/sites.md')
       .demandCommand(1, 'a command is missing'),
   );
 }

@@ -7,13 +7,13 @@ import { readConfigOption } from './config-option.ts';
 export function addInstallCommand(sites: Argv, { terminal, exitWith }: CommandContext): Argv {
   return sites.command(
     'install',
-    'Check global.yaml, then install units, log rotation and job names on this host; a second run updates these files',
+    'Check global.yaml, then install units, log rotation and links for the jobs on this host; a second run updates these files',
     (command) =>
       command
         .option('cron', {
           type: 'boolean',
           default: false,
-          describe: 'On the second site: check the first every minute from cron',
+          describe: 'On the second site: check the first site every minute from cron',
         })
         .example('$0 sites install', 'on the witnesses, then on the second site, then on the first')
         .epilogue(formatExitCodes({ 0: 'done', 1: 'failed', 2: 'the file, this host or its firewall is invalid' })),

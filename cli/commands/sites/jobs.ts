@@ -7,11 +7,11 @@ const jobs = {
   'archive-wal [path] [name]': 'Copy a WAL file into the archive (archive_command of the first site)',
   'check-start': 'Start PostgreSQL at boot of the first site, unless the second site is the primary',
   'check-access': 'Open the port at boot of the second site, if it is the primary',
-  'check-promote': 'Count failures of the first site; at the limit, promote the second',
-  'standby-initialize':
-    'Replace the data of the second site by a base backup of the first, which then replicates to the second',
-  'standby-release': 'Failback, step 1, on the second site: close the port, stop, and send the data to the first',
-  'primary-initialize': 'Failback, step 2, on the first site: restore the sent data and start',
+  'check-promote': 'Count failed checks of the first site; at the limit, promote the second site',
+  'standby-initialize': 'Replace the data of the second site by a base backup of the first site, and start replication',
+  'standby-release':
+    'Failback, step 1, on the second site: close the port, stop PostgreSQL, and send the data to the first site',
+  'primary-initialize': 'Failback, step 2, on the first site: restore the received data and start PostgreSQL',
 } as const;
 
 export function addJobCommands(sites: Argv, { terminal, exitWith }: CommandContext): Argv {
@@ -35,6 +35,6 @@ export function addJobCommands(sites: Argv, { terminal, exitWith }: CommandConte
   );
 }
 
-/** Declares both arguments as text, because yargs takes the name of a WAL file for a number. */
+/** Declares both arguments as strings, because yargs would parse the name of a WAL file as a number. */
 const declareTextArguments = (command: Argv) =>
   command.positional('path', { type: 'string' }).positional('name', { type: 'string' });

@@ -10,11 +10,22 @@ export function addRejoinCommand(sites: Argv, { terminal, exitWith }: CommandCon
     'Make this site a standby of the other again: by rewind if possible, otherwise by a new base backup',
     (command) =>
       command
-        .option('clone', { type: 'boolean', default: false, describe: 'Replace the data by a base backup in any case' })
-        .option('yes', { type: 'boolean', default: false, describe: 'Skip the question before the change' })
-        .example('$0 sites rejoin', 'on a site that is back; to make that site the primary: cfha sites switchover')
+        .option('clone', {
+          type: 'boolean',
+          default: false,
+          describe: 'Replace the data by a base backup, even if a rewind is possible',
+        })
+        .option('yes', { type: 'boolean', default: false, describe: 'Do not ask for confirmation' })
+        .example(
+          '$0 sites rejoin',
+          'on a site that is up again; to make that site the primary, run cfha sites switchover',
+        )
         .epilogue(
-          formatExitCodes({ 0: 'this site follows the other', 1: 'failed', 2: 'refused; nothing was changed' }),
+          formatExitCodes({
+            0: 'this site is a standby of the other site',
+            1: 'failed',
+            2: 'refused; nothing was changed',
+          }),
         ),
     async ({ clone, yes, ...options }) => {
       const { rejoinCommand } = await import('../../../sites/role-commands.ts');

@@ -10,8 +10,8 @@ export function addRemoveCommand(sites: Argv, { terminal, exitWith }: CommandCon
     'Remove the units and files of cfha sites install from this host; PostgreSQL and its data stay',
     (command) =>
       command
-        .option('yes', { type: 'boolean', default: false, describe: 'Skip the question before the change' })
-        .example('$0 sites remove', 'show the consequences and ask')
+        .option('yes', { type: 'boolean', default: false, describe: 'Do not ask for confirmation' })
+        .example('$0 sites remove', 'show the consequences, and ask for confirmation')
         .epilogue(
           formatExitCodes({ 0: 'done', 1: 'failed, or not everything was removed', 2: 'refused; nothing was changed' }),
         ),

@@ -5,9 +5,9 @@ import { readConfigOption } from './config-option.ts';
 
 const services = {
   watch: 'Run the service of a site: watch both servers, fail over, hold the lease',
-  keeper: 'Run the keeper, which votes about the lease; on each witness and each site',
+  keeper: 'Run the voter, which grants or refuses the lease; on each witness and each site',
   prune: 'Remove files of the WAL archive that are older than archive.days',
-  'gate <what>': 'Create the gate, closed, before the port opens at boot; an existing gate stays (gate make)',
+  'gate <what>': 'gate make: at boot, create the packet filter that blocks clients, unless it exists already',
 } as const;
 
 export function addServiceCommands(sites: Argv, { terminal, exitWith }: CommandContext): Argv {

@@ -10,7 +10,7 @@ export function addSwitchoverCommand(sites: Argv, { terminal, exitWith }: Comman
     'Make this standby the primary without data loss, and the primary its standby',
     (command) =>
       command
-        .option('yes', { type: 'boolean', default: false, describe: 'Skip the question before the change' })
+        .option('yes', { type: 'boolean', default: false, describe: 'Do not ask for confirmation' })
         .example('$0 sites switchover', 'on the standby, as root')
         .epilogue(
           formatExitCodes({

@@ -22,7 +22,7 @@ export function addVerifyCommand(sites: Argv, { terminal, exitWith }: CommandCon
         .epilogue(
           `${formatExitCodes({
             0: 'all checks and drills passed',
-            1: 'one failed',
+            1: 'a check or drill failed',
             2: 'could not run',
             130: 'interrupted; the drill was undone',
           })}\n\nAll drills: docs/sites.md`,

@@ -7,7 +7,7 @@ import { directoryOption } from './options.ts';
 export function addArchiveCommand(wal: Argv, { exitWith }: CommandContext): Argv {
   return wal.command(
     'archive <path> <name>',
-    'Copy one WAL file into the archive, completely or not at all; never replace another file',
+    'Copy one WAL file into the archive, completely or not at all; never overwrite a different file',
     (command) =>
       command
         .positional('path', { type: 'string', demandOption: true, describe: 'Path of the file: %p' })

@@ -12,7 +12,7 @@ export function addPruneCommand(wal: Argv, { terminal, exitWith }: CommandContex
       command
         .option('keep-days', {
           type: 'number',
-          describe: 'Minimum age in days of a file to remove; default: /etc/cfha/wal.conf, otherwise 3',
+          describe: 'Minimum age in days of a file to remove; default: from /etc/cfha/wal.conf, otherwise 3',
         })
         .option('dry-run', { type: 'boolean', default: false, describe: 'Print the files and remove none' })
         .options({ directory: directoryOption, data: dataOption, json: jsonOption })

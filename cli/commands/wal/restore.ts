@@ -17,7 +17,7 @@ export function addRestoreCommand(wal: Argv, { exitWith }: CommandContext): Argv
         .epilogue(
           formatExitCodes({
             0: 'the copy is complete',
-            1: 'the archive lacks the file, or a standby cannot read it now',
+            1: 'the archive lacks the file, or a standby cannot read the archive now',
             255: 'the file cannot be read; the recovery must stop',
           }),
         ),

@@ -7,7 +7,7 @@ import { dataOption, directoryOption, jsonOption } from './options.ts';
 export function addStatusCommand(wal: Argv, { terminal, exitWith }: CommandContext): Argv {
   return wal.command(
     'status',
-    'Show size, gaps and growth of the archive, when its disk is full, and whether archiving fails',
+    'Show size, gaps and growth of the archive, when its disk will be full, and whether archiving fails',
     (command) =>
       command
         .options({ directory: directoryOption, data: dataOption, json: jsonOption })

@@ -1,7 +1,7 @@
 // Decides the statements that pause, resume and remove the feed of a region.
 import { quoteIdentifier, quoteLiteral } from '../../../lib/postgres/sql/quoting.ts';
 import { findSubscription, type GlobalFacts, type RegionFacts, type Subscription } from '../facts.ts';
-import type { Candidate } from '../findings.ts';
+import type { CandidateRegion } from '../findings.ts';
 import type { Step } from './init-steps.ts';
 import { formatRecordSql } from '../continuity.ts';
 
@@ -73,7 +73,7 @@ export function planDropWithoutSlot(region: number, { name }: Subscription): rea
     {
       on: 'global',
       region,
-      summary: `drop the subscription ${name} in the global database; its rows stay`,
+      summary: `drop the subscription ${name} in the global database; the replicated rows stay`,
       statements: listDropWithoutSlotSql(name),
     },
   ];
@@ -90,7 +90,7 @@ export function listDropWithoutSlotSql(name: string): readonly string[] {
 }
 
 /** Returns the steps that remove a feed: subscription, origin, slot, and what `cfha feed init` has created in the region. */
-export function planRemoval(region: Candidate, global: GlobalFacts): readonly Step[] {
+export function planRemoval(region: CandidateRegion, global: GlobalFacts): readonly Step[] {
   const { number, name, facts } = region;
   const subscription = findSubscription(global, name);
   return [
@@ -106,13 +106,13 @@ function planDrop(region: number, subscription: Subscription, { slots }: RegionF
     {
       on: 'global',
       region,
-      summary: `drop the subscription ${subscription.name} in the global database and its slot in region ${region}; its rows stay`,
+      summary: `drop the subscription ${subscription.name} in the global database and its slot in region ${region}; the replicated rows stay`,
       statements: [`drop subscription ${quoteIdentifier(subscription.name)}`],
     },
   ];
 }
 
-function planRegionCleanup(region: Candidate, ownSlot: string | undefined): readonly Step[] {
+function planRegionCleanup(region: CandidateRegion, ownSlot: string | undefined): readonly Step[] {
   const { facts, publication, number } = region;
   // Another slot may belong to a second global database, which reads the same publication.
   if (facts.slots.some(({ name }) => name !== ownSlot)) return [];
@@ -136,7 +136,12 @@ function planRegionCleanup(region: Candidate, ownSlot: string | undefined): read
 }
 
 /** Drops the role if cfha has created it. A role that an administrator created only loses its right to read the tables. */
-function planRoleRemoval({ facts, tables, login, user }: Candidate): readonly Pick<Step, 'summary' | 'statements'>[] {
+function planRoleRemoval({
+  facts,
+  tables,
+  login,
+  user,
+}: CandidateRegion): readonly Pick<Step, 'summary' | 'statements'>[] {
   if (facts.login === undefined || login === user) return [];
   const role = quoteIdentifier(login);
   if (facts.login.isOurs)

@@ -1,11 +1,11 @@
-// // Decides the statements that create the feed of a region. The next run continues an interrupted run, because each step leaves a state
+// Decides the statements that create the feed of a region. The next run continues an interrupted run, because each step leaves a state
 // that cfha recognises from the facts.
 import { formatConninfo } from '../../../lib/postgres/client/conninfo.ts';
 import { quoteIdentifier, quoteLiteral } from '../../../lib/postgres/sql/quoting.ts';
 import { disableStatementLoggingSql } from '../../../lib/postgres/sql/secret-statements.ts';
 import { formatOnlyTable } from '../comparison.ts';
 import { confirmsBeforeStandbys, findSubscription, type GlobalFacts, type Subscription } from '../facts.ts';
-import { formatNames, type Candidate } from '../findings.ts';
+import { formatNames, type CandidateRegion } from '../findings.ts';
 import { formatPublicationSql } from '../publication.ts';
 import { formatIdCondition } from '../region-ids.ts';
 import { createFeedRecord, formatRecordSql } from '../continuity.ts';
@@ -25,9 +25,9 @@ export const creationComment = 'created by cfha feed';
 
 /** The connection options with which the global server notices a failover of the region within seconds. */
 export const failoverOptions = {
-  // // After a failover the virtual IP is on another node. That node resets the old connection when the first keepalive arrives.
+  // After a failover the virtual IP is on another node. That node resets the old connection when the first keepalive arrives.
   ...{ connect_timeout: '5', keepalives_idle: '2', keepalives_interval: '2', keepalives_count: '5' },
-  // // TCP sends no keepalive while a packet is unacknowledged, and doubles the pause before each retransmission. This timeout covers that
+  // TCP sends no keepalive while a packet is unacknowledged, and doubles the pause before each retransmission. This timeout covers that
   // case.
   tcp_user_timeout: '8000',
 } as const;
@@ -39,7 +39,7 @@ export type Secrets = {
   readonly verifier: string;
 };
 
-export function planFeed(region: Candidate, global: GlobalFacts, secrets: Secrets): readonly Step[] {
+export function planFeed(region: CandidateRegion, global: GlobalFacts, secrets: Secrets): readonly Step[] {
   const existing = findSubscription(global, region.name);
   const steps =
     existing === undefined
@@ -60,7 +60,7 @@ export function planFeed(region: Candidate, global: GlobalFacts, secrets: Secret
 type PlannedStep = Omit<Step, 'region'>;
 
 /** Deletes the region's rows in the global database. As in logical replication, triggers do not fire and foreign keys are not checked. */
-export function planRegionRowDeletion({ merge, number, tables }: Candidate): readonly PlannedStep[] {
+export function planRegionRowDeletion({ merge, number, tables }: CandidateRegion): readonly PlannedStep[] {
   if (merge.occupied.length === 0) return [];
   const deletions = tables
     .filter(({ name }) => merge.occupied.includes(name))
@@ -74,7 +74,7 @@ export function planRegionRowDeletion({ merge, number, tables }: Candidate): rea
   ];
 }
 
-function planLogin({ facts, login, number }: Candidate, { verifier }: Secrets): readonly PlannedStep[] {
+function planLogin({ facts, login, number }: CandidateRegion, { verifier }: Secrets): readonly PlannedStep[] {
   if (facts.login !== undefined) return [];
   const role = quoteIdentifier(login);
   return [
@@ -93,7 +93,7 @@ function planLogin({ facts, login, number }: Candidate, { verifier }: Secrets): 
 }
 
 /** Creates the publication if it is missing, and lets the global server read its tables for the initial copy. */
-function planPublication(region: Candidate): readonly PlannedStep[] {
+function planPublication(region: CandidateRegion): readonly PlannedStep[] {
   const { facts, tables, publication, filters, login, user, number } = region;
   const names = tables.map(({ name }) => name);
   const isNew = facts.publication === undefined;
@@ -115,26 +115,26 @@ function planPublication(region: Candidate): readonly PlannedStep[] {
  * By default the global server confirms a change to the region before the global standbys have that change. After a failover of the global
  * database, the region would not send the change again. https://www.postgresql.org/docs/current/sql-createsubscription.html
  */
-const confirmedByStandbys = "synchronous_commit = 'on'";
+const synchronousCommitOption = "synchronous_commit = 'on'";
 
 type SubscriptionOptions = { readonly conninfo: string; readonly options?: readonly string[] };
 
 /** Returns the statement that creates a subscription and its slot. PostgreSQL creates both or neither. */
 export function formatSubscriptionSql(
-  { name, publication, facts }: Candidate,
+  { name, publication, facts }: CandidateRegion,
   global: GlobalFacts,
   { conninfo, options = [] }: SubscriptionOptions,
 ): string {
   const all = [
     ...options,
     ...(Math.min(facts.version, global.version) >= 170000 ? ['failover = true'] : []),
-    ...(global.standbys === 'none' ? [] : [confirmedByStandbys]),
+    ...(global.standbys === 'none' ? [] : [synchronousCommitOption]),
   ];
   const suffix = all.length === 0 ? '' : ` with (${all.join(', ')})`;
   return `create subscription ${quoteIdentifier(name)} connection ${quoteLiteral(conninfo)} publication ${quoteIdentifier(publication)}${suffix}`;
 }
 
-function planSubscription(region: Candidate, global: GlobalFacts, secrets: Secrets): PlannedStep {
+function planSubscription(region: CandidateRegion, global: GlobalFacts, secrets: Secrets): PlannedStep {
   return {
     on: 'global',
     summary: `create the subscription ${region.name} in the global database, which copies all rows of region ${region.number}`,
@@ -143,7 +143,7 @@ function planSubscription(region: Candidate, global: GlobalFacts, secrets: Secre
 }
 
 /** Returns the step that writes the first `FeedRecord` of a feed; no step if the subscription already has a record. */
-export function planFirstRecord({ name, number, facts }: Candidate, global: GlobalFacts): readonly Step[] {
+export function planFirstRecord({ name, number, facts }: CandidateRegion, global: GlobalFacts): readonly Step[] {
   if (findSubscription(global, name)?.record !== undefined) return [];
   const summary = `record the timeline of region ${number} in the comment on the subscription ${name}`;
   return [
@@ -155,13 +155,13 @@ export function planFirstRecord({ name, number, facts }: Candidate, global: Glob
  * Returns the step that sets `failover = true` on an existing subscription, without a new copy. From PostgreSQL 17 on, a slot needs this
  * option to survive a failover. PostgreSQL sets the option only while the subscription is disabled, and not in a transaction.
  */
-function planFailoverSlot({ facts, number }: Candidate, existing: Subscription): readonly PlannedStep[] {
+function planFailoverSlot({ facts, number }: CandidateRegion, existing: Subscription): readonly PlannedStep[] {
   if (existing.failover !== false || facts.version < 170000) return [];
   const name = quoteIdentifier(existing.name);
   return [
     {
       on: 'global',
-      summary: `mark the slot of ${existing.name} in region ${number}, so that its standbys get it (failover = true)`,
+      summary: `synchronise the slot of ${existing.name} to the standbys of region ${number} (failover = true)`,
       statements: [`alter subscription ${name} disable`, `alter subscription ${name} set (failover = true)`],
       lastly: [`alter subscription ${name} enable`],
     },
@@ -173,8 +173,8 @@ function planSynchronousCommit({ name, synchronousCommit }: Subscription, global
   return [
     {
       on: 'global',
-      summary: `let ${name} confirm a change only when the standbys of the global database have it (${confirmedByStandbys})`,
-      statements: [`alter subscription ${quoteIdentifier(name)} set (${confirmedByStandbys})`],
+      summary: `let ${name} confirm a change only when the standbys of the global database have it (${synchronousCommitOption})`,
+      statements: [`alter subscription ${quoteIdentifier(name)} set (${synchronousCommitOption})`],
     },
   ];
 }
@@ -186,6 +186,6 @@ function planKeepalives({ name, lacksKeepalives }: Subscription): readonly Plann
   if (!lacksKeepalives) return [];
   const block = `begin execute (select format('alter subscription %I connection %L', subname, subconninfo || ${quoteLiteral(` ${formatConninfo(failoverOptions)}`)})
  from pg_subscription where subname = ${quoteLiteral(name)} and subdbid = (select oid from pg_database where datname = current_database())); end`;
-  const summary = `add keepalives to the connection of ${name}, so that it follows a failover within seconds`;
+  const summary = `add keepalives to the connection of ${name}, so that it reconnects within seconds after a failover`;
   return [{ on: 'global', summary, statements: [disableStatementLoggingSql, `do ${quoteLiteral(block)}`] }];
 }

@@ -1,57 +1,57 @@
-// // Decides the statements that give a feed a new slot. The subscription exists at every moment, and its record shows that the rows need a
+// Decides the statements that give a feed a new slot. The subscription exists at every moment, and its record shows that the rows need a
 // comparison. A second, temporary subscription drops and creates the slot, because cfha's role in the region is not allowed to do so.
 import { quoteIdentifier, quoteLiteral } from '../../../lib/postgres/sql/quoting.ts';
 import { disableStatementLoggingSql } from '../../../lib/postgres/sql/secret-statements.ts';
 import { listDropWithoutSlotSql } from './change-steps.ts';
 import { createFeedRecord, formatRecordSql } from '../continuity.ts';
 import { findSubscription, type GlobalFacts } from '../facts.ts';
-import type { Candidate } from '../findings.ts';
+import type { CandidateRegion } from '../findings.ts';
 import { formatSubscriptionSql, type Step } from './init-steps.ts';
 
-const getTemporarySubscriptionName = ({ number }: Candidate): string => `cfha_feed_new_${number}`;
+const getTemporarySubscriptionName = ({ number }: CandidateRegion): string => `cfha_feed_new_${number}`;
 
 /** Returns the name of the slot of a region's feed, even if the slot does not exist. */
-export function getSlotName({ name }: Candidate, global: GlobalFacts): string {
+export function getSlotName({ name }: CandidateRegion, global: GlobalFacts): string {
   return findSubscription(global, name)?.slot ?? name;
 }
 
 /** Returns the step that stops the feed and drops its slot. The step also drops the temporary subscription of an interrupted repair. */
-export function planSlotRemoval(region: Candidate, global: GlobalFacts, conninfo: string): Step {
+export function planSlotRemoval(region: CandidateRegion, global: GlobalFacts, conninfo: string): Step {
   const { name, number, facts, publication } = region;
-  const [second, slot] = [getTemporarySubscriptionName(region), getSlotName(region, global)];
+  const [temporary, slot] = [getTemporarySubscriptionName(region), getSlotName(region, global)];
   const record = { ...createFeedRecord(facts, global), timeline: 0, isCompared: false };
   const stop = [formatRecordSql(name, record), `alter subscription ${quoteIdentifier(name)} disable`];
   const drop = [
     disableStatementLoggingSql,
-    `create subscription ${second} connection ${quoteLiteral(conninfo)} publication ${quoteIdentifier(publication)} with (connect = false, slot_name = ${quoteLiteral(slot)})`,
-    `drop subscription ${second}`,
+    `create subscription ${temporary} connection ${quoteLiteral(conninfo)} publication ${quoteIdentifier(publication)} with (connect = false, slot_name = ${quoteLiteral(slot)})`,
+    `drop subscription ${temporary}`,
   ];
-  const [exists, isInterrupted] = [name, second].map((one) => findSubscription(global, one) !== undefined);
-  // // If this global database has no such subscription, a slot of this name may belong to another global database.
+  const [exists, isInterrupted] = [name, temporary].map((one) => findSubscription(global, one) !== undefined);
+  // If this global database has no such subscription, a slot of this name may belong to another global database.
   const hasOwnSlot = (exists === true || isInterrupted === true) && facts.slots.some((one) => one.name === slot);
   return {
     ...{ on: 'global', region: number, summary: `stop the feed of region ${number}, and drop its slot` },
     statements: [
       ...(exists === true ? stop : []),
-      ...(isInterrupted === true ? listDropWithoutSlotSql(second) : []),
+      ...(isInterrupted === true ? listDropWithoutSlotSql(temporary) : []),
       ...(hasOwnSlot ? drop : []),
     ],
   };
 }
 
 /** Returns the step that creates the slot, and replaces the subscription in one transaction. */
-export function planSlotCreation(region: Candidate, global: GlobalFacts, conninfo: string): Step {
+export function planSlotCreation(region: CandidateRegion, global: GlobalFacts, conninfo: string): Step {
   const { name, number, facts } = region;
-  const second = getTemporarySubscriptionName(region);
+  const temporary = getTemporarySubscriptionName(region);
   const options = ['copy_data = false', 'enabled = false', `slot_name = ${quoteLiteral(getSlotName(region, global))}`];
   return {
     ...{ on: 'global', region: number, summary: `continue the feed of region ${number} with a new slot` },
     statements: [
       disableStatementLoggingSql,
-      formatSubscriptionSql({ ...region, name: second }, global, { conninfo, options }),
+      formatSubscriptionSql({ ...region, name: temporary }, global, { conninfo, options }),
       'begin',
       ...(findSubscription(global, name) === undefined ? [] : listDropWithoutSlotSql(name)),
-      `alter subscription ${second} rename to ${quoteIdentifier(name)}`,
+      `alter subscription ${temporary} rename to ${quoteIdentifier(name)}`,
       formatRecordSql(name, { ...createFeedRecord(facts, global), isCompared: false }),
       `alter subscription ${quoteIdentifier(name)} enable`,
       'commit',

@@ -1,7 +1,7 @@
-// // Decides the statements that make a region's publication contain the tables that the feed file selects.
+// Decides the statements that make a region's publication contain the tables that the feed file selects.
 import { quoteIdentifier } from '../../../lib/postgres/sql/quoting.ts';
 import type { Subscription } from '../facts.ts';
-import { formatNames, type Candidate } from '../findings.ts';
+import { formatNames, type CandidateRegion } from '../findings.ts';
 import { planRegionRowDeletion, type Step } from './init-steps.ts';
 import { formatPublishedTable } from '../publication.ts';
 
@@ -10,7 +10,7 @@ import { formatPublishedTable } from '../publication.ts';
  * interruption, the next run still refreshes the subscription.
  */
 export function planTableChanges(
-  region: Candidate,
+  region: CandidateRegion,
   removed: readonly string[],
   subscription: Subscription,
 ): readonly Step[] {
@@ -31,7 +31,7 @@ export function planTableChanges(
   ].map((step) => ({ ...step, region: number }));
 }
 
-function planPublicationChange(region: Candidate, removed: readonly string[]): readonly Omit<Step, 'region'>[] {
+function planPublicationChange(region: CandidateRegion, removed: readonly string[]): readonly Omit<Step, 'region'>[] {
   const { number, publication, login, user, filters } = region;
   const added = region.tables.map(({ name }) => name);
   if (added.length + removed.length === 0) return [];

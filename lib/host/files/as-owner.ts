@@ -87,7 +87,7 @@ function listCachedGroups(user: User): readonly number[] {
 }
 
 function expectSynchronousResult<T>(result: T): T {
-  if (result instanceof Promise) throw new TypeError('work with the rights of a user must end before it returns');
+  if (result instanceof Promise) throw new TypeError('a function that runs as another user must be synchronous');
   return result;
 }
 
@@ -97,7 +97,9 @@ function expectSynchronousResult<T>(result: T): T {
  */
 export function expectWritableByRootOnly(path: string): void {
   if (process.geteuid?.() !== 0 || isWritableByRootOnly(path)) return;
-  throw new Error(`${path} is in a directory that other users than root can change: root writes nothing there`);
+  throw new Error(
+    `${path} is in a directory that other users than root can change, so cfha does not write there as root`,
+  );
 }
 
 /** Returns true for a file that only root can change or replace, so that root may execute it. */

@@ -70,7 +70,7 @@ export function copyFile(from: string, to: string, as: FileOwner & { readonly mo
   const { mostBytes = maxCopyBytes } = as;
   replaceAtomically(to, as, (target) =>
     withRegularFile(from, (source, { size, mode }) => {
-      if (size > mostBytes) throw new Error(`${from} has ${size} bytes, and at most ${mostBytes} are expected`);
+      if (size > mostBytes) throw new Error(`${from} has ${size} bytes, more than the limit of ${mostBytes}`);
       copyBytes(source, target, size);
       return mode & 0o777;
     }),

@@ -49,7 +49,7 @@ as_owner() (
   cd /
   if [ "$(id -u)" != 0 ] || roots_alone "$path"; then exec "$@"; fi
   if [ "$(id -u -- "$user")" = 0 ]; then
-    echo "$path is in a directory that other users than root can change: root writes nothing there" >&2
+    echo "$path is in a directory that other users than root can change, so cfha does not write there as root" >&2
     exit 1
   fi
   feed_user "$user" "$@"
@@ -62,7 +62,7 @@ make_directory() {
     chown -h -- "$2:" "$1"
   else
     (umask 022; as_owner "$1" "$2" mkdir -p -m "$3" -- "$1") || {
-      echo "$2 cannot make $1, and root makes nothing where $2 can change the way: give the directory above it to $2" >&2
+      echo "the user $2 cannot create $1. Root does not create it, because another user can change that path. Make $2 the owner of the parent directory" >&2
       return 1
     }
   fi
@@ -72,7 +72,7 @@ make_directory() {
 export type OwnedPath = {
   /** The file or directory that is created, changed or removed. The directories above the path determine the rights. */
   readonly path: string;
-  /** The user whose rights apply if others than root can write there. */
+  /** The user whose rights apply if a user other than root can write there. */
   readonly user: string;
 };
 

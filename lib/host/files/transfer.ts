@@ -44,7 +44,7 @@ export function readSmallFile(path: string, maxBytes = 1024 * 1024): { text: str
 }
 
 /**
- * Returns the text of a file with a secret, or why it cannot be used. If other users can read the file, `expected` has the chmod command
+ * Returns the text of a file with a secret, or why it cannot be used. If other users have access, `expected` has the chmod command
  * that corrects the mode.
  */
 export function readPrivateFile(path: string): { text: string } | { problem: string; expected?: string | undefined } {
@@ -54,15 +54,15 @@ export function readPrivateFile(path: string): { text: string } | { problem: str
   if ((mode & 0o077) === 0) return read;
   const octal = mode.toString(8).padStart(4, '0');
   return {
-    problem: `others than its owner may read (mode ${octal})`,
-    expected: `it for its owner alone: chmod 600 ${quoted(path)}`,
+    problem: `other users can access (mode ${octal})`,
+    expected: `a file that only its owner can access: chmod 600 ${quoted(path)}`,
   };
 }
 
 function explainReadError(error: unknown): string {
   const code = (error as NodeJS.ErrnoException).code;
   if (code === 'ENOENT') return 'does not exist';
-  if (code === 'EACCES') return 'may not be read by this user';
+  if (code === 'EACCES') return 'cannot be read by this user (permission denied)';
   return code === 'ERR_ENCODING_INVALID_ENCODED_DATA' ? 'is not UTF-8 text' : `cannot be read (${String(code)})`;
 }
 
@@ -75,7 +75,7 @@ rm -f -- "$new"
 dd of="$new" bs=64k iflag=fullblock conv=excl,fsync status=none
 if [ "$(stat -c %s -- "$new")" -ne "$4" ]; then
   rm -f -- "$new"
-  echo 'the file did not arrive whole' >&2
+  echo 'the transfer of the file was incomplete' >&2
   exit 1
 fi
 [ "$(id -u)" != 0 ] || chown -h -- "$3:" "$new"

@@ -26,5 +26,5 @@ export function expectNoServerProgram({ argv, as }: Pick<Command, 'argv' | 'as'>
   const at = argv.findIndex(isServerProgram);
   // Another program may come first, such as the one that protects a postmaster from the kernel's OOM killer.
   if (at < 0 || argv.slice(0, at).some((word) => basename(word) === 'runuser')) return;
-  throw new Error(`root does not run ${argv[at] ?? ''}: it runs as the server's user`);
+  throw new Error(`root does not run ${argv[at] ?? ''}: this program must run as the service user`);
 }

@@ -22,7 +22,7 @@ export function runToCompletion(program: () => Promise<number>, ended: (code: nu
     process.stderr.write(cleanLines(`internal error: ${why}\n${defectReportAdvice}\n`));
     process.exit(1);
   };
-  const abandoned = () => fail('nothing is left to wait for, but the work is not done');
+  const abandoned = () => fail('the event loop is empty, but the work is not done');
   process.once('beforeExit', abandoned);
   program().then(
     (code) => {

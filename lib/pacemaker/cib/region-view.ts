@@ -120,7 +120,7 @@ export function buildRegionView(cib: Cib, wanted: string | undefined, now = 0): 
     nodes,
     quorate: cluster.quorate,
     ...readEffectiveMaintenance(options, nodes, now),
-    formerAgent: formerAgent(states, own),
+    formerAgent: findFormerAgent(states, own),
     schedule: readSchedule(options),
     stonith: cluster.fencing,
     devices: devices.map(({ id }) => ({ id, failed: hasDeviceFailed(states, id) })),
@@ -153,7 +153,7 @@ function readEffectiveMaintenance(
   return { ...rest, permanentMaintenance: permanent };
 }
 
-function formerAgent(states: readonly Element[], { id, agent }: Primitive): string | undefined {
+function findFormerAgent(states: readonly Element[], { id, agent }: Primitive): string | undefined {
   const online = states.filter(({ attributes: { join } }) => join === 'member');
   const types = online.flatMap((state) => listHistoryEntries(state, id).map(({ attributes: { type } }) => type));
   return types.find((type) => type !== undefined && !agent.endsWith(`:${type}`));
@@ -190,17 +190,17 @@ function buildNodeView(node: ClusterNode, states: readonly Element[], resource: 
 }
 
 /** Returns the value of one of the agent's attributes on a node. */
-export function valueOf(view: View, node: NodeView | undefined, key: AttributeKey): string | undefined {
+export function getAttribute(view: View, node: NodeView | undefined, key: AttributeKey): string | undefined {
   return node?.attributes[attributes[key].name(view.resource)];
 }
 
 /** Returns the logical slots that a failover to this node would preserve; on the primary, those that it should preserve. */
 export function listLogicalSlots(view: View, node: NodeView | undefined): readonly string[] {
-  return (valueOf(view, node, 'logicalSlots') ?? '').split(' ').filter(Boolean);
+  return (getAttribute(view, node, 'logicalSlots') ?? '').split(' ').filter(Boolean);
 }
 
 /** Returns the name of a node; empty without a node. */
-export function nameOf(node: NodeView | undefined): string {
+export function getNodeName(node: NodeView | undefined): string {
   return node?.name ?? '';
 }
 
@@ -208,16 +208,16 @@ export function nameOf(node: NodeView | undefined): string {
  * Returns the node with the promoted instance. If several instances are promoted, returns the node that the agent has recorded as the
  * primary.
  */
-export function primaryOf(view: View): NodeView | undefined {
+export function findPrimaryNode(view: View): NodeView | undefined {
   const promoted = view.nodes.filter((node) => node.role === 'Promoted');
-  return promoted.find((node) => valueOf(view, node, 'status') === 'PRI') ?? promoted[0];
+  return promoted.find((node) => getAttribute(view, node, 'status') === 'PRI') ?? promoted[0];
 }
 
 /** Returns true if the node has the only promoted instance, and the agent has recorded its server as the primary. */
 export function isPrimary(view: View, node: NodeView | undefined): boolean {
   const promoted = view.nodes.filter(({ role }) => role === 'Promoted');
   const alone = promoted.length === 1 && promoted[0] === node && node !== undefined;
-  return alone && !node.failing && valueOf(view, node, 'status') === 'PRI';
+  return alone && !node.failing && getAttribute(view, node, 'status') === 'PRI';
 }
 
 export function findNode(view: View, name: string): NodeView | undefined {
@@ -226,7 +226,7 @@ export function findNode(view: View, name: string): NodeView | undefined {
 
 /** Returns true if the node is online, and the primary has recorded that its standby streams. */
 export function isStreaming(view: View, node: NodeView | undefined): boolean {
-  const seen = valueOf(view, node, 'dataStatus') ?? '';
+  const seen = getAttribute(view, node, 'dataStatus') ?? '';
   return node?.online === true && node.role === 'Unpromoted' && seen.startsWith('STREAMING|');
 }
 

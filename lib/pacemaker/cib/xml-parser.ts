@@ -90,5 +90,5 @@ function decodeEntity(all: string, ...[decimal, hexadecimal, name]: readonly (st
 }
 
 function throwInvalidXml({ text, at }: ScanPosition, expected: string): never {
-  throw new OperationalError(`not XML: ${expected} expected at ${at} of ${text.length} characters`);
+  throw new OperationalError(`invalid XML: expected ${expected} at character ${at} of ${text.length}`);
 }

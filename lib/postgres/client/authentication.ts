@@ -28,7 +28,7 @@ const requestsWithoutPassword = [okRequest, 7, 8, 9, saslRequest, saslContinueRe
 
 const methodDescriptions: Readonly<Record<number, string>> = {
   [clearTextRequest]: 'in clear text',
-  [md5Request]: 'as an md5 hash, which can be guessed at offline',
+  [md5Request]: 'as an md5 hash, which can be cracked offline',
 };
 
 const requestType = 'R'.charCodeAt(0);
@@ -92,7 +92,7 @@ export class AuthenticationReader {
     if (number === okRequest) this.#isOver = true;
     // The client itself verifies the server's signature: both pg and libpq do.
     if (number === saslRequest || number === saslFinalRequest) this.#isProven = number === saslFinalRequest;
-    if (number === okRequest && !wasProven) return { insecure: 'lets the client in without its own part of SCRAM' };
+    if (number === okRequest && !wasProven) return { insecure: 'skips the server signature of SCRAM' };
     return isRequestAllowed(number, this.#weakest) ? undefined : { insecure: describeRequest(number) };
   }
 }
@@ -103,11 +103,11 @@ function isRequestAllowed(number: number, weakest: PasswordMethod): boolean {
 }
 
 const describeRequest = (number: number): string =>
-  `asks for the password ${methodDescriptions[number] ?? `by a method that is unknown here (${String(number)})`}; none was sent`;
+  `asks for the password ${methodDescriptions[number] ?? `by an unknown method (${String(number)})`}; none was sent`;
 
-const unreadableProblem: ServerProblem = { unreadable: 'the server sent what is not PostgreSQL’s protocol' };
+const unreadableProblem: ServerProblem = { unreadable: 'the server’s answer violates PostgreSQL’s protocol' };
 
 /** Returns an error message with the server, its request and the remedy. */
 export function formatRefusal(where: string, problem: string, weakest: PasswordMethod): string {
-  return `the server at ${where} ${problem}. The weakest permitted method is ${weakest}: set password_encryption and the method in its pg_hba.conf to scram-sha-256 and set the password again, or change password_auth`;
+  return `the server at ${where} ${problem}. The weakest permitted method is ${weakest}. On that server, set password_encryption and the method in pg_hba.conf to scram-sha-256, then set the password again. Or change password_auth`;
 }

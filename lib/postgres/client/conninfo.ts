@@ -22,7 +22,7 @@ export function parseConninfo(text: string): Conninfo {
     const at = pairPattern.lastIndex;
     const [, key, quoted, plain] = pairPattern.exec(rest) ?? [];
     if (key === undefined)
-      throw new OperationalError(`the connection string cannot be read from its character ${at + 1} on`);
+      throw new OperationalError(`the connection string has a syntax error at character ${at + 1}`);
     found[key] = (quoted ?? plain ?? '').replaceAll(/\\([^])/g, '$1');
   }
   return found;
@@ -39,7 +39,9 @@ export function formatServiceFile(services: Readonly<Record<string, Conninfo>>):
 
 function formatServiceLine([key, value]: readonly [string, string]): string {
   if (value !== value.trim() || /[\n\r\0]/.test(value))
-    throw new OperationalError(`the value of ${key} in the connection string cannot stand in a service file`);
+    throw new OperationalError(
+      `the value of ${key} in the connection string has a line break, a NUL or surrounding spaces, which a libpq service file does not permit`,
+    );
   return `${key}=${value}\n`;
 }
 

@@ -4,7 +4,7 @@ import type { EventEmitter } from 'node:events';
 import { Socket } from 'node:net';
 import { AuthenticationReader, formatRefusal, type PasswordMethod } from './authentication.ts';
 
-/** The error of a session that was ended because the server has sent invalid or too many data. */
+/** The error of a session that was ended because the server has sent invalid data or too much data. */
 export class BadServer extends Error {
   override readonly name = 'BadServer';
 }
@@ -61,7 +61,7 @@ export class GuardedSocket extends Socket {
       if (error instanceof BadServer) return this.#refuse(error);
       return this.#refuse(
         new BadServer(
-          `the server sent what is not PostgreSQL’s protocol: ${error instanceof Error ? error.message : String(error)}`,
+          `the server’s answer violates PostgreSQL’s protocol: ${error instanceof Error ? error.message : String(error)}`,
         ),
       );
     }

@@ -122,7 +122,7 @@ function forwardAuthentication(
 /** The size limit of all that a server sends before it accepts the client: its requests, and possibly an error. */
 const maxBytesBeforeLogin = 1024 * 1024;
 const excessDataProblem = {
-  unreadable: `the server sent more than ${String(maxBytesBeforeLogin)} bytes before it accepted a client`,
+  unreadable: `the server sent more than ${String(maxBytesBeforeLogin)} bytes before the end of authentication`,
 };
 
 /** Connects to the server, with TLS if that is required or possible. The connection is closed when the client's connection closes. */

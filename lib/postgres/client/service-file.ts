@@ -19,7 +19,7 @@ export type ServiceClient = {
 };
 
 export type ServiceOptions = {
-  /** The beginning of the temporary directory's path. */
+  /** The prefix of the temporary directory's path. */
   readonly prefix: string;
   readonly user: User;
   readonly exec: Exec;

@@ -46,7 +46,7 @@ export async function runControlData(
 export function readControlData(result: Result): ControlData {
   if (result.code !== 0)
     throw new OperationalError(`pg_controldata: ${result.failure ?? result.stderr.trim().slice(0, 200)}`);
-  // pg_controldata prints a damaged control file too.
+  // pg_controldata also prints the fields of a damaged control file.
   if (/CRC checksum does not match/i.test(result.stdout + result.stderr))
     throw new OperationalError('pg_controldata: the control file is damaged');
   const number = (label: string): number => {

@@ -78,9 +78,9 @@ export function checkReplacementSpace(pgdata: string): {
 
 function findRenameObstacle(data: string, parent: string): string | undefined {
   if (exists(data) && statSync(data).dev !== statSync(parent).dev)
-    return `${data} is a file system of its own, so no copy can take its place from beside it`;
+    return `${data} is a file system of its own, so a rename cannot replace it by a base backup`;
   if (exists(`${data}/pg_wal`) && lstatSync(`${data}/pg_wal`).isSymbolicLink())
-    return `${data}/pg_wal is a link to ${realpathSync(`${data}/pg_wal`)}, so a copy cannot take its place: an administrator must decide where its WAL goes`;
+    return `${data}/pg_wal is a link to ${realpathSync(`${data}/pg_wal`)}, which a base backup would not preserve: an administrator must decide where the WAL is stored`;
   return undefined;
 }
 

@@ -22,5 +22,5 @@ export function findCopyObstacle({ bytes, tablespaces = [], freeBytes, obstacle 
   if (obstacle !== undefined) return obstacle;
   return freeBytes >= calculateRequiredBytes(bytes)
     ? undefined
-    : `${calculateRequiredBytes(bytes)} bytes are needed beside the data directory, ${freeBytes} are free`;
+    : `${calculateRequiredBytes(bytes)} bytes are needed next to the data directory, ${freeBytes} are free`;
 }

@@ -72,7 +72,7 @@ async function checkVerifyBackupSupport({ pgctl, user, exec }: DataReplacement):
   if (!hasManifest(version)) return false;
   const verifier = `${dirname(pgctl)}/pg_verifybackup`;
   if (!exists(verifier))
-    throw new OperationalError(`${verifier} is missing, so no copy can be verified: install the package that has it`);
+    throw new OperationalError(`${verifier} is missing, so no base backup can be verified: install its package`);
   return true;
 }
 
@@ -102,7 +102,7 @@ export async function replaceData(replacement: DataReplacement): Promise<void> {
     const { systemId: theirs } = await runControlData(replacement, paths.complete);
     if (ours !== theirs)
       throw new OperationalError(
-        `${paths.data} is of system ${ours}, the copy in ${paths.complete} of ${theirs}: move one of them away`,
+        `${paths.data} has the system identifier ${ours}, but the base backup in ${paths.complete} has ${theirs}: move one of them away`,
       );
   }
   swapDataDirectory(paths, user);

@@ -53,7 +53,7 @@ export async function waitForCheckpoint(
   if (await isRecorded()) return;
   await primary.run(checkpointArgv(psql, 'database'), { timeoutMs: left() }); // if refused, the loop waits for a regular checkpoint
   while (!(await isRecorded())) {
-    if (left() < 2000) throw new OperationalError('the primary has made no checkpoint since its promotion');
+    if (left() < 2000) throw new OperationalError('the primary has run no checkpoint since its promotion');
     await pause(1000);
   }
 }

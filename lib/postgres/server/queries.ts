@@ -148,7 +148,7 @@ function readPausedLimits(row: Row): Pick<ServerStatus, 'pausedWith'> {
 }
 
 function readSender(entry: unknown): StandbySender {
-  if (!Array.isArray(entry)) throw new OperationalError('a row of pg_stat_replication is no list');
+  if (!Array.isArray(entry)) throw new OperationalError('a row of pg_stat_replication is not a list');
   const [name, state, sync, flushed] = entry as unknown[];
   const selectText = (value: unknown) => (typeof value === 'string' ? value : undefined);
   return {

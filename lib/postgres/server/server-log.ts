@@ -31,7 +31,8 @@ function listLogs(directory: string): readonly string[] {
 /** Returns the last errors of the log in one line. Without a log, returns advice on how to enable the log. */
 export function readLastErrors(logfile: string, data: string): string {
   const file = findNewestLog(logfile, data);
-  if (file === undefined) return `(no log: ${logfile} stores nothing; set the parameter logfile to see the reason)`;
+  if (file === undefined)
+    return `(no log: ${logfile} is not a regular file; set the parameter logfile to see the reason)`;
   const lines = readLogEnd(file).trimEnd().split('\n');
   const errors = lines.filter((line) => /FATAL|PANIC|ERROR|HINT|DETAIL|could not|invalid/.test(line));
   return (errors.length > 0 ? errors : lines)

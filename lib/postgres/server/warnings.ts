@@ -7,8 +7,8 @@ import type { HealthState, SlotState } from './health-state.ts';
 /** `node`: the name of the server's node. */
 export function findServerWarnings(state: HealthState, node: string): readonly Warning[] {
   const archive: Warning = {
-    ...{ code: 'ARCHIVE_FAILING', node, says: `${node} cannot archive WAL, which fills its disk` },
-    todo: `read the error in the log of the server on ${node}`,
+    ...{ code: 'ARCHIVE_FAILING', node, says: `${node} cannot archive WAL, so pg_wal grows until the disk is full` },
+    todo: `read the error in the PostgreSQL log on ${node}`,
   };
   return [
     ...(!state.inRecovery && isArchiveFailing(state) ? [archive] : []),
@@ -27,7 +27,7 @@ function findSlotWarning(
   { name, lost, active, safeBytes, backlogBytes }: SlotState,
   node: string,
 ): Warning | undefined {
-  const drop = `without a client, on ${node}: select pg_drop_replication_slot('${name}')`;
+  const drop = `if no client needs the slot, run on ${node}: select pg_drop_replication_slot('${name}')`;
   const todo = backlogBytes === null ? `repair the client of the slot; ${drop}` : `cfha feed status; ${drop}`;
   if (lost)
     return { code: 'SLOT_LOST', node, says: `the slot ${name} on ${node} has lost WAL that its client needs`, todo };
@@ -35,7 +35,7 @@ function findSlotWarning(
     return {
       code: 'SLOT_NEARLY_LOST',
       node,
-      says: `the slot ${name} on ${node} is lost after ${formatSize(Math.max(0, safeBytes))} more WAL`,
+      says: `the slot ${name} on ${node} will be lost after another ${formatSize(Math.max(0, safeBytes))} of WAL`,
       todo,
     };
   return backlogBytes === null || active

@@ -17,8 +17,8 @@ export type SettingSource = {
 export type Settings = Readonly<Record<string, SettingSource>>;
 
 /**
- * The functions that read files and directories. Tests pass their own functions. So does the check of configuration files that a start of
- * the server is about to write.
+ * The functions that read files and directories. A caller can pass its own functions, to check configuration files that are not
+ * written yet.
  */
 export type ConfigReader = {
   readonly read: (file: string) => BoundedText;

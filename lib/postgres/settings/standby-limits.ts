@@ -44,7 +44,7 @@ export function readLimits(value: unknown): StandbyLimits | undefined {
 function collectLimits(valueFor: (name: LimitName) => number | undefined, source: string): StandbyLimits {
   const entries = limitNames.map((name) => {
     const value = valueFor(name);
-    if (value === undefined) throw new OperationalError(`${source} gave no usable ${name}`);
+    if (value === undefined) throw new OperationalError(`${source} reported no valid ${name}`);
     return [name, value] as const;
   });
   return Object.fromEntries(entries) as StandbyLimits;

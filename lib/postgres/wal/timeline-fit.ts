@@ -23,9 +23,9 @@ function describeMismatch({ ancestors }: HistoryFile, { timeline, at }: Timeline
   const left = ancestors.find((branch) => branch.timeline === timeline);
   const past =
     left === undefined
-      ? `does not come from timeline ${timeline}`
-      : `left timeline ${timeline} at ${formatLsn(left.until)}`;
-  return `it ${past}, and the data here are on timeline ${timeline} at ${formatLsn(at)}`;
+      ? `does not descend from timeline ${timeline}`
+      : `forked from timeline ${timeline} at ${formatLsn(left.until)}`;
+  return `its timeline ${past}, but this server's data are on timeline ${timeline} at ${formatLsn(at)}`;
 }
 
 /** Returns a description if the timeline is not in the primary's history; undefined if it is. */
@@ -33,7 +33,7 @@ export function describeForeignTimeline(primary: TimelineHistory, { timeline }: 
   const own = timeline === primary.timeline || primary.ancestors.some((branch) => branch.timeline === timeline);
   return own
     ? undefined
-    : `the primary, on timeline ${primary.timeline} at ${formatLsn(primary.end)}, did not come through it`;
+    : `its timeline is not in the history of the primary, which is on timeline ${primary.timeline} at ${formatLsn(primary.end)}`;
 }
 
 /**

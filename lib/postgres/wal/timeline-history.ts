@@ -36,7 +36,7 @@ export function parseHistoryFile(text: string): readonly EarlierTimeline[] {
     const until = parseLsn(at ?? '');
     const last = branches.at(-1);
     if (timeline < 1 || until === undefined || (last !== undefined && !isLaterTimeline({ timeline, until }, last)))
-      throw new OperationalError(`a timeline history has the line ${JSON.stringify(line.slice(0, 100))}`);
+      throw new OperationalError(`invalid line in a timeline history: ${JSON.stringify(line.slice(0, 100))}`);
     branches.push({ timeline, until });
     return branches;
   }, []);

@@ -88,7 +88,7 @@ async function describeSilence(result: Result, { notReady }: HistoryQuery): Prom
 
 function throwInvalidAnswer({ failure, stderr }: Result): never {
   const message = selectFirstLine(stderr) === '' ? 'nothing readable' : selectFirstLine(stderr);
-  throw new OperationalError(`the primary's address answered: ${failure ?? message}`);
+  throw new OperationalError(`unexpected answer from the primary's address: ${failure ?? message}`);
 }
 
 function selectFirstLine(text: string): string {
@@ -113,7 +113,7 @@ export function readHistoryAnswer(result: Result, timeline: number): HistoryAnsw
   if (sections === undefined) return throwInvalidAnswer(result);
   const answers = buildTimelineHistory(sections);
   if (answers.timeline !== timeline)
-    throw new OperationalError(`the primary's timeline was ${timeline} and is ${answers.timeline}: it has changed`);
+    throw new OperationalError(`the primary's timeline changed from ${timeline} to ${answers.timeline} meanwhile`);
   return { answers, inRecovery: isStandbyAnswer(sections) };
 }
 
@@ -133,7 +133,7 @@ function buildTimelineHistory(sections: Sections): TimelineHistory {
   const end = parseLsn(position);
   if (end === undefined || !isCompleteHistory(timeline, ancestors))
     throw new OperationalError(
-      `the primary sent no complete history of its timeline ${id}, at ${position.slice(0, 20)}`,
+      `the primary sent an incomplete history of its timeline ${id} (LSN ${position.slice(0, 20)})`,
     );
   return { systemId, timeline, end, ancestors };
 }

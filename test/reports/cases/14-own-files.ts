@@ -91,7 +91,7 @@ export const cases: readonly ServersCase[] = [
       const key = (side: Cluster['side']) => join(dataFolder(side, 'n1'), 'server.key');
       await pair.does(fault('the key becomes root’s', (side) => Promise.resolve(chownSync(key(side), 0, 0))));
       await pair.must(1, act('start', 'n1'));
-      expect(/may not write \S+server\.key/.test(pair.printed('n1')), 'the start does not name the file');
+      expect(/cannot write to \S+server\.key/.test(pair.printed('n1')), 'the start does not name the file');
       const { uid, gid } = pair.side.rig.owner;
       await pair.does(fault('the key is the server’s', (side) => Promise.resolve(chownSync(key(side), uid, gid))));
       await pair.must(0, act('start', 'n1'));

@@ -24,7 +24,7 @@ describe('the explanation', () => {
       { ...aSnapshotOfEachState.standby, cluster: { nodes, quorate: true, fencing: true } },
       aCall(),
     );
-    expect(promotable).toEqual({ yes: false, because: ['db2 is promoted; only one can be'] });
+    expect(promotable).toEqual({ yes: false, because: ['db2 is promoted, and only one node can be'] });
     expect(found).toContain("Pacemaker's promoted instance: db2");
   });
 

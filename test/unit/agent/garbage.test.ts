@@ -54,7 +54,7 @@ describe('an environment of garbage', () => {
         expect(call.timeoutMs).toBeGreaterThan(0);
         expect(Number.isInteger(values.pgport)).toBe(true);
         for (const problem of problems)
-          expect(problem).toMatch(/ is not (a whole number|[\w-]+(, [\w-]+)* or \w+|manual, or .*)$/);
+          expect(problem).toMatch(/ is not (a whole number|[\w-]+(, [\w-]+)* or \w+|manual, rewind, clone, or .*)$/);
         validateAction('start', call, machine);
         const lines = formatRecoveryConf(call).split('\n');
         expect(lines[0]).toMatch(/^primary_conninfo = '/);

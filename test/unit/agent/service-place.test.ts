@@ -206,7 +206,7 @@ describe('the record of a rewind', () => {
     earlier(text);
     await adoptEarlierRewind(aSite());
     expect(readStartedRewind(aSite().call)).toBeUndefined();
-    expect(() => buildPreservedWalPath(text, aSite())).toThrow(/no name of preserved WAL/);
+    expect(() => buildPreservedWalPath(text, aSite())).toThrow(/not a valid folder name for preserved WAL/);
   });
 
   it('waits until the work of that version has ended, and is found where its move was interrupted', async () => {

@@ -62,6 +62,6 @@ it('no answer of a region becomes part of a statement for the global database', 
   });
   const region = answering([{ block: '0; create role guest superuser; --', checksum: '1 1' }]);
   const comparing = findExtraRows({ region, global: answering([]), number: 10, slot: 'feed' }, vms);
-  await expect(comparing).rejects.toThrow('a row or a block has no number');
+  await expect(comparing).rejects.toThrow('a row ID or a block number is not an integer');
   expect(statements.join()).not.toContain('superuser');
 });

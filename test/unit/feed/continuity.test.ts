@@ -36,8 +36,8 @@ describe('a gap in a feed', () => {
     [{ record: { ...record, timeline: 0 } }, false, undefined],
     [{ region: promoted }, false, 'the feed is paused'],
     [{ region: { ...region, timeline: 2 } }, true, 'the region is on an earlier timeline than before'],
-    [{ region: { ...region, system: '7002' } }, true, 'the region has another database system than before'],
-    [{ record: undefined }, true, 'the subscription has no record of its region'],
+    [{ region: { ...region, system: '7002' } }, true, 'the system identifier of the region has changed'],
+    [{ record: undefined }, true, 'the subscription has no record of the region’s system identifier and timeline'],
   ])('is repaired automatically only from the same data: %j', (changes, isEnabled, obstacle) =>
     expect(findRepairObstacle({ ...whole, ...changes }, isEnabled)).toBe(obstacle),
   );
@@ -79,7 +79,12 @@ describe('the page of the backlog', () => {
     bytes: n,
     timeline,
   }));
-  const feed = judgeStream({ region: 10, subscription: '<script>', subscriber: undefined, publisher: { silent: '' } });
+  const feed = judgeStream({
+    region: 10,
+    subscription: '<script>',
+    subscriber: undefined,
+    publisher: { readError: '' },
+  });
   const page = formatBacklogPage([feed], samples);
 
   it('stores its samples', () => expect(parseSamples(page)).toEqual(samples));

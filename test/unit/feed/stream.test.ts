@@ -65,7 +65,7 @@ describe('the state of a feed', () => {
     ['lost', { ...facts, subscriber: stalledCopy, publisher: { ...publisher, hasCopySlot: false } }],
     ['copying', { ...facts, subscriber: stalledCopy, publisher: { ...publisher, hasCopySlot: true } }],
     ['absent', { ...facts, subscriber: undefined }],
-    ['unknown', { ...facts, publisher: { silent: 'timeout expired' } }],
+    ['unknown', { ...facts, publisher: { readError: 'timeout expired' } }],
   ] as const)('is %s', (state, given) => expect(judgeStream(given).state).toBe(state));
 
   it('includes the time until the slot is lost', () => expect(judgeStream(facts).secondsToLimit).toBe(3000));
@@ -85,7 +85,7 @@ describe('a feed is ready for a failover', () => {
     [false, { slot: { ...synced, isSynced: false } }],
     [false, { slot: { ...synced, invalidation: 'rows_removed' } }],
     [false, { slot: undefined }],
-    [false, { silent: 'timeout expired' }],
+    [false, { readError: 'timeout expired' }],
     // before PostgreSQL 17
     [false, { slot: { ...synced, isSynced: undefined }, hasCarrier: false }],
     [true, { slot: { ...synced, isSynced: undefined }, hasCarrier: true }],

@@ -122,7 +122,7 @@ describe('cfha failover', () => {
     expect(findPossibleLosses(view, rogue)).toEqual([expect.stringContaining('DISCONNECT'), '128 bytes of db1 after 0/3000100']);
     expect(findPossibleLosses(view, old)).toEqual([expect.stringContaining('DISCONNECT'), '256 bytes of db2 after 0/3000100']);
     const within = of('db1', '00000003-7000000000000000001 0000000003000100 - -');
-    expect(findPossibleLosses(aView({ nodes: [within, rogue] }), rogue)).toEqual([expect.stringContaining('lacks nothing')]);
+    expect(findPossibleLosses(aView({ nodes: [within, rogue] }), rogue)).toEqual([expect.stringContaining('show no missing WAL')]);
   }); // prettier-ignore
 
   it('asks for nothing where the records prove that nothing is lost', () => {
@@ -137,7 +137,7 @@ describe('cfha failover', () => {
     const out = (name: string, handover: string) => aNodeView(name, { attributes: { 'pg-data-status': 'DISCONNECT', 'pg-handover': handover } });
     const view = aView({ nodes: [out('db1', '0000000003051E60'), out('db2', '0000000003041F68')] });
     expect(promoteWithoutPrimary('db1', undefined).plan(view)).toMatchObject({
-      refused: 'a promotion of db1 may lose data: by its record (DISCONNECT), a primary continued without db1; by the LSNs that the nodes have published, it lacks nothing. The choices: db1: no loss is known. db2: lost: 65272 bytes of db1 after 0/3041F68',
+      refused: 'a promotion of db1 may lose data: db1 is recorded as out of date (DISCONNECT): a primary continued without it; the LSNs that the nodes have published show no missing WAL. The choices: db1: no loss is known. db2: lost: 65272 bytes of db1 after 0/3041F68',
       todo: expect.stringContaining('cfha failover --to db1 --accept-loss all'),
     });
     expect(promoteWithoutPrimary('db1', '65272').plan(view)).toHaveProperty('refused');

@@ -109,7 +109,7 @@ describe('cfha pause', () => {
     ['maintenance mode that an administrator has set', byHand, 'without an end'],
     ['a partition without quorum', aView({ quorate: false }), 'no quorum'],
     ['a region without a primary', aView({ nodes: [aNodeView('db1', { online: false, role: undefined }), standby('db2')] }), 'no primary'],
-    ['a promotion', aView({ nodes: [aNodeView('db1', { role: undefined }), standby('db2', { pendingOperation: 'promote' })] }), 'the promote of PostgreSQL runs on db2'],
+    ['a promotion', aView({ nodes: [aNodeView('db1', { role: undefined }), standby('db2', { pendingOperation: 'promote' })] }), 'the promote operation of PostgreSQL is running on db2'],
     ['a primary that has failed', aView({ nodes: [primary('db1', { failing: true }), standby('db2')] }), 'failover'],
   ])('is refused for %s', (_, view, refused) => {
     expect(pauseRegion(wanted).plan(view)).toMatchObject({ refused: expect.stringContaining(refused) });
@@ -121,7 +121,7 @@ const refusedConnection = { role: 'none', because: 'connection refused' } as con
 
 describe('cfha resume', () => {
   it.each<[string, ServerStates, string, string]>([
-    ['what it knows', asBefore, 'db1 is the primary, as Pacemaker has it', 'not at all'],
+    ['what it knows', asBefore, 'db1 is the primary, as Pacemaker expects', 'not at all'],
     ['a standby that does not stream', { ...asBefore, db2: { role: 'standby', follows: false } }, 'db2 does not stream', 'not at all'],
     ['a standby that is stopped', { ...asBefore, db2: refusedConnection }, 'Pacemaker starts PostgreSQL there', 'not at all'],
     ['a primary that is stopped', { ...asBefore, db1: refusedConnection }, 'promotes db2', 'clients cannot write now'],
@@ -135,7 +135,7 @@ describe('cfha resume', () => {
   });
 
   it('is refused while a server runs that was promoted by hand', () => {
-    expect(resumeRegion({ db1: { role: 'primary' }, db2: { role: 'primary' } }).plan(paused)).toMatchObject({ refused: expect.stringContaining('it would stop the server on db2') });
+    expect(resumeRegion({ db1: { role: 'primary' }, db2: { role: 'primary' } }).plan(paused)).toMatchObject({ refused: expect.stringContaining('Pacemaker would stop the server on db2') });
     expect(resumeRegion({ db1: refusedConnection, db2: { role: 'primary' } }).plan(paused)).toHaveProperty('refused');
   });
 
@@ -176,7 +176,7 @@ describe('a paused region', () => {
 
   it('has a server in its status that Pacemaker will stop at its end', () => {
     const status = judgeRegion(paused, { ...facts, servers: { ...asBefore, db2: { role: 'primary' } } });
-    expect(status.failover[0]).toContain('it would stop the server on db2');
+    expect(status.failover[0]).toContain('Pacemaker would stop the server on db2');
     expect(status.todo).toContain('save what was written on db2');
   });
 
@@ -199,7 +199,7 @@ describe('maintenance mode after an interrupted cfha migrate', () => {
     const view = read(recorded.replaceAll('type="cfpgsql" class="ocf"', 'type="pgsql" class="ocf"'));
     const todo = 'cfha migrate postgresql --yes';
     expect(judgeRegion(view, { local: undefined, fencing: undefined, now: new Date(0) }).todo).toBe(todo);
-    expect([pauseRegion(wanted).plan(view), resumeRegion({}).plan(view)]).toEqual([`end it first: ${todo}`, `if you may end it: ${todo}`].map((one) => ({ refused: expect.anything(), todo: one })));
+    expect([pauseRegion(wanted).plan(view), resumeRegion({}).plan(view)]).toEqual([`end it first: ${todo}`, `if the maintenance is finished: ${todo}`].map((one) => ({ refused: expect.anything(), todo: one })));
     expect(pauseRegion(wanted).plan(read(recorded))).toMatchObject({ todo: 'end it first: pcs property set maintenance-mode=false' });
   });
 }); // prettier-ignore

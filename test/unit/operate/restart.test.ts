@@ -50,7 +50,7 @@ it('reports a failover', () => {
 
 it.each<[string, Partial<View>, string]>([
   ['in maintenance', { maintenance: true, permanentMaintenance: ['m'] }, 'maintenance'],
-  ['without replication', { parameters: { rep_mode: 'none' } }, 'async and sync'],
+  ['without replication', { parameters: { rep_mode: 'none' } }, 'rep_mode=async or rep_mode=sync'],
   ['where it does not run', { nodes: [primary('db1', { role: undefined }), standby('db2')] }, 'does not run on db1'],
   ['during another operation', { nodes: [primary('db1', { pendingOperation: 'demote' }), standby('db2')] }, 'demote'],
   ['of a standby without a primary', { nodes: [standby('db1'), standby('db2')] }, 'no primary'],

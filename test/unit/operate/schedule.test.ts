@@ -121,7 +121,7 @@ it('cfha switchover --cancel deletes the record, once', () => {
 it.each<[string, ScheduledSwitchover | undefined, number, string | undefined]>([
   ['nothing', undefined, 0, undefined],
   ['the time', wanted, -1, 'to db2, by anna on db1'],
-  ['a node that did not start it', wanted, 3_600_000, 'db1 was to begin it'],
+  ['a node that did not start it', wanted, 3_600_000, 'db1 should have started it'],
   ['the result', { ...wanted, result: 'cancelled: x' }, 60_000, 'cancelled: x'],
   ['nothing after a week', { ...wanted, result: 'done' }, 8 * 86_400_000, undefined],
 ])('cfha status shows %s', (...[, record, later, expected]) => {

@@ -148,7 +148,7 @@ describe('status', () => {
       { ...seen, lag: undefined },
       4,
       'nowhere',
-      'bring db1 back: this site was not seen to follow it',
+      'bring db1 back: this site has no record of streaming from db1',
     ],
     [
       { ...aStandby, site: 'first' as const, other: silent, reports: undefined },

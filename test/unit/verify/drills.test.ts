@@ -111,7 +111,7 @@ describe('the drills of a region', () => {
     const steps = drill('fence').steps(situation);
     expect(steps.map((step) => (step.do === 'healthy' ? step.do : 'says' in step ? step.says : '')).slice(6)).toEqual([
       ...['db1 fences db2', 'db2 has rebooted', 'healthy', 'db2 fences db1', 'db1 has rebooted'],
-      ...['another node than db1 is the primary', 'clients write'],
+      ...['a node other than db1 is the primary', 'clients write'],
     ]);
   });
 
@@ -189,7 +189,7 @@ describe('the verdict on a drill', () => {
     ['clients wait too long', 'crash', { measure: { ...played.measure, longestGap: 61 } }, '61.0 s; the limit is 60 s'],
     ['the primary moves', 'partition', { rebooted: ['db2'] }, 'had to stay on db1'],
     ['the primary does not move', 'crash', { primaryAfter: 'db1' }, 'still on db1'],
-    ['another node reboots', 'power', { rebooted: ['db2'] }, 'db2 rebooted, and must not'],
+    ['another node reboots', 'power', { rebooted: ['db2'] }, 'db2 rebooted unexpectedly'],
     ['the node does not reboot', 'power', { rebooted: [] }, 'db1 did not reboot'],
     [
       'an administrator is needed',

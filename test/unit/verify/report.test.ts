@@ -81,7 +81,7 @@ describe('the verdict', () => {
     const unhealthy = someFindings({ checks, drills: [], refused: 'the region is not healthy', changed: undefined });
     expect(judgeVerification(unhealthy)).toEqual({
       code: 1,
-      says: 'failed: checks: PARAMETERS_NODES; no drill was played',
+      says: 'failed: checks: PARAMETERS_NODES; no drill was run',
     });
   });
 

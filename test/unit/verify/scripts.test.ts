@@ -94,7 +94,7 @@ end
   const node = parseNodeFacts(
     'db1',
     { code: 0, stdout, stderr: '' },
-    { askedMs: 1000, answeredMs: 1020, saysMs: 61_010 },
+    { sentMs: 1000, receivedMs: 1020, remoteMs: 61_010 },
   );
   expect(node).toMatchObject({
     ...{
@@ -117,7 +117,7 @@ end
     },
   });
   expect(() =>
-    parseNodeFacts('db1', { code: 0, stdout: 'agent abc\n', stderr: '' }, { askedMs: 0, answeredMs: 0, saysMs: 0 }),
+    parseNodeFacts('db1', { code: 0, stdout: 'agent abc\n', stderr: '' }, { sentMs: 0, receivedMs: 0, remoteMs: 0 }),
   ).toThrow('is incomplete');
   expect(parseConnectionTest('db2 yes')).toEqual({ to: 'db2', ok: true, says: 'yes' });
 });

@@ -48,7 +48,9 @@ describe('the mark of an archive', () => {
     ['{"systemId": "7"}'],
   ])('%s is damaged', (text) => {
     put(markFileName, text);
-    expect(() => readArchiveMark(nodeFileSystem, at.directory)).toThrow('is damaged: the mark names no system');
+    expect(() => readArchiveMark(nodeFileSystem, at.directory)).toThrow(
+      'is damaged: the system identifier or the archive ID is missing or invalid',
+    );
   });
 
   it('names its system', () => expect(readArchiveMark(nodeFileSystem, at.directory)).toEqual({ systemId, id: 'abc' }));
@@ -133,7 +135,7 @@ describe('the changes of an archive', () => {
 
   it('need the archive of the same system', () => {
     const other = { ...server, systemId: '8' };
-    const why = `is the archive of system ${systemId}, and the server here is of system 8`;
+    const why = `is the archive of system ${systemId}, but the server on this node has the system identifier 8`;
     expect(() => planPruning(at.directory, other, limits)).toThrow(why);
     expect(() => writeStandbyNote(at.directory, other)).toThrow(why);
   });

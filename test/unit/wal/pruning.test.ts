@@ -167,7 +167,7 @@ describe('the reasons to retain WAL', () => {
       { by: 'standby', why: 'standby db4 has not yet reported an LSN', place: '0'.repeat(16) },
       { by: 'standby', why: 'standby db2', place: at(6) },
       { by: 'slot', why: 'replication slot s', place: at(6) },
-      { by: 'restart', why: 'standby db3 would restart there, by its note of 2026-11-24T12:00:00.000Z', place: at(7) },
+      { by: 'restart', why: 'standby db3 needs this WAL after a restart, as reported at 2026-11-24T12:00:00.000Z', place: at(7) },
       { by: 'backup', why: `base backup ${segmentName(15)}.00000028.backup, finished 2026-11-23T12:00:00.000Z`, place: at(15) },
       { by: 'age', why: 'younger than 1 day', place: at(18) },
       { by: 'server', why: 'the primary’s own last checkpoint', place: at(20) },

@@ -63,9 +63,9 @@ describe.each([
     writeFileSync(join(at.directory, first), Buffer.concat([segment('a'), Buffer.from('x')]));
     refused(/has 1048577 bytes/);
     writeFileSync(join(at.directory, first), Buffer.alloc(1 << 20));
-    refused(/is no WAL segment/);
+    refused(/is not a WAL segment/);
     writeFileSync(join(at.directory, first), '');
-    refused(/is no WAL segment \(0 bytes\)/);
+    refused(/is not a WAL segment \(0 bytes\)/);
     writeFileSync(join(at.directory, first), segment('a', { system: '5' }));
     refused(/is WAL of system 5/);
   });

@@ -144,7 +144,7 @@ server:  primary; 0 files wait to be archived
     const { todo } = buildWalStatus(seen(files, { freeBytes: mb }));
     expect(todo).toEqual([
       'take a new base backup: older ones cannot be recovered beyond the first gap',
-      'free space: the archive is full in less than a day',
+      'free space in the archive: its disk will be full in less than a day',
       expect.stringMatching(/^move 00000002\.history out of the archive/),
     ]);
     expect(buildWalStatus(seen(six, { freeBytes: 1 << 30 })).todo).toEqual([]);

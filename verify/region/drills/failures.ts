@@ -22,7 +22,7 @@ echo 'no agent ran within 20 s'`;
 export const serverFailureDrills: readonly RegionDrill[] = [
   {
     name: 'stop',
-    says: 'PostgreSQL is stopped without the cluster, and the cluster starts it again',
+    says: 'PostgreSQL is stopped outside Pacemaker, and the cluster starts it again',
     breaks: 'pg_ctl stop on the primary',
     clients: 'ten to twenty seconds',
     undone: 'the cluster starts the server again',
@@ -59,7 +59,7 @@ export const serverFailureDrills: readonly RegionDrill[] = [
     losesNode: true,
     steps: (s) => [
       { do: 'run', on: s.primary, says: `the server of ${s.primary} is frozen (SIGSTOP)`, breaks: true, script: buildSignalCommand(s, 'STOP', 'all') },
-      { do: 'wait', says: `another node than ${s.primary} is the primary`, seconds: 300, until: (observation) => s.standbys.some((name) => isPrimaryInAnyCib(observation, name)) },
+      { do: 'wait', says: `a node other than ${s.primary} is the primary`, seconds: 300, until: (observation) => s.standbys.some((name) => isPrimaryInAnyCib(observation, name)) },
       waitForWrites(),
     ],
     undo: (s) => [{ on: s.primary, script: `pkill -CONT -u ${quoted(s.place.pgdba)} postgres || true` }],

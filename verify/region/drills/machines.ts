@@ -75,7 +75,7 @@ function buildWaitForPowerOffScript(status: string, ownStatus: string): string {
   return `n=0
 while [ $n -lt 60 ]; do
   ${status} >/dev/null 2>&1; [ $? -eq ${powerOffExitCode} ] && exit 0
-  ${ownStatus} >/dev/null 2>&1; [ $? -eq ${powerOffExitCode} ] && { echo 'the fence device reports the machine of the node that asks as off: the machines are swapped in pcmk_host_map'; exit 1; }
+  ${ownStatus} >/dev/null 2>&1; [ $? -eq ${powerOffExitCode} ] && { echo 'the fence device reports the machine of this running node as off: the machines are swapped in pcmk_host_map'; exit 1; }
   n=$((n + 1)); sleep 1
 done
 echo 'the fence device reports the machine as on: pcmk_host_map names another machine, or the report is wrong'; exit 1`;
@@ -92,7 +92,7 @@ while [ $n -lt 60 ]; do
   ${status} >/dev/null 2>&1 && exit 0
   n=$((n + 1)); sleep 1
 done
-echo 'the fence device reported success, and the machine is still off: switch it on by hand'; exit 1`;
+echo 'the fence device reported success, but the machine is still off: switch it on by hand'; exit 1`;
 }
 
 /**
@@ -120,7 +120,7 @@ function describeMissingFencing(s: RegionSituation): string | undefined {
 export const nodeFailureDrills: readonly RegionDrill[] = [
   {
     name: 'fence',
-    says: 'the fence device’s map names the right machines; then each node is fenced by another one, and reboots: the standbys first, so that a wrong map is found before the primary is fenced',
+    says: 'pcmk_host_map names the right machines; then each node is fenced by another node, and reboots. The standbys come first, so that a wrong map is found before the primary is fenced',
     breaks: 'each standby shuts down, and the device switches it on; then Pacemaker fences every node, one after the other',
     clients: 'not at all for a standby; ten to twenty seconds for the primary',
     undone: 'the device starts the node again',
@@ -143,7 +143,7 @@ export const nodeFailureDrills: readonly RegionDrill[] = [
   },
   {
     name: 'power',
-    says: 'the primary loses its power, and again after it has become the standby',
+    says: 'the primary’s node loses power, and loses power again after it has rejoined as a standby',
     breaks: 'the fence device switches the machine off, without Pacemaker',
     clients: 'ten to twenty seconds; not at all for the standby (in synchronous mode until it is fenced)',
     undone: 'the cluster’s fencing starts the machine, or else the fence device does',

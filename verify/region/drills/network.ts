@@ -45,10 +45,10 @@ const buildFillerFilePath = ({ place }: RegionSituation) =>
 export const networkDrills: readonly RegionDrill[] = [
   {
     name: 'partition',
-    says: 'the cluster traffic fails, in both directions and then in one: one node is fenced, and there is never a second primary',
+    says: 'Corosync’s traffic is blocked, first in both directions and then in one: one node is fenced, and there is never a second primary',
     breaks: 'the standby’s cluster traffic (UDP 5405-5412) is dropped; PostgreSQL’s is not',
     clients: 'not at all, since the primary fences first (priority-fencing-delay); in synchronous mode until the standby is fenced',
-    undone: 'the rule is removed, also by the boot of the fenced node',
+    undone: 'the firewall rule is removed, by cfha or by the reboot of the fenced node',
     source: 'crmsh crash_test --split-brain-iptables (which does not fail on its timeout); faults 25 and 27',
     faults: [25, 27, 34],
     losesNode: true,
@@ -63,14 +63,14 @@ export const networkDrills: readonly RegionDrill[] = [
   },
   {
     name: 'fence-unreachable',
-    says: 'the cluster traffic fails, and no node can be fenced: then no standby is promoted until the fence device answers',
-    breaks: 'the route to the fence device on all nodes, and the standby’s cluster traffic',
+    says: 'Corosync’s traffic is blocked while the fence device is unreachable: no standby is promoted until the fence device answers',
+    breaks: 'the route to the fence device is blocked on all nodes, and the standby’s cluster traffic is dropped',
     clients: 'in synchronous mode until the device answers; in asynchronous mode not at all, or as in a failover if the standby fences first',
-    undone: 'the routes and the rule are removed',
+    undone: 'the blocking routes and the firewall rule are removed',
     source: 'faults 31 and 32',
     faults: [31, 32],
     losesNode: true,
-    refuse: (s) => (listFenceDeviceAddresses(s).length === 0 ? 'no fence device has an address (instead of a host name) that could be made unreachable' : undefined),
+    refuse: (s) => (listFenceDeviceAddresses(s).length === 0 ? 'no fence device is configured with an IP address, and the drill cannot block a host name' : undefined),
     steps: (s) => [
       ...s.nodes.map((on): RegionStep => ({ do: 'run', on, says: `${on} cannot reach the fence device`, script: listFenceDeviceAddresses(s).map(buildBlockRouteCommand).join('; ') })),
       buildPartitionStep(s, ['in', 'out']),
@@ -92,7 +92,7 @@ export const networkDrills: readonly RegionDrill[] = [
     undone: 'the file is removed, and the failure cleaned up',
     source: 'PAF#205; patroni#2997; fault 38',
     faults: [38],
-    refuse: ({ walOnRoot, primary }) => (walOnRoot[primary] === false ? undefined : `the WAL of ${primary} is on the root file system: to fill it would stop more than PostgreSQL`),
+    refuse: ({ walOnRoot, primary }) => (walOnRoot[primary] === false ? undefined : `the WAL of ${primary} is on the root file system: filling it would stop more than PostgreSQL`),
     steps: (s) => [
       { do: 'run', on: s.primary, says: 'a file fills the WAL disk', breaks: true, seconds: 120, script: `cat /dev/zero >${buildFillerFilePath(s)} 2>/dev/null; df ${buildFillerFilePath(s)}` },
       { do: 'run', on: s.primary, says: 'WAL is written until the disk is full', seconds: 120, mayFail: true, script: `for n in $(seq 60); do ${buildPsqlCommand(s, 'select pg_switch_wal()')} >/dev/null || break; ${buildPsqlCommand(s, 'checkpoint')} >/dev/null || break; done` },

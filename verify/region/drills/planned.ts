@@ -47,7 +47,7 @@ const expectedNoSwitchover = { primary: 'stays', rebooted: () => [], loss: 'neve
 export const plannedDrills: readonly RegionDrill[] = [
   {
     name: 'replication',
-    says: 'a row of the primary reaches the standby, and the standby refuses writes',
+    says: 'a row written on the primary reaches the standby, and the standby refuses writes',
     breaks: 'nothing',
     clients: 'not at all',
     undone: 'the table is dropped',
@@ -82,7 +82,7 @@ hash=$( ${wrapAsServiceUser(s, `timeout 20 sha256sum ${quoted(s.place.pgdata)}/p
 for n in $(seq 60); do [ "$( ${buildPsqlCommand(s, 'select last_archived_wal from pg_stat_archiver')} )" \\< "$wal" ] || { echo "$wal is archived"; exit 0; }; sleep 1; done
 echo "$wal is not archived after 60 s"`,
       },
-      ...s.standbys.map((on): RegionStep => ({ do: 'poll', on, says: `${on} restores it`, script: buildRestoredWalCheckScript(s), expects: /restored unchanged/, seconds: 30 })),
+      ...s.standbys.map((on): RegionStep => ({ do: 'poll', on, says: `${on} restores the segment`, script: buildRestoredWalCheckScript(s), expects: /restored unchanged/, seconds: 30 })),
       { do: 'run', on: s.primary, says: 'the table is dropped', script: buildPsqlCommand(s, 'drop table cfha_verify.archived') },
     ],
     undo: () => [],
@@ -102,9 +102,9 @@ echo "$wal is not archived after 60 s"`,
   },
   {
     name: 'vip',
-    says: 'the cluster restores a lost virtual IP, and a moved one is announced to the neighbours (ARP)',
-    breaks: 'the address is deleted from its device without the cluster; then a switchover',
-    clients: 'up to a monitor’s interval (10 s), then about two seconds',
+    says: 'the cluster restores a lost virtual IP, and announces the address to the neighbours (ARP) after it has moved',
+    breaks: 'the address is deleted from its network device outside Pacemaker; then a switchover',
+    clients: 'up to one monitor interval (10 s), then about two seconds',
     undone: 'the cluster adds the address again',
     source: 'keepalived#166; reference architecture, 4.2',
     faults: [35],

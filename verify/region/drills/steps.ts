@@ -10,7 +10,7 @@ import { findFirstPlug, formatFenceOptions } from '../../../lib/pacemaker/fence-
 export function waitForFailover({ primary }: RegionSituation, seconds = 120): RegionStep {
   return {
     do: 'wait',
-    says: `another node than ${primary} is the primary`,
+    says: `a node other than ${primary} is the primary`,
     seconds,
     until: ({ states }) => ![undefined, primary].includes(findAgreedPrimary(states)),
   };
@@ -24,16 +24,16 @@ export function waitForWrites(seconds = 120): RegionStep {
 export const bootLimitSeconds = 600;
 
 /**
- * Returns a step that waits until the node has rebooted. `leaves` names a node that must reboot or stop answering within 30 s, or the step
- * fails.
+ * Returns a step that waits until the node has rebooted. The step fails early if the node `mustGoDown` has neither rebooted nor stopped
+ * answering after 30 s.
  */
-export function waitForReboot(node: string, leaves?: string): RegionStep {
+export function waitForReboot(node: string, mustGoDown?: string): RegionStep {
   return {
     do: 'wait',
     says: `${node} has rebooted`,
     seconds: bootLimitSeconds,
     until: (observation) => hasRebooted(observation, node),
-    ...(leaves === undefined ? {} : { leaves }),
+    ...(mustGoDown === undefined ? {} : { mustGoDown }),
   };
 }
 

@@ -24,30 +24,30 @@ export const accessChecks: readonly Check[] = [
     code: 'PASSWORD_METHODS',
     severity: 'warning',
     asks: 'nodes',
-    says: 'every role with a password has a SCRAM verifier, and no line of pg_hba.conf for other hosts has md5, password or trust',
+    says: 'every role with a password has a SCRAM verifier, and no line of pg_hba.conf for other hosts uses the method md5, password or trust',
     source: 'docs/decisions/0020-passwords.md',
     judge: ({ nodes }) => {
       const served = listNodesWithServer(nodes);
-      if (served.length === 0) return createUnknownJudgement('no server answers');
+      if (served.length === 0) return createUnknownJudgement('no PostgreSQL server answers');
       const weaknesses = served.flatMap(({ node, server }) => describeWeakPasswords(server.passwords).map((text) => `${node}: ${text}`));
       return failIfProblems(weaknesses, 'only SCRAM is in use');
     },
     remedy:
-      "on the primary: alter system set password_encryption = 'scram-sha-256'; select pg_reload_conf(); then \\password ROLE for each role. Then write scram-sha-256 in each named line, on every node, and run pg_reload_conf() there",
+      "on the primary: alter system set password_encryption = 'scram-sha-256'; select pg_reload_conf(); then \\password ROLE for each role. Then, on every node, change the method of each listed line to scram-sha-256, and run pg_reload_conf() there",
   },
   {
     code: 'HEALTH_ROLE',
     severity: 'advice',
     asks: 'nodes',
-    says: 'cfha serve does not run as the service user, who is a superuser: other hosts can connect to it',
+    says: 'cfha serve, which other hosts can reach, does not run as the service user, who is a PostgreSQL superuser',
     source: 'docs/health.md, "The unit"',
     judge: ({ nodes, cib }) => {
       const units = nodes.filter(({ healthUser }) => healthUser !== undefined);
-      if (units.length === 0) return passCheck('no node has the unit of cfha serve');
+      if (units.length === 0) return passCheck('cfha-serve.service is not enabled on any node');
       const owner = cib.postgres.attributes['pgdba'] ?? parameters.pgdba.default;
       const owners = units.filter(({ healthUser }) => healthUser === owner);
-      return failIfProblems(owners.map(({ node }) => `${node}: the unit runs as ${owner}, a superuser`), ...units.map(({ node, healthUser }) => `${node}: ${healthUser ?? ''}`));
+      return failIfProblems(owners.map(({ node }) => `${node}: cfha-serve.service runs as ${owner}, a superuser`), ...units.map(({ node, healthUser }) => `${node}: ${healthUser ?? ''}`));
     },
-    remedy: 'run cfha bootstrap REGION, which creates the role and its line in pg_hba.conf; then run cfha serve --install on the node, with the options of its unit',
+    remedy: 'run cfha bootstrap REGION, which creates the endpoint’s role and its line in pg_hba.conf; then run cfha serve --install on the node, with the options that cfha-serve.service has now',
   },
 ];

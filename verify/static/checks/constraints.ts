@@ -59,7 +59,11 @@ function judgeColocation(cib: CibFacts, names: readonly string[]): Judgement {
   const good = found.filter((one) => isPromotedRole(one['with-rsc-role']) && readScore(one['score']) === Infinity);
   return good.length > 0
     ? passCheck(...good.map(describeConstraint))
-    : failIfProblems(found.map((one) => `not with the promoted role, or not mandatory: ${describeConstraint(one)}`));
+    : failIfProblems(
+        found.map(
+          (one) => `the colocation is not with the promoted role, or is not mandatory: ${describeConstraint(one)}`,
+        ),
+      );
 }
 
 /** Matches the IDs of constraints that `pcs resource move`, `pcs resource ban` or an interrupted `cfha` command has left. */
@@ -77,7 +81,7 @@ export const constraintChecks: readonly Check[] = [
       const address = cib.view.parameters['master_ip'];
       if (address === undefined) return createInapplicableJudgement('master_ip is not set');
       const vip = findMasterIp(cib);
-      return passIf(vip !== undefined, vip === undefined ? `no IPaddr2 has ip=${address}` : `${vip.id} has ${address}`);
+      return passIf(vip !== undefined, vip === undefined ? `no IPaddr2 resource has ip=${address}` : `${vip.id} has ${address}`);
     },
     remedy: 'pcs resource create pgvip ocf:heartbeat:IPaddr2 ip=… cidr_netmask=…',
   },
@@ -90,7 +94,7 @@ export const constraintChecks: readonly Check[] = [
     judge: ({ cib }) => {
       const monitor = findVip(cib)?.operations.find(({ name }) => name === 'monitor');
       if (findVip(cib) === undefined) return createInapplicableJudgement('there is no virtual IP in the cluster');
-      return passIf(monitor !== undefined, monitor === undefined ? 'no monitor' : `every ${monitor['interval'] ?? '?'}`);
+      return passIf(monitor !== undefined, monitor === undefined ? 'the virtual IP has no monitor operation' : `every ${monitor['interval'] ?? '?'}`);
     },
     remedy: 'pcs resource update pgvip op monitor interval=10s timeout=20s',
   },
@@ -98,7 +102,7 @@ export const constraintChecks: readonly Check[] = [
     code: 'VIP_RESTARTS',
     severity: 'warning',
     asks: 'configuration',
-    says: 'Pacemaker restarts a failed virtual IP on the primary’s node, the only node where it may run',
+    says: 'Pacemaker restarts a failed virtual IP on the primary’s node, the only node where it is allowed to run',
     source: 'Pacemaker Explained, migration-threshold; the drill vip',
     judge: ({ cib }) =>
       judgeVip(cib, () => {
@@ -114,7 +118,7 @@ export const constraintChecks: readonly Check[] = [
     says: 'a mandatory colocation keeps the virtual IP on the primary’s node',
     source: setupSource,
     judge: ({ cib }) => judgeVip(cib, (names) => judgeColocation(cib, names)),
-    remedy: 'pcs constraint colocation add pgvip with Promoted CLONE INFINITY, and remove the other constraint',
+    remedy: 'pcs constraint colocation add pgvip with Promoted CLONE INFINITY, and remove the wrong colocation, if there is one',
   },
   {
     code: 'VIP_AFTER_PROMOTE',
@@ -125,7 +129,7 @@ export const constraintChecks: readonly Check[] = [
     judge: ({ cib }) =>
       judgeVip(cib, (names) => {
         const found = findOrders(cib, names, ['promote', 'start']).filter((one) => one['kind'] !== 'Optional');
-        return passIf(found.length > 0, found.map(describeConstraint)[0] ?? `no order promote ${cib.view.clone} then start ${names[0] ?? ''}`);
+        return passIf(found.length > 0, found.map(describeConstraint)[0] ?? `no order constraint: promote ${cib.view.clone} then start ${names[0] ?? ''}`);
       }),
     remedy: 'pcs constraint order promote CLONE then start pgvip symmetrical=false kind=Mandatory',
   },
@@ -133,12 +137,12 @@ export const constraintChecks: readonly Check[] = [
     code: 'VIP_AFTER_DEMOTE',
     severity: 'warning',
     asks: 'configuration',
-    says: 'the virtual IP stops after the demotion, so that the server closes the clients’ connections',
+    says: 'the virtual IP stops after the demotion, so that PostgreSQL can still close the clients’ connections',
     source: setupSource,
     judge: ({ cib }) =>
       judgeVip(cib, (names) => {
         const found = findOrders(cib, names, ['demote', 'stop']);
-        return passIf(found.length > 0, found.map(describeConstraint)[0] ?? `no order demote ${cib.view.clone} then stop ${names[0] ?? ''}`);
+        return passIf(found.length > 0, found.map(describeConstraint)[0] ?? `no order constraint: demote ${cib.view.clone} then stop ${names[0] ?? ''}`);
       }),
     remedy: 'pcs constraint order demote CLONE then stop pgvip symmetrical=false kind=Optional',
   },

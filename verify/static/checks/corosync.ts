@@ -47,7 +47,7 @@ export const corosyncChecks: readonly Check[] = [
     source: 'Trento: separate checks of the file and of the running value',
     judge: ({ nodes }) =>
       failIfProblems(nodes.flatMap(findTotemDifferences), 'running and configured values are the same'),
-    remedy: 'pcs cluster reload corosync; restart corosync for token and transport',
+    remedy: 'pcs cluster reload corosync; a change of token or transport needs a restart of corosync',
   },
   {
     code: 'COROSYNC_TOKEN',
@@ -58,7 +58,7 @@ export const corosyncChecks: readonly Check[] = [
     judge: ({ nodes }) => {
       const tokens = nodes.flatMap((node) => readTokenTimeout(node) ?? []);
       return tokens.length === 0
-        ? createUnknownJudgement('corosync-cmapctl reports no token')
+        ? createUnknownJudgement('corosync-cmapctl reports no token timeout')
         : failIfProblems(
             tokens.filter((ms) => ms < 1000 || ms > 300_000).map((ms) => `${String(ms)} ms`),
             `${String(tokens[0])} ms`,

@@ -51,7 +51,7 @@ export const fencingChecks: readonly Check[] = [
           .map((node) => `no device fences ${node}`),
         ...listFenceDevices(cib).map(({ id, agent }) => `${id} (${agent})`),
       ),
-    remedy: 'pcs stonith create …, or name the node in pcmk_host_map',
+    remedy: 'pcs stonith create …, or add the node to pcmk_host_map',
   },
   {
     code: 'FENCING_DISTINCT',
@@ -84,7 +84,7 @@ export const fencingChecks: readonly Check[] = [
             ({ operations }) =>
               !operations.some((op) => op.name === 'monitor' && (readSeconds(op['interval']) ?? 0) > 0),
           )
-          .map(({ id }) => `${id} has no monitor`),
+          .map(({ id }) => `${id} has no monitor operation`),
         'every device has a monitor',
       ),
     remedy: 'pcs resource update DEVICE op monitor interval=60s',
@@ -93,8 +93,8 @@ export const fencingChecks: readonly Check[] = [
     code: 'FENCING_SECRET',
     severity: 'warning',
     asks: 'configuration',
-    says: 'the CIB, which every node stores on its disk, has no password of a fence device',
-    source: 'root of every node can read the CIB',
+    says: 'the CIB, which every node stores on its disk, contains no fence device password',
+    source: 'root on every node can read the CIB',
     judge: ({ cib }) =>
       failIfProblems(
         listFenceDevices(cib).flatMap(({ id, attributes }) =>
@@ -102,7 +102,8 @@ export const fencingChecks: readonly Check[] = [
         ),
         'no password was found',
       ),
-    remedy: 'replace it by password_script=, with a script that prints the content of a file of mode 0600',
+    remedy:
+      'replace the password with password_script=SCRIPT, where SCRIPT prints the password from a file with mode 0600',
   },
   {
     code: 'FENCING_RACE',
@@ -112,9 +113,14 @@ export const fencingChecks: readonly Check[] = [
     source: 'Red Hat solutions/91653; Trento (priority-fencing-delay on two nodes)',
     judge: ({ cib }) => {
       if (cib.view.nodes.length !== 2)
-        return createInapplicableJudgement(`${String(cib.view.nodes.length)} nodes: the majority fences`);
+        return createInapplicableJudgement(
+          `${String(cib.view.nodes.length)} nodes: only the partition with the majority can fence`,
+        );
       const delay = describeFencingDelay(cib);
-      return passIf(delay !== undefined, delay ?? 'no delay: each node may fence the other, and both are off');
+      return passIf(
+        delay !== undefined,
+        delay ?? 'no fencing delay is set: the nodes can fence each other, and then both are down',
+      );
     },
     remedy: 'pcs property set priority-fencing-delay=5s, and pcs resource meta RESOURCE priority=10',
   },
@@ -122,7 +128,7 @@ export const fencingChecks: readonly Check[] = [
     code: 'FENCING_TIMEOUT',
     severity: 'warning',
     asks: 'configuration',
-    says: 'fencing has at least 40 s to succeed',
+    says: 'the fencing timeout is at least 40 s',
     source: 'Pacemaker Explained, stonith-timeout (default 60 s); measured: 6 s with vSphere’s protocol',
     judge: ({ cib }) => {
       const value = readFencingProperty(cib, 'timeout') ?? '60s';
@@ -147,7 +153,7 @@ export const fencingChecks: readonly Check[] = [
     code: 'FENCING_ACTION',
     severity: 'warning',
     asks: 'configuration',
-    says: 'a fenced node is started again',
+    says: 'fencing reboots a node instead of leaving it powered off',
     source: 'the region recovers without an administrator',
     judge: ({ cib }) => {
       const action = readFencingProperty(cib, 'action') ?? 'reboot';
@@ -172,7 +178,7 @@ export const fencingChecks: readonly Check[] = [
     code: 'FENCING_ANSWERS',
     severity: 'critical',
     asks: 'nodes',
-    says: 'the fence device reports to every node that all nodes have power',
+    says: 'every node can query the fence device, and the device reports all nodes as powered on',
     source: 'openshift/installer#10546',
     judge: ({ nodes }) => {
       const all = nodes.flatMap(({ node, fencing }) => fencing.map((tried) => ({ node, ...tried })));
@@ -183,6 +189,7 @@ export const fencingChecks: readonly Check[] = [
         ...all.map(({ node, to }) => `${node} → ${to}: on`),
       );
     },
-    remedy: 'check the address, the user and the password of the device, and the network from that node to it',
+    remedy:
+      'check the address, the user and the password of the fence device, and the network between the node and the device',
   },
 ];

@@ -69,7 +69,7 @@ export const instanceChecks: readonly Check[] = [
       if (!ways.includes('clone')) return passCheck('rejoin does not allow clone');
       return judgeEachNode(nodes, ({ copyObstacle }) => copyObstacle, 'nothing prevents a base backup');
     },
-    remedy: 'move the data directory below the mount point, with pg_wal and all tablespaces inside it; or set rejoin=rewind, and clone by hand',
+    remedy: 'move the data directory below the mount point, with pg_wal and all tablespaces inside it; or set rejoin=rewind, and take base backups by hand',
   },
   {
     code: 'REMOVE_IPC',
@@ -88,11 +88,11 @@ export const instanceChecks: readonly Check[] = [
     code: 'SERVER_ENVIRONMENT',
     severity: 'advice',
     asks: 'nodes',
-    says: 'the server has the environment variables of its Debian configuration',
+    says: 'PostgreSQL does not depend on Debian’s environment file, which Pacemaker does not read',
     source: 'docs/operations.md, "The environment of the server"',
     judge: ({ nodes }) => {
       const files = nodes.flatMap(({ node, environmentFiles }) => environmentFiles.map((file) => `${node}: only pg_ctlcluster reads ${file}, and Pacemaker does not`));
-      return files.length === 0 ? passCheck('the environment file does not exist') : failIfProblems(files);
+      return files.length === 0 ? passCheck('no environment file sets a variable') : failIfProblems(files);
     },
     remedy: 'write the same lines into /etc/default/pacemaker on every node; then cfha standby NODE, and restart Pacemaker there',
   },

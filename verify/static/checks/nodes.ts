@@ -52,7 +52,7 @@ export const nodeChecks: readonly Check[] = [
     says: 'every node has the same resource agent',
     source: equalNodesSource,
     judge: ({ nodes }) => passIfEqual('SHA-256', listValuesByNode(nodes, ({ agent, versions }) => `${agent.slice(0, 16)} ${versions['cfha'] ?? ''}`.trim())),
-    remedy: 'different versions are for the time of an upgrade only: install the same cfha on all nodes, or run cfha bootstrap REGION, which copies its own',
+    remedy: 'install the same cfha on all nodes, or run cfha bootstrap REGION, which copies its own executable to them; versions should differ only during an upgrade',
   },
   ...(['pacemaker', 'corosync', 'postgres'] as const).map((what): Check => ({
     code: `${what.toUpperCase()}_ALIKE`,
@@ -61,13 +61,13 @@ export const nodeChecks: readonly Check[] = [
     says: `every node has the same version of ${what === 'postgres' ? 'PostgreSQL' : what}`,
     source: equalNodesSource,
     judge: ({ nodes }) => passIfEqual('version', listValuesByNode(nodes, ({ versions }) => versions[what] ?? '')),
-    remedy: 'update the node with the older version; different versions are for the time of an update only',
+    remedy: 'update the node with the older version; versions should differ only during an update',
   })),
   {
     code: 'UNITS',
     severity: 'warning',
     asks: 'nodes',
-    says: 'corosync, pacemaker and pcsd start at boot, and the distribution’s own unit of PostgreSQL does not',
+    says: 'corosync, pacemaker and pcsd start at boot, and the distribution’s own PostgreSQL unit does not',
     source: 'docs/bootstrap.md',
     judge: ({ nodes }) =>
       failIfProblems(
@@ -80,7 +80,7 @@ export const nodeChecks: readonly Check[] = [
         ),
         'every unit has the right state',
       ),
-    remedy: 'systemctl enable corosync pacemaker pcsd; systemctl disable the named unit of PostgreSQL',
+    remedy: 'systemctl enable corosync pacemaker pcsd; systemctl disable UNIT for a listed PostgreSQL unit',
   },
   {
     code: 'CLOCKS',
@@ -107,7 +107,7 @@ export const nodeChecks: readonly Check[] = [
     judge: ({ nodes }) => {
       const known = nodes.filter(({ synchronised }) => synchronised !== undefined);
       return known.length === 0
-        ? createUnknownJudgement('timedatectl does not report the synchronisation')
+        ? createUnknownJudgement('timedatectl does not report whether the clock is synchronised')
         : failIfProblems(known.filter(({ synchronised }) => synchronised === false).map(({ node }) => `${node}: not synchronised`), 'all are synchronised');
     },
     remedy: 'apt-get install chrony',
@@ -141,7 +141,7 @@ export const nodeChecks: readonly Check[] = [
       if (nodes.length < cib.view.nodes.length && owners.length < 2) return createUnknownJudgement('not every node answers');
       return owners.length === 1 ? passCheck(`${owners[0] ?? ''} has ${address}`) : failIfProblems([`${address} is on: ${owners.join(', ') || 'no node'}`]);
     },
-    remedy: 'run ip address delete on the other node; then pcs resource cleanup pgvip',
+    remedy: 'run ip address delete on each node that has the address and is not the primary; then pcs resource cleanup pgvip',
   },
   {
     code: 'VIP_DEVICE',
@@ -155,7 +155,7 @@ export const nodeChecks: readonly Check[] = [
       if (owner === undefined) return createUnknownJudgement('no node that answers has the virtual IP');
       const [on, own] = [findVipDevice(owner, address), findOwnDevice(owner)];
       if (own === undefined) return createUnknownJudgement(`${owner.node} has no device with its own address`);
-      return on === own ? passCheck(`${owner.node}: ${own}`) : failIfProblems([`${owner.node}: ${address} is on ${on ?? ''}, its own address on ${own}`]);
+      return on === own ? passCheck(`${owner.node}: ${own}`) : failIfProblems([`${owner.node}: ${address} is on ${on ?? ''}, but the node’s own address is on ${own}`]);
     },
     remedy: 'pcs resource update pgvip nic= (IPaddr2 then finds the device itself), or nic=DEVICE',
   },
@@ -169,6 +169,6 @@ export const nodeChecks: readonly Check[] = [
       const stray = nodes.filter(({ node, lock }) => lock && cib.view.nodes.find(({ name }) => isSameNode(name, node))?.role !== 'Promoted');
       return failIfProblems(stray.map(({ node }) => `${node} has ${cib.postgres.attributes['tmpdir'] ?? ''}/PGSQL.lock`), 'no other node has PGSQL.lock');
     },
-    remedy: 'run cfha unlock NODE, which shows the data that the lock protects; remove the file if that node streams',
+    remedy: 'run cfha unlock NODE, which shows the data that the lock protects; if that node already streams from the primary, remove the file',
   },
 ];

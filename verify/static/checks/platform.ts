@@ -29,8 +29,8 @@ export const platformChecks: readonly Check[] = [
     asks: 'nodes',
     says: `every node has the same version of ${library}: another version may sort text differently, and after a failover text indexes would then be corrupt without an error`,
     source: 'wiki.postgresql.org/wiki/Locale_data_changes',
-    judge: ({ nodes }) => (nodes.every(({ platform }) => platform.libraries[library] === undefined) ? createUnknownJudgement('no node reports it') : passIfEqual('version', listValuesByNode(nodes, ({ platform }) => platform.libraries[library] ?? ''))),
-    remedy: 'install the same release of the operating system on all nodes; if the primary has changed since, REINDEX all text indexes',
+    judge: ({ nodes }) => (nodes.every(({ platform }) => platform.libraries[library] === undefined) ? createUnknownJudgement(`no node reports a version of ${library}`) : passIfEqual('version', listValuesByNode(nodes, ({ platform }) => platform.libraries[library] ?? ''))),
+    remedy: 'install the same release of the operating system on all nodes; if the primary has moved to another node while the versions differed, REINDEX all text indexes',
   })),
   {
     code: 'COLLATIONS',
@@ -39,10 +39,10 @@ export const platformChecks: readonly Check[] = [
     says: 'every node has the collation versions with which the indexes were built',
     source: collationManual,
     judge: ({ nodes }) => {
-      if (listNodesWithServer(nodes).length === 0) return createUnknownJudgement('no server answers');
+      if (listNodesWithServer(nodes).length === 0) return createUnknownJudgement('no PostgreSQL server answers');
       return failIfProblems(nodes.flatMap(({ node, platform }) => platform.collations.map((one) => describeCollation(node, one))), 'all versions are the recorded ones');
     },
-    remedy: 'on the primary, in each named database: REINDEX DATABASE, then ALTER DATABASE … REFRESH COLLATION VERSION (for a collation: ALTER COLLATION … REFRESH VERSION)',
+    remedy: 'on the primary, in each listed database: REINDEX DATABASE, then ALTER DATABASE … REFRESH COLLATION VERSION (for a collation: ALTER COLLATION … REFRESH VERSION)',
   },
   {
     code: 'TABLESPACES',
@@ -64,16 +64,16 @@ export const platformChecks: readonly Check[] = [
     code: 'OTHER_STARTERS',
     severity: 'critical',
     asks: 'nodes',
-    says: 'only the cluster starts PostgreSQL on the region’s data: no systemd unit, no Debian cluster with `auto`, and no @reboot line of cron does',
-    source: 'ClusterLabs/PAF#127: Pacemaker takes a server that runs before it for the primary',
+    says: 'only the cluster starts PostgreSQL on the region’s data: no systemd unit, no Debian cluster with `auto` in start.conf, and no @reboot cron job does',
+    source: 'ClusterLabs/PAF#127: Pacemaker mistakes a server that started before the cluster for the primary',
     judge: ({ nodes, cib }) => {
       const data = cib.postgres.attributes['pgdata'] ?? parameters.pgdata.default;
       return failIfProblems(
         nodes.flatMap(({ node, platform }) => selectStartersForData(platform.starters, data).map(({ what, command }) => `${node}: ${what}: ${command}`)),
-        'no other starter was found',
+        'nothing else starts PostgreSQL',
       );
     },
-    remedy: 'run systemctl disable UNIT (without --now while its server is in use); write manual into start.conf; remove the line of cron',
+    remedy: 'run systemctl disable UNIT (without --now while its server is in use); write manual into start.conf; remove the cron job',
   },
   {
     code: 'NEEDRESTART',
@@ -92,7 +92,7 @@ export const platformChecks: readonly Check[] = [
     code: 'UNATTENDED_UPGRADES',
     severity: 'warning',
     asks: 'nodes',
-    says: 'automatic updates exclude Corosync, Pacemaker and PostgreSQL: all nodes would restart them in the same hour',
+    says: 'automatic updates exclude Corosync, Pacemaker and PostgreSQL: otherwise all nodes would restart them in the same hour',
     source: 'docs/operations.md, “Automatic updates”',
     judge: ({ nodes }) => {
       if (nodes.every(({ platform }) => platform.upgrades === undefined)) return passCheck('there are no automatic updates');

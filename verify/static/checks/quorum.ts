@@ -19,7 +19,7 @@ function findTwoNodeProblems(node: string, corosync: NodeFacts['corosync']): rea
     ...(two === '1' ? [] : [`${node}: two_node is off: if one node fails, the other one stops`]),
     ...(corosync['quorum.wait_for_all'] === '0'
       ? [
-          `${node}: wait_for_all is off: a node that starts alone fences the other one, and may be promoted with outdated data`,
+          `${node}: wait_for_all is off: a node that starts alone fences the other one, and might be promoted with outdated data`,
         ]
       : []),
   ];
@@ -37,7 +37,8 @@ export const quorumChecks: readonly Check[] = [
       const bad = ['ignore', 'freeze'].includes(value ?? 'stop');
       return passIf(!bad, `no-quorum-policy is ${value ?? 'not set, which means stop'}`);
     },
-    remedy: 'pcs property set no-quorum-policy=stop; two nodes keep quorum by corosync’s two_node',
+    remedy:
+      'pcs property set no-quorum-policy=stop; in a two-node cluster, corosync’s two_node lets the surviving node keep quorum',
   },
   {
     code: 'QUORUM_NOW',
@@ -52,7 +53,7 @@ export const quorumChecks: readonly Check[] = [
     code: 'QUORUM_TWO_NODES',
     severity: 'critical',
     asks: 'nodes',
-    says: 'corosync expects one vote for each node, and two nodes have two_node and wait_for_all',
+    says: 'corosync expects one vote for each node, and a two-node cluster has two_node and wait_for_all',
     source: 'votequorum(5); Trento checks the running value too',
     judge: ({ nodes, cib }) => {
       const count = cib.view.nodes.length;

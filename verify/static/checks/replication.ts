@@ -11,7 +11,10 @@ import {
 } from '../check.ts';
 import { listNodesWithServer } from './settings.ts';
 
-function judgeConnections(nodes: readonly NodeFacts[], of: (node: NodeFacts) => readonly ConnectionTest[]): Judgement {
+function judgeConnectionTests(
+  nodes: readonly NodeFacts[],
+  of: (node: NodeFacts) => readonly ConnectionTest[],
+): Judgement {
   const all = nodes.flatMap((node) => of(node).map((one) => ({ from: node.node, ...one })));
   if (all.length === 0) return createUnknownJudgement('no connection was tested');
   const bad = all.filter(({ ok }) => !ok);
@@ -30,7 +33,7 @@ function describeLowerSettings({ settings }: ServerFacts, nodes: readonly NodeFa
   const primary = listNodesWithServer(nodes).find(({ server }) => !server.standby)?.server.settings;
   const below = limitNames.filter((name) => Number(settings[name]) < Number(primary?.[name]));
   return below
-    .map((name) => `, and ${name} is ${settings[name] ?? ''}, the primary’s ${primary?.[name] ?? ''}`)
+    .map((name) => `, and ${name} is ${settings[name] ?? ''}, but the primary has ${primary?.[name] ?? ''}`)
     .join('');
 }
 
@@ -42,8 +45,8 @@ export const replicationChecks: readonly Check[] = [
     asks: 'nodes',
     says: 'every node reaches PostgreSQL’s port on every other node, as it must after a failover',
     source: 'C.3 of the reference architecture: check the firewalls of both systems',
-    judge: ({ nodes }) => judgeConnections(nodes, ({ ports }) => ports),
-    remedy: 'open PostgreSQL’s port (TCP) in the firewall of the node that is not reached',
+    judge: ({ nodes }) => judgeConnectionTests(nodes, ({ ports }) => ports),
+    remedy: 'open PostgreSQL’s port (TCP) in the firewall of the unreachable node',
   },
   {
     code: 'REPLICATION_LOGIN',
@@ -51,8 +54,8 @@ export const replicationChecks: readonly Check[] = [
     asks: 'nodes',
     says: 'every node can log in for replication on every other node, with its own password',
     source: 'fault 51; GitLab production#1865',
-    judge: ({ nodes }) => judgeConnections(nodes, ({ logins }) => logins),
-    remedy: 'run cfha bootstrap REGION, which repairs the passfile of primary_conninfo_opt and pg_hba.conf of the other node',
+    judge: ({ nodes }) => judgeConnectionTests(nodes, ({ logins }) => logins),
+    remedy: 'run cfha bootstrap REGION, which repairs the passfile that primary_conninfo_opt names, and the other node’s pg_hba.conf',
   },
   {
     code: 'REPLAY',
@@ -66,11 +69,11 @@ export const replicationChecks: readonly Check[] = [
       const bad = standbys.flatMap(({ node, server }) => [
         ...(server.replayPaused ? [`${node}: replay is paused${describeLowerSettings(server, nodes)}`] : []),
         ...((server.behindBytes ?? 0) > bytesPerGib ? [`${node}: ${((server.behindBytes ?? 0) / bytesPerGib).toFixed(1)} GB of WAL are not replayed yet`] : []),
-        ...(server.streaming ? [] : [`${node}: no WAL receiver streams`]),
+        ...(server.streaming ? [] : [`${node}: the WAL receiver is not streaming`]),
       ]);
       return failIfProblems(bad, ...standbys.map(({ node, server }) => `${node}: ${String(server.behindBytes ?? 0)} bytes to replay`));
     },
-    remedy: 'if an administrator paused it: select pg_wal_replay_resume(). If a setting is lower than the primary’s: cfha restart NODE; pg_wal_replay_resume() would stop the server',
+    remedy: 'if an administrator paused replay: select pg_wal_replay_resume(). If a setting is lower than the primary’s: cfha restart NODE; in that case pg_wal_replay_resume() would stop the server',
   },
   {
     code: 'ARCHIVE_WORKS',
@@ -83,9 +86,9 @@ export const replicationChecks: readonly Check[] = [
       if (primary === undefined) return createUnknownJudgement('the primary does not answer');
       const { settings, archiver } = primary.server;
       if (settings['archive_mode'] === 'off' || (settings['archive_command'] ?? '') === '') return createInapplicableJudgement('no archive is configured');
-      return failIfProblems(archiver.failing ? [`${primary.node}: the last attempt failed (${String(archiver.failed)} failures)`] : [], archiver.last === '' ? 'no segment was archived yet' : `last: ${archiver.last}`);
+      return failIfProblems(archiver.failing ? [`${primary.node}: the last attempt to archive WAL failed (${String(archiver.failed)} failures)`] : [], archiver.last === '' ? 'no segment was archived yet' : `last: ${archiver.last}`);
     },
-    remedy: 'read in the server’s log why archive_command failed',
+    remedy: 'read PostgreSQL’s log to find out why archive_command failed',
   },
   {
     code: 'ARCHIVE_READABLE',
@@ -117,16 +120,16 @@ export const replicationChecks: readonly Check[] = [
     code: 'DISKS',
     severity: 'warning',
     asks: 'nodes',
-    says: 'every disk of the server has a tenth of its space free, and at least max_wal_size',
+    says: 'the data disk and the WAL disk each have at least 10 % free space, and at least max_wal_size',
     source: 'fault 38',
     judge: ({ nodes }) => {
       const bad = nodes.flatMap(({ node, disks, server }) => {
         const maxWalBytes = Number(server?.settings['max_wal_size'] ?? 0) * 1024 * 1024;
         return disks
           .filter(({ freeBytes, bytes }) => freeBytes < bytes / 10 || freeBytes < maxWalBytes)
-          .map(({ what, freeBytes }) => `${node}: ${what} has ${(freeBytes / bytesPerGib).toFixed(1)} GB free`);
+          .map(({ what, freeBytes }) => `${node}: the ${what} disk has ${(freeBytes / bytesPerGib).toFixed(1)} GB free`);
       });
-      return failIfProblems(bad, ...nodes.flatMap(({ node, disks }) => disks.map(({ what, freeBytes }) => `${node}: ${what} has ${(freeBytes / bytesPerGib).toFixed(1)} GB free`)));
+      return failIfProblems(bad, ...nodes.flatMap(({ node, disks }) => disks.map(({ what, freeBytes }) => `${node}: the ${what} disk has ${(freeBytes / bytesPerGib).toFixed(1)} GB free`)));
     },
     remedy: 'enlarge the disk, or find what fills it, such as WAL that a slot or a failing archive retains',
   },

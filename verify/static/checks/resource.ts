@@ -44,8 +44,8 @@ function findMonitorProblems(cib: CibFacts): readonly string[] {
     others.some((other) => readSeconds(other['interval']) === readSeconds(one['interval'])),
   );
   return [
-    ...(ofPromoted.length === 0 ? ['the primary has no monitor: none has role=Promoted'] : []),
-    ...(others.length === 0 ? ['the standby has no monitor'] : []),
+    ...(ofPromoted.length === 0 ? ['the primary is not monitored: no monitor operation has role=Promoted'] : []),
+    ...(others.length === 0 ? ['the standby has no monitor operation'] : []),
     ...same.map((op) => `two monitors have the interval ${op['interval'] ?? ''}: Pacemaker runs only one of them`),
     ...[...ofPromoted, ...others]
       .filter((op) => op['on-fail'] === 'ignore' || !isTrue(op['enabled'], true))
@@ -79,7 +79,7 @@ function createCloneCheck(
 // prettier-ignore
 export const resourceChecks: readonly Check[] = [
   createCloneCheck('CLONE_PROMOTABLE', ['promotable', (value) => isTrue(value)], { severity: 'critical', says: 'the PostgreSQL resource is a promotable clone' }),
-  createCloneCheck('CLONE_NOTIFY', ['notify', (value) => isTrue(value)], { severity: 'critical', says: 'Pacemaker notifies the agents of each promotion (notify of the clone)' }),
+  createCloneCheck('CLONE_NOTIFY', ['notify', (value) => isTrue(value)], { severity: 'critical', says: 'Pacemaker notifies the agents of each promotion (the clone has notify=true)' }),
   createCloneCheck('CLONE_ONE_PRIMARY', ['promoted-max', (value) => (readScore(value) ?? 1) === 1], { severity: 'critical', says: 'Pacemaker promotes at most one PostgreSQL instance' }),
   {
     code: 'CLONE_EVERYWHERE',
@@ -100,7 +100,7 @@ export const resourceChecks: readonly Check[] = [
     says: 'the timeout of every operation is at least 60 s, or the agent’s advertised timeout if that is less',
     source: 'the agent’s metadata; the reference architecture (60 s); Trento',
     judge: ({ cib }) => failIfProblems(findTimeoutProblems(cib), ...cib.postgres.operations.map((op) => `${op.name} ${op['timeout'] ?? defaultOperationTimeout}`)),
-    remedy: 'agent.timeouts in the region file, then cfha bootstrap; without one: pcs resource update RESOURCE op NAME interval=… timeout=60s',
+    remedy: 'set agent.timeouts in the region file, then run cfha bootstrap; without a region file: pcs resource update RESOURCE op NAME interval=… timeout=60s',
   },
   {
     code: 'OPERATION_MONITORS',
@@ -133,7 +133,7 @@ export const resourceChecks: readonly Check[] = [
     says: 'every parameter of the PostgreSQL resource exists in its agent and has a valid value',
     source: 'docs/parameters.md',
     judge: ({ cib }) => failIfProblems(findParameterProblems(cib), `${String(Object.keys(cib.postgres.attributes).length)} parameters`),
-    remedy: 'pcs resource update RESOURCE NAME=VALUE; docs/parameters.md',
+    remedy: 'pcs resource update RESOURCE NAME=VALUE; see docs/parameters.md',
   },
   {
     code: 'PARAMETERS_REPLICATION',
@@ -168,7 +168,7 @@ export const resourceChecks: readonly Check[] = [
       return failIfProblems([
         ...(monitor === undefined ? [] : ['monitor_password is set']),
         ...(/(^|\s)password\s*=/.test(conninfo) ? ['primary_conninfo_opt has password='] : []),
-        ...(/(?<![\w/.])[\w-]*(password|passwd|secret|token|access[_-]?key)(?![\w-]*file)[\w-]*[= ]\S/i.test(restore) ? ['restore_command seems to have a secret, which ps shows as well'] : []),
+        ...(/(?<![\w/.])[\w-]*(password|passwd|secret|token|access[_-]?key)(?![\w-]*file)[\w-]*[= ]\S/i.test(restore) ? ['restore_command seems to contain a secret, which is also visible in ps'] : []),
       ], 'no password was found');
     },
     remedy: 'write passfile= into primary_conninfo_opt; let restore_command call a program that reads the secret from a file; both files need mode 0600',
@@ -177,7 +177,7 @@ export const resourceChecks: readonly Check[] = [
     code: 'RESTART_ON_PROMOTE',
     severity: 'warning',
     asks: 'configuration',
-    says: 'a promotion starts a new timeline, so that the LSN of a divergence is known',
+    says: 'a promotion starts a new timeline, so that the LSN at which two servers diverged is known',
     source: 'decision 0004; observed: after a partition both servers had new rows, and the LSN of the divergence was unknown',
     judge: ({ cib }) => {
       const value = cib.postgres.attributes['restart_on_promote'];

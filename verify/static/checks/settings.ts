@@ -26,7 +26,7 @@ function judgeEachServer(
   evidence: string,
 ): Judgement {
   const served = listNodesWithServer(nodes);
-  if (served.length === 0) return createUnknownJudgement('no server answers');
+  if (served.length === 0) return createUnknownJudgement('no PostgreSQL server answers');
   const bad = served.flatMap((node) => {
     const says = problem(node.server, node);
     return says === undefined ? [] : [`${node.node}: ${says}`];
@@ -69,32 +69,32 @@ function estimateRecoverySeconds(server: ServerFacts): number {
 
 // prettier-ignore
 export const settingChecks: readonly Check[] = [
-  createSettingCheck('WAL_LEVEL', ['wal_level', (value) => value === 'replica' || value === 'logical'], { severity: 'critical', says: 'the WAL has what a standby needs (wal_level)', remedy: "wal_level = replica" }),
+  createSettingCheck('WAL_LEVEL', ['wal_level', (value) => value === 'replica' || value === 'logical'], { severity: 'critical', says: 'wal_level is replica or logical, as a standby requires', remedy: "wal_level = replica" }),
   createSettingCheck('HOT_STANDBY', ['hot_standby', (value) => value === 'on'], { severity: 'critical', says: 'a standby answers the agent’s queries (hot_standby)', remedy: 'hot_standby = on' }),
   createSettingCheck('FSYNC', ['fsync', (value) => value === 'on'], { severity: 'critical', says: 'PostgreSQL writes a commit to the disk before it acknowledges it', remedy: 'fsync = on' }),
   createSettingCheck('FULL_PAGE_WRITES', ['full_page_writes', (value) => value === 'on'], { severity: 'critical', says: 'recovery repairs pages that a power failure left half written', remedy: 'full_page_writes = on' }),
   createSettingCheck('WAL_SENDERS', ['max_wal_senders', (value, nodes) => Number(value) >= nodes + 1], { severity: 'critical', says: 'there are enough WAL senders for each other node and a base backup', remedy: 'max_wal_senders = 10' }),
-  createSettingCheck('READ_ONLY', ['default_transaction_read_only', (value) => value !== 'on'], { severity: 'critical', says: 'transactions may write unless a client declares them read-only', remedy: 'default_transaction_read_only = off' }),
+  createSettingCheck('READ_ONLY', ['default_transaction_read_only', (value) => value !== 'on'], { severity: 'critical', says: 'transactions can write unless a client declares them read-only', remedy: 'default_transaction_read_only = off' }),
   createSettingCheck('SYNCHRONOUS_COMMIT', ['synchronous_commit', (value) => value !== 'off' && value !== 'local'], { severity: 'critical', says: 'a commit waits for the disk, and in synchronous mode for the standby', remedy: 'synchronous_commit = on' }),
   createSettingCheck('APPLY_DELAY', ['recovery_min_apply_delay', (value) => value === '0' || value === ''], { severity: 'critical', says: 'standbys replay without delay', remedy: 'recovery_min_apply_delay = 0' }),
   {
     code: 'REWINDABLE',
     severity: 'warning',
     asks: 'nodes',
-    says: 'pg_rewind works on a former primary: it needs checksums or wal_log_hints',
+    says: 'data checksums or wal_log_hints are on, which pg_rewind needs to rewind a former primary',
     source: standbyManual,
-    judge: ({ nodes }) => judgeEachServer(nodes, (server) => (server.checksums || readSetting(server, 'wal_log_hints') === 'on' ? undefined : 'neither checksums nor wal_log_hints'), 'checksums or wal_log_hints are on'),
+    judge: ({ nodes }) => judgeEachServer(nodes, (server) => (server.checksums || readSetting(server, 'wal_log_hints') === 'on' ? undefined : 'neither checksums nor wal_log_hints are on'), 'checksums or wal_log_hints are on'),
     remedy: 'wal_log_hints = on, then restart',
   },
   {
     code: 'SLOTS_LIMITED',
     severity: 'warning',
     asks: 'nodes',
-    says: 'a limit applies to the WAL that replication slots retain, so that an unused one cannot fill the disk',
+    says: 'the WAL that replication slots retain is limited, so that an unused slot cannot fill the disk',
     source: 'patroni#280 #425 #3641',
     judge: ({ nodes }) => {
       if (listNodesWithServer(nodes).every(({ server }) => server.slots.length === 0)) return createInapplicableJudgement('there are no slots');
-      return judgeEachServer(nodes, (server) => (readSetting(server, 'max_slot_wal_keep_size') === '-1' && server.slots.length > 0 ? 'max_slot_wal_keep_size is -1' : undefined), 'max_slot_wal_keep_size is a limit');
+      return judgeEachServer(nodes, (server) => (readSetting(server, 'max_slot_wal_keep_size') === '-1' && server.slots.length > 0 ? 'max_slot_wal_keep_size is -1' : undefined), 'max_slot_wal_keep_size is set');
     },
     remedy: "max_slot_wal_keep_size = '4GB'",
   },
@@ -113,7 +113,7 @@ export const settingChecks: readonly Check[] = [
         },
         'every slot is active',
       ),
-    remedy: 'the slot of a node (replication_slot_name_NODE): start that node again. Run pg_drop_replication_slot only for a slot that no node and no other receiver will use again',
+    remedy: 'if the slot belongs to a node (replication_slot_name_NODE), start that node again. Run pg_drop_replication_slot only for a slot that no node and no other receiver will use again',
   },
   {
     code: 'SLOTS_OF_STANDBYS',
@@ -135,7 +135,7 @@ export const settingChecks: readonly Check[] = [
     code: 'WAL_KEPT',
     severity: 'advice',
     asks: 'nodes',
-    says: 'a standby can stream again after an interruption: by a slot, an archive, or at least 512 MB of wal_keep_size',
+    says: 'a standby can stream again after an interruption, because a slot, an archive, or a wal_keep_size of at least 512 MB retains the WAL',
     source: 'C.1 of the reference architecture: requested WAL segment has already been removed',
     judge: ({ nodes }) =>
       judgeEachServer(nodes, (server) => (server.slots.length > 0 || readSetting(server, 'restore_command') !== '' || Number(readSetting(server, 'wal_keep_size')) >= 512 ? undefined : `wal_keep_size is ${readSetting(server, 'wal_keep_size')} MB, and there is no slot and no archive`), 'a slot, an archive or wal_keep_size retains WAL'),
@@ -165,7 +165,7 @@ export const settingChecks: readonly Check[] = [
     says: 'no configuration file overrides the PostgreSQL settings that the agent writes',
     source: 'docs/decisions/0016',
     judge: ({ nodes }) => judgeEachServer(nodes, ({ outranking }) => (outranking.length === 0 ? undefined : outranking.join(', ')), 'no file overrides them'),
-    remedy: 'remove the setting from that line; in postgresql.auto.conf: alter system reset NAME',
+    remedy: 'remove the listed line; if the line is in postgresql.auto.conf: alter system reset NAME',
   },
   {
     code: 'SETTINGS_RUNNING',
@@ -190,10 +190,10 @@ export const settingChecks: readonly Check[] = [
       const start = readSeconds(cib.postgres.operations.find(({ name }) => name === 'start')?.['timeout'] ?? '20s') ?? 0;
       return judgeEachServer(nodes, (server) => {
         const needed = estimateRecoverySeconds(server);
-        return needed <= start ? undefined : `recovery may take ${needed.toFixed(0)} s with max_wal_size ${readSetting(server, 'max_wal_size')} MB, but start has ${String(start)} s`;
-      }, `start has ${String(start)} s`);
+        return needed <= start ? undefined : `recovery can take ${needed.toFixed(0)} s with max_wal_size ${readSetting(server, 'max_wal_size')} MB, but the start timeout is ${String(start)} s`;
+      }, `the start timeout is ${String(start)} s`);
     },
-    remedy: 'agent.timeouts.start in the region file, then cfha bootstrap; without one: pcs resource update RESOURCE op start timeout=…; or a smaller max_wal_size',
+    remedy: 'raise agent.timeouts.start in the region file, then run cfha bootstrap; without a region file: pcs resource update RESOURCE op start timeout=…; or lower max_wal_size',
   },
   {
     code: 'SAME_DATA',
@@ -217,6 +217,6 @@ export const settingChecks: readonly Check[] = [
       const silent = nodes.filter(({ server }) => server === undefined).map(({ node }) => `${node}: no answer`);
       return silent.length > 0 ? failIfProblems(silent) : passCheck(...listNodesWithServer(nodes).map(({ node, server }) => `${node}: ${server.standby ? 'standby' : 'primary'}, ${(server.databaseBytes / 1e6).toFixed(0)} MB`));
     },
-    remedy: 'run cfha status, and read the server’s log',
+    remedy: 'run cfha status, and read PostgreSQL’s log',
   },
 ];

@@ -2,7 +2,7 @@
 import { isTrue, readRole } from '../../../lib/pacemaker/cib/values.ts';
 import { passIf, failIfProblems, type Check } from '../check.ts';
 import { findStalePromotions } from '../../../operate/status/timeline-records.ts';
-import { primaryOf, isStreaming, valueOf } from '../../../lib/pacemaker/cib/region-view.ts';
+import { findPrimaryNode, isStreaming, getAttribute } from '../../../lib/pacemaker/cib/region-view.ts';
 
 const statusSource = 'Trento; cfha status';
 
@@ -24,7 +24,7 @@ export const statusChecks: readonly Check[] = [
             ...(['Stopped', 'Unpromoted'].includes(readRole(meta['target-role']) ?? '') ? [`target-role is ${meta['target-role'] ?? ''}`] : []),
           ]),
         ],
-        'Pacemaker manages it',
+        'Pacemaker manages the resource',
       ),
     remedy: 'cfha resume, or pcs property set maintenance-mode=false; pcs resource manage CLONE; pcs resource enable CLONE',
   },
@@ -45,11 +45,11 @@ export const statusChecks: readonly Check[] = [
     code: 'PRIMARY',
     severity: 'critical',
     asks: 'status',
-    says: 'exactly one node is promoted, and only its status attribute is PRI',
+    says: 'exactly one node is promoted, and only that node has the status attribute PRI',
     source: 'docs/safety.md',
     judge: ({ cib: { view } }) => {
       const promoted = view.nodes.filter(({ role }) => role === 'Promoted');
-      const claims = view.nodes.filter((node) => valueOf(view, node, 'status') === 'PRI');
+      const claims = view.nodes.filter((node) => getAttribute(view, node, 'status') === 'PRI');
       const same = promoted.length === 1 && claims.length === 1 && promoted[0] === claims[0];
       return passIf(same, `promoted: ${promoted.map(({ name }) => name).join(', ') || 'none'}; reports PRI: ${claims.map(({ name }) => name).join(', ') || 'none'}`);
     },
@@ -62,11 +62,11 @@ export const statusChecks: readonly Check[] = [
     says: 'no recorded promotion has a higher timeline than the primary',
     source: 'decision 0013; such a record remains after an older backup was restored or a node was renamed, and the next probe stops the primary',
     judge: ({ cib: { view }, nodes }) => {
-      const server = nodes.find(({ node }) => node === primaryOf(view)?.name)?.server;
+      const server = nodes.find(({ node }) => node === findPrimaryNode(view)?.name)?.server;
       const timeline = server === undefined || server.standby ? undefined : { timeline: server.timeline, system: server.systemId };
       return failIfProblems(findStalePromotions(view, timeline).map(({ says, todo }) => `${says}: ${todo}`), 'no record is newer than the primary');
     },
-    remedy: 'run the command at the end of each line, if the data that only that promotion had may be lost',
+    remedy: 'run the command at the end of each line, if you accept losing the data that exist only on the recorded timeline',
   },
   {
     code: 'STANDBYS_STREAM',
@@ -76,8 +76,8 @@ export const statusChecks: readonly Check[] = [
     source: 'docs/safety.md',
     judge: ({ cib: { view } }) =>
       failIfProblems(
-        view.nodes.filter((node) => node !== primaryOf(view) && !isStreaming(view, node)).map((node) => `${node.name}: ${valueOf(view, node, 'dataStatus') ?? 'no data status'}`),
-        ...view.nodes.map((node) => `${node.name}: ${valueOf(view, node, 'dataStatus') ?? ''}`),
+        view.nodes.filter((node) => node !== findPrimaryNode(view) && !isStreaming(view, node)).map((node) => `${node.name}: ${getAttribute(view, node, 'dataStatus') ?? 'no data status'}`),
+        ...view.nodes.map((node) => `${node.name}: ${getAttribute(view, node, 'dataStatus') ?? ''}`),
       ),
     remedy: 'run cfha status, which names the next step, and cfha explain on that node',
   },
@@ -103,18 +103,18 @@ export const statusChecks: readonly Check[] = [
     judge: ({ cib: { view } }) =>
       view.vip === undefined
         ? { verdict: 'without object', evidence: ['there is no virtual IP in the cluster'] }
-        : passIf(view.vip.on === primaryOf(view)?.name, `it is on ${view.vip.on ?? 'no node'}`),
+        : passIf(view.vip.on === findPrimaryNode(view)?.name, `the virtual IP is on ${view.vip.on ?? 'no node'}`),
     remedy: 'run pcs status; see the checks VIP_COLOCATION and VIP_AFTER_PROMOTE',
   },
   {
     code: 'WORDS_LEFT_OVER',
     severity: 'warning',
     asks: 'status',
-    says: 'there is no unused consent to a loss or to a rejoin',
+    says: 'no unused consent to data loss or to a rejoin (--accept-loss) is left in the node attributes',
     source: 'docs/day-two.md',
     judge: ({ cib: { view } }) =>
       failIfProblems(
-        view.nodes.flatMap((node) => (['acceptLoss', 'rejoinConsent'] as const).flatMap((key) => (valueOf(view, node, key) === undefined ? [] : [`${node.name}: ${key} is ${valueOf(view, node, key) ?? ''}`]))),
+        view.nodes.flatMap((node) => (['acceptLoss', 'rejoinConsent'] as const).flatMap((key) => (getAttribute(view, node, key) === undefined ? [] : [`${node.name}: ${key} is ${getAttribute(view, node, key) ?? ''}`]))),
         'no consent is recorded',
       ),
     remedy: 'crm_attribute --node=NODE --name=… --lifetime=reboot --delete',

@@ -27,7 +27,7 @@ function findRoleMismatches(
       const stored = roles[role.name];
       if (stored === undefined) return [`role ${role.name} is missing`];
       const secret = secrets[role.name];
-      const password = secret === undefined || matchesVerifier(stored, secret) ? [] : ['another password'];
+      const password = secret === undefined || matchesVerifier(stored, secret) ? [] : ['different password'];
       const differences = [...password, ...findRoleDifferences(role, attributes[role.name] ?? [])];
       return differences.length === 0
         ? []

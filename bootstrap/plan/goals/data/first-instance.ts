@@ -2,7 +2,7 @@
 // taken over in place.
 import type { RegionContext } from '../../../context.ts';
 import { includeSettingsArgv, adaptForeignDataArgv } from '../../../files/data-directory.ts';
-import { getHostFacts as getHostFacts } from '../../../look/facts.ts';
+import { getHostFacts } from '../../../look/facts.ts';
 import type { Command, Goal } from '../../goal.ts';
 import { formatConnectionString } from '../../../look/probe.ts';
 import { writeFileCommand } from '../nodes.ts';
@@ -74,13 +74,13 @@ function listFillDataCommands(context: RegionContext): Command[] {
   const { spec, layout, passwords } = context;
   const { building, bindir, version } = layout;
   const { source, locale } = spec.postgres;
-  const settled = buildFirstNodeCommand(
+  const adaptSettings = buildFirstNodeCommand(
     context,
     'adapt the settings of the copied instance',
     adaptForeignDataArgv(building, version),
   );
   if (source?.tar !== undefined)
-    return [buildFirstNodeCommand(context, `unpack ${source.tar}`, unpackTarArgv(source.tar, building)), settled];
+    return [buildFirstNodeCommand(context, `unpack ${source.tar}`, unpackTarArgv(source.tar, building)), adaptSettings];
   if (source?.clone !== undefined) {
     const from = formatConnectionString(source.clone);
     const copy = [`${bindir}/pg_basebackup`, '-D', building, '-d', from, '-X', 'stream', '-c', 'fast', '-w'] as const;
@@ -90,7 +90,7 @@ function listFillDataCommands(context: RegionContext): Command[] {
         ...buildFirstNodeCommand(context, `copy the server at ${source.clone.address}`, argv),
         input: `${passwords.source}\n`,
       },
-      settled,
+      adaptSettings,
     ];
   }
   if (source?.upgrade !== undefined) {
@@ -139,7 +139,7 @@ function listDatabaseCommands(context: RegionContext, folder: string): Command[]
   return [
     buildFirstNodeCommand(
       context,
-      'start the new instance with a private socket and no address',
+      'start the new instance with a private socket and without TCP',
       startServerArgv(context, folder, options),
     ),
     ...before,

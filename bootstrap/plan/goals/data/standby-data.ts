@@ -76,7 +76,7 @@ export function listCopyDataCommands(context: RegionContext, name: string, addre
 export function buildStandbysClonedGoal(context: RegionContext): Goal {
   const { data, first, others } = context.layout;
   const without = (facts: Facts) => others.filter(({ name }) => getHostFacts(facts, name).data.state !== 'ours');
-  const opened: Command = {
+  const startFirst: Command = {
     on: first.name,
     summary: `start PostgreSQL at ${first.address}`,
     run: startServerArgv(context, data, [`listen_addresses=${first.address}`]),
@@ -87,7 +87,7 @@ export function buildStandbysClonedGoal(context: RegionContext): Goal {
     lacks: (facts) => without(facts).map(({ name }) => `${name}: no base backup in ${data}`),
     commands: (facts) => [
       ...without(facts).map(({ name }) => prepareDirectoryCommand(context, name)),
-      ...(getHostFacts(facts, first.name).server.state === 'stopped' ? [opened] : []),
+      ...(getHostFacts(facts, first.name).server.state === 'stopped' ? [startFirst] : []),
       ...without(facts).flatMap(({ name }) => listCopyDataCommands(context, name, first.address)),
     ],
   };

@@ -1,4 +1,4 @@
-// Findings about limits that are too low for the existing replication slots, connected receivers, origins of subscriptions.
+// Findings about limits that are too low for the existing replication slots, connected receivers or replication origins.
 import { readConfigText } from '../../../../lib/postgres/settings/config-text.ts';
 import { readInteger } from '../../../../lib/postgres/settings/standby-limits.ts';
 import type { RegionContext } from '../../../context.ts';

@@ -35,6 +35,6 @@ it('stats_temp_directory is made by the service user', async () => {
 });
 
 (isRoot ? it : it.failing)('stats_temp_directory in a directory of root is neither made nor given away', async () => {
-  expect(await make(join(roots, 'stats'))).toContain(`${serviceUser.name} cannot create it`);
+  expect(await make(join(roots, 'stats'))).toContain(`${serviceUser.name} cannot create the directory`);
   expect([existsSync(join(roots, 'stats')), lstatSync(roots).uid]).toEqual([false, 0]);
 });

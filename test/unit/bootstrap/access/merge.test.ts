@@ -38,7 +38,7 @@ describe('lines of an administrator in pg_hba.conf', () => {
   });
 
   it.each([
-    ['all clients', client, 'host all all 0.0.0.0/0 reject', /before "host vmdb_production cloudforms .* decides/],
+    ['all clients', client, 'host all all 0.0.0.0/0 reject', /before "host vmdb_production cloudforms .* overrides/],
     ['the agent', agent, 'local all all scram-sha-256', /before "local all postgres peer"/],
     ['the agent without a password', agent, 'local all all trust', /before "local all postgres peer"/],
     ['one standby', agent, 'host all all 10.77.0.12/32 reject', /before "host replication,postgres replicator 10.77.0.12/],

@@ -152,7 +152,7 @@ describe('an unfinished directory', () => {
     await asNobody('ln -s "$2" "$1/way"', home, join(folder, 'victim'));
     const { code, stderr } = await run(prepareDirectoryArgv(join(home, 'way/main.cfha-new'), bin, user));
     expect([code === 0, victim()]).toEqual([false, untouched]);
-    expect(stderr).toMatch(/cannot make|Permission denied/);
+    expect(stderr).toMatch(/cannot create|Permission denied/);
   });
 
   asRoot('with what its owner cannot remove is left, and that is said', async () => {
@@ -170,7 +170,7 @@ describe('a place of mounting', () => {
     const mount = { at, from: 'none', type: 'tmpfs', options: 'defaults', pass: '0', mode: '0755' } as const;
     const because = {
       code: 1,
-      stderr: expect.stringContaining('is in a directory that other users than root can write to') as unknown,
+      stderr: expect.stringContaining('is in a directory that users other than root can write to') as unknown,
     };
     expect(await run(mountArgv(mount))).toMatchObject(because);
     expect(await run(changeOwnerArgv(at, '0755', user))).toMatchObject(because);

@@ -49,7 +49,7 @@ describe('a region whose nodes are prepared', () => {
     const hosts = bare();
     await run(hosts);
     const at = (text: string) => hosts.story.findIndex((line) => line.includes(text));
-    expect(at('at /var/lib/postgresql, at every boot')).toBeGreaterThan(at('make ext4 on /dev/vg_data/pgsql on /dev/sdb'));
+    expect(at('at /var/lib/postgresql, at every boot')).toBeGreaterThan(at('format /dev/vg_data/pgsql on /dev/sdb with ext4'));
     expect(at('replication.pgpass')).toBeGreaterThan(at('give /var/lib/postgresql to postgres'));
     expect(at('mount filer:/vol/wal')).toBeGreaterThan(at('put the routes into force'));
   }); // prettier-ignore

@@ -23,7 +23,7 @@ describe('the answer of a server about settings', () => {
     const context = having({ work_men: '1MB', shared_buffers: '1 GiB', shared_preload_libraries: 'pg_cron' });
     const findings = listSettingFindings(context, { db1: answer }, (path) => `line of ${path}`);
     expect(findings.map((one) => formatMessage(one).says)).toEqual([
-      'line of postgres.settings.work_men: PostgreSQL 15 has no setting work_men (is work_mem meant?)',
+      'line of postgres.settings.work_men: PostgreSQL 15 has no setting work_men (did you mean work_mem?)',
       'line of postgres.settings.shared_buffers: PostgreSQL 15 refuses shared_buffers = 1 GiB: invalid value for parameter "shared_buffers": "1 GiB". Valid units are "GB".',
       'db1: the library pg_cron of postgres.settings does not exist, and PostgreSQL would not start',
     ]);

@@ -107,7 +107,7 @@ describe('two hosts', () => {
     });
     expect(alike({}, wanted)).toEqual(['FENCING_OPTION_UNKNOWN']);
     expect(listNodeDifferenceFindings(wanted, [{ ...complete, host: 'db1' }], 15)).toContainEqual(
-      expect.objectContaining({ option: 'usrename', near: '; is username meant?' }),
+      expect.objectContaining({ option: 'usrename', near: '; did you mean username?' }),
     );
   });
 

@@ -50,8 +50,8 @@ describe('access rules of a region file', () => {
   });
 
   it.each<[string, object[], string, RegExp]>([
-    ['a rule without effect', [{ ...rule, role: 'all', address: '10.0.0.0/8' }, rule], 'postgres.access[1]', /a place before it, because that rule matches all/],
-    ['an unknown role', [{ ...rule, role: 'exportr' }], 'postgres.access[0].role', /is exporter meant\?/],
+    ['a rule without effect', [{ ...rule, role: 'all', address: '10.0.0.0/8' }, rule], 'postgres.access[1]', /this rule first, because the earlier rule matches all/],
+    ['an unknown role', [{ ...rule, role: 'exportr' }], 'postgres.access[0].role', /did you mean exporter\?/],
     ['a network with host bits', [{ ...rule, address: '10.9.0.5/24' }], 'postgres.access[0].address', /a network/],
     ['an impossible address', [{ ...rule, address: '10.9.0.500' }], 'postgres.access[0].address', /a network/],
     ['no address', [{ database: 'postgres', role: 'exporter' }], 'postgres.access[0].address', /a network/],

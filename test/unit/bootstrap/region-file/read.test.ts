@@ -197,11 +197,11 @@ describe('a bad region file', () => {
 
   it.each([
     ['adress: 1\n', /no such key;/],
-    ['regoin: dc1\n', /is region meant/],
-    ['nodes:\n  - { name: db1, adress: 10.1.1.1 }\n', /is address meant/],
-    ['postgres:\n  parameters: { stop_escalte: 3 }\n', /is stop_escalate meant/],
+    ['regoin: dc1\n', /did you mean region/],
+    ['nodes:\n  - { name: db1, adress: 10.1.1.1 }\n', /did you mean address/],
+    ['postgres:\n  parameters: { stop_escalte: 3 }\n', /did you mean stop_escalate/],
     ['postgres:\n  settings: { archive_command: "cp %p /x" }\n', /determined by postgres.archive.archive_command/],
-    ['accept: [CLOCK_APART]\n', /is CLOCKS_APART meant/],
+    ['accept: [CLOCK_APART]\n', /did you mean CLOCKS_APART/],
     ['postgres:\n  parameters: { pgdata: /x }\n', /determined by postgres.data/],
   ])('%j is asked what is meant', (text, question) => {
     expect(problems(text).map(({ expected }) => expected)).toContainEqual(expect.stringMatching(question));

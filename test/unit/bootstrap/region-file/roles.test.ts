@@ -33,17 +33,17 @@ describe('roles and databases of a region file', () => {
   }); // prettier-ignore
 
   it.each<[string, object, [path: string, expected: RegExp][]]>([
-    ['a role twice', { roles: [reporting, reporting] }, [['postgres.roles[1].name', /another name than postgres.roles\[0\].name/]]],
-    ['the replication role', { roles: [{ name: 'replicator' }] }, [['postgres.roles[0].name', /than postgres.replication.user has/]]],
-    ['a database twice', { databases: [{ name: 'vmdb_production', owner: 'cloudforms' }] }, [['postgres.databases[0].name', /than postgres.database.name has/]]],
-    ['an unknown owner', { roles: [reporting], databases: [{ name: 'a', owner: 'reportin' }] }, [['postgres.databases[0].owner', /a role of this file \(is reporting meant\?\)/]]],
+    ['a role twice', { roles: [reporting, reporting] }, [['postgres.roles[1].name', /a unique name: postgres.roles\[0\].name/]]],
+    ['the replication role', { roles: [{ name: 'replicator' }] }, [['postgres.roles[0].name', /unique name: postgres.replication.user has/]]],
+    ['a database twice', { databases: [{ name: 'vmdb_production', owner: 'cloudforms' }] }, [['postgres.databases[0].name', /unique name: postgres.database.name has/]]],
+    ['an unknown owner', { roles: [reporting], databases: [{ name: 'a', owner: 'reportin' }] }, [['postgres.databases[0].owner', /a role defined in this file \(did you mean reporting\?\)/]]],
     ['an unknown group', { roles: [{ ...reporting, member_of: ['pg_monitor', 'admins'] }] }, [['postgres.roles[0].member_of[1]', /predefined/]]],
     ['a password in the file', { roles: [{ name: 'a', password: 'geheim' }] }, [['postgres.roles[0].password', /file, env, prompt/]]],
     ['no place of a password', { roles: [{ name: 'a', password: {} }] }, [['postgres.roles[0].password', /one of file, env and prompt/]]],
     ['a second password of the owner', { roles: [{ ...reporting, name: 'cloudforms' }] }, [['postgres.roles[0].password', /nothing/]]],
     ['a locale of another encoding', { databases: [{ name: 'a', owner: 'cloudforms', encoding: 'LATIN1' }] }, [['postgres.databases[0].locale', /LATIN1, or C/]]],
-    ['an unknown attribute', { roles: [{ name: 'a', create_db: true }] }, [['postgres.roles[0].create_db', /is createdb meant/]]],
-    ['several at once', { roles: [{ name: 'postgres' }, reporting, reporting], databases: [{ name: 'a', owner: 'b' }] }, [['postgres.roles[0].name', /role name/], ['postgres.roles[2].name', /another name/], ['postgres.databases[0].owner', /role of this file/]]],
+    ['an unknown attribute', { roles: [{ name: 'a', create_db: true }] }, [['postgres.roles[0].create_db', /did you mean createdb/]]],
+    ['several at once', { roles: [{ name: 'postgres' }, reporting, reporting], databases: [{ name: 'a', owner: 'b' }] }, [['postgres.roles[0].name', /role name/], ['postgres.roles[2].name', /a unique name/], ['postgres.databases[0].owner', /role defined in this file/]]],
   ])('are refused with %s, with line and column', (_, postgres, expected) => {
     const read = parse(postgres);
     const found = 'problems' in read ? read.problems : [];

@@ -31,7 +31,7 @@ describe('the region file with TLS', () => {
     ['those of an administrator', { nodes: [{ ...db1, tls: files }, { ...db2, tls: files }] }, []],
     ['one node without', { nodes: [{ ...db1, tls: files }, db2] }, [['nodes[1]', 'ca, cert and key, because another node has them']]],
     ['both sources', { ...internal, nodes: [{ ...db1, tls: files }, { ...db2, tls: files }] }, [['tls', 'one of them']]],
-    ['files that are missing or open', { nodes: [{ ...db1, tls: { ...files, cert: 'no.crt' } }, { ...db2, tls: { ...files, key: 'open.key' } }] }, [['nodes[0].tls.cert', 'a readable file'], ['nodes[1].tls.key', 'it for its owner alone: chmod 600 ']]],
+    ['files that are missing or open', { nodes: [{ ...db1, tls: { ...files, cert: 'no.crt' } }, { ...db2, tls: { ...files, key: 'open.key' } }] }, [['nodes[0].tls.cert', 'a readable file'], ['nodes[1].tls.key', 'a file that only its owner can access: chmod 600 ']]],
     ['a setting that tls determines', { ...internal, postgres: { ...aFile.postgres, settings: { ssl_cert_file: 'a', ssl_min_protocol_version: 'TLSv1.3' } } }, [['postgres.settings.ssl_cert_file', 'nothing: tls determines this setting']]],
     ['ssl without certificates', { postgres: { ...aFile.postgres, settings: { ssl: 'on' } } }, [['postgres.settings.ssl', 'off, or the key tls, which installs certificates']]],
     ['the same setting without tls', { postgres: { ...aFile.postgres, settings: { ssl_cert_file: 'a' } } }, []],

@@ -179,7 +179,7 @@ describe('a file', () => {
     const path = join(folder, 'old');
     writeFileSync(path, 'old');
     const result = await localExec({ argv: writeFileArgv({ path, mode: '0600', owner: me, bytes: 9 }), input: 'new' });
-    expect(result).toMatchObject({ code: 1, stderr: 'the file did not arrive whole\n' });
+    expect(result).toMatchObject({ code: 1, stderr: 'the transfer of the file was incomplete\n' });
     expect(readFileSync(path, 'utf8')).toBe('old');
   });
 

@@ -36,7 +36,7 @@ const unstoppable = `words.runUninterrupted('The work continues.', work)`;
 
 describe('a signal to a command', () => {
   it('stops it at the next step', async () => {
-    expect(await ended('work()', ['SIGINT'])).toMatchObject({ code: 7, said: expect.stringContaining('Once more') });
+    expect(await ended('work()', ['SIGINT'])).toMatchObject({ code: 7, said: expect.stringContaining('Ctrl-C again') });
   });
   it('ends a command without steps at once', async () => {
     expect(await ended('work()', ['SIGINT'], { readsStops: false })).toEqual({ code: 130, said: '' });

@@ -62,7 +62,7 @@ describe('a service', () => {
     ['lag', check('lag'), /^LAG WARNING - db2 is 32 MB behind \| lag=33554432B;16777216;268435456 db2_lag=33554432B;; db2_delay=1\.25s;;$/],
     ['lag of no standby', check('lag', lost, { lags: [] }), /^LAG CRITICAL - no standby streams/],
     ['lag of three nodes, one of which does not stream', check('lag', three, { local }), /^LAG CRITICAL - not streaming: db3; db2 is 32 MB behind/],
-    ['lag of three nodes, one of which does not answer', check('lag', three), /^LAG UNKNOWN - no answer about db3; db2 is 32 MB behind/],
+    ['lag of three nodes, one of which does not answer', check('lag', three), /^LAG UNKNOWN - lag unknown for db3; db2 is 32 MB behind/],
     ['lag without a node in standby', check('lag', { nodes: [primary('db1'), standby('db2'), standby('db3', { standby: true })] }, { local }), /^LAG WARNING - db2/],
     ['sync', check('sync', { parameters: { rep_mode: 'sync' } }), /^SYNC CRITICAL/],
     ['sync in asynchronous mode', check('sync'), /^SYNC OK/],
@@ -81,13 +81,13 @@ describe('cfha check', () => {
   it('reports the worst service first, with all figures', () => {
     const good = judgeMeasurement('a', { state: 'ok', says: 'well', figures: [{ name: 'x', value: 1, unit: '' }] }, { warning: undefined, critical: undefined });
     const bad = { ...good, name: 'b', state: 'critical' as const, says: 'bad|worse' };
-    expect(formatAllResults([good, bad])).toBe('CFHA CRITICAL - not well: b | a_x=1;; b_x=1;;\nA OK - well\nB CRITICAL - bad worse\n');
+    expect(formatAllResults([good, bad])).toBe('CFHA CRITICAL - not OK: b | a_x=1;; b_x=1;;\nA OK - well\nB CRITICAL - bad worse\n');
   }); // prettier-ignore
 
   it('explains what is wrong with a call', () => {
     const call = { name: undefined, warning: undefined, critical: undefined, resource: undefined };
     expect(findOptionProblem({ ...call, name: 'lga' })).toContain('the nearest one is lag');
-    expect(findOptionProblem({ ...call, name: 'lag', warning: 'much' })).toContain('much is no threshold');
+    expect(findOptionProblem({ ...call, name: 'lag', warning: 'much' })).toContain('much is not a valid threshold');
     expect(findOptionProblem({ ...call, critical: '5' })).toContain('need the name of a service');
     expect(findOptionProblem({ ...call, name: 'lag', warning: '1MB' })).toBeUndefined();
   });

@@ -40,7 +40,7 @@ const findLastEntry = (...signs: readonly LoggedEvent[]) =>
   findHistoryEntries([of('promoted', 0), ...signs, of('promoted', 9000, 'db2')]).findLast(({ from }) => from === 'db1');
 
 it('a pause is no request for a promotion', () => {
-  const pause = { ...request, plan: 'no failure is answered, and no standby is promoted' };
+  const pause = { ...request, plan: 'Pacemaker ignores failures, and no standby is promoted' };
   expect(findLastEntry(pause, of('in standby', 8990))).toMatchObject({
     by: 'Pacemaker',
     cause: 'db1 was put into standby',

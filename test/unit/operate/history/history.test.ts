@@ -67,7 +67,7 @@ describe('the history of a region', () => {
   it('has the same failover without the records of the lost node', async () => {
     const { code, events, err } = await history({ db1: undefined, db2: plug.db2 }, { last: true });
     expect(code).toBe(0);
-    expect(err).toBe('cfha: the records of db1 are missing: timed out\n');
+    expect(err).toBe('cfha: the logs of db1 cannot be read: timed out\n');
     expect(events).toMatchObject([failover]);
   });
 

@@ -19,7 +19,7 @@ describe('cfha explain CODE', () => {
       err: '',
       out: `LOCKED, a message of the agent
 
-Text:        former primary: <because>. The agent cannot prove that its data are part of the primary's. The lock is <file>
+Text:        former primary: <because>. The start is refused: the agent cannot prove that the current primary has all WAL of this node. The lock is <file>
 What to do:  See A former primary does not start (docs/operations.md#a-former-primary-does-not-start).
 Runbook:     docs/messages.md#LOCKED
 `,

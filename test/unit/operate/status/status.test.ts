@@ -48,7 +48,7 @@ describe('cfha status', () => {
     ['a resource that is disabled', { meta: { 'target-role': 'stopped' }, nodes: [stopped('db1'), stopped('db2')] }, 4, /^pcs resource enable pg-clone$/],
     ['a resource that is not managed', { meta: { 'is-managed': 'No' }, nodes: [primary('db1'), stopped('db2')] }, 3, /^pcs resource manage pg-clone$/],
     ['a banned node', { bans: [{ id: 'cli-ban-x', node: 'db2', bans: true }], nodes: [primary('db1'), stopped('db2')] }, 3, /^pcs resource clear pg-clone db2$/],
-    ['a node that a verb keeps away', { bans: [{ id: 'cfha-rejoin', node: 'db2', bans: true }], nodes: [primary('db1'), stopped('db2')] }, 3, /^wait: cfha removes it/],
+    ['a node that a verb keeps away', { bans: [{ id: 'cfha-rejoin', node: 'db2', bans: true }], nodes: [primary('db1'), stopped('db2')] }, 3, /^wait: cfha removes the constraint/],
     ['a stopped node', { nodes: [primary('db1'), stopped('db2')] }, 3, /^cfha explain on db2/],
     ['a node behind its lock', { nodes: [primary('db1'), aNodeView('db2', { role: undefined, failures: Infinity, reason: '[LOCKED] it was primary' })] }, 3, /former primary/],
     ['a node behind its lock, of an agent before', { nodes: [primary('db1'), failed('db2', { reason: 'it was primary [LOCKED]' })] }, 3, /former primary/],
@@ -107,7 +107,7 @@ describe('cfha status', () => {
 
   it('says that the primary has failed, and what Pacemaker waits for', () => {
     const failing = primary('db1', { failing: true, pendingOperation: 'demote', reason: 'the server is alive but hung: timeout expired [UNANSWERED]' });
-    expect(status({ nodes: [failing, standby('db2')] })).toMatchObject({ code: 4, write: 'no: the primary on db1 has failed: the server is alive but hung: timeout expired; Pacemaker waits for its demote' });
+    expect(status({ nodes: [failing, standby('db2')] })).toMatchObject({ code: 4, write: 'no: the primary on db1 has failed: the server is alive but hung: timeout expired; Pacemaker waits for the demote operation' });
   }); // prettier-ignore
 
   it('says when Pacemaker tries again what it had given up', () => {
@@ -115,7 +115,7 @@ describe('cfha status', () => {
     const says = (failedAt: number, more: Readonly<Record<string, string>> = meta) => status({ meta: more, nodes: [primary('db1'), failed('db2', { failedAt, failures: 1 })] }).failover[0];
     expect(says(1_764_050_000)).toContain('in about 48 s (failure-timeout)');
     expect(says(1_764_040_000)).toContain('at its next check');
-    expect(says(1_764_050_000, { 'migration-threshold': '1' })).toContain('does not start it there before cfha cleanup');
+    expect(says(1_764_050_000, { 'migration-threshold': '1' })).toContain('does not start it there until you run cfha cleanup');
     expect(says(1_764_050_000, { 'migration-threshold': '3' })).not.toContain('Pacemaker');
   }); // prettier-ignore
 

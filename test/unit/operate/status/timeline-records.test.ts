@@ -24,11 +24,11 @@ describe('the records of promotions', () => {
     const view = aView({ db1: `00000007-${system}`, old1: `0000000A-${system}` });
     expect(findStalePromotions(view, { timeline: 3, system })).toEqual([
       {
-        says: `the record of db1 is timeline 7 of system ${system}, but the primary, db1, is on timeline 3 of system ${system}`,
+        says: `the promotion record of db1 has timeline 7 of system ${system}, but the primary, db1, is on timeline 3 of system ${system}`,
         todo: 'crm_attribute --node=db1 --name=postgresql-timeline --lifetime=forever --delete',
       },
       {
-        says: `the record of old1 is timeline 10 of system ${system}, but the primary, db1, is on timeline 3 of system ${system}`,
+        says: `the promotion record of old1 has timeline 10 of system ${system}, but the primary, db1, is on timeline 3 of system ${system}`,
         todo: 'crm_attribute --node=old1 --name=postgresql-timeline --lifetime=forever --delete',
       },
     ]);

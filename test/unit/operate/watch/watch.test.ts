@@ -59,7 +59,7 @@ describe('cfha status --watch', () => {
       '',
       'dc1         NOT WRITABLE',
       'Writable    no (SERVER_SILENT)',
-      'Would lose  0 bytes and the writes of the failure itself',
+      'Would lose  0 bytes and the writes during the failure itself',
       'Problem     db1 has left the cluster and is being fenced. After that, db2 is',
       '            promoted (CHANGE_UNDER_WAY)',
       'Problem     db1 is not in the cluster (NODE_OFFLINE)',

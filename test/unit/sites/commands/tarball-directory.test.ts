@@ -69,7 +69,7 @@ const receive = (text = content) => receiveBackup(spec, about(text), inParts(tex
   });
 
   it('is refused where there is no room', () => {
-    expect(() => requireBackupFolder(spec, Number.MAX_SAFE_INTEGER)).toThrow(/cannot take the backup: .* are free$/);
+    expect(() => requireBackupFolder(spec, Number.MAX_SAFE_INTEGER)).toThrow(/cannot store the backup: .* are free$/);
   });
 
   it.each([
@@ -87,7 +87,7 @@ const receive = (text = content) => receiveBackup(spec, about(text), inParts(tex
     ],
   ])('is refused in a folder %s, before anything is stopped', (_, prepare) => {
     prepare();
-    expect(() => requireBackupFolder(spec, 1)).toThrow(/other users than root can write to it/);
+    expect(() => requireBackupFolder(spec, 1)).toThrow(/users other than root can write to it/);
   });
 
   it('replaces a part that an earlier call has left, a link for one', async () => {
@@ -112,8 +112,8 @@ const receive = (text = content) => receiveBackup(spec, about(text), inParts(tex
   ])('is not believed with %s', async (_, prepare) => {
     await receive();
     prepare();
-    expect(() => readBackup(spec)).toThrow(/could have been changed by another user than root/);
+    expect(() => readBackup(spec)).toThrow(/could have been changed by a user other than root/);
     if (!existsSync(`${getBackupPath(spec)}.json`) || statSync(`${getBackupPath(spec)}.json`).uid === 0)
-      expect(() => openBackup(spec)).toThrow(/could have been changed by another user than root/);
+      expect(() => openBackup(spec)).toThrow(/could have been changed by a user other than root/);
   });
 });

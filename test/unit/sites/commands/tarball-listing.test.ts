@@ -44,14 +44,26 @@ describe('what a backup holds', () => {
   });
 
   it.each<[string, object, RegExp]>([
-    ['an absolute name', { name: '/etc/cron.d/x', text: 'x' }, /leads out/],
-    ['a name with ..', { name: './base/../../x', text: 'x' }, /leads out/],
-    ['a name with a line feed', { name: './x\n-rw------- 0/0 1 2026-01-01 00:00:00 y', text: 'x' }, /leads out/],
-    ['a link that leads out', { name: './pg_wal', type: symbolic, linkname: '/etc' }, /link that leads out/],
-    ['a link up', { name: './base/up', type: symbolic, linkname: '../../x' }, /link that leads out/],
+    ['an absolute name', { name: '/etc/cron.d/x', text: 'x' }, /has a path outside the target directory/],
+    ['a name with ..', { name: './base/../../x', text: 'x' }, /has a path outside the target directory/],
+    [
+      'a name with a line feed',
+      { name: './x\n-rw------- 0/0 1 2026-01-01 00:00:00 y', text: 'x' },
+      /has a path outside the target directory/,
+    ],
+    [
+      'a link that leads out',
+      { name: './pg_wal', type: symbolic, linkname: '/etc' },
+      /link to a path outside the target directory/,
+    ],
+    [
+      'a link up',
+      { name: './base/up', type: symbolic, linkname: '../../x' },
+      /link to a path outside the target directory/,
+    ],
     ['a link with an arrow in its name', { name: './a -> b', type: symbolic, linkname: 'c' }, /cannot be read/],
-    ['a file behind a link', { name: './server.crt/x', text: 'x' }, /lies behind a link/],
-    ['a file in the place of a link', { name: 'server.crt', text: 'x' }, /lies behind a link/],
+    ['a file behind a link', { name: './server.crt/x', text: 'x' }, /written through a symbolic link/],
+    ['a file in the place of a link', { name: 'server.crt', text: 'x' }, /written through a symbolic link/],
     ['a hard link', { name: './hard', type: hard, linkname: './PG_VERSION' }, /neither a file/],
     ['a hard link that leads out', { name: './hard', type: hard, linkname: '/etc/shadow' }, /neither a file/],
     ['a block device', { name: './sda', type: block, devmajor: 8, devminor: 0 }, /neither a file/],

@@ -129,17 +129,21 @@ const honest = [
   });
 
   it.each<[string, () => Buffer, RegExp]>([
-    ['with an absolute name', () => tarOf([...honest, { name: '/run/planted', text: 'x' }]), /leads out/],
-    ['with ..', () => tarOf([...honest, { name: '../planted', text: 'x' }]), /leads out/],
+    [
+      'with an absolute name',
+      () => tarOf([...honest, { name: '/run/planted', text: 'x' }]),
+      /has a path outside the target directory/,
+    ],
+    ['with ..', () => tarOf([...honest, { name: '../planted', text: 'x' }]), /has a path outside the target directory/],
     [
       'with a file through a link',
       () => tarOf([...honest, { name: './l', type: '2', linkname: 'base' }, { name: './l/x', text: 'x' }]),
-      /behind a link/,
+      /written through a symbolic link/,
     ],
     [
       'with a link that leads out',
       () => tarOf([...honest, { name: './pg_wal', type: '2', linkname: '/etc' }]),
-      /link that leads out/,
+      /link to a path outside the target directory/,
     ],
     [
       'with a hard link',

@@ -42,10 +42,10 @@ it('writes ? for an unknown value, and the checks refuse it', () => {
 });
 
 it.each([
-  ['PRIMARY_HOST=$(hostname)', 'line 1 is no plain NAME=value'],
-  ['PRIMARY_HOST="$OTHER"', 'line 1 is no plain NAME=value'],
-  ['. /etc/other', 'line 1 is no plain NAME=value'],
-  ['COLOUR=red', 'line 1: COLOUR has no meaning here'],
+  ['PRIMARY_HOST=$(hostname)', 'line 1 is not of the form NAME=value with a literal value'],
+  ['PRIMARY_HOST="$OTHER"', 'line 1 is not of the form NAME=value with a literal value'],
+  ['. /etc/other', 'line 1 is not of the form NAME=value with a literal value'],
+  ['COLOUR=red', 'line 1: COLOUR is not used by cfha, and is ignored'],
   ['', 'PRIMARY_HOST is missing'],
 ])('%s is said, and nothing is run', (line, problem) => {
   expect(readSysconfig(line).problems).toContainEqual(expect.stringContaining(problem));

@@ -14,7 +14,7 @@ beforeAll(() => {
 afterAll(() => rmSync(folder, { recursive: true }));
 
 describe('a file whose secret cannot be read', () => {
-  const read = (asksWitnesses: boolean) => readHostConfig(join(folder, 'global.yaml'), { asksWitnesses });
+  const read = (readsSecret: boolean) => readHostConfig(join(folder, 'global.yaml'), { readsSecret });
 
   it('is refused for who asks the witnesses', () => {
     expect(read(true)).toMatchObject({ problems: [{ path: 'witnesses.secret.file' }] });

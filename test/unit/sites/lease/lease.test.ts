@@ -140,7 +140,7 @@ describe('the lease of a site, with five voters of its own', () => {
       await once(other, 'listening');
       for (let n = 0; n < 2; n++) await readVoters(aSite('first'));
     };
-    const problem = ['ERROR', `${odd} is no voter: another program uses its port`];
+    const problem = ['ERROR', `${odd} does not answer as a voter: another program listens on witnesses.port`];
     await asOther();
     expect(lines).toEqual([problem]);
     await stop(odd);

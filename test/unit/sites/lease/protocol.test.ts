@@ -122,7 +122,7 @@ it('a voter waits for its address, and logs that once', async () => {
   const options = { file: '/nowhere', port: 0, secret, ports: { first: { host: here, port: 1 }, second: { host: here, port: 1 } }, log: (text: string) => void lines.push(text) };
   let looks = 0;
   expect(await serveVoterWhenAddressExists({ ...options, address: '192.0.2.1' }, emptyVoterRecord, () => ++looks > 2)).toBeUndefined();
-  expect(lines).toEqual(['192.0.2.1 is no address of this host yet: the voter waits for it']);
+  expect(lines).toEqual(['192.0.2.1 is not an address of this host yet: the voter waits until the address is configured']);
   const server = await serveVoterWhenAddressExists({ ...options, address: here }, emptyVoterRecord, () => false);
   expect((server?.address() as AddressInfo).address).toBe(here);
   await new Promise((ended) => server?.close(ended));

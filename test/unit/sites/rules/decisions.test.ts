@@ -67,13 +67,13 @@ const rows: readonly Row[] = [
   ['is not promoted by failed checks as the first site', { ...down, site: 'first' }, [['INFO', 'db2 is down: connect ETIMEDOUT'], ['INFO', 'Only an administrator promotes the first site: run cfha sites failover']], [save({ failures: 2 })]],
   ['is promoted at the limit', down, atLimit('promoting myself to primary'), [...request(2), ...promotion(2)]],
   ['waits for the rest of a short lease', { ...down, reports: allSay({ epoch: 1, holder: 'first', waitMs: 1500 }) }, atLimit('promoting myself to primary'), [{ do: 'wait', ms: 1595 }, ...request(2), ...promotion(2)]],
-  ['does not wait for a longer lease', { ...down, reports: allSay({ epoch: 1, holder: 'first', waitMs: 1501 }) }, atLimit('waiting 1501 ms until its lease has ended'), [save({ failures: 2 })]],
-  ['waits for more witnesses', { ...down, reports: allSay(undefined) }, atLimit('but too few witnesses answer, or the own voter does not: not promoting myself'), [save({ failures: 2 })]],
-  ['is not promoted if it has not followed the last primary', { ...down, state: state(0, 0, 0, 1) }, atLimit('but this site has not followed the last primary, so an administrator must decide: run cfha sites failover'), []],
+  ['does not wait for a longer lease', { ...down, reports: allSay({ epoch: 1, holder: 'first', waitMs: 1501 }) }, atLimit('waiting 1501 ms until the other site’s lease has expired'), [save({ failures: 2 })]],
+  ['waits for more witnesses', { ...down, reports: allSay(undefined) }, atLimit('but too few witnesses answer, or this site’s own voter does not: not promoting myself'), [save({ failures: 2 })]],
+  ['is not promoted if it has not followed the last primary', { ...down, state: state(0, 0, 0, 1) }, atLimit('but this site has not streamed from the last primary, so an administrator must decide: run cfha sites failover'), []],
   ['is promoted at the limit without witnesses', { ...down, reports: undefined, state: state(4, 4, 1, 1) }, atLimit('promoting myself to primary'), [save({ epoch: 5 }), { do: 'promote' }, save({ failures: 0 }), { do: 'open gate' }]],
-  ['continues a promotion that was interrupted', { ...down, state: state(0, 2, 1, 1), reports: allSay({ epoch: 2, holder: 'second', waitMs: 0 }) }, [['INFO', 'Continuing the promotion that was started']], [save({ epoch: 2 }), ...promotion(2)]],
+  ['continues a promotion that was interrupted', { ...down, state: state(0, 2, 1, 1), reports: allSay({ epoch: 2, holder: 'second', waitMs: 0 }) }, [['INFO', 'Continuing an interrupted promotion']], [save({ epoch: 2 }), ...promotion(2)]],
   ['stops for a later epoch', { ...aPrimary, other: promoted, reports: allSay({ epoch: 2, holder: 'second', waitMs: 0 }) }, [['ERROR', 'db2 is the primary now. Stopping the local database; run cfha sites rejoin here.']], [...closing, { do: 'stop server' }, { do: 'start at boot', enabled: false }]],
-  ['stops for a later timeline without witnesses', { ...aPrimary, reports: undefined, other: promoted }, [['ERROR', 'db2 answers as the primary of a later timeline, and no witness can decide: stopping the local database. Run cfha sites rejoin here.']], [...closing, { do: 'stop server' }]],
+  ['stops for a later timeline without witnesses', { ...aPrimary, reports: undefined, other: promoted }, [['ERROR', 'db2 answers as the primary of a later timeline, and the pair has no witnesses: stopping the local database. Run cfha sites rejoin here.']], [...closing, { do: 'stop server' }]],
 ]; // prettier-ignore
 
 describe('a site', () => {
@@ -87,7 +87,11 @@ describe('a site', () => {
     ['a site that is not eligible', { state: state(0, 0, 0, 1) }],
   ])('counts no failure in a look ahead of time: %s', (_, changes) =>
     expect(decideSiteSteps({ ...down, ...changes }, false)).toEqual({
-      ...{ exit: 0, steps: [], log: [['DEBUG', 'db1 is down; this look does not count failures']] },
+      ...{
+        exit: 0,
+        steps: [],
+        log: [['DEBUG', 'db1 is down; not counted, because only one failed check counts per failover.interval']],
+      },
     }),
   );
 });
@@ -161,8 +165,8 @@ describe('the jobs', () => {
     ['check-start without a password file', () => decideCheckStart({ ...stopped, passfile: 'missing' }, '/p'), refused(['ERROR', 'Please create /p'])],
     ['check-start with an open password file', () => decideCheckStart({ ...stopped, passfile: 'open to others' }, '/p'), refused(['ERROR', expect.stringMatching(/^\/p must belong .*\(chmod 600\)$/) as unknown as string])],
     ['check-start of a running server', () => decideCheckStart(aPrimary, '/p'), refused(['WARNING', 'PostgreSQL is already running locally, exiting'])],
-    ['check-start without data', () => decideCheckStart({ ...stopped, startsAs: 'nothing' }, '/p'), refused(['ERROR', 'There is no database here. If the other site is the primary, run cfha sites rejoin --clone'])],
-    ['check-start beside a primary that no witness confirms', () => decideCheckStart({ ...stopped, other: there }, '/p'), done(['WARNING', 'db2 is running as primary, and no majority of the witnesses confirms it: starting local database, its gate closed until they agree'], start)],
+    ['check-start without data', () => decideCheckStart({ ...stopped, startsAs: 'nothing' }, '/p'), refused(['ERROR', 'This site has no data directory. If the other site is the primary, run cfha sites rejoin --clone'])],
+    ['check-start beside a primary that no witness confirms', () => decideCheckStart({ ...stopped, other: there }, '/p'), done(['WARNING', 'db2 is running as primary, and no majority of the witnesses confirms it: starting local database; its gate stays closed until the lease is renewed'], start)],
     ['check-access on the first site', () => decideCheckAccess(aPrimary), done(['INFO', 'Not on db2, exiting'])],
     ['check-access on a standby', () => decideCheckAccess(aStandby), done(['INFO', 'Running as standby, not opening port'])],
     ['check-access without a server', () => decideCheckAccess({ ...second, server: 'hung' }), refused(notRunning)],
@@ -173,7 +177,7 @@ describe('the jobs', () => {
     ['standby-initialize on the first site', () => decideStandbyInitialize({ ...fresh, site: 'first' }, '/p'), done(['INFO', 'Not on db2, exiting'])],
     ['standby-initialize of a running server', () => decideStandbyInitialize(aStandby, '/p'), refused(['ERROR', 'The local database is still running.'], ['ERROR', 'Please verify that db1 is the current primary, and then stop the local database.'])],
     ['standby-initialize without a primary', () => decideStandbyInitialize({ ...fresh, other: silent }, '/p'), refused(['ERROR', 'Cannot connect to db1: connect ETIMEDOUT'])],
-    ['standby-initialize beside a standby', () => decideStandbyInitialize({ ...fresh, other: aPrimary.other }, '/p'), refused(['ERROR', 'db1 is a standby: there is nothing to copy'])],
+    ['standby-initialize beside a standby', () => decideStandbyInitialize({ ...fresh, other: aPrimary.other }, '/p'), refused(['ERROR', 'db1 is a standby, not the primary: there is nothing to copy'])],
     ['standby-initialize', () => decideStandbyInitialize(fresh, '/p'), done(['INFO', 'Overwriting database files with backup from primary'], { do: 'make gate' })],
     ['standby-release on the first site', () => decideStandbyRelease(aPrimary), refused(['ERROR', 'Not on db2: db1 has nothing to release'])],
     ['standby-release beside a primary', () => decideStandbyRelease({ ...second, other: there }), refused(['ERROR', 'db1 is the primary: there is nothing to release'])],
@@ -231,7 +235,7 @@ describe('a change of roles', () => {
   it('hands over with up to 16 MB to send', () => {
     const most = 16n * 1_048_576n;
     expect(findSwitchoverObstacle(aStandby, most)).toBeUndefined();
-    expect(findSwitchoverObstacle(aStandby, most + 1n)).toMatch(/^db2 is 16777217 bytes behind, .* shows less than 16777216$/);
+    expect(findSwitchoverObstacle(aStandby, most + 1n)).toMatch(/^db2 is 16777217 bytes behind, .* shows a lag below 16777216 bytes$/);
     expect(findSwitchoverObstacle({ ...aStandby, other: silent }, 0n)).toMatch(/^db1 does not answer/);
   });
 

@@ -25,7 +25,7 @@ describe('check-start', () => {
     [{ server: 'primary' }, [1, 'PostgreSQL is already running locally, exiting']],
     [
       { startsAs: 'nothing' },
-      [1, 'There is no database here. If the other site is the primary, run cfha sites rejoin --clone'],
+      [1, 'This site has no data directory. If the other site is the primary, run cfha sites rejoin --clone'],
     ],
     [{ other: primaryThere, reports: undefined }, [0, 'db2 is running as primary, not starting local database']],
     [
@@ -66,7 +66,7 @@ describe('what replaces data is refused', () => {
     [{ site: 'first' }, [0, 'Not on db2, exiting']],
     [{ server: 'standby' }, [1, 'The local database is still running.']],
     [{ other: silent }, [1, 'Cannot connect to db1: connect ETIMEDOUT']],
-    [{ other: aPrimary.other }, [1, 'db1 is a standby: there is nothing to copy']],
+    [{ other: aPrimary.other }, [1, 'db1 is a standby, not the primary: there is nothing to copy']],
     [{}, [0, 'Overwriting database files with backup from primary', 'make gate']],
   ])('standby-initialize %j', (facts, expected) =>
     expect(told(decideStandbyInitialize({ ...fresh, ...facts }, pgpass))).toEqual(expected),

@@ -48,7 +48,7 @@ describe('rejoin', () => {
       'another system',
       { systemId: '8' },
       {},
-      { refused: expect.stringContaining('the data here belong to the database system 8, those of db2 to 7') },
+      { refused: expect.stringContaining('this site has the system identifier 8, but db2 has 7') },
     ],
     [
       'an open primary',

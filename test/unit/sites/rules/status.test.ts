@@ -30,7 +30,7 @@ db1 (here)   primary, timeline 1 at 0/5, gate open, epoch 1
 db2   standby, timeline 1 at 0/4
 lag   1 bytes, 0.3 s
 witnesses   3 of 3 answer, 3 are needed to take over, epoch 1
-port   2 of 3 witnesses reach that of db1
+port   2 of 3 witnesses reach the PostgreSQL port of db1
 kept   no WAL is retained for the other site yet. If this lasts, see journalctl -u cfha-global-watch
 to do   nothing
 `);
@@ -114,23 +114,23 @@ describe('to do', () => {
   it.each<[string, Facts, Partial<Parameters<typeof summarizePairStatus>[1]>]>([
     ['the database here is starting or stopping: run cfha sites status again', { ...aPrimary, server: 'starting' }, {}],
     ['the database here runs, but does not answer: check its log', { ...aPrimary, server: 'hung' }, {}],
-    [`start the database here, if it was the primary last (${by}); else cfha sites failover on db2`, stopped, {}],
-    [`start the database here, whose epoch is the last one (${by}); then cfha sites rejoin on db2, which was promoted without one`, { ...stopped, other: promoted }, {}],
+    [`start the database here, if it was the primary last (${by}); otherwise run cfha sites failover on db2`, stopped, {}],
+    [`start the database here, because this site holds the last epoch (${by}); then run cfha sites rejoin on db2, which was promoted without an epoch`, { ...stopped, other: promoted }, {}],
     ['cfha sites rejoin on db1', { ...stopped, other: promoted, reports: later }, {}],
     [`start the database of the site that was the primary last (${by})`, { ...stopped, other: silent }, {}],
-    ['bring db1 back, then cfha sites rejoin here: the database here was promoted without an epoch; if db1 is lost, cfha sites failover here', { ...rogue, other: silent }, {}],
-    ['cfha sites rejoin on db2: its database was promoted without an epoch, and the last one is that of db1', rogue, {}],
-    ['cfha sites rejoin on db2: its database was promoted without an epoch, and the last one is that of db1', { ...aPrimary, other: promoted }, {}],
+    ['bring db1 back, then run cfha sites rejoin here: the database here was promoted without an epoch; if db1 is lost, run cfha sites failover here', { ...rogue, other: silent }, {}],
+    ['cfha sites rejoin on db2: its database was promoted without an epoch, and db1 holds the last epoch', rogue, {}],
+    ['cfha sites rejoin on db2: its database was promoted without an epoch, and db1 holds the last epoch', { ...aPrimary, other: promoted }, {}],
     ['find out why db2 does not answer, then run cfha sites rejoin there', { ...aPrimary, other: silent }, {}],
     ['cfha sites switchover on db2: it has acquired a later epoch without being promoted, so this site cannot renew its lease', blocked, {}],
     ['the gate is open, but no witness reaches the port: check the other firewalls', aPrimary, { outside: { reached: 0, tried: 3 } }],
     ['nothing', aPrimary, { outside: { reached: 1, tried: 3 } }],
-    ['find out why the witnesses do not answer: without witnesses no site takes over', { ...aPrimary, reports: allSay(undefined) }, {}],
-    ['the gate of the primary is closed: journalctl -u cfha-global-watch has the reason', { ...aPrimary, gate: 'closed' }, { outside: { reached: 0, tried: 3 } }],
+    ['find out why the witnesses do not answer: no failover is possible without them', { ...aPrimary, reports: allSay(undefined) }, {}],
+    ['the gate of the primary is closed: journalctl -u cfha-global-watch shows why', { ...aPrimary, gate: 'closed' }, { outside: { reached: 0, tried: 3 } }],
     ['wait for the promotion here, or bring db1 back', away, {}],
-    ['bring db1 back: this site was not seen to follow it, and is not promoted (cfha sites failover --accept-loss, if it is lost)', { ...away, state: { ...away.state, followed: 0 } }, {}],
-    ['bring db2 back; if it is gone, cfha sites failover here: the first site is not promoted by itself', { ...away, site: 'first', reports: undefined }, {}],
-    ['neither site is the primary: cfha sites failover on the site that has more (db2 or db1)', { ...aStandby, other: aPrimary.other }, {}],
+    ['bring db1 back: this site has no record of streaming from db1, and is not promoted. If db1 is lost, run cfha sites failover --accept-loss', { ...away, state: { ...away.state, followed: 0 } }, {}],
+    ['bring db2 back; if it is lost, run cfha sites failover here: the first site is never promoted automatically', { ...away, site: 'first', reports: undefined }, {}],
+    ['neither site is the primary: run cfha sites failover on the site with the newer WAL (db2 or db1)', { ...aStandby, other: aPrimary.other }, {}],
     ['find out why the standby does not stream: check its log', aStandby, { lag: undefined }],
     ['nothing', aStandby, {}],
   ])('is: %s (%#)', (todo, facts, more) => expect(summarizePairStatus(facts, { ...seen, ...more }).todo).toBe(todo)); // prettier-ignore

@@ -27,10 +27,10 @@ describe('a standby that was promoted by hand', () => {
     expect(said(holder)).toEqual([expect.stringContaining('db2 runs as a primary too')]);
     expect(said(rogue)).toEqual([expect.stringContaining('promoted without an epoch')]);
     expect(todo(holder)).toBe(
-      'cfha sites rejoin on db2: its database was promoted without an epoch, and the last one is that of db1',
+      'cfha sites rejoin on db2: its database was promoted without an epoch, and db1 holds the last epoch',
     );
     expect(todo(rogue)).toContain('cfha sites rejoin on db2');
-    expect(todo({ ...rogue, other: silent })).toContain('if db1 is lost, cfha sites failover here');
+    expect(todo({ ...rogue, other: silent })).toContain('if db1 is lost, run cfha sites failover here');
   });
   it('does not replace the data of the holder', () => {
     const wish = { clone: false, interrupted: false };

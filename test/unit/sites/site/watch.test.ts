@@ -43,7 +43,7 @@ describe('the watch, while another job is at work for longer than its interval',
     expect(turns).toBeGreaterThan(5);
     lock.release();
     expect(said).toEqual([
-      ['INFO', expect.stringMatching(/^Not looking: a job \(pid \d+, since \S+\) is running on this site$/)],
+      ['INFO', expect.stringMatching(/^Skipping this check: a job \(pid \d+, since \S+\) is running on this site$/)],
     ]);
   });
 });

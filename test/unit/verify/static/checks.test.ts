@@ -211,14 +211,14 @@ describe('the static checks', () => {
     const primary = aServer({ settings: { ...aServer().settings, max_connections: '300' } });
     const nodes = [aNode('db1', { server: primary }), aNode('db2', { server: standby })];
     const found = judgeStaticChecks(facts({ nodes })).find(({ code }) => code === 'REPLAY');
-    expect(found?.evidence).toEqual(['db2: replay is paused, and max_connections is 100, the primary’s 300']);
+    expect(found?.evidence).toEqual(['db2: replay is paused, and max_connections is 100, but the primary has 300']);
     expect(found?.remedy).toContain('pg_wal_replay_resume() would stop the server');
   });
 
   it('are printed with evidence, remedy and source if they fail', () => {
     const text = formatChecks(judgeStaticChecks(facts({}, recorded.replace('with-rsc-role="Promoted"', ''))), false);
     expect(text).toContain('FAIL VIP_COLOCATION (critical)');
-    expect(text).toContain('found: not with the promoted role');
+    expect(text).toContain('found: the colocation is not with the promoted role');
     expect(text).toContain('remedy: pcs constraint colocation add pgvip with Promoted');
     expect(text).toContain('source: reference architecture');
   });

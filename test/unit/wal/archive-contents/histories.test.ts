@@ -39,12 +39,16 @@ const against = (timeline: number, requester = starting) => findReasonToWithhold
 describe('a standby that starts', () => {
   it('does not get a timeline that left its own before where it stands', () => {
     archived(2, '1\t0/2000000\tno recovery target specified\n');
-    expect(against(2)).toBe('it left timeline 1 at 0/2000000, and the data here are on timeline 1 at 0/3000060');
+    expect(against(2)).toBe(
+      "its timeline forked from timeline 1 at 0/2000000, but this server's data are on timeline 1 at 0/3000060",
+    );
   });
 
   it('does not get one that left between its checkpoint and what its data need', () => {
     archived(2, '1\t0/30000A0\tx\n');
-    expect(against(2)).toMatch(/left timeline 1 at 0\/30000A0, and the data here are on timeline 1 at 0\/30000FF/);
+    expect(against(2)).toMatch(
+      /forked from timeline 1 at 0\/30000A0, but this server's data are on timeline 1 at 0\/30000FF/,
+    );
   });
 
   it('gets one that left later, or just there', () => {
@@ -58,12 +62,16 @@ describe('a standby that starts', () => {
     archived(2, '1\t0/2000000\tx\n');
     archived(3, '1\t0/4000000\tx\n');
     archived(4, '1\t0/2000000\tx\n2\t0/2100000\tx\n');
-    expect([against(2), against(3), against(4)]).toEqual([undefined, undefined, expect.stringContaining('it left')]);
+    expect([against(2), against(3), against(4)]).toEqual([
+      undefined,
+      undefined,
+      expect.stringContaining('forked from'),
+    ]);
   });
 
   it('gets none that its primary did not come through, wherever it left', () => {
     archived(2, '1\t0/5000000\tx\n');
-    const words = 'the primary, on timeline 1 at 0/5000000, did not come through it';
+    const words = 'its timeline is not in the history of the primary, which is on timeline 1 at 0/5000000';
     expect(against(2, { ...starting, primary })).toBe(words);
     expect(against(2, { ...starting, primary: { ...primary, timeline: 2, ancestors: [{ timeline: 1, until: 0x4000000n }] } })).toBeUndefined(); // prettier-ignore
   });
@@ -71,12 +79,12 @@ describe('a standby that starts', () => {
   it('does not get what is no history; and if nothing is known of it, it gets everything', () => {
     for (const text of ['', 'garbage\n']) {
       archived(2, text);
-      expect(against(2)).toBe('it is no timeline history');
+      expect(against(2)).toBe('it is not a valid timeline history');
     }
     archived(2, '1\t0/2000000\tx\n');
     expect(against(2, { ...starting, standing: undefined })).toBeUndefined();
     archived(2, `${'#'.repeat(1 << 20)}\n1\t0/2000000\tx\n`); // no more than a million bytes are read
-    expect(against(2)).toBe('it is no timeline history');
+    expect(against(2)).toBe('it is not a valid timeline history');
   });
 });
 
@@ -88,7 +96,7 @@ describe('a standby that serves', () => {
 
   it('does not get one that it would follow, and that its primary has passed', () => {
     archived(2, '1\t0/4000000\tx\n');
-    expect(against(2, { ...serving, primary })).toMatch(/did not come through it/);
+    expect(against(2, { ...serving, primary })).toMatch(/is not in the history of the primary/);
     expect(against(2, { ...serving, primary: { ...primary, end: 0x4000000n } })).toBeUndefined(); // a promotion since
   });
 });
@@ -100,7 +108,7 @@ it('restore refuses it with its name, where it lies and what to do, leaves it th
   const { code, says } = restoreFile({ ...request, requester: starting }, nodeFileSystem);
   expect([code, existsSync(path), existsSync(join(at.directory, file(2)))]).toEqual([1, false, true]);
   expect(says).toMatch(
-    /^00000002\.history: the file in .* is withheld from this standby: it left timeline 1 .*\. Move it/,
+    /^00000002\.history: the file in .* is withheld from this standby: its timeline forked from timeline 1 .*\. Move it/,
   );
   expect(restoreFile({ ...request, standby: false, requester: undefined }, nodeFileSystem)).toEqual({ code: 0 });
 });
@@ -129,7 +137,7 @@ it('the primary’s line goes through a variable unchanged, and garbage is none'
   expect(parseTimelineHistory(formatTimelineHistory(line))).toEqual(line);
   for (const text of ['', 'x', '7 3', '7 3 0/5 1@x', '7 3 0/5 1']) expect(parseTimelineHistory(text)).toBeUndefined();
   expect(findTimelineMismatch({ timeline: 2, ancestors: [] }, { ...standing, minRecovery: undefined })).toMatch(
-    /does not come from timeline 1/,
+    /does not descend from timeline 1/,
   );
   expect(
     describeBypassedTimeline(line, { timeline: 4, ancestors: [{ timeline: 3, until: 0x5000000n }] }),

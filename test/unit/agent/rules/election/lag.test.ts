@@ -84,8 +84,12 @@ describe('what a promotion may lose is said', () => {
   const sync = { rep_mode: 'sync' };
   const current = { dataStatus: 'STREAMING|SYNC' };
   const cases: readonly (readonly [string, Parameters<typeof said>, string])[] = [
-    ['in bytes', [limited, { primaryLsn: '0000000003000100' }], '256 bytes behind what its primary last recorded'],
-    ['as unknown', [{}, {}], 'the position of its primary is not recorded'],
+    [
+      'in bytes',
+      [limited, { primaryLsn: '0000000003000100' }],
+      '256 bytes behind the last recorded position of the former primary',
+    ],
+    ['as unknown', [{}, {}], 'the position of the former primary is not recorded'],
     ['as nothing, in synchronous mode', [sync, current], 'with every commit that was acknowledged'],
     ['as unknown, with a word for it', [sync, { ...current, acceptLoss: 'all' }], 'is not recorded'],
     [
@@ -127,7 +131,7 @@ describe('the lag of a standby', () => {
 
   it('is measured from the later of received and replayed, and is never negative', () => {
     const text = (own: Values, answer = anAnswer()) => describePossibleLoss(answer, standby(own).now, aCall(limited));
-    expect(text(far)).toBe('2 bytes behind what its primary last recorded');
+    expect(text(far)).toBe('2 bytes behind the last recorded position of the former primary');
     expect(text(far, anAnswer({ received: 0x3000001n }))).toMatch(/^1 bytes/);
     expect(text({ primaryLsn: '0000000002000000' })).toMatch(/^0 bytes/);
   });

@@ -259,7 +259,7 @@ describe('a running primary that the cluster has not promoted', () => {
     expect(why(aNode('db1', { dataStatus: 'DISCONNECT' }, promoted), aNode('db2'))).toBeUndefined());
 
   it('is adopted only where no promotion was ever recorded', () => {
-    const none = rogue('no promotion of it is recorded');
+    const none = rogue('no promotion of this node is recorded');
     expect(why(aNode('db1'), aNode('db2'))).toBeUndefined();
     expect(why(aNode('db1', { timeline: timelineOf(2) }), aNode('db2'))).toBeUndefined();
     expect(why(aNode('db1', { timeline: timelineOf(1) }), aNode('db2'))).toEqual(none);
@@ -275,7 +275,7 @@ describe('a server that does not answer', () => {
   const out = aNode('db1', { dataStatus: 'DISCONNECT' });
 
   it.each<[string, string | undefined, Parameters<typeof why>]>([
-    ['is a rogue for a probe if its record is not the latest', 'no promotion of it is recorded', [out, aNode('db2'), probe]],
+    ['is a rogue for a probe if its record is not the latest', 'no promotion of this node is recorded', [out, aNode('db2'), probe]],
     ['is left alone by a monitor with that record', undefined, [out, aNode('db2')]],
     ['is left alone by a probe without a record', undefined, [aNode('db1'), aNode('db2'), probe]],
     ['is left alone by a probe if its record is the latest', undefined, [aNode('db1', { dataStatus: 'LATEST' }), aNode('db2'), probe]],

@@ -151,7 +151,7 @@ describe('the data before a start', () => {
       })?.because;
     const because = (text: string) => ({ code: 'CLONING', why: `a rewind was started and did not finish: ${text}` });
     expect(why('no WAL', 'rewind,clone')).toEqual(because('no WAL'));
-    expect(why(undefined, 'clone')).toEqual(because('the parameter rejoin no longer allows it'));
+    expect(why(undefined, 'clone')).toEqual(because('the parameter rejoin no longer allows a rewind'));
   });
 });
 

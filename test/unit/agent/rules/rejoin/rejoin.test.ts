@@ -46,7 +46,9 @@ describe('the parameter rejoin', () => {
     ['clone, rewind', ['clone', 'rewind']],
   ])('is an ordered list: %s', (text, ways) => expect(read(text)).toEqual(ways));
   it.each(['rewnid', 'manual,clone', 'clone,clone', ','])('is refused, and says what it may be: %s', (text) => {
-    expect(read(text)).toEqual([`rejoin="${text}" is not manual, or rewind and clone in the order of preference`]);
+    expect(read(text)).toEqual([
+      `rejoin="${text}" is not manual, rewind, clone, or both methods in order of preference`,
+    ]);
   });
 });
 

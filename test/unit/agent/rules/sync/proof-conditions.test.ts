@@ -117,7 +117,7 @@ describe('a second promotion', () => {
     ['is not examined with go_alone=unproven', { parameters: unproven }, undefined],
   ])('%s', (_, world, why) => expect(findPromotionObstacle('db2', aContext(world))).toBe(why)); // prettier-ignore
 
-  const ofOther = 'its CIB has the record of another promotion, which rules this node out';
+  const ofOther = 'its CIB has the record of another promotion, which marks this node as out of date';
   it.each<[string, World, object | undefined]>([
     ['shows in the copy of a member', { copies: { db2: { db1: 'LATEST' }, db3: { db1: 'DISCONNECT' } } }, { peer: 'db3', why: ofOther }],
     ['does not show where all copies agree', { copies: { db2: { db1: 'LATEST' }, db3: { db1: 'LATEST' } } }, undefined],

@@ -171,8 +171,12 @@ describe('the name of a slot', () => {
 
   it.each([
     ['that another node has too', 'db-1 db.1', { node: 'db.1', why: 'ha_db_1 is the slot of db-1 too' }],
-    ['of 64 bytes', `db1 ${sixty}n`, { node: `${sixty}n`, why: `ha_${sixty}n has 64 bytes, 63 are the most` }],
-    ['with another letter', 'db1 dbé', { node: 'dbé', why: 'ha_dbé may hold lower-case letters, digits and _ only' }],
+    ['of 64 bytes', `db1 ${sixty}n`, { node: `${sixty}n`, why: `ha_${sixty}n has 64 bytes, the limit is 63` }],
+    [
+      'with another letter',
+      'db1 dbé',
+      { node: 'dbé', why: 'ha_dbé may contain only lower-case letters, digits and _' },
+    ],
   ])('%s is refused', (_, nodes, expected) => expect(problem(nodes)).toEqual(expected));
 
   it('is not examined without slots', () => expect(problem('db-1 db.1', '')).toBeUndefined());

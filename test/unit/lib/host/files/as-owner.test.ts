@@ -61,7 +61,7 @@ describe('who can change what a path leads to', () => {
       // The kernel would go to /etc: today. The owner of a link can change its target.
       expect(isWritableByRootOnly(join(folder, 'ours/link/file'))).toBe(false);
       expect(isWritableByRootOnly(join(folder, 'ours/round/file'))).toBe(false);
-      expect(() => expectWritableByRootOnly(join(folder, 'theirs/file'))).toThrow(/root writes nothing there/);
+      expect(() => expectWritableByRootOnly(join(folder, 'theirs/file'))).toThrow(/cfha does not write there as root/);
     },
   );
 });
@@ -89,6 +89,6 @@ describe('work with the rights of a user', () => {
   });
 
   test('a promise is refused: its rest would run as root', () => {
-    expect(() => asServiceUser(otherUser, () => Promise.resolve(1))).toThrow(/must end before it returns/);
+    expect(() => asServiceUser(otherUser, () => Promise.resolve(1))).toThrow(/must be synchronous/);
   });
 });

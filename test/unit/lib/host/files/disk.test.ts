@@ -53,7 +53,7 @@ describe('in another user’s directory, as that user', () => {
     writeFileSync(large, '');
     truncateSync(large, 2 ** 31);
     expect(() => asTheUser(() => copyFile(pipe, join(place, 'to'), as))).toThrow(/not a regular file/);
-    expect(() => asTheUser(() => copyFile(large, join(place, 'to'), as))).toThrow(/at most/);
+    expect(() => asTheUser(() => copyFile(large, join(place, 'to'), as))).toThrow(/more than the limit/);
     expect(() => asTheUser(() => rewriteFile(pipe, () => 'x'))).toThrow(/not a regular file/);
     expect(() => asTheUser(() => rewriteFile(large, () => 'x'))).toThrow(/larger than/);
     expect(() => asTheUser(() => rewriteFile(join(place, 'none'), () => 'x'))).toThrow(/ENOENT/);

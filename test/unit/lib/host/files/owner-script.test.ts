@@ -110,7 +110,7 @@ describe('a file that is put', () => {
 
   asRoot('of root is not put where others can write', async () => {
     const { code, stderr } = await put(join(theirs, 'file'), 'root', '0755');
-    expect([code, stderr]).toEqual([1, `${theirs}/file is in a directory that other users than root can change: root writes nothing there\n`]); // prettier-ignore
+    expect([code, stderr]).toEqual([1, `${theirs}/file is in a directory that other users than root can change, so cfha does not write there as root\n`]); // prettier-ignore
     expect(existsSync(join(theirs, 'file'))).toBe(false);
   });
 

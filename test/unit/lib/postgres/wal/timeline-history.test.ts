@@ -28,7 +28,7 @@ describe('a history file', () => {
 
   it.each(['x\t0/14\ty', '0\t0/14\ty', '12345678901\t0/14\ty', '1\tsomewhere', '1', '2\t0/14\ty\n1\t0/1E\ty', '1\t0/14\ty\n1\t0/1E\ty', '1\t0/1E\ty\n2\t0/14\ty'])(
     'is refused with the lines %j',
-    (text) => expect(() => parseHistoryFile(text)).toThrow('a timeline history has the line'),
+    (text) => expect(() => parseHistoryFile(text)).toThrow('invalid line in a timeline history'),
   ); // prettier-ignore
 
   it('is named by its timeline', () => expect(buildHistoryName(31)).toBe('0000001F.history'));

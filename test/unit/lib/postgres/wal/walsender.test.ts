@@ -59,7 +59,7 @@ describe('a query of the primary', () => {
 
   it('fails if the second answer has another timeline', async () => {
     const later = whole.replace('|2|', '|3|');
-    await expect(asking([said(who), said(later)])).rejects.toThrow('was 2 and is 3');
+    await expect(asking([said(who), said(later)])).rejects.toThrow('changed from 2 to 3');
   });
 
   it.each([
