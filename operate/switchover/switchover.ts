@@ -1,5 +1,5 @@
 // cfha switchover: Pacemaker promotes the standby and demotes the primary, without data loss. A temporary constraint
-// forbids the promotion of the old primary. The constraint expires by itself if this process is killed.
+// forbids the promotion of all other nodes. The constraint expires by itself if this process is killed.
 import { findMaintenanceObjection } from '../status/pause-text.ts';
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import { readPromotionObstacle } from '../status/standby-obstacle.ts';
@@ -129,7 +129,7 @@ function listSwitchoverRefusals(
     refuseIf(
       target === undefined,
       'the node to promote is missing or unknown',
-      `name one with --to: ${listStandbyNames(view).join(', ')}`,
+      `name one with --to: ${listOtherNames(view, getNodeName(primary)).join(', ')}`,
     ),
     maintenance && refusePlan(maintenance.says, maintenance.todo),
     refuseIf(!view.quorate, 'this partition of the cluster has no quorum', quorumRemedy),
@@ -150,8 +150,8 @@ function listSwitchoverRefusals(
   ];
 }
 
-function listStandbyNames(view: View): readonly string[] {
-  return view.nodes.filter((node) => node !== findPrimaryNode(view)).map(({ name }) => name);
+function listOtherNames(view: View, name: string): readonly string[] {
+  return view.nodes.map((node) => node.name).filter((other) => other !== name);
 }
 
 type SwitchoverRequest = { readonly to: string | undefined; readonly until: Date };
@@ -165,8 +165,8 @@ function nextSwitchoverStep(view: View, progress: CommandProgress, { to, until }
     ? endCommand(1, 'interrupted; nothing was changed')
     : runStep(
         'begin',
-        `forbid the promotion of ${pair.old} temporarily`,
-        createConstraintArgv(before.clone, pair.old, until),
+        `forbid the promotion of ${listOtherNames(before, pair.target).join(' and ')} temporarily`,
+        createConstraintArgv(before.clone, pair.target, until),
       );
 }
 
@@ -207,6 +207,12 @@ function waitForAnyPrimary(view: View, { sinceMs }: CommandProgress, { old, targ
   const primary = findPrimaryNode(view)?.name;
   if (primary === old)
     return endCommand(1, `cancelled: ${old} is the primary as before`, `for the cause, see pacemaker.log on ${target}`);
+  if (primary !== undefined)
+    return endCommand(
+      1,
+      `${primary} was promoted instead of ${target}`,
+      `for the cause, see pacemaker.log on ${target}`,
+    );
   if (sinceMs < limitSeconds.cancelled * 1000)
     return { do: 'wait', for: `${old} or ${target} is promoted`, seconds: limitSeconds.cancelled };
   return endCommand(1, 'there is no primary', 'see cfha status for the remedy');
@@ -226,10 +232,13 @@ function endWithLossReport(view: View, { old, target }: SwitchedNodes): CommandS
   return { do: 'end', code: 0, says: [`${target} is the primary`, proof], record };
 }
 
-/** Bans the node from promotion only. `crm_resource --ban --lifetime` of Pacemaker 2.1.5 ignores the role, and would stop PostgreSQL. */
-function createConstraintArgv(clone: string, node: string, until: Date): Argv {
+/**
+ * Bans all nodes but `target` from promotion. A third node has the same WAL, and could otherwise win the election.
+ * `crm_resource --ban --lifetime` of Pacemaker 2.1.5 ignores the role, and would stop PostgreSQL.
+ */
+function createConstraintArgv(clone: string, target: string, until: Date): Argv {
   const last = `${until.toISOString().slice(0, 19).replace('T', ' ')}Z`;
-  const rule = `<rule id="${constraintId}-rule" role="Promoted" score="-INFINITY" boolean-op="and"><expression id="${constraintId}-node" attribute="#uname" operation="eq" value="${node}"/><date_expression id="${constraintId}-until" operation="lt" end="${last}"/></rule>`;
+  const rule = `<rule id="${constraintId}-rule" role="Promoted" score="-INFINITY" boolean-op="and"><expression id="${constraintId}-node" attribute="#uname" operation="ne" value="${target}"/><date_expression id="${constraintId}-until" operation="lt" end="${last}"/></rule>`;
   const xml = `<rsc_location id="${constraintId}" rsc="${clone}">${rule}</rsc_location>`;
   return ['cibadmin', '--modify', '--allow-create', '--scope=constraints', `--xml-text=${xml}`];
 }

@@ -1,5 +1,5 @@
 // Endings of a region with three nodes: it loses any node, and a second one after the first has returned.
-import { allStream, type Ending } from '../endings/ending.ts';
+import { allStream, type Ending, type Pair } from '../endings/ending.ts';
 import { waitForPower, waitForNextPromotion } from '../endings/until.ts';
 import type { Stage } from '../scenarios/stage.ts';
 import { untilMoreRows } from '../scenarios/survived.ts';
@@ -27,9 +27,20 @@ async function untilAllStream(stage: Stage): Promise<void> {
   await waitUntil('all three stream', all, 240);
 }
 
+/** Both standbys have the same WAL, so only the command decides which one is promoted. Each node is named twice. */
+async function switchToEachNode(stage: Stage, { primary }: Pair): Promise<void> {
+  const standbys = stage.nodes.filter((node) => node !== primary);
+  for (const target of [...standbys, primary, ...standbys.toReversed(), primary]) {
+    await stage.must(target, ['cfha', 'switchover', '--to', target, '--yes']);
+    await untilMoreRows(stage, target, 50);
+    await untilAllStream(stage);
+  }
+}
+
 /** `maxLostRows`: acknowledged rows that each loss of a primary may cost. */
 export function drillsOf(maxLostRows: number): readonly Ending[] {
   return [
+    { name: 'cfha switchover to each node', core: true, disrupt: switchToEachNode },
     {
       name: 'primary’s plug pulled',
       core: true,

@@ -109,3 +109,24 @@ describe('cfha switchover', () => {
     expect(xml).toContain('operation="lt" end="2026-11-25 06:18:27Z"');
   });
 });
+
+describe('cfha switchover with three nodes', () => {
+  const three = aView({ nodes: [primary('db1'), standby('db2'), standby('db3')] });
+  const toThird = exchangeRoles('db3', until);
+
+  it('permits the promotion of the named node alone', () => {
+    const step = toThird.next(three, { before: three, done: [], sinceMs: 0, quietMs: 0, nowMs: 0, stopping: false });
+    expect(step).toMatchObject({ says: 'forbid the promotion of db1 and db2 temporarily' });
+    expect(step.do === 'run' && step.argv.join(' ')).toContain('attribute="#uname" operation="ne" value="db3"');
+  });
+
+  it('names the node that was promoted after a cancellation', () => {
+    const failed = standby('db3', { failures: 1 });
+    const act = (mark: string) =>
+      aView({ nodes: [standby('db1'), (mark === 'begin' ? standby : primary)('db2'), failed] });
+    expect(play(toThird, three, { act }).end).toMatchObject({
+      code: 1,
+      says: ['db2 was promoted instead of db3', expect.anything()],
+    });
+  });
+});
