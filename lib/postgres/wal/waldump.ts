@@ -92,13 +92,14 @@ export function transactionsArgv(wal: WalSource, { timeline, from, to }: WalSpan
 
 export type Transaction = { readonly xid: string; readonly lsn: string; readonly committed: string };
 
+/** `COMMIT PREPARED` has the transaction 0, and names the prepared transaction before the time. */
+const commitLine = /tx:\s+(\d+), lsn: (\S+), .*desc: COMMIT(?:_PREPARED (\d+):)? (\d{4}-\d\d-\d\d \d\d:\d\d:\d\d[^;]*)/;
+
 /** Returns the commits that pg_waldump has printed. A rolled-back transaction is no loss. */
 export function readCommits({ stdout }: Result): readonly Transaction[] {
   return stdout.split('\n').flatMap((line) => {
-    const found = /tx:\s+(\d+), lsn: (\S+), .*desc: COMMIT(?:_PREPARED)? (\d{4}-\d\d-\d\d \d\d:\d\d:\d\d[^;]*)/.exec(
-      line,
-    );
-    const [, xid = '', lsn = '', committed = ''] = found ?? [];
+    const found = commitLine.exec(line);
+    const [, own = '', lsn = '', xid = own, committed = ''] = found ?? [];
     return found === null ? [] : [{ xid, lsn, committed: committed.trim() }];
   });
 }
