@@ -34,8 +34,7 @@ export async function statusCommand(
   const exec = createSpawnExec();
   try {
     const view = await readRegion(exec, resource);
-    const [own, node] = await Promise.all([collectStatusFacts(view, exec), readLocalName(exec)]);
-    const facts = addNodeReports(view, own, node);
+    const facts = await collectRegionFacts(view, exec);
     const status = judgeRegion(view, facts);
     out(json ? `${formatStatusJson(view, facts, status)}\n` : formatStatus(status));
     return selectExitCode(status);
@@ -44,6 +43,12 @@ export async function statusCommand(
     err(`cfha: ${error.message}\n`);
     return 1;
   }
+}
+
+/** Returns the facts of this node, with the problems that the other nodes report. */
+export async function collectRegionFacts(view: View, exec: Exec): Promise<FactsOutsideCib> {
+  const [own, node] = await Promise.all([collectStatusFacts(view, exec), readLocalName(exec)]);
+  return addNodeReports(view, own, node);
 }
 
 /** Returns the status of a region, from the CIB and from PostgreSQL on this node. */

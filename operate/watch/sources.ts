@@ -3,7 +3,7 @@ import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
 import { readRegion } from '../command-run.ts';
 import type { RemoteRegion } from '../observation/remote-status.ts';
-import { collectStatusFacts } from '../status.ts';
+import { collectRegionFacts } from '../status.ts';
 import { judgeRegion } from '../status/region-status.ts';
 import { formatStatusJson } from '../observation/status-json.ts';
 import type { StatusAnswer, StatusSource } from './command.ts';
@@ -14,7 +14,7 @@ export function createLocalSource(resource: string | undefined): StatusSource {
   const read = async () => {
     try {
       const view = await readRegion(exec, resource);
-      const facts = await collectStatusFacts(view, exec);
+      const facts = await collectRegionFacts(view, exec);
       return toAnswer(formatStatusJson(view, facts, judgeRegion(view, facts)));
     } catch (error) {
       if (!(error instanceof OperationalError)) throw error;
