@@ -1,7 +1,7 @@
 // The common form of the commands that change a region. A command first prints a plan, then takes steps until the region has the intended
 // state.
 import type { Argv } from '../lib/host/processes/exec.ts';
-import type { NodeView, View } from '../lib/pacemaker/cib/region-view.ts';
+import { isLastSynchronousStandby, type NodeView, type View } from '../lib/pacemaker/cib/region-view.ts';
 
 export type CommandPlan =
   /** `plan`: what the command will do. `wait`: how long clients wait meanwhile. */
@@ -82,4 +82,11 @@ export function waitUntilLimit({ sinceMs, stopping }: CommandProgress, what: str
   return sinceMs < waitLimitSeconds * 1000
     ? { do: 'wait', for: what, seconds: waitLimitSeconds }
     : endCommand(1, `not reached within ${waitLimitSeconds} s: ${what}`, late);
+}
+
+/** Returns how long clients wait if PostgreSQL stops on a standby. */
+export function describeStandbyStopWait(view: View, name: string): string {
+  return isLastSynchronousStandby(view, name)
+    ? `commits wait a few seconds, until the primary has recorded ${name} as disconnected`
+    : 'not at all';
 }

@@ -9,6 +9,7 @@ import type { RejoinMethod } from '../meta/parameter-types.ts';
 import { describeDivergedWal } from './status/refused-start.ts';
 import { listRejoins, formatRejoinProgress } from './status/rejoin-progress.ts';
 import {
+  describeStandbyStopWait,
   endCommand,
   firstDefined,
   refusePlan,
@@ -102,7 +103,7 @@ function buildRejoinPlan(view: View, node: NodeView | undefined, way: RejoinMeth
       ways[way ?? 'either'],
       `${name} streams from ${primary}`,
     ],
-    wait: 'not at all',
+    wait: describeStandbyStopWait(view, name),
   };
 }
 

@@ -1,6 +1,7 @@
 // cfha restart: restarts PostgreSQL in place, for settings that need a restart. The command writes a request into a node attribute, and the
 // agent's monitor restarts the server. Pure.
 import {
+  isLastSynchronousStandby,
   findNode,
   isPrimary,
   isStreaming,
@@ -86,11 +87,11 @@ function planPrimaryRestart({ name }: NodeView): CommandPlan {
 }
 
 function planStandbyRestart(view: View, { name }: NodeView): CommandPlan {
-  const others = view.nodes.filter((node) => node.name !== name && isStreaming(view, node));
-  const waits = view.parameters['rep_mode'] === 'sync' && others.length === 0;
   return {
     plan: [`PostgreSQL restarts on ${name} and streams from ${getNodeName(findPrimaryNode(view))} again`],
-    wait: waits ? `commits wait until ${name} streams again, usually a few seconds` : 'not at all',
+    wait: isLastSynchronousStandby(view, name)
+      ? `commits wait until ${name} streams again, usually a few seconds`
+      : 'not at all',
   };
 }
 

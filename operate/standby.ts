@@ -1,5 +1,6 @@
 // cfha standby and unstandby: stop and start PostgreSQL on a node for maintenance.
 import {
+  describeStandbyStopWait,
   endCommand,
   refusePlan,
   isPostgresRunning,
@@ -37,12 +38,15 @@ function planStandby(view: View, node: NodeView | undefined, name: string): Comm
   if (node === undefined) return refuseUnknownNode(view, name);
   if (node.standby && !isPostgresRunning(node)) return { nothing: `${node.name} is in standby already` };
   const stops = `PostgreSQL stops on ${node.name} until cfha unstandby ${node.name}`;
-  if (findPrimaryNode(view) !== node) return { plan: [stops], wait: 'not at all' };
+  if (findPrimaryNode(view) !== node) return { plan: [stops], wait: describeStandbyStopWait(view, node.name) };
   const next = findSuccessor(view, node.name);
   if (next === undefined)
     return refusePlan(`${node.name} is the primary, and no standby streams from it`, 'see cfha status for the remedy');
   return {
-    plan: [`${next.name} becomes the primary with all WAL of ${node.name}`, stops],
+    plan: [
+      `${view.nodes.length > 2 ? 'a standby' : next.name} becomes the primary with all WAL of ${node.name}`,
+      stops,
+    ],
     wait: 'about two seconds, and must reconnect',
   };
 }

@@ -139,7 +139,8 @@ export const services = {
       if (local === undefined) return noServerMeasurement;
       if (local.certificateExpiry === undefined) return createMeasurement('ok', 'the server has no TLS certificate');
       const days = Math.floor((local.certificateExpiry.getTime() - now.getTime()) / 86_400_000);
-      return createMeasurement('ok', `the certificate expires in ${days} days`, createFigure('days', days));
+      const text = days < 0 ? 'the certificate has expired' : `the certificate expires in ${days} days`;
+      return createMeasurement('ok', text, createFigure('days', days));
     },
   },
 } as const satisfies Readonly<Record<string, Service>>;

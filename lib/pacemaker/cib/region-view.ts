@@ -246,3 +246,9 @@ function isBanForAllRoles(location: Element): boolean {
   const role = all.map((one) => readRole(one['role'])).find((found) => found !== undefined);
   return score !== undefined && score < 0 && (role === undefined || role === 'Started');
 }
+
+/** Returns true if commits wait for a standby, and only this node streams. */
+export function isLastSynchronousStandby(view: View, name: string): boolean {
+  const streaming = view.nodes.filter((node) => isStreaming(view, node));
+  return view.parameters['rep_mode'] === 'sync' && streaming.length === 1 && streaming[0]?.name === name;
+}

@@ -21,6 +21,7 @@ describe('cfha standby and unstandby', () => {
 
   it('of the standby costs clients nothing', () => {
     expect(intoStandby('db2').plan(aView())).toMatchObject({ wait: 'not at all' });
+    expect(intoStandby('db2').plan(aView({ parameters: { rep_mode: 'sync' } }))).toMatchObject({ wait: expect.stringContaining('commits wait') });
   });
 
   it('have nothing to do the second time, and name the nodes when the name is wrong', () => {
