@@ -59,7 +59,7 @@ export function judgeDrill<S extends DrillSituation>(
   return {
     ...{ name: drill.name, says: drill.says, because, played, primaryBefore: conditions.situation.primary },
     verdict: because.length === 0 ? 'held' : 'broken',
-    notes: listDrillNotes(played),
+    notes: listDrillNotes(played, mayLoseCommits(drill, conditions)),
   };
 }
 
@@ -115,9 +115,15 @@ function findRecoveryProblems<S extends DrillSituation>(
   ];
 }
 
-function listDrillNotes({ measure: { lost = 0, uncertain, uncertainKept } }: DrillMeasurements): readonly string[] {
+function listDrillNotes(
+  { measure: { lost = 0, uncertain, uncertainKept } }: DrillMeasurements,
+  mayLose: boolean,
+): readonly string[] {
   return [
-    ...listTextIf(lost > 0, `${String(lost)} acknowledged writes are lost, as asynchronous replication allows`),
+    ...listTextIf(
+      lost > 0 && mayLose,
+      `${String(lost)} acknowledged writes are lost, as asynchronous replication allows`,
+    ),
     ...listTextIf(
       uncertain > 0,
       `${String(uncertain)} writes had no answer; ${String(uncertainKept)} of them are in the table`,

@@ -1,4 +1,5 @@
 // Reads configuration, roles and files of a region as lines of text, which are compared before and after the drills.
+import { readParameter } from '../static/cib-queries.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
 import { findPrimaryNode, getAttribute } from '../../lib/pacemaker/cib/region-view.ts';
 import { runScript, type ReachableHosts } from '../hosts.ts';
@@ -41,7 +42,7 @@ function describeCib(cib: CibFacts): readonly string[] {
 
 /** Returns the state of the region as lines. `last-lrm-refresh` is left out, because Pacemaker itself changes it. */
 export async function readRegionState(hosts: ReachableHosts, cib: CibFacts): Promise<readonly string[]> {
-  const { pgdata = '', tmpdir = '' } = cib.postgres.attributes;
+  const [pgdata, tmpdir] = [readParameter(cib.postgres, 'pgdata'), readParameter(cib.postgres, 'tmpdir')];
   const { 'last-lrm-refresh': _, ...properties } = cib.properties;
   const readNode = async (name: string) => {
     const { stdout } = await runScript(hosts, name, { text: buildNodeStateScript(pgdata, tmpdir), seconds: 30 });

@@ -1,6 +1,7 @@
 // Queries of a CIB that several checks share.
 import { isSameAddress } from '../../lib/host/network/address.ts';
 import { findClusterOption } from '../../lib/pacemaker/cib/values.ts';
+import { parameters, type ParameterName } from '../../meta/parameters.ts';
 import type { CibFacts, Primitive } from './facts.ts';
 
 /** Returns the property `fencing-NAME`, which was `stonith-NAME` before Pacemaker 3.0.2. */
@@ -34,4 +35,10 @@ export function findMasterIp({ primitives, view }: CibFacts): Primitive | undefi
 /** Returns the ids by which a constraint can refer to a resource: the resource's id and the id of its group. */
 export function listConstraintTargetIds({ id, group }: Primitive): readonly string[] {
   return group === undefined ? [id] : [id, group];
+}
+
+/** Returns a parameter of a PostgreSQL resource, or the agent's default if the resource does not set it. */
+export function readParameter({ attributes }: Primitive, name: ParameterName): string {
+  const value = attributes[name] ?? '';
+  return value === '' ? parameters[name].default : value;
 }

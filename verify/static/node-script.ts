@@ -1,4 +1,5 @@
 // The script that collects a node's facts in one round trip. The script changes nothing. node-facts.ts parses its output.
+import { expandRestoreCommand } from '../../lib/postgres/wal/restore-command.ts';
 import { executablePath } from '../../bootstrap/inventory/paths.ts';
 import { starterScript, starterVariables } from '../../bootstrap/look/postgres-starters.ts';
 import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
@@ -178,11 +179,7 @@ export function createNodeScript(cib: CibFacts): string {
 
 /** Returns the script that restores a WAL segment into a temporary directory, as a standby would. */
 export function createRestoreScript(cib: CibFacts, restore: string, wal: string): string {
-  const command = restore
-    .replaceAll('%f', wal)
-    .replaceAll('%p', 'restored')
-    .replaceAll('%r', wal)
-    .replaceAll('%%', '%');
+  const command = expandRestoreCommand(restore, wal, 'restored');
   return `${formatAssignments({ user: createScriptVariables(cib)['user'] ?? '', restore: command, restoring: serviceUserRestoreScript, wal })}${ownerShellFunctions}${restoreScript}`;
 }
 

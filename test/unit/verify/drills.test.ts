@@ -208,6 +208,7 @@ describe('the verdict on a drill', () => {
 
   it('accepts and notes a loss of asynchronous replication, but not of synchronous replication or with --no-loss', () => {
     expect(because('crash', lost)).toEqual([]);
+    expect(judgeDrill(drill('switchover'), { ...played, ...lost }, { situation, limits: noLimits }).notes).toEqual([]);
     expect(judgeDrill(drill('crash'), { ...played, ...lost }, { situation, limits: noLimits }).notes[0]).toContain(
       '2 acknowledged writes are lost',
     );

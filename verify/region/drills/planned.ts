@@ -1,4 +1,5 @@
 // Drills without a failure: replication, WAL archiving, and planned changes of the primary.
+import { expandRestoreCommand } from '../../../lib/postgres/wal/restore-command.ts';
 import { quoted } from '../../../lib/host/processes/shell.ts';
 import { losslessMessage } from '../../../operate/switchover/switchover.ts';
 import type { RegionDrill, RegionSituation, RegionStep } from '../drill.ts';
@@ -30,7 +31,7 @@ export function buildSwitchoverUndoScripts({ nodes }: RegionSituation) {
  */
 function buildRestoredWalCheckScript(situation: RegionSituation): string {
   const { restoreCommand } = situation.archive;
-  const command = restoreCommand.replaceAll('%f', '$wal').replaceAll('%p', '$place/restored').replaceAll('%r', '$wal');
+  const command = expandRestoreCommand(restoreCommand, '$wal', '$place/restored');
   const row = buildPsqlCommand(situation, "select wal || ' ' || hash from cfha_verify.archived");
   const program = `wal=$1; place=$(mktemp -d)
 ( ${command} ) >&2

@@ -10,7 +10,9 @@ function readConfiguredValue(text: string, key: string): string | undefined {
 function findTotemDifferences({ node, corosync, corosyncConf }: NodeFacts): readonly string[] {
   return ['token', 'consensus', 'join', 'transport'].flatMap((key) => {
     const configured = readConfiguredValue(corosyncConf.text, key);
-    const running = corosync[`runtime.config.totem.${key}`] ?? corosync[`totem.${key}`];
+    // With more than two nodes, corosync adds token_coefficient to the token timeout of its runtime configuration.
+    const calculated = key === 'token' ? undefined : corosync[`runtime.config.totem.${key}`];
+    const running = calculated ?? corosync[`totem.${key}`] ?? corosync[`runtime.config.totem.${key}`];
     return configured === undefined || running === undefined || configured === running
       ? []
       : [`${node}: totem.${key} is ${configured} in corosync.conf, but corosync runs with ${running}`];

@@ -1,16 +1,12 @@
 // Checks of what a PostgreSQL instance needs: its own directories, its environment, and room for a base backup.
-import { parameters, type ParameterName } from '../../../meta/parameters.ts';
+import { readParameter } from '../cib-queries.ts';
+import type { ParameterName } from '../../../meta/parameters.ts';
 import { parseRejoinMethods } from '../../../meta/parameter-types.ts';
 import type { CibFacts, NodeFacts, Primitive } from '../facts.ts';
 import { passCheck, createUnknownJudgement, failIfProblems, type Check, type Judgement } from '../check.ts';
 
 function isPostgresResource({ agent }: Primitive): boolean {
   return /:(cf)?pgsql$/.test(agent);
-}
-
-function readParameter({ attributes }: Primitive, name: ParameterName): string {
-  const given = attributes[name] ?? '';
-  return given === '' ? parameters[name].default : given;
 }
 
 /** Returns each pair of PostgreSQL resources that have the same value of a parameter. */

@@ -1,4 +1,5 @@
 // Checks of the nodes: versions, clocks, names, addresses and locks.
+import { readParameter } from '../cib-queries.ts';
 import { isLoopback, isSameAddress } from '../../../lib/host/network/address.ts';
 import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
 import type { NodeFacts } from '../facts.ts';
@@ -167,7 +168,7 @@ export const nodeChecks: readonly Check[] = [
     source: 'RA#699; docs/operations.md, "A former primary does not start"',
     judge: ({ nodes, cib }) => {
       const stray = nodes.filter(({ node, lock }) => lock && cib.view.nodes.find(({ name }) => isSameNode(name, node))?.role !== 'Promoted');
-      return failIfProblems(stray.map(({ node }) => `${node} has ${cib.postgres.attributes['tmpdir'] ?? ''}/PGSQL.lock`), 'no other node has PGSQL.lock');
+      return failIfProblems(stray.map(({ node }) => `${node} has ${readParameter(cib.postgres, 'tmpdir')}/PGSQL.lock`), 'no other node has PGSQL.lock');
     },
     remedy: 'run cfha unlock NODE, which shows the data that the lock protects; if that node already streams from the primary, remove the file',
   },

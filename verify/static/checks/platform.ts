@@ -1,8 +1,8 @@
 // Checks of the operating system: collation libraries, tablespace directories, and programs that start or restart services without the
 // cluster.
+import { readParameter } from '../cib-queries.ts';
 import { listAutomaticInstallations, listAutomaticRestarts } from '../../../bootstrap/look/automatic-updates.ts';
 import { selectStartersForData } from '../../../bootstrap/look/postgres-starters.ts';
-import { parameters } from '../../../meta/parameters.ts';
 import {
   passIfEqual,
   passCheck,
@@ -67,7 +67,7 @@ export const platformChecks: readonly Check[] = [
     says: 'only the cluster starts PostgreSQL on the region’s data: no systemd unit, no Debian cluster with `auto` in start.conf, and no @reboot cron job does',
     source: 'ClusterLabs/PAF#127: Pacemaker mistakes a server that started before the cluster for the primary',
     judge: ({ nodes, cib }) => {
-      const data = cib.postgres.attributes['pgdata'] ?? parameters.pgdata.default;
+      const data = readParameter(cib.postgres, 'pgdata');
       return failIfProblems(
         nodes.flatMap(({ node, platform }) => selectStartersForData(platform.starters, data).map(({ what, command }) => `${node}: ${what}: ${command}`)),
         'nothing else starts PostgreSQL',

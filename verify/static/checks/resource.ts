@@ -91,7 +91,7 @@ export const resourceChecks: readonly Check[] = [
       const count = cib.cloneMeta['clone-max'] ?? String(cib.view.nodes.length);
       return passIf(Number(count) >= cib.view.nodes.length, `clone-max is ${count}, nodes: ${String(cib.view.nodes.length)}`);
     },
-    remedy: 'pcs resource meta CLONE clone-max=2',
+    remedy: 'pcs resource meta CLONE clone-max=NUMBER_OF_NODES',
   },
   {
     code: 'OPERATION_TIMEOUTS',

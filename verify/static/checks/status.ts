@@ -103,7 +103,7 @@ export const statusChecks: readonly Check[] = [
     judge: ({ cib: { view } }) =>
       view.vip === undefined
         ? { verdict: 'without object', evidence: ['there is no virtual IP in the cluster'] }
-        : passIf(view.vip.on === findPrimaryNode(view)?.name, `the virtual IP is on ${view.vip.on ?? 'no node'}`),
+        : passIf(view.vip.on !== undefined && view.vip.on === findPrimaryNode(view)?.name, `the virtual IP is on ${view.vip.on ?? 'no node'}`),
     remedy: 'run pcs status; see the checks VIP_COLOCATION and VIP_AFTER_PROMOTE',
   },
   {

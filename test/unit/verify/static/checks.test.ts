@@ -215,6 +215,11 @@ describe('the static checks', () => {
     expect(found?.remedy).toContain('pg_wal_replay_resume() would stop the server');
   });
 
+  it('accept the token timeout that corosync has raised for a third node', () => {
+    const corosync = { ...aNode('db1').corosync, 'totem.token': '3000', 'runtime.config.totem.token': '3650' };
+    expect(broken(facts({ nodes: two({ corosync }) }))).toEqual([]);
+  });
+
   it('are printed with evidence, remedy and source if they fail', () => {
     const text = formatChecks(judgeStaticChecks(facts({}, recorded.replace('with-rsc-role="Promoted"', ''))), false);
     expect(text).toContain('FAIL VIP_COLOCATION (critical)');
