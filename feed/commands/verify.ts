@@ -7,7 +7,13 @@ import type { FeedFile } from '../file/feed-file.ts';
 import type { RegionSpec } from '../file/schema.ts';
 import { compareTable, comparisonSettingsSql, lockRepair, replaceRows, type ComparedFeed } from '../look/comparison.ts';
 import { withSession } from '../look/connections.ts';
-import { buildGlobalLogin, buildRegionLogin, buildSecrets, readFeedFacts, type FeedFacts } from '../look/feed-facts.ts';
+import {
+  buildGlobalLogin,
+  buildRegionLogin,
+  buildSubscriptionConninfo,
+  readFeedFacts,
+  type FeedFacts,
+} from '../look/feed-facts.ts';
 import { readSubscriptionConninfo } from '../look/global-facts.ts';
 import { listExtraRows, listPublishedTables, type PublishedTable } from '../look/published-tables.ts';
 import { findFeedGap, isPromotedSince, type FeedGap } from '../rules/continuity.ts';
@@ -213,7 +219,8 @@ async function renewSlot(feed: ComparedFeed, candidate: CandidateRegion, compari
   const region = file.spec.regions.find(({ number }) => number === feed.number);
   if (region === undefined) return;
   const conninfo =
-    (await readSubscriptionConninfo(feed.global, candidate.name)) ?? buildSecrets(file, region, facts.global).conninfo;
+    (await readSubscriptionConninfo(feed.global, candidate.name)) ??
+    buildSubscriptionConninfo(file, region, facts.global);
   // Check the deletion limit first: a repair that will be refused must not stop a feed that still runs.
   if (findGap(candidate, facts)?.state !== 'lost')
     createDeletionLimit(comparison.options)(countRows(await listExtraRows(feed, candidate, facts)));

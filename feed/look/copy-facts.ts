@@ -14,7 +14,7 @@ const copySql = (version: number): string => `select json_build_object(
      : `(select coalesce(json_object_agg(c.relname, p.bytes_processed), '{}')
   from pg_stat_progress_copy p join pg_class c on c.oid = p.relid where p.datname = current_database())`
  },
- 'errors', ${version < 150000 ? '0' : '(select coalesce(sum(sync_error_count), 0) from pg_stat_subscription_stats where subname = $1)'}
+ 'errors', ${version < 150000 ? '0' : '(select coalesce(sum(sync_error_count), 0) from pg_stat_subscription_stats where subname = $1 and subid in (select srsubid from pg_subscription_rel))'}
 )::text as facts`;
 
 const copySchema = z.object({

@@ -32,12 +32,22 @@ export function buildRegionLogin({ passwords }: FeedFile, region: RegionSpec): L
   return { server: region, passwords, label: `region ${region.number}` };
 }
 
-/** Returns the connection string with which the global server logs in at a region, and the verifier of that password. */
-export function buildSecrets({ spec, passwords }: FeedFile, region: RegionSpec, { version }: GlobalFacts): Secrets {
+/** Returns the subscription's connection string, and the verifier of its password. */
+export function buildSecrets(file: FeedFile, region: RegionSpec, global: GlobalFacts): Secrets {
+  const password = findServerPassword(file.passwords, region, file.spec.login.user) ?? '';
+  return { conninfo: buildSubscriptionConninfo(file, region, global), verifier: createVerifier(password) };
+}
+
+/** Returns the connection string with which the global server logs in at a region. */
+export function buildSubscriptionConninfo(
+  { spec, passwords }: FeedFile,
+  region: RegionSpec,
+  { version }: GlobalFacts,
+): string {
   const { user, passfile } = spec.login;
   const password = findServerPassword(passwords, region, user) ?? '';
   const { host, port, database: dbname, ca } = region;
-  const conninfo = formatConninfo({
+  return formatConninfo({
     ...{ host, port: String(port), dbname, user },
     ...(passfile === undefined ? { password } : { passfile }),
     ...(ca === undefined ? {} : { sslmode: 'verify-full', sslrootcert: ca }),
@@ -45,7 +55,6 @@ export function buildSecrets({ spec, passwords }: FeedFile, region: RegionSpec, 
     ...(version >= 160_000 ? addRequireAuth({}, 'md5') : {}),
     ...failoverOptions,
   });
-  return { conninfo, verifier: createVerifier(password) };
 }
 
 /**
@@ -113,7 +122,7 @@ async function readCandidate(sources: CandidateSources, facts: RegionFacts): Pro
   const { spec, passwords } = file;
   const name = getSubscriptionName(region);
   const tables = selectTables(facts, listExcludedTables(spec, region));
-  const wanted = buildSecrets(file, region, global).conninfo;
+  const wanted = buildSubscriptionConninfo(file, region, global);
   const present = (await readSubscriptionConninfo(sources.session, name)) ?? wanted;
   const isNew = !global.subscriptions.some((one) => one.name === name);
   return {
@@ -166,7 +175,7 @@ async function readMergeFacts(
   { login }: RegionFacts,
   tables: CandidateRegion['tables'],
 ): Promise<MergeFacts> {
-  const { conninfo } = buildSecrets(file, region, global);
+  const conninfo = buildSubscriptionConninfo(file, region, global);
   const mayTry = global.isSuperuser && login?.canLogin === true && login.canReplicate;
   return {
     ...(await readOccupiedTables(session, global, { number: region.number, tables })),

@@ -37,7 +37,7 @@ async function findLoginFailure(session: Session, name: string): Promise<string 
     // again.
     await session.query(`do $do$ begin execute (select format('create subscription cfha_feed_trial connection %L publication %I '
  'with (slot_name = none, create_slot = false, enabled = false, copy_data = false)', subconninfo, subpublications[1])
- from pg_subscription where subname = current_setting('cfha.subscription'));
+ from pg_subscription where subname = current_setting('cfha.subscription') and subdbid = (select oid from pg_database where datname = current_database()));
  exception when others then raise exception '%', sqlerrm; end $do$`);
     return undefined;
   } catch (error) {
