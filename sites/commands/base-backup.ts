@@ -63,7 +63,7 @@ export function requireFreeBytes(
   source: { readonly bytes: number; readonly tablespaces?: readonly string[] },
 ): void {
   const obstacle = findCopyObstacle({ ...source, ...checkReplacementSpace(data) });
-  if (obstacle !== undefined) throw new OperationalError(`${obstacle}: nothing was changed`);
+  if (obstacle !== undefined) throw new OperationalError(`${obstacle}: the data are unchanged`);
 }
 
 type SiteData = Pick<Site, 'spec' | 'user' | 'exec'>;

@@ -130,7 +130,7 @@ async function writeAndHash(handle: number, input: AsyncIterable<Buffer>, mostBy
   let done = 0;
   for await (const chunk of input) {
     if (done + chunk.length > mostBytes)
-      throw new OperationalError(`the backup is larger than the announced ${mostBytes} bytes`);
+      throw new OperationalError(`the backup is larger than announced: it exceeds the limit of ${mostBytes} bytes`);
     hash.update(chunk);
     for (let written = 0; written < chunk.length;)
       written += writeSync(handle, chunk, written, chunk.length - written, done + written);

@@ -155,7 +155,7 @@ async function preserveWal(site: Site, { at, timeline, text }: Divergence): Prom
   const kept = asServiceUser(site.user, () => listDirectory(folder)).length;
   if (kept === 0)
     throw new OperationalError(
-      `${data}/pg_wal has no WAL after ${text}, so the WAL that a rewind would discard cannot be preserved: nothing was changed`,
+      `${data}/pg_wal has no WAL after ${text}, so the WAL that a rewind would discard cannot be preserved: the data are unchanged`,
     );
   return folder;
 }

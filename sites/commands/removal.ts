@@ -53,7 +53,7 @@ async function stopWatch(exec: Exec): Promise<void> {
   // systemctl exits with 5 if the unit does not exist.
   if (code !== 0 && code !== 5)
     throw new OperationalError(
-      `cfha-global-watch does not stop (${failure ?? stderr.trim()}): nothing was changed. Run the command again`,
+      `cfha-global-watch does not stop (${failure ?? stderr.trim()}): the gate and the units remain. Run the command again`,
     );
 }
 

@@ -27,7 +27,7 @@ function quoteSetting(value: string): string {
 export function replaceStandbySettings(text: string, settings: Readonly<Record<string, string>>): string {
   const rest = text
     .split('\n')
-    .filter((line) => !standbySettingNames.some((name) => line.trimStart().startsWith(`${name} `)));
+    .filter((line) => !standbySettingNames.some((name) => name === /^\s*([\w.]+)/.exec(line)?.[1]?.toLowerCase()));
   const lines = Object.entries(settings).map(([name, value]) => `${name} = ${quoteSetting(value)}`);
   return `${[...rest.filter((line) => line !== ''), ...lines].join('\n')}\n`;
 }

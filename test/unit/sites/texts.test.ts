@@ -59,7 +59,7 @@ describe('the gate', () => {
 
 describe('a standby’s settings', () => {
   it('replace ours and leave the others', () => {
-    const before = "# Do not edit\nwork_mem = '8MB'\nprimary_conninfo = 'host=old'\n";
+    const before = "# Do not edit\nwork_mem = '8MB'\nprimary_conninfo = 'host=old'\n Primary_Slot_Name='x'\n";
     expect(replaceStandbySettings(before, { primary_conninfo: "host=new options='x'" })).toBe(
       "# Do not edit\nwork_mem = '8MB'\nprimary_conninfo = 'host=new options=''x'''\n",
     );
