@@ -75,6 +75,25 @@ test.each(['docs/architecture.md', 'docs/developer-guide.md'])('every path that 
   expect(paths.filter((path) => !existsSync(join(root, path)))).toEqual([]);
 });
 
+test('every function, type and constant that the developer guide names exists', () => {
+  const names = [...read('docs/developer-guide.md').matchAll(/`([A-Za-z][a-z]+[A-Z][A-Za-z]+)`/g)].map(
+    ([, name = '']) => name,
+  );
+  const sources = pathsIn('docs/developer-guide.md').filter(
+    (path) => path.endsWith('.ts') && !path.startsWith('test/unit/'),
+  );
+  const words = new Set(
+    [...new Set(sources.map(dirname))].flatMap(listSources).flatMap((path) => read(path).split(/\W+/)),
+  );
+  expect(names.length).toBeGreaterThan(10);
+  expect(names.filter((name) => !words.has(name))).toEqual([]);
+});
+
+function listSources(folder: string): readonly string[] {
+  const names = readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' });
+  return names.filter((name) => name.endsWith('.ts')).map((name) => join(folder, name));
+}
+
 type Rule = Readonly<{ name: string; from: { path?: string }; to: { path?: string } }>;
 
 test('the picture in architecture.md has the imports that dependency-cruiser allows', () => {

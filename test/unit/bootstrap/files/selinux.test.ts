@@ -23,12 +23,10 @@ describe('where SELinux enforces', () => {
   it('data elsewhere are labelled before the cluster starts them, killed anywhere to the same end', async () => {
     const hosts = enforcing();
     expect(await run(hosts)).toMatchObject({ ended: 'done' });
-    const at = (text: string) => hosts.story.findIndex((line) => line.includes(text));
+    const at = (text: string) => hosts.findInStory(text);
     expect(at(`db2: label ${data}`)).toBeGreaterThan(0);
     expect(at('start')).toBeLessThan(at(`label ${data}`));
-    expect(at(`db2: label ${data}`)).toBeLessThan(
-      at('set up the cluster') === -1 ? Infinity : at('set up the cluster'),
-    );
+    expect(at(`db2: label ${data}`)).toBeLessThan(at('create the cluster'));
     expect(await run(hosts)).toMatchObject({ ended: 'done', executed: 0 });
     await endsTheSame(hosts, enforcing, run);
   });

@@ -48,10 +48,10 @@ describe('a region whose nodes are prepared', () => {
   it('has its storage before there is anything in it', async () => {
     const hosts = bare();
     await run(hosts);
-    const at = (text: string) => hosts.story.findIndex((line) => line.includes(text));
+    const at = (text: string) => hosts.findInStory(text);
     expect(at('at /var/lib/postgresql, at every boot')).toBeGreaterThan(at('format /dev/vg_data/pgsql on /dev/sdb with ext4'));
-    expect(at('replication.pgpass')).toBeGreaterThan(at('give /var/lib/postgresql to postgres'));
-    expect(at('mount filer:/vol/wal')).toBeGreaterThan(at('put the routes into force'));
+    expect(at('replication.pgpass')).toBeGreaterThan(at('change the owner of /var/lib/postgresql to postgres'));
+    expect(at('mount filer:/vol/wal')).toBeGreaterThan(at('add the routes'));
   }); // prettier-ignore
 
   it.each<[string, (hosts: PretendHosts) => void, string[]]>([

@@ -118,7 +118,7 @@ it('reads where data stand from the control file of a known version', () => {
   bytes.writeUInt32LE(1300, 8);
   bytes.writeBigUInt64LE(0x3000060n, 32);
   bytes.writeUInt32LE(1, 48);
-  expect(readControlPositions(bytes)).toEqual({ checkpoint: { timeline: 1, at: 0x3000060n }, least: undefined });
+  expect(readControlPositions(bytes)).toEqual({ checkpoint: { timeline: 1, at: 0x3000060n }, minRecovery: undefined });
   bytes.writeBigUInt64LE(0x3000100n, 136);
   bytes.writeUInt32LE(1, 144);
   expect(readControlPositions(bytes)).toEqual(standing);
