@@ -134,7 +134,8 @@ export async function maintainContinuously(job: Job): Promise<0> {
   const isDue = (name: string): boolean => monotonicMs() >= (nextDueMs.get(name) ?? 0);
   const postpone = (name: string, ms: number): void => void nextDueMs.set(name, monotonicMs() + ms);
   const logHourly = (text: string): void => {
-    const name = text.replaceAll(/[\d.]+/g, '');
+    // Sizes and ages change between rounds. Digits inside a name, as in metrics_01, identify the object.
+    const name = text.replaceAll(/\b\d[\d.]*/g, '');
     if (!isDue(name)) return;
     job.progress(text);
     postpone(name, hourMs);
