@@ -5,6 +5,7 @@ import type { reasons } from './reasons.ts';
 
 const correctParameter =
   'Correct the parameter in the message (`pcs resource update`, [parameters.md](parameters.md)).';
+const callWithAction = 'Call the agent with one action. `cfpgsql methods` lists the actions.';
 const setNodeList = 'Set node_list to the names that `crm_node -l` prints.';
 const provideFile =
   'On that node, provide the user, file or directory in the message (install, mount or `chown`), then `cfha cleanup`.';
@@ -23,8 +24,8 @@ const repeatStep = 'Run the step in the message by hand, to see why it fails.';
 /** The remedy for each message code, in Markdown. */
 export const remedies: Readonly<Record<keyof typeof reasons, string>> = {
   PARAMETERS_WRONG: correctParameter,
-  USAGE: correctParameter,
-  UNKNOWN_ACTION: correctParameter,
+  USAGE: callWithAction,
+  UNKNOWN_ACTION: callWithAction,
   REP_MODE_UNKNOWN: correctParameter,
   DEMOTE_TO_UNKNOWN: correctParameter,
   PASSWORD_WITHOUT_USER: correctParameter,
@@ -48,7 +49,7 @@ export const remedies: Readonly<Record<keyof typeof reasons, string>> = {
   CONFIG_MISSING: provideFile,
   DATA_NOT_WRITABLE: provideFile,
   DIRECTORY_NOT_MADE: provideFile,
-  NOT_ALLOWED: provideFile,
+  NOT_ALLOWED: 'Call the agent as root, as Pacemaker does, or as the user `pgdba`.',
   VERSION_UNSUPPORTED:
     'Upgrade with `pg_upgrade`: replication needs PostgreSQL 13 or later. `rep_mode=none` accepts any version.',
   ROGUE_PRIMARY:

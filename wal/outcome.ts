@@ -9,8 +9,8 @@ export class ExpectedError extends Error {
 }
 
 const fileErrorTexts: Readonly<Record<string, string>> = {
-  ENOSPC: 'the file system of the archive is full',
-  EDQUOT: 'the quota of the archive is used up',
+  ENOSPC: 'the file system is full',
+  EDQUOT: 'the quota is used up',
   ESTALE: 'the NFS file handle is stale, because the export was removed or recreated: mount it again',
   EROFS: 'the file system is mounted read-only',
   EIO: 'the disk or the NFS server reports an input/output error',

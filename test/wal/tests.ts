@@ -104,9 +104,7 @@ const fullDisk: Case<Site> = {
     try {
       const one = await primary(site);
       await fill(one, 8);
-      await until('the log says that the disk is full', () =>
-        logOf(one).includes('the file system of the archive is full (ENOSPC'),
-      );
+      await until('the log says that the disk is full', () => logOf(one).includes('the file system is full (ENOSPC'));
       const half = segmentsIn(site.archive).filter((name) => sizeIn(site.archive, name) !== 1 << 20);
       const left = unfinishedIn(site.archive);
       const { code, out } = await wal(site, ['status', '--json', '--data', one.data]);

@@ -30,10 +30,8 @@ it('an error is one line, with its cause and place', () => {
   expect(formatError(new ExpectedError('no'))).toBe('no');
   expect(formatError(new Error('a\nb'))).toBe('internal error: a b');
   const full = Object.assign(new Error('ENOSPC: x'), { code: 'ENOSPC', syscall: 'write' });
-  expect(formatError(full)).toBe('the file system of the archive is full (ENOSPC, write)');
-  expect(formatError(Object.assign(full, { path: '/a' }))).toBe(
-    'the file system of the archive is full (ENOSPC, write /a)',
-  );
+  expect(formatError(full)).toBe('the file system is full (ENOSPC, write)');
+  expect(formatError(Object.assign(full, { path: '/a' }))).toBe('the file system is full (ENOSPC, write /a)');
   expect(formatError(Object.assign(new Error('odd'), { code: 'EODD' }))).toBe('odd (EODD, )');
 });
 
