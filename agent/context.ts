@@ -38,14 +38,15 @@ export type ActionContext = {
   /** The time at which the agent must end, in ms of the monotonic clock. The deadline lies before Pacemaker's time-out. */
   readonly deadline: number;
   /**
-   * The environment of this process. The field is a function, because listing process.env is slow and most actions do not need the
-   * variables.
+   * Returns the environment variables of this process. The field is a function, because listing process.env is slow and most actions do not
+   * need the variables.
    */
   readonly environment?: () => Environment;
   /** The CIB query that the launcher has started, if any. */
   readonly prefetched?: PrefetchedCib | undefined;
   /**
-   * True in the background job of a rejoin. The job's steps have no time limit, and after each step the job waits at most `maxWaitMs` ms.
+   * True in the background job of a rejoin. The job's steps have no time limit, and after each step the job waits at most `maxWaitMs` ms
+   * for the state to change.
    */
   readonly job?: true;
   readonly maxWaitMs?: number;
@@ -56,7 +57,10 @@ export function timeLeftMs(context: Pick<ActionContext, 'deadline'>): number {
   return Math.max(0, context.deadline - monotonicMs());
 }
 
-/** Returns the call of an action and the problems of its parameters. In the call, an invalid parameter has its default value. */
+/**
+ * Returns Pacemaker's call as typed values, and an error message for each invalid parameter. In the call, an invalid parameter has its
+ * default value.
+ */
 export async function readActionCall(
   action: string,
   env: Environment,
@@ -65,7 +69,7 @@ export async function readActionCall(
   const { parameters, problems } = readParameters(env);
   const node = await readNodeName(env, { parameters }, exec);
   const call = readAgentCall(env, parameters, selectDefaultTimeoutMs(action));
-  // Other actions have no interval either, but only a monitor without one is a probe.
+  // Only a monitor without an interval is a probe, although other actions have no interval either.
   const probe = call.probe && action === 'monitor';
   return { call: { ...call, node, probe, serverMajor: readServerMajorVersion(parameters.pgdata) }, problems };
 }
@@ -125,17 +129,18 @@ const unknownFileFacts: FileFacts = { configText: undefined, dataWritable: false
 
 function readFileFacts({ config, pgdata }: AgentCall['parameters'], user: User): FileFacts {
   return {
-    // A file that the service user may not read still exists. The wrong parameter is then pgdba or pgdata, not config.
+    // The configuration file may exist although the service user cannot read it. An unreadable file counts as empty, so that validation
+    // blames the parameter pgdba or pgdata, not config.
     configText: readText(config) ?? (isMissing(config) ? undefined : ''),
     dataWritable: canWriteDirectory(pgdata, { uid: user.uid, groups: listGroups(user) }),
     dataVersion: readFirstLine(`${pgdata}/PG_VERSION`, 16),
   };
 }
 
-/** Returns true if missing data are no error: a base backup is being taken, or the next start may take one. */
+/** Returns true if a missing or incomplete data directory is not an error: a rejoin is under way, or the next start may run one. */
 function canLackData({ resource, parameters: { pgdata, rejoin } }: AgentCall, user: User): boolean {
   if (hasRejoinJob(resource)) return true;
-  // A new volume still belongs to root.
+  // A data directory on a newly mounted volume may still belong to root.
   return asPathOwner(`${pgdata}/PG_VERSION`, user, () => {
     return exists(buildDataPaths(pgdata).complete) || (rejoin.length > 0 && findMissingData(pgdata) !== undefined);
   });

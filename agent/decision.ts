@@ -8,7 +8,10 @@ import type { Step } from './steps.ts';
 export type Decision = {
   readonly steps: readonly Step[];
   readonly then: 'look again' | ExitName;
-  /** The exit code if no step changes anything. Without this field, steps without an effect are an error. */
+  /**
+   * How the action ends if the next look decides the same steps again, because they had no effect. Without this field, the action then
+   * fails.
+   */
   readonly otherwise?: { readonly exit: ExitName; readonly because: Reason };
   /** The reason for the exit code. After a failure Pacemaker shows this text as the exit reason. */
   readonly because?: Reason;
@@ -40,7 +43,8 @@ const pollMs = 200;
 const minRemainingMs = 500;
 
 /**
- * Returns a rule that waits until the state changes. Shortly before the deadline the action fails with the reason that `because` returns.
+ * Returns a rule that waits briefly and looks again, until the state of the server or cluster changes. Shortly before the deadline the
+ * action fails with the reason that `because` returns.
  */
 export function waitOrFail(
   because: (snapshot: Snapshot, call: AgentCall) => Reason,

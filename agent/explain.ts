@@ -21,7 +21,7 @@ export type Explanation = {
   readonly resource: string;
   readonly node: string;
   readonly state: ServerState;
-  /** The facts of the snapshot, as sentences for the output. */
+  /** The facts of the snapshot, as lines of output. */
   readonly found: readonly string[];
   /** What the agent would do for each action, as text. */
   readonly cells: Readonly<Record<TableAction, string>>;
@@ -48,7 +48,7 @@ export function explainState(snapshot: Snapshot, call: AgentCall): Explanation {
   };
 }
 
-/** Returns the decision for an action whose time has run out, if nothing changes until then. */
+/** Returns what the agent would decide at the action's deadline if the snapshot stayed the same. */
 function decideAtDeadline(action: TableAction, snapshot: Snapshot, call: AgentCall): Decision {
   return decide(action, { ...snapshot, remainingMs: 0 }, call);
 }
@@ -67,11 +67,11 @@ function describeDecision({ steps, then, because }: Decision): string {
   return [...steps.map(describeStep), end].join(', ') + why;
 }
 
-/** A sentence with its condition. Only sentences whose condition is true are printed. */
-type ConditionalSentence = readonly [boolean, string];
+/** A condition and a line of output. The line is printed only if the condition is true. */
+type ConditionalLine = readonly [boolean, string];
 
-function selectTrueSentences(sentences: readonly ConditionalSentence[]): readonly string[] {
-  return sentences.filter(([is]) => is).map(([, sentence]) => sentence);
+function selectApplicableLines(lines: readonly ConditionalLine[]): readonly string[] {
+  return lines.filter(([applies]) => applies).map(([, line]) => line);
 }
 
 function listSenders(snapshot: Snapshot) {
@@ -81,11 +81,11 @@ function listSenders(snapshot: Snapshot) {
 function describeSnapshot(snapshot: Snapshot, call: AgentCall): readonly string[] {
   const { postmaster, cluster } = snapshot;
   const isUnresponsive = postmaster !== undefined && getServerStatus(snapshot) === undefined;
-  return selectTrueSentences([
+  return selectApplicableLines([
     [postmaster === undefined, 'no postmaster runs in the data directory'],
     [postmaster !== undefined, `postmaster ${String(postmaster?.pid)} (${postmaster?.status ?? 'no status yet'})`],
     [isUnresponsive, `the server does not answer: ${describeServerFailure(snapshot)}`],
-    ...listSenders(snapshot).map((row): ConditionalSentence => [
+    ...listSenders(snapshot).map((row): ConditionalLine => [
       true,
       `${row.applicationName} streams from this node: ${row.state ?? '?'}, ${row.syncState ?? '?'}`,
     ]),
@@ -102,7 +102,7 @@ function findPromotionObjections(snapshot: Snapshot, call: AgentCall): readonly 
   const refused = findPromotionRefusal(snapshot, call);
   return [
     ...(refused === undefined ? [] : [...findServerObjections(snapshot), `the agent would refuse: ${refused}`]),
-    ...selectTrueSentences([
+    ...selectApplicableLines([
       [isBanned({ snapshot, call }), 'the promotion score of this node is -INFINITY'],
       [
         readOwnScore({ snapshot, call }) === undefined,
@@ -115,13 +115,15 @@ function findPromotionObjections(snapshot: Snapshot, call: AgentCall): readonly 
 
 function findServerObjections(snapshot: Snapshot): readonly string[] {
   const state = classifyServer(snapshot);
-  return selectTrueSentences([
+  return selectApplicableLines([
     [state !== 'standby' && state !== 'primary', `the server is ${state}`],
     [snapshot.lock && state === 'stopped', 'PGSQL.lock prevents the start of the server'],
   ]);
 }
 
-/** The limit for simulated looks. A real promotion reaches the step `promote server` in fewer looks. */
+/**
+ * The maximum number of looks that the simulation of a promotion runs. A real promotion reaches the step `promote server` in fewer looks.
+ */
 const maxLooks = 5;
 
 /**

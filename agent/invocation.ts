@@ -1,4 +1,4 @@
-// One call of the agent by Pacemaker: reads its environment variables as typed values, and collects every problem.
+// Parses the environment variables with which Pacemaker calls the agent into typed values, and collects an error for each invalid one.
 import {
   parameters as declared,
   type ParameterDeclaration,
@@ -43,8 +43,8 @@ export type AgentCall = {
 };
 
 /**
- * Returns the parameters and their problems. An invalid value is replaced by the default. An empty value means the default too, unless the
- * parameter is a string.
+ * Returns the resource's parameters, and an error message for each invalid one. An invalid value is replaced by the default. An empty value
+ * means the default too, unless the parameter is a string.
  */
 export function readParameters(env: Environment): {
   readonly parameters: ParameterValues;
@@ -103,8 +103,8 @@ function parseNumber(text: string | undefined): number {
 }
 
 /**
- * Returns Pacemaker's list of unpromoted nodes; a single space means an empty list. Without a value, it is unknown whether other instances
- * run.
+ * Returns Pacemaker's list of unpromoted nodes; a single space means an empty list. Undefined means that Pacemaker has passed no list, so
+ * other instances may be running.
  */
 function readUnpromotedNodes(env: Environment): string | undefined {
   return readMetaVariable(env, 'notify_slave_uname') ?? readMetaVariable(env, 'notify_unpromoted_uname');

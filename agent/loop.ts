@@ -1,5 +1,5 @@
-// The loop of an action: look, decide, act, and look again until the decision is an exit code. No other code of the agent repeats or
-// retries.
+// The loop of an action: look, decide, act, and look again until the decision is an exit code. A rule never loops itself: to wait or retry,
+// it returns `look again`.
 import type { ExitName } from '../meta/exit-codes.ts';
 import type { AgentCall } from './invocation.ts';
 import { decide, type Action } from './decide.ts';
@@ -8,7 +8,10 @@ import type { Reason } from './reasons.ts';
 import type { Snapshot } from './snapshot.ts';
 import { describeStep, type Step } from './steps.ts';
 
-/** The loop reads and changes the server and the cluster through this interface. The simulator has its own implementation. */
+/**
+ * The loop reads and changes the server and the cluster through this interface. The simulator in test/simulation has its own
+ * implementation.
+ */
 export interface NodeInterface {
   look(): Promise<Snapshot>;
   /** Executes a step. Returns the reason if it fails. */
@@ -28,7 +31,7 @@ export type LoopRequest =
 /** The caller's reply: a snapshot for `look`; for `act`, the reason if the step has failed. */
 export type LoopReply = Snapshot | Reason | undefined;
 
-/** Yields the requests of one action. The caller may stop after any of them, like an agent that is killed. */
+/** Runs the loop of one action as a generator of requests. The caller may stop after any request, to simulate an agent that is killed. */
 export function* generateRequests(action: Action, call: AgentCall): Generator<LoopRequest, ActionResult, LoopReply> {
   let before: readonly Step[] = [];
   for (;;) {
@@ -68,7 +71,7 @@ async function answerRequest(turn: LoopRequest, nodeInterface: NodeInterface): P
   }
 }
 
-/** Returns the steps that must change something before the next look. */
+/** Returns the steps whose effect the next look must show: all steps except waits, and none if the decision ends the action. */
 function selectChangingSteps({ steps, then }: Decision): readonly Step[] {
   return then === 'look again' ? steps.filter((step) => step.do !== 'wait') : [];
 }
@@ -78,8 +81,8 @@ function areSameSteps(now: readonly Step[], before: readonly Step[]): boolean {
 }
 
 /**
- * Ends an action whose steps have changed nothing, because the loop would repeat them forever. If the steps have started the server, the
- * server has exited since, and its log has the reason.
+ * Ends an action whose steps have changed nothing, because the loop would repeat them forever. If the repeated steps include a start of the
+ * server, the server must have exited after that start. The action then reports the error from the server's log.
  */
 function endWithoutProgress({ steps, otherwise }: Decision): Decision {
   if (otherwise !== undefined) return { steps: [], then: otherwise.exit, because: otherwise.because };

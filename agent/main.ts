@@ -70,7 +70,10 @@ function printOutput(text: string): ActionResult {
 const getCallerUid = (): number => process.getuid?.() ?? -1;
 const rootUser: User = { name: 'root', uid: 0, gid: 0, home: '/root' };
 
-/** Returns the owner of the data directory, which replaces pgdba if that user does not exist. Even then a stop must end the server. */
+/**
+ * Returns the owner of the data directory. The agent acts as this owner if the user in pgdba does not exist, because a stop must still end
+ * the server.
+ */
 function findDataOwner({ pgdata, pgdba: name }: AgentCall['parameters']): User {
   const owner = readFileOwner(pgdata);
   return owner === undefined || owner.uid === 0 ? rootUser : { name, home: '/', ...owner };
@@ -150,14 +153,17 @@ async function performValidAction(
 }
 
 /**
- * Returns true for a recurring monitor. The first look of such a monitor starts while its parameters are validated, because a look changes
- * nothing. docs/decisions/0011.
+ * Returns true for a recurring monitor that queries the CIB. The first look of such a monitor starts while its parameters are validated,
+ * because a look changes nothing. docs/decisions/0011.
  */
 function isRecurringMonitor(action: string, { call }: Pick<ActionContext, 'call'>, isStatusAction = false): boolean {
   return action === 'monitor' && !isStatusAction && !call.probe && selectQueries(action, call).cluster;
 }
 
-/** Returns after one turn of the event loop. Node.js then has sent the first packet, and the server works while the agent validates. */
+/**
+ * Returns after one turn of the event loop. By then Node.js has sent the first packet to PostgreSQL, so PostgreSQL works while the agent
+ * validates the parameters.
+ */
 function yieldToEventLoop(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }
@@ -172,8 +178,8 @@ function calculateDeadlines(
 }
 
 /**
- * Returns the first problem of the parameters or of this node. A stop ignores wrong parameters: if a typing error made a stop fail, the
- * node would be fenced.
+ * Returns the first failed check of the parameters or of this node; undefined if all checks pass. A stop ignores wrong parameters: if a
+ * typing error made a stop fail, the node would be fenced.
  */
 function findCallProblem(
   action: string,

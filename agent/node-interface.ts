@@ -32,7 +32,7 @@ export function createNodeInterface(context: ActionContext, log: WriteLogLine): 
       // Only changes are logged, so a monitor of a healthy server logs nothing.
       if (decision.steps.some(isChangingStep))
         log('info', `found ${classifyServer(snapshot)}, asked ${context.action}: ${summarizeDecision(decision)}`);
-      // The last reason becomes the exit reason. Earlier ones are logged here.
+      // The reason of the last decision becomes the exit reason. The reasons of earlier decisions are logged here.
       if (decision.then === 'look again' && decision.because !== undefined) log('info', formatReason(decision.because));
     },
   };

@@ -195,7 +195,7 @@ export function formatExitReason(reason: Reason): string {
   const text = formatReason(reason);
   if (Buffer.byteLength(text) <= maxExitReasonBytes) return text;
   const room = maxExitReasonBytes - Buffer.byteLength(truncationMark);
-  // The cut must not split a character. In UTF-8, continuation bytes start with the bits 10.
+  // The truncation must not split a character. In UTF-8, continuation bytes start with the bits 10.
   const bytes = Buffer.from(text);
   let end = room;
   while (((bytes[end] ?? 0) & 0xc0) === 0x80) end--;

@@ -33,7 +33,10 @@ export type PreservedWal = {
 export type FailedBackup = {
   /** The name of the primary's node. */
   readonly primary: string;
-  /** `error`: the last error message, which is the same each time. `words`: the complete output of pg_basebackup. */
+  /**
+   * `error`: the last error message, which is the same each time. `words`: the warnings and errors of the failed program, for the message
+   * to the administrator.
+   */
   readonly error: string;
   readonly words: string;
   readonly count: number;
@@ -52,7 +55,10 @@ export type BackupSource =
     }
   | { readonly unknown: string };
 
-/** The values with which the server would start now, for the settings that the agent relies on. Settings that no file sets are missing. */
+/**
+ * The values with which the server would start now, for the settings that the agent relies on. A setting that is not configured anywhere is
+ * left out.
+ */
 export type ConfiguredSettings =
   | {
       readonly settings: Settings;
@@ -70,21 +76,21 @@ export type ConfiguredSettings =
 export type PublishedHistory = { readonly lineage: TimelineHistory; readonly sum: string | undefined };
 
 /**
- * The timeline history and checksum of this node. `sums`: for each other node, the checksum of this node's WAL up to that node's end of
- * WAL.
+ * The timeline history and checksum of this node. `sums`: for each other node, the checksum of this node's WAL just before that node's end
+ * of WAL.
  */
 export type HistoryComparison = PublishedHistory & { readonly sums: Readonly<Record<string, string | undefined>> };
 
 export type Snapshot = {
   /** The running postmaster of the data directory; undefined if there is none. */
   readonly postmaster: { readonly pid: number; readonly status: PostmasterStatus | undefined } | undefined;
-  /** Undefined: not queried. */
+  /** The server's answer to the status query, or the error. Undefined: not queried. */
   readonly session: ServerSession | undefined;
   /** PostgreSQL removes standby.signal at a promotion, so the file shows the role if the server does not answer. */
   readonly standbySignal: boolean;
-  /** Undefined: not queried. */
+  /** True if pg_control shows a clean shutdown. Undefined: not queried. */
   readonly cleanShutdown?: boolean | undefined;
-  /** Start of the shutdown checkpoint of a former primary. Undefined: not queried, or none. */
+  /** The LSN of the shutdown checkpoint of a former primary. Undefined: not queried, or none. */
   readonly shutdownAt?: Lsn | undefined;
   /** How long recovery has waited for the current restore_command. Undefined: not queried, or recovery does not wait. */
   readonly restoringMs?: number | undefined;
@@ -92,7 +98,7 @@ export type Snapshot = {
   readonly lock: boolean;
   /** True if the data directory is a base backup that was never started. Undefined: not queried. */
   readonly freshBackup?: boolean;
-  /** True if a monitor wrote the lock because it found a rogue primary. */
+  /** True if the agent wrote PGSQL.lock because this node has run as a rogue primary. */
   readonly rogueLock?: boolean;
   /** Set during an unfinished rewind: the name of the folder with the preserved WAL. */
   readonly rewinding?: string | undefined;
@@ -100,21 +106,21 @@ export type Snapshot = {
   readonly evidence?: DivergenceEvidence | undefined;
   /** The preserved WAL of the unfinished rewind, or of the data that have diverged. */
   readonly preservedWal?: PreservedWal | undefined;
-  /** Undefined: not queried. */
+  /** The settings with which the server would start now. Undefined: not queried. */
   readonly configured?: ConfiguredSettings | undefined;
   /** Set if the data directory is empty or incomplete. */
   readonly missing?: 'empty' | 'incomplete' | undefined;
   /** `whole`: a complete base backup is ready to replace the data. `old`: the replaced data still exist. */
   readonly copy?: { readonly whole: boolean; readonly old: boolean } | undefined;
-  /** The size of the primary's data, and the space for a base backup. Undefined: not queried. */
+  /** The size of the primary's data, and the free space for a base backup on this node. Undefined: not queried. */
   readonly source?: BackupSource | undefined;
-  /** Undefined: none has failed, or not queried. */
+  /** The record of failed base backups. Undefined: none has failed, or not queried. */
   readonly failedCopy?: FailedBackup | undefined;
   /** The background job of a rejoin; undefined: none. */
   readonly job?: RejoinJob | undefined;
   /** True if a background job can run, because systemd runs on this node. */
   readonly background?: boolean;
-  /** The file system of pg_wal. Undefined: not queried. */
+  /** The free and total space of the file system of pg_wal. Undefined: not queried. */
   readonly walDisk?: { readonly freeBytes: number; readonly bytes: number } | undefined;
   /** The rounds of an election: the texts of the files xlog_note.0, .1, … up to the first number that is missing. */
   readonly notes: readonly string[];
@@ -124,12 +130,12 @@ export type Snapshot = {
   readonly comparison?: HistoryComparison | undefined;
   /** The standby names in rep_mode.conf; undefined if the file is missing or does not have the agent's format. */
   readonly syncNames: readonly string[] | undefined;
-  /** The slots in logical_wait.conf; undefined if there is no such file. */
+  /** The slots in logical_wait.conf; undefined if the file is missing or does not have the agent's format. */
   readonly logicalWait?: readonly string[] | undefined;
   /** The state of the cluster from the CIB. Undefined: not queried, or unreadable; `clusterFailure` then has the error. */
   readonly cluster: Cluster | undefined;
   readonly clusterFailure?: string | undefined;
-  /** The attribute `data-status` of each node in the CIB copy of each other member. A member that does not answer is missing. */
+  /** The attribute `data-status` of each node in the CIB copy of each other member. The entry of a member that does not answer is empty. */
   readonly peerRecords?: Readonly<Record<string, Readonly<Record<string, string>>>> | undefined;
   /** The time of this snapshot, in ms since 1970. */
   readonly nowMs: number;

@@ -4,8 +4,8 @@ import { formatExitReason, formatReason } from './reasons.ts';
 import type { ActionResult } from './loop.ts';
 
 /**
- * Returns the result of an action as text for stderr. For a failure, the result has the complete text for the log, and a shorter text as
- * Pacemaker's exit reason.
+ * Returns the result of an action as text for stderr. For a failure, the output has Pacemaker's exit reason, preceded by the complete
+ * message if the exit reason is truncated.
  */
 export function formatActionResult({ exit, because }: Required<ActionResult>): string {
   const isHealthy = exit === 'success' || exit === 'promoted' || exit === 'notRunning';
@@ -16,7 +16,7 @@ export function formatActionResult({ exit, because }: Required<ActionResult>): s
 
 const maxLineLength = 8000;
 
-/** Returns one line. A line break in the text could forge a second exit reason. */
+/** Returns the prefix and the text as exactly one line, because a line break in the text could forge a second exit reason. */
 export function formatStderrLine(prefix: string, text: string): string {
   return `${prefix}${cleanLine(text, maxLineLength)}\n`;
 }

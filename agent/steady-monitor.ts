@@ -22,7 +22,7 @@ export async function findSteadyExit(environment: Environment, exec: Exec): Prom
   const started = monotonicMs();
   const { call, problems } = await readActionCall('monitor', environment, exec);
   const user = await findUser(call.parameters.pgdba, exec);
-  if (user === undefined || problems.length > 0 || !isRepeatable(call)) return undefined;
+  if (user === undefined || problems.length > 0 || !isLookRepeatable(call)) return undefined;
   if (validateAction('monitor', call, readNodeFacts(call, user, getOwnIdentity().uid)) !== undefined) return undefined;
   const decision = await decideByOneLook({
     action: 'monitor',
@@ -34,14 +34,17 @@ export async function findSteadyExit(environment: Environment, exec: Exec): Prom
   return decision && selectSteadyExit(decision);
 }
 
-/** Returns true if the look has no side effect, so that the agent can repeat it. An administrator's own monitor_sql might write. */
-function isRepeatable(call: AgentCall): boolean {
+/**
+ * Returns true for a recurring monitor in a replication mode whose look has no side effect, so that the agent can repeat the look. A custom
+ * monitor_sql might write data.
+ */
+function isLookRepeatable(call: AgentCall): boolean {
   return !call.probe && isReplicated(call) && call.parameters.monitor_sql === declared.monitor_sql.default;
 }
 
 /**
- * Returns the decision after one look; undefined if the look needs a program other than cibadmin. Such a program might fail only because of
- * the watcher's sandbox.
+ * Returns the decision after one look; undefined if the look needs a program other than cibadmin. The watcher's sandbox could make such a
+ * program fail although the server is healthy.
  */
 async function decideByOneLook(context: ActionContext): Promise<Decision | undefined> {
   const refused: string[] = [];
@@ -56,6 +59,6 @@ async function decideByOneLook(context: ActionContext): Promise<Decision | undef
 
 /** Returns the exit code if the decision has no step and no reason, and reports a running server. Otherwise returns undefined. */
 export function selectSteadyExit({ steps, then, because }: Decision): SteadyExit | undefined {
-  const isSilent = steps.length === 0 && because === undefined;
-  return isSilent && (then === 'success' || then === 'promoted') ? then : undefined;
+  const hasNothingToDo = steps.length === 0 && because === undefined;
+  return hasNothingToDo && (then === 'success' || then === 'promoted') ? then : undefined;
 }

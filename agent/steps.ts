@@ -1,7 +1,10 @@
 // The changes that the agent can make, as data. A step leaves nothing to decide, and can be repeated without harm.
 import type { AttributeKey } from '../meta/attributes.ts';
 
-/** Files that the agent writes or removes. standby.signal and postmaster.pid are in the data directory, the others in tmpdir. */
+/**
+ * Files that the agent writes or removes. standby.signal and postmaster.pid are in the data directory, `rejoin` is in the agent's state
+ * directory, and the others are in tmpdir.
+ */
 export type AgentFileName =
   | 'recovery.conf'
   | 'rep_mode.conf'
@@ -36,7 +39,7 @@ export type Step =
       readonly do: 'start server';
       /** True if the step ends before the server is ready. The next monitor waits until the server is ready. */
       readonly unattended?: true;
-      /** True if the server starts with an empty restore_command, whatever the configuration has. */
+      /** True if the server starts with an empty restore_command, regardless of the configuration files. */
       readonly withoutArchive?: true;
       /** True if the step first queries the primary's timeline history, for restore_command. */
       readonly askingPrimary?: true;
@@ -54,7 +57,7 @@ export type Step =
    */
   | { readonly do: 'stop server'; readonly fastSeconds: number }
   | { readonly do: 'reload server' }
-  /** Runs a checkpoint if the server answers. The checkpoint only shortens the shutdown that follows. */
+  /** Runs a checkpoint if the server answers. The checkpoint's only purpose is to shorten the shutdown that follows. */
   | { readonly do: 'checkpoint' }
   /** Resumes a paused replay. A failure does not prevent the promotion. */
   | { readonly do: 'resume replay' }
@@ -64,7 +67,7 @@ export type Step =
   | { readonly do: 'drop slot'; readonly name: string; readonly evenActive?: true }
   /** Drops the slot and creates it again. */
   | { readonly do: 'renew slot'; readonly name: string }
-  /** Runs crash recovery without clients, up to a clean shutdown. */
+  /** Runs crash recovery in single-user mode, and shuts the server down cleanly. */
   | { readonly do: 'recover server' }
   /** Saves WAL in the folder `folder` of TMPDIR/kept. LSNs have the form that PostgreSQL prints. */
   | {

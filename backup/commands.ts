@@ -19,7 +19,7 @@ import { getBackupSettings, openBackupStore } from './store.ts';
 /**
  * Runs `work`. If `work` throws, stores the error in the cluster as the job's result, and throws it again. An interruption is not stored.
  */
-async function publishFailure<T>(job: Job, name: JobName, work: () => Promise<T>): Promise<T> {
+async function runAndPublishFailure<T>(job: Job, name: JobName, work: () => Promise<T>): Promise<T> {
   try {
     return await work();
   } catch (error) {
@@ -31,10 +31,11 @@ async function publishFailure<T>(job: Job, name: JobName, work: () => Promise<T>
 export async function takeBackup(job: Job, isFull = false): Promise<0> {
   const { full_days: fullDays } = getBackupSettings(job);
   await expectCurrentData(job);
-  await publishFailure(job, 'backup', async () => {
+  await runAndPublishFailure(job, 'backup', async () => {
     const { tool, backups, lineage } = await openBackupStore(job);
     job.progress('taking a base backup');
-    // Half a day is subtracted, because the last full backup ended at a later time of day than this backup starts.
+    // Half a day is subtracted from full_days, because the last full backup ended at a later time of day than this backup starts. Otherwise
+    // the next full backup would come a day late.
     await tool.take(
       isFull ? undefined : selectParentBackup(backups, lineage, timeOfDayMs() - (fullDays - 0.5) * dayMs),
       lineage,
@@ -112,7 +113,7 @@ const formatFinding = ({ code, says }: Finding): string => `[${code}] ${says}`;
 /** Returns exit code 3 if a backup or its WAL is damaged, or if the newest backup is too old. */
 export async function checkBackups(job: Job): Promise<0 | 3> {
   getBackupSettings(job);
-  const { usable, damage } = await publishFailure(job, 'check', async () => {
+  const { usable, damage } = await runAndPublishFailure(job, 'check', async () => {
     const { tool, backups, lineage } = await openBackupStore(job);
     const usable = backups.filter((backup) => isInTimelineHistory(backup, lineage));
     job.progress('reading the backups and their WAL');
@@ -139,17 +140,20 @@ function checkBackupAge(newest: Backup | undefined): readonly Finding[] {
     : [];
 }
 
-/** Runs a restore proof. With `isScheduled` (started by the timer), returns 0 if no marker has been archived after a backup yet. */
+/**
+ * Runs a restore proof. Throws if no marker has been archived after a backup yet; with `isScheduled` (a run of the timer), returns 0 in
+ * that case.
+ */
 export async function proveBackup(job: Job, isScheduled = false): Promise<0> {
   getBackupSettings(job);
   await expectCurrentData(job);
-  const plan = await publishFailure(job, 'proof', () => writeMarker(job).then(() => planProof(job)));
+  const plan = await runAndPublishFailure(job, 'proof', () => writeMarker(job).then(() => planProof(job)));
   if (plan === undefined && isScheduled) return 0;
   if (plan === undefined)
     throw new OperationalError(
       'a restore proof needs a backup and a marker archived after that backup. On the primary: cfha backup take',
     );
-  await publishFailure(job, 'proof', () => proveRestore(job, plan));
+  await runAndPublishFailure(job, 'proof', () => proveRestore(job, plan));
   job.publish('proof', undefined);
   return 0;
 }

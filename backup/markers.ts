@@ -13,7 +13,7 @@ import type { Lsn } from '../lib/postgres/wal/lsn.ts';
 /** `archived`: an LSN after the commit of the marker's row. The archive has the WAL up to this LSN. */
 export type Marker = { readonly token: string; readonly at: string; readonly archived: Lsn };
 
-const archiveSeconds = 300;
+const archiveTimeoutSeconds = 300;
 
 /** Writes a marker and waits until its WAL is archived. Does nothing unless this node runs the primary. */
 export async function writeMarker({ settings: { data }, signal }: Job): Promise<void> {
@@ -34,13 +34,13 @@ export async function writeMarker({ settings: { data }, signal }: Job): Promise<
   const [switched] = await queryServer(data, 'select pg_walfile_name(pg_switch_wal()) as name');
   const name = readText(requireRow(switched), 'name', /^[\dA-F]{24}$/);
   for (
-    const end = monotonicMs() + archiveSeconds * 1000;
+    const end = monotonicMs() + archiveTimeoutSeconds * 1000;
     exists(`${data}/pg_wal/archive_status/${name}.ready`);
     await sleep(200, undefined, { signal })
   )
     if (monotonicMs() > end)
       throw new OperationalError(
-        `the primary has not archived ${name} within ${archiveSeconds} s. See the error in the PostgreSQL log`,
+        `the primary has not archived ${name} within ${archiveTimeoutSeconds} s. See the error in the PostgreSQL log`,
       );
   await queryServer(data, 'update cfha_jobs.markers set archived = $2 where token = $1', [
     token,

@@ -17,8 +17,8 @@ import { withWorkDirectory } from './work-directory.ts';
 export type ProofPlan = { readonly store: BackupStore; readonly backup: Backup; readonly marker: Marker };
 
 /**
- * A restore to an older marker proves nothing about the current archive. The limit allows several hours, because the primary writes no
- * marker while it takes a backup.
+ * The maximum age of the marker for a restore proof. A restore to an older marker proves nothing about the current archive. The limit
+ * allows several hours, because the primary writes no marker while it takes a backup.
  */
 const maxMarkerAgeMs = 12 * 3_600_000;
 
@@ -35,7 +35,10 @@ export async function planProof(job: Job): Promise<ProofPlan | undefined> {
   return backup && { store, backup, marker };
 }
 
-/** Throws if the restore fails, lacks the marker, or has an unreadable table. */
+/**
+ * Restores the backup into a temporary server. Throws if the restore fails, or if the restored data lack the marker or have an unreadable
+ * table.
+ */
 export async function proveRestore(job: Job, { store, backup, marker }: ProofPlan): Promise<void> {
   await lowerPriority(job, getOwnPid());
   const beganMs = monotonicMs();

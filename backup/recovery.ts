@@ -10,9 +10,9 @@ import { runTiedToProcess } from '../lib/host/processes/spawn.ts';
 import type { Job } from '../lib/jobs/job.ts';
 import { locateProgram, maxProgramHours, tryProgram } from '../lib/jobs/programs.ts';
 import { isServerReady } from '../lib/jobs/server.ts';
-import { controlDataArgv, readControlData } from '../lib/postgres/data/controldata.ts';
+import { controlDataArgv, parseControlData } from '../lib/postgres/data/controldata.ts';
 import { quoteConfigValue } from '../lib/postgres/settings/config-text.ts';
-import { readRecordedLimits } from '../lib/postgres/settings/standby-limits.ts';
+import { parseRecordedLimits } from '../lib/postgres/settings/standby-limits.ts';
 import { buildHistoryName } from '../lib/postgres/wal/timeline-history.ts';
 import type { Backup } from '../wal/archive-contents/backups.ts';
 import { buildTargetSetting, type RestoreTarget } from './rules/target.ts';
@@ -33,8 +33,11 @@ export type Recovery = {
 
 export const restoredPort = 5439;
 
-/** These settings stay in postgresql.auto.conf, so the server is also isolated if an administrator starts it with the region's files. */
-const isolation = {
+/**
+ * These settings stay in postgresql.auto.conf, so the server is also isolated if an administrator starts it with the region's configuration
+ * files.
+ */
+const isolationSettings = {
   ...{ listen_addresses: '', port: restoredPort, external_pid_file: '' },
   ...{ archive_mode: 'off', synchronous_standby_names: '', primary_conninfo: '' },
   ...{ max_logical_replication_workers: 0, shared_preload_libraries: '', shared_buffers: '128MB' },
@@ -60,8 +63,8 @@ export async function withRestoredServer<T>(job: Job, recovery: Recovery, use: (
     );
     job.progress('replaying WAL');
     const stop = new AbortController();
-    // archive_mode is on without an archive_command, so the WAL files of the new timeline stay queued. If the restored data later replace
-    // the region's data, the region archives these files.
+    // archive_mode is on without an archive_command, so the WAL files of the new timeline stay queued for archiving. If the restored data
+    // later replace the region's data, the region archives these files.
     const argv = [
       locateProgram(job, 'postgres'),
       '-D',
@@ -101,7 +104,7 @@ async function prepareData(job: Job, { store: { tool, lineage }, backup, data }:
   writePrivateFile(join(data, 'recovery.signal'), '');
   writePrivateFile(
     join(data, 'postgresql.auto.conf'),
-    `# cfha backup restore: this copy must not act as the region.\n${formatSettings(isolation)}`,
+    `# cfha backup restore: this copy must not act as the region.\n${formatSettings(isolationSettings)}`,
   );
   const history = lineage.timeline === 1 ? undefined : await fetchHistory(job, tool, lineage.timeline);
   if (history !== undefined) writePrivateFile(join(data, 'pg_wal', buildHistoryName(lineage.timeline)), history);
@@ -112,7 +115,7 @@ async function prepareData(job: Job, { store: { tool, lineage }, backup, data }:
  * timeline, and report no error.
  */
 async function expectFirstSegments(job: Job, { store: { tool, lineage }, backup, data }: Recovery): Promise<void> {
-  const { systemId, segmentBytes } = readControlData(
+  const { systemId, segmentBytes } = parseControlData(
     await tryProgram(job, controlDataArgv(locateProgram(job, 'pg_ctl'), data)),
   );
   const end = (lineage.ancestors.at(-1)?.until ?? 0n) + 1n;
@@ -132,7 +135,7 @@ async function expectFirstSegments(job: Job, { store: { tool, lineage }, backup,
 }
 
 async function buildRecoverySettings(job: Job, { store, target, data }: Recovery, folder: string): Promise<Settings> {
-  const limits = readRecordedLimits(await tryProgram(job, controlDataArgv(locateProgram(job, 'pg_ctl'), data)));
+  const limits = parseRecordedLimits(await tryProgram(job, controlDataArgv(locateProgram(job, 'pg_ctl'), data)));
   return {
     ...{ ...limits, max_replication_slots: 100, wal_log_hints: 'on', autovacuum: 'off', hot_standby: 'off' },
     ...{
@@ -142,8 +145,8 @@ async function buildRecoverySettings(job: Job, { store, target, data }: Recovery
       log_line_prefix: '',
       log_timezone: 'UTC',
     },
-    // PostgreSQL treats every exit code from 1 to 125 as the end of the archive. The backup tools report a missing file only with 1, so
-    // other failures become 255.
+    // PostgreSQL treats every exit code from 1 to 125 as the end of the archive. The backup tools report a missing file only with exit code
+    // 1, so the command turns every other failure into 255, which aborts the recovery.
     restore_command: `${formatCommandLine(store.tool.fetchWalArgv('%f', '%p', data))} || exit $(($? == 1 ? 1 : 255))`,
     ...{
       ...buildTargetSetting(target),

@@ -61,8 +61,8 @@ async function findNewestTimeline(job: Job, { tool, backups }: Omit<BackupStore,
 }
 
 /**
- * Returns the text of a history file; undefined if there is none. A timeline that is older than the archive has its history file only in
- * pg_wal.
+ * Returns the text of a timeline history file; undefined if there is none. If the archive lacks the file, the function reads it from
+ * pg_wal, because the timeline may be older than the archive.
  */
 export function fetchHistory(job: Job, tool: BackupTool, timeline: number): Promise<string | undefined> {
   const name = buildHistoryName(timeline);

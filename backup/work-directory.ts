@@ -41,8 +41,8 @@ export function writePrivateFile(file: string, text: string): void {
 const reserveBytes = 2 * 1024 ** 3;
 
 /**
- * Throws unless the directory has free space for `bytes`, 20 % more, and the reserve. A full disk would stop the running server or its
- * archive.
+ * Throws unless the directory has free space for 120 % of `bytes` plus `reserveBytes`. A full disk would stop the running server or its WAL
+ * archiving.
  */
 export function expectFreeSpace(directory: string, bytes: number): void {
   const { bavail, bsize } = statfsSync(directory);

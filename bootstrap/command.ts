@@ -21,7 +21,10 @@ export type BootstrapOptions = {
   readonly replace?: string | undefined;
 };
 
-/** The process that runs the command: its output, its identity, and whether an administrator interrupted it. */
+/**
+ * The process that runs the command: its output, processor architecture, privileges and process id, and whether an administrator
+ * interrupted it.
+ */
 export type BootstrapTerminal = Pick<PrinterOutput, 'out' | 'err'> & {
   readonly arch: string;
   readonly root: boolean;
@@ -29,7 +32,7 @@ export type BootstrapTerminal = Pick<PrinterOutput, 'out' | 'err'> & {
   readonly stopping: () => boolean;
 };
 
-/** Reads the region file, builds or compares the region, and returns the exit code. */
+/** Reads the region file, builds the region or compares it with that file, and returns the exit code. */
 export async function bootstrapCommand(
   { file, plan, check, restart, switchover = false, removeForeign, json, accept, adoption, replace }: BootstrapOptions,
   terminal: BootstrapTerminal,

@@ -44,14 +44,14 @@ export type RegionContext = {
   readonly passwords: Passwords;
   /** The command syntax of the installed releases of pcs and Pacemaker. */
   readonly dialect: Dialect;
-  /** A new random password for the user hacluster. pcs needs the password once, to authenticate the nodes. */
+  /** A new random password for the user hacluster. pcs needs the password only once, to authenticate the nodes. */
   readonly hacluster: string;
   /** The SCRAM verifier of each role’s password, by the name of the role. */
   readonly verifiers: Readonly<Record<string, string>>;
   readonly executable: CfhaExecutable;
   /** The script that Pacemaker calls as the resource agent. The script starts cfha. */
   readonly agentFile: WantedFile;
-  /** The password files. These files are outside the data directory. */
+  /** The password files for replication and for the fence devices. These files are outside the data directory. */
   readonly secretFiles: readonly WantedFile[];
   /** TLS files of each node; none without TLS. */
   readonly certificateFiles: Readonly<Record<string, readonly WantedFile[] | undefined>>;
@@ -78,9 +78,11 @@ export type RegionContext = {
   readonly replaced?: string | undefined;
   /** The settings of `cfha wal`, and the systemd service and timer that prune the WAL archive. */
   readonly archiveFiles: readonly WantedFile[];
-  /** The settings of the recorder; none without `monitoring` in the region file. */
+  /** The settings file of the status recorder (cfha-status.service); none without `monitoring` in the region file. */
   readonly monitoringFiles: readonly WantedFile[];
-  /** The settings and units of backup, maintenance, scan and the watcher, and the list of poolers. */
+  /**
+   * The settings and systemd units of `cfha backup`, `maintenance`, `scan` and `watcher`, and the file that lists the PgBouncer instances.
+   */
   readonly jobFiles: readonly WantedFile[];
 };
 
@@ -94,7 +96,8 @@ type RegionContextInput = Pick<
 export function buildRegionContext({ certificates = {}, ...given }: RegionContextInput): RegionContext {
   const { spec, layout, passwords } = given;
   const { replication, port } = spec.postgres;
-  // The database field is *, because the entry serves both pg_rewind (which connects to a database) and replication connections.
+  // The database field is *, because the entry of the password file serves both pg_rewind (which connects to a database) and replication
+  // connections.
   const pgpass = [String(port), '*', replication.user, passwords.replication].map(escapePassfileField).join(':');
   return {
     ...given,
@@ -102,7 +105,7 @@ export function buildRegionContext({ certificates = {}, ...given }: RegionContex
     verifiers: Object.fromEntries(
       Object.entries(listRolePasswords(spec, passwords)).map(([name, password]) => [name, createVerifier(password)]),
     ),
-    agentFile: addHash({
+    agentFile: withSizeAndHash({
       path: agentPath,
       mode: '0755',
       owner: 'root',
@@ -113,14 +116,14 @@ export function buildRegionContext({ certificates = {}, ...given }: RegionContex
       ...listFenceDevices(spec)
         .filter(({ hasPassword }) => hasPassword)
         .flatMap((device) => [
-          addHash({
+          withSizeAndHash({
             path: fencePasswordPath(device),
             mode: '0600',
             owner: 'root',
             content: `${passwords.fencing[device.name] ?? ''}\n`,
             description: 'the fence device’s password',
           }),
-          addHash({
+          withSizeAndHash({
             path: fencePasswordScriptPath(device),
             mode: '0700',
             owner: 'root',
@@ -128,7 +131,7 @@ export function buildRegionContext({ certificates = {}, ...given }: RegionContex
             description: 'the script that prints the fence device’s password',
           }),
         ]),
-      addHash({
+      withSizeAndHash({
         path: layout.passfile,
         mode: '0600',
         owner: 'postgres',
@@ -138,18 +141,18 @@ export function buildRegionContext({ certificates = {}, ...given }: RegionContex
       }),
     ],
     certificateFiles: listCertificateFiles(given, certificates),
-    archiveFiles: listArchiveFiles(spec, layout).map(addHash),
-    monitoringFiles: listMonitoringFiles(spec, given.executable.sha256).map(addHash),
+    archiveFiles: listArchiveFiles(spec, layout).map(withSizeAndHash),
+    monitoringFiles: listMonitoringFiles(spec, given.executable.sha256).map(withSizeAndHash),
     jobFiles: [
       ...listJobFiles(spec, layout, given.executable.sha256),
       ...listWatcherFiles(spec, given.executable.sha256),
       ...listPoolerFiles(spec, passwords.poolers),
-    ].map(addHash),
+    ].map(withSizeAndHash),
     firewallFiles: listFirewallFiles(spec),
-    routeFiles: Object.fromEntries(spec.nodes.map((node) => [node.name, listRouteFiles(node).map(addHash)])),
-    logFiles: listLogrotateFiles(spec, layout).map(addHash),
+    routeFiles: Object.fromEntries(spec.nodes.map((node) => [node.name, listRouteFiles(node).map(withSizeAndHash)])),
+    logFiles: listLogrotateFiles(spec, layout).map(withSizeAndHash),
     serverFiles: [
-      addHash({
+      withSizeAndHash({
         path: settingsFilePath(layout),
         mode: '0600',
         owner: 'postgres',
@@ -157,7 +160,7 @@ export function buildRegionContext({ certificates = {}, ...given }: RegionContex
         description: 'the server’s settings',
       }),
     ],
-    accessFile: addHash({
+    accessFile: withSizeAndHash({
       path: accessFilePath(layout),
       mode: '0600',
       owner: 'postgres',
@@ -173,7 +176,7 @@ export function listCertificateFiles(
 ): RegionContext['certificateFiles'] {
   if (!usesTls(spec)) return {};
   return Object.fromEntries(
-    spec.nodes.map((node) => [node.name, listTlsFiles(node, layout, certificates).map(addHash)]),
+    spec.nodes.map((node) => [node.name, listTlsFiles(node, layout, certificates).map(withSizeAndHash)]),
   );
 }
 
@@ -181,14 +184,14 @@ function listFirewallFiles(spec: RegionSpec): WantedFile[] {
   const program = spec.firewall?.program;
   if (program === undefined) return [];
   return [
-    addHash({
+    withSizeAndHash({
       path: firewallScriptPath,
       mode: '0700',
       owner: 'root',
       content: formatFirewallScript(spec, program),
       description: 'the firewall’s rules',
     }),
-    addHash({
+    withSizeAndHash({
       path: firewallUnitPath,
       mode: '0644',
       owner: 'root',
@@ -198,7 +201,7 @@ function listFirewallFiles(spec: RegionSpec): WantedFile[] {
   ];
 }
 
-function addHash(file: Omit<WantedFile, 'sha256' | 'bytes'>): WantedFile {
+function withSizeAndHash(file: Omit<WantedFile, 'sha256' | 'bytes'>): WantedFile {
   return { ...file, bytes: Buffer.byteLength(file.content), sha256: hashText(file.content) };
 }
 

@@ -1,10 +1,16 @@
 // cfha bootstrap: read the region file, survey the nodes, run the preflight, then print the plan or reach the goals.
 import type { BootstrapRequest, BootstrapRunContext } from './request.ts';
-import { selectUsableHosts, buildContextFromSurveys, listSurvivorsFirst } from './preflight/usable-hosts.ts';
+import { selectUsableHosts, buildContextFromSurveys, listNodesWithReplacedLast } from './preflight/usable-hosts.ts';
 import { issueCertificates } from './certificates/authority.ts';
 import { listCertificateFiles, type RegionContext } from './context.ts';
-import { measureSchedulingDelays, testSettings, readClocks, probeNodes, testPorts } from './look/preflight-scripts.ts';
-import { printDrift, reportOutcome, findOpenGoals, printPlan, type ExitCode } from './apply/run-result.ts';
+import {
+  measureSchedulingDelays,
+  testSettings,
+  measureClockOffsets,
+  probeNodes,
+  testPorts,
+} from './look/preflight-scripts.ts';
+import { printDrift, reportOutcome, findUnreachedGoals, printPlan, type ExitCode } from './apply/run-result.ts';
 import { getHostFacts, type Facts } from './look/facts.ts';
 import {
   listNodeDifferenceFindings,
@@ -75,7 +81,7 @@ async function surveyAndRun(
   const accepted = [...request.acceptedCodes, ...spec.accept];
   const survey = await surveyAndInstall(
     { request, spec, passwords, hosts },
-    (found) => sortFindings(found, accepted).blocking.length > 0,
+    (found) => classifyFindings(found, accepted).blocking.length > 0,
   );
   if ('ended' in survey) return survey.ended;
   const { surveys } = survey;
@@ -101,7 +107,7 @@ async function surveyAndRun(
   );
   if ('code' in context) {
     const all = [...findings, ...(usable.length === 0 ? [] : [context])];
-    return reportFailedPreflight(request, sortFindings(all, accepted));
+    return reportFailedPreflight(request, classifyFindings(all, accepted));
   }
   const log =
     request.logFile === undefined || request.mode !== 'apply'
@@ -116,7 +122,7 @@ async function surveyAndRun(
       stopping: request.shouldStop,
       mayRestart: request.mayRestart || request.switchover,
     },
-    listSurvivorsFirst(context).flatMap(({ name }) => (usable.some(({ host }) => host === name) ? name : [])),
+    listNodesWithReplacedLast(context).flatMap(({ name }) => (usable.some(({ host }) => host === name) ? name : [])),
   );
   try {
     return await runPreflight({ request, locateKey, certificates, context, hosts, world, log }, findings);
@@ -130,9 +136,9 @@ async function runPreflight(run: BootstrapRunContext, before: readonly Message[]
   const { request, context, hosts, world } = run;
   const accepted = [...request.acceptedCodes, ...context.spec.accept];
   const result = await world.look();
-  if ('lost' in result) return reportFailedPreflight(request, sortFindings([...before, result.lost], accepted));
+  if ('lost' in result) return reportFailedPreflight(request, classifyFindings([...before, result.lost], accepted));
   const { facts } = result;
-  const findings = sortFindings([...before, ...(await collectFindings(run, facts))], accepted);
+  const findings = classifyFindings([...before, ...(await collectFindings(run, facts))], accepted);
   if (request.mode === 'check') {
     request.printer.notes({ accepted: [], notes: findings.notes.filter(isDriftNote) });
     return printDrift(run, facts, findings.blocking);
@@ -145,7 +151,7 @@ async function runPreflight(run: BootstrapRunContext, before: readonly Message[]
     request.administrator,
     context.spec.nodes.map(({ name }) => name),
   );
-  if ('code' in lock) return reportFailedPreflight(request, sortFindings([lock], []));
+  if ('code' in lock) return reportFailedPreflight(request, classifyFindings([lock], []));
   return reachGoalsUnderLock(run, accepted).finally(lock.release);
 }
 
@@ -156,11 +162,11 @@ async function runPreflight(run: BootstrapRunContext, before: readonly Message[]
 async function reachGoalsUnderLock(run: BootstrapRunContext, accepted: readonly string[]): Promise<ExitCode> {
   const { request, context, world } = run;
   const result = await world.look();
-  if ('lost' in result) return reportFailedPreflight(request, sortFindings([result.lost], []));
+  if ('lost' in result) return reportFailedPreflight(request, classifyFindings([result.lost], []));
   const restart = findNeededRestart(run, result.facts);
-  if (restart !== undefined) return reportFailedPreflight(request, sortFindings([restart], []));
+  if (restart !== undefined) return reportFailedPreflight(request, classifyFindings([restart], []));
   const issued = await issueMissingCertificates(run);
-  if ('refused' in issued) return reportFailedPreflight(request, sortFindings([issued.refused], []));
+  if ('refused' in issued) return reportFailedPreflight(request, classifyFindings([issued.refused], []));
   run.log.write('begin', { region: context.spec.region, file: request.file.name, accepted });
   return reportOutcome(
     run,
@@ -168,7 +174,7 @@ async function reachGoalsUnderLock(run: BootstrapRunContext, accepted: readonly 
   );
 }
 
-/** Issues the certificates that nodes need, with `tls: { issue: internal }`. Returns the TLS files of all nodes. */
+/** Issues missing or expiring certificates if the region file has `tls: { issue: internal }`. Returns the TLS files of all nodes. */
 async function issueMissingCertificates({
   request,
   context,
@@ -183,19 +189,22 @@ async function issueMissingCertificates({
 function findNeededRestart({ request, context }: BootstrapRunContext, facts: Facts): Message | undefined {
   // `cfha adopt` changes the parameters of PostgreSQL in maintenance mode, without a restart.
   if (request.mayRestart || request.adoption !== undefined) return undefined;
-  const goal = findOpenGoals(listGoals(context), facts).find((one) => one.goal.id === 'cluster/parameters');
+  const goal = findUnreachedGoals(listGoals(context), facts).find((one) => one.goal.id === 'cluster/parameters');
   if (goal === undefined) return undefined;
   return { code: 'RESTART_NEEDED', restarts: goal.restarts.join(' and '), what: goal.lacks.join('; ') };
 }
 
-/** Returns the findings about the nodes. Fence devices and ports are tested for a new region; see `probeRunningCluster` for others. */
+/**
+ * Returns the findings about the nodes. Fence devices and ports are tested for a new region; `probeRunningCluster` decides which tests run
+ * for an existing region.
+ */
 async function collectFindings(
   { request: { mode }, locateKey, certificates, context, hosts }: BootstrapRunContext,
   facts: Facts,
 ): Promise<Message[]> {
   const names = Object.keys(facts.hosts);
   const none: Pick<PreflightInput, 'probes' | 'ports'> = { probes: {}, ports: {} };
-  const offsets = await readClocks(hosts, names);
+  const offsets = await measureClockOffsets(hosts, names);
   const settings = await testSettings(context, hosts, names);
   const delays =
     mode !== 'check' && needsSchedulingTest(context.spec, facts) ? await measureSchedulingDelays(hosts, names) : {};
@@ -221,8 +230,8 @@ async function collectFindings(
 }
 
 /**
- * Probes a running cluster only for `cfha adopt`, which changes the fence devices, and for a replacement machine. Otherwise the tests have
- * run when the region was built.
+ * Runs the probe script on a running cluster only for `cfha adopt`, which changes the fence devices, and for a replacement machine. In all
+ * other cases nothing is tested, because these tests ran when the region was built.
  */
 async function probeRunningCluster(
   context: RegionContext,
@@ -234,7 +243,7 @@ async function probeRunningCluster(
   const machine = facts.hosts[replaced];
   if (machine === undefined || isRegionCluster(context, machine.corosync)) return { probes: {}, ports: {} };
   const { probes, ports } = await probeAndCheckPorts(context, hosts, facts);
-  // Only the ports of the new machine count. On the remaining nodes Corosync uses the port and does not answer the test.
+  // Only the ports of the new machine count. On the remaining nodes Corosync occupies its UDP port and does not answer the test.
   const inbound = Object.entries(ports).map(
     ([from, all]) =>
       [from, all === undefined || 'untried' in all ? all : all.filter(({ to }) => to === replaced)] as const,
@@ -256,13 +265,13 @@ async function probeAndCheckPorts(
 }
 
 /** The findings of the preflight: those that block the run, the accepted warnings, and the notes. */
-export type SortedFindings = {
+export type ClassifiedFindings = {
   readonly blocking: readonly Message[];
   readonly accepted: readonly Message[];
   readonly notes: readonly Message[];
 };
 
-function sortFindings(findings: readonly Message[], codes: readonly string[]): SortedFindings {
+function classifyFindings(findings: readonly Message[], codes: readonly string[]): ClassifiedFindings {
   const problems = findings.filter((message) => !isNote(message));
   const isAccepted = ({ code }: Message) => isAcceptable(code) && codes.includes(code);
   return {
@@ -272,7 +281,7 @@ function sortFindings(findings: readonly Message[], codes: readonly string[]): S
   };
 }
 
-function reportFailedPreflight(request: BootstrapRequest, findings: SortedFindings): ExitCode {
+function reportFailedPreflight(request: BootstrapRequest, findings: ClassifiedFindings): ExitCode {
   request.printer.notes(findings);
   request.printer.messages(`${request.file.name}: the preflight failed; nothing was changed`, findings.blocking);
   return 2;

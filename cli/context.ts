@@ -1,13 +1,13 @@
-// What the command line passes to each command: output, environment and exit code.
+// The context that `main` passes to each command: the output, the environment, and a function that sets the exit code.
 import type { Environment } from '../agent/invocation.ts';
 import type { Output, openTerminal } from '../lib/host/terminal.ts';
 
 export type CommandContext = {
   /** Returns the terminal for output and questions. After the first call, Ctrl-C stops the command only after the current step. */
   readonly terminal: () => ReturnType<typeof openTerminal>;
-  /** Output for a command that Ctrl-C ends at once. */
+  /** Output for a command that does not call `terminal`, so that Ctrl-C ends the process at once. */
   readonly output: Output;
   readonly environment: Environment;
-  /** Sets the exit code; the process ends when nothing is left to do. */
+  /** Sets the exit code; the process exits after the command has returned. */
   readonly exitWith: (code: number) => void;
 };

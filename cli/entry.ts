@@ -1,6 +1,7 @@
-// One executable, two programs: under the name cfpgsql it is the resource agent, under any other name cfha. The executable contains a
-// snapshot of V8's heap with the agent, `cfha wal archive` and `cfha wal restore`. The build loads this code and warms the agent up
-// (docs/decisions/0011). The rest of cfha is a separate bundle in the same executable.
+// The executable runs as the resource agent if it is started under the name cfpgsql, and as cfha under any other name. The executable
+// contains a snapshot of V8's heap with the agent, `cfha wal archive` and `cfha wal restore`. The build loads this code and runs the
+// agent's monitor, so that the snapshot contains compiled code (docs/decisions/0011). The rest of cfha is a separate bundle in the same
+// executable.
 // https://nodejs.org/docs/latest-v26.x/api/v8.html#startup-snapshot-api
 import { basename } from 'node:path';
 import { startupSnapshot } from 'node:v8';
@@ -49,16 +50,16 @@ function loadCfhaBundle(): typeof cfha {
  * Runs one monitor for each node of a simulated cluster (scripts/rehearsal.ts) during the build, so that the snapshot contains the
  * monitor's compiled code.
  */
-async function rehearseMonitors(nodes: readonly string[]): Promise<void> {
+async function warmUpMonitors(nodes: readonly string[]): Promise<void> {
   const codes: number[] = [];
   for (const node of nodes) {
     process.env['OCF_RESKEY_CRM_meta_on_node'] = node;
-    // The first monitor queries the CIB; the second monitor reads the CIB from file descriptor 3, as the launcher passes it
-    // (scripts/build.ts).
+    // The first monitor queries the CIB. The second monitor reads the CIB from file descriptor 3, as if the launcher script had
+    // started it. During the build, scripts/build.ts writes the CIB to that descriptor.
     if (codes.length > 0) process.env[prefetchVariableName] = '3 0';
     codes.push(await agent(['monitor']));
   }
   if (codes.join() !== '8,0') throw new Error(`the rehearsal of a primary and a standby ended with ${codes.join()}`);
 }
 
-if (startupSnapshot.isBuildingSnapshot()) void rehearseMonitors(['primary', 'standby']);
+if (startupSnapshot.isBuildingSnapshot()) void warmUpMonitors(['primary', 'standby']);

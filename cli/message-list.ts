@@ -1,4 +1,4 @@
-// Every message of cfha and its agent that has a code, from the declarations of each program.
+// Lists all messages that have a code: those of the agent, `cfha status`, `cfha bootstrap` and `cfha verify`.
 import { reasons } from '../agent/reasons.ts';
 import { remedies } from '../agent/remedies.ts';
 import {

@@ -1,5 +1,5 @@
-// Connects to the nodes for commands that only read. With a region file, all its nodes are reached over ssh; without one, only this host is
-// read.
+// Connects to the nodes for commands that only read. With a region file, all nodes are reached over ssh. Without a region file, only this
+// host is read.
 import { hostname } from 'node:os';
 import { dirname, resolve } from 'node:path';
 import type { Command, Result } from '../lib/host/processes/exec.ts';
@@ -18,8 +18,8 @@ export async function openRegionNodes(file: string | undefined, output: Output):
   if (file === undefined) {
     const { localExec } = await import('../lib/host/processes/local.ts');
     const { readLocalName } = await import('../lib/pacemaker/attributes.ts');
-    // The agent's messages are looked up by Pacemaker's name for the node. If Pacemaker does not answer, the host name is used; both names
-    // are usually the same.
+    // The agent's log messages are looked up by Pacemaker's name for the node. If Pacemaker does not answer, the host name is used; both
+    // names are usually the same.
     const name = (await readLocalName(localExec)) || hostname();
     return {
       region: '',

@@ -1,11 +1,11 @@
-// Lets the commands that read a region read an archive of `cfha report` instead.
+// Lets commands such as `cfha status` print from an archive of `cfha report` instead of querying a running region.
 import type { Output } from '../lib/host/terminal.ts';
 import type { SavedOutputOptions, ReportedCommand } from '../verify/bundle/answers.ts';
 
 type FileOptions = Omit<SavedOutputOptions, 'file'> & { readonly file: string | undefined };
 
 /**
- * Prints the command's output that the archive has saved, and returns the saved exit code. Returns undefined unless the file name ends in
+ * Prints the command's output that is saved in the archive, and returns the saved exit code. Returns undefined unless the file name ends in
  * .tar.gz or .tgz.
  */
 export async function printFromReportArchive(

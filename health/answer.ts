@@ -13,7 +13,7 @@ export type HealthCheckResult = {
   /** True if a recent test write has succeeded. */
   readonly written: boolean;
   readonly gateOpen: boolean;
-  /** The region's status as cfha-status.service has written it; undefined if that service is not installed on this host. */
+  /** The region's status as written by cfha-status.service; undefined if that unit is not installed on this host. */
   readonly record?: StatusRecord | undefined;
 };
 
@@ -22,7 +22,10 @@ export type HealthFailure = {
   readonly says: string;
 };
 
-/** Returns HTTP status 200, or 503 with the reason. The body has the fields of Patroni's REST API, and additional fields of cfha. */
+/**
+ * Returns HTTP status 200 if the server meets the request's conditions, otherwise 503 with the reason. The body has the fields of Patroni's
+ * REST API, and additional fields of cfha.
+ */
 export function buildHealthAnswer(
   healthRequest: HealthRequest,
   checkResult: HealthCheckResult,
@@ -46,7 +49,7 @@ function describeLag(state: HealthState | undefined) {
   return { lag: { bytes: state.lagBytes ?? null, seconds: state.lagSeconds ?? null } };
 }
 
-/** Returns true if the server accepts writes, even if the gate is closed or Pacemaker has promoted another node. */
+/** Returns true if the server accepts writes, even if the site's gate blocks clients or Pacemaker has promoted another node. */
 export function isWritable(checkResult: HealthCheckResult): boolean {
   return findRejection(primaryRequest, { ...checkResult, gateOpen: true, record: undefined }) === undefined;
 }
@@ -110,8 +113,8 @@ function findPrimaryRejection(
 
 /**
  * Returns a reason for status 503 if the cluster is in maintenance mode and Pacemaker lists another node as the primary. In that mode
- * Pacemaker promotes no node, and stops no rogue primary. Outside maintenance mode the record is ignored, because the record might be
- * older than a promotion.
+ * Pacemaker promotes no node, and stops no rogue primary. Outside maintenance mode the status record is ignored, because it might have been
+ * written before the latest promotion.
  */
 function findRogueRejection(record: StatusRecord | undefined): Rejection | undefined {
   const region = selectRegion(record);

@@ -13,7 +13,10 @@ export type ClusterFacts = {
 /** The name of this host, and the port of its endpoint. The endpoints of the other nodes are assumed to use the same port. */
 export type EndpointAddress = { readonly host: string; readonly port: number; readonly encrypted?: boolean };
 
-/** Returns the members of the region. Without a status record, the members are the local server and the standbys that stream from it. */
+/**
+ * Returns the body of /cluster, which lists the region's members. Without a status record, the members are the local server and the
+ * standbys that stream from it.
+ */
 export function buildPatroniCluster({ state, record }: ClusterFacts, own: EndpointAddress) {
   const region = selectRegion(record);
   if (region === undefined) return { members: listLocalMembers(state, own) };
@@ -65,8 +68,8 @@ function toPatroniState({ role, sync, rejoining }: NodeRecord): string {
 }
 
 /**
- * Returns a node's lag in bytes; undefined if it is unknown. If this host is a standby, only its own lag is known. A primary reports the
- * lag of each standby.
+ * Returns a node's lag in bytes; undefined if it is unknown. If this host is a standby, only its own lag is known. If this host is the
+ * primary, the lag of each streaming standby is known.
  */
 function findLag(node: NodeRecord, region: RegionRecord, state: HealthState | undefined): number | undefined {
   if (node.sync === null || state === undefined) return undefined;

@@ -44,11 +44,13 @@ export type ServeOptions = TlsFiles & {
    */
   readonly user: string;
   readonly database: string;
-  /** The networks whose requests are answered; empty for all. */
+  /** The networks whose requests are answered, separated by commas; empty to answer every address. */
   readonly allow: string;
 };
 
-/** The time limits of a check in ms. With these limits every request is answered within a second, even if PostgreSQL hangs. */
+/**
+ * The time limits for checking PostgreSQL, in ms. With these limits every request is answered within a second, even if PostgreSQL hangs.
+ */
 const checkLimits = { limitMs: 700, freshMs: 150, proofMs: 5000 };
 
 /** A host counts as a cluster node if this program is installed. */
@@ -125,8 +127,8 @@ async function serveUntilStopped(
 }
 
 /**
- * Returns the substitute for a missing status record: a problem if cfha-status.service is installed, otherwise undefined. A host with
- * that unit belongs to a region. Without any record, the endpoint would treat the host as a site of a pair.
+ * Returns the substitute for a missing status record: a problem if cfha-status.service is installed, otherwise undefined. A host with that
+ * unit belongs to a region. Without the substitute, the endpoint would treat the host as a site of a pair, which has no cluster.
  */
 function buildMissingRecordProblem() {
   return isMissing(statusUnitFile)
@@ -171,7 +173,10 @@ function listenOnPort(server: Server, { address, port }: ServeOptions): Promise<
   });
 }
 
-/** Installs and starts the systemd unit. Exit code 0: the unit runs; 1: it does not; 2: the user is not root, or cfha runs from source. */
+/**
+ * Installs and starts the systemd unit. Exit code 0: the unit runs; 1: systemctl has failed; 2: the user is not root, or cfha runs from
+ * source.
+ */
 export async function serveInstallCommand(options: ServeOptions, output: Output): Promise<number> {
   const executable = findOwnExecutable();
   if (executable === undefined || getOwnIdentity().uid !== 0) {
@@ -185,7 +190,7 @@ export async function serveInstallCommand(options: ServeOptions, output: Output)
   return installUnits(executable, { ...options, user }, output);
 }
 
-/** Returns why the service could not use the TLS files; undefined if it could. */
+/** Returns why the unit could not use the TLS files when it runs as the user `name`; undefined if the files are usable. */
 async function findTlsProblem(files: TlsFiles, name: string): Promise<string | undefined> {
   const hidden = listTlsOptions(files).find(([, path]) => /^\/(home|root)\//.test(path));
   if (hidden !== undefined) return `${hidden.join(' ')} is in a home directory, which the systemd unit cannot access`;

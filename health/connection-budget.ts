@@ -14,7 +14,7 @@ export type ConnectionBudget = {
 export type ConnectionLimits = {
   readonly ofAll: number;
   readonly ofAddress: number;
-  /** The networks whose requests are answered; undefined for all. This host is always allowed. */
+  /** The networks whose requests are answered; undefined to answer every address. Loopback addresses are always allowed. */
   readonly allow?: BlockList | undefined;
 };
 
@@ -54,18 +54,21 @@ export function createConnectionBudget({ ofAll, ofAddress, allow }: ConnectionLi
   };
 }
 
-/** Compares the client's address and port. With TLS, requests do not arrive on the socket object that `admit` has received. */
+/**
+ * Returns true if two sockets have the same client address and port. With TLS, requests do not arrive on the socket object that `admit` has
+ * received.
+ */
 const isSameConnection = (a: Socket, b: Socket): boolean =>
   a.remotePort === b.remotePort && a.remoteAddress === b.remoteAddress;
 
-/** Returns the connections of the address that has the most. */
+/** Returns the connections of the client address that has the most connections. */
 function listConnectionsOfBusiestAddress(all: readonly OpenConnection[]): readonly OpenConnection[] {
   const listConnections = (address: string): readonly OpenConnection[] => all.filter((one) => one.address === address);
   const addresses = [...new Set(all.map(({ address }) => address))];
   return addresses.map(listConnections).reduce((most, own) => (own.length > most.length ? own : most), []);
 }
 
-/** Returns true if requests of this address are answered. Returns false for an empty address, which means that the socket is closed. */
+/** Returns true if requests from this address are allowed. Returns false for an empty address, which means that the socket is closed. */
 function isAllowedAddress(address: string, allow: BlockList | undefined): boolean {
   if (address === '') return false;
   if (allow === undefined || isLoopback(address)) return true;

@@ -5,7 +5,7 @@ import type { Duplex } from 'node:stream';
 export const allowedMethods = ['GET', 'HEAD', 'OPTIONS'];
 export const maxHeaderSize = 4096;
 
-/** An error of Node's HTTP parser, with the bytes that it has read. https://nodejs.org/api/http.html#event-clienterror */
+/** An error of Node's HTTP parser, with the bytes that the parser has received. https://nodejs.org/api/http.html#event-clienterror */
 type ParserError = NodeJS.ErrnoException & { readonly rawPacket?: Buffer };
 
 const refusalsByErrorCode: Readonly<Record<string, readonly [status: number, says: string]>> = {

@@ -12,7 +12,10 @@ export type StandbyCondition = {
   readonly ignoresReplay?: true;
   /** True if the standby must stream. */
   readonly streams?: true;
-  /** A Patroni tag that the request expects. cfha does not support tags, so a standby answers such a request with 503. */
+  /**
+   * The name of a Patroni tag that the request requires the standby to have. cfha does not support tags, so a standby answers such a
+   * request with 503.
+   */
   readonly tag?: string;
   /** The `sync_state` that the standby must have. */
   readonly sync?: SyncState;
@@ -80,7 +83,8 @@ export function parseHealthRequest(url: string): HealthRequest | HealthAnswer {
   const healthRequest = Object.hasOwn(requestsByPath, path) ? requestsByPath[path] : undefined;
   if (healthRequest === undefined)
     return buildBadRequest(404, `unknown path: use one of ${Object.keys(requestsByPath).join(', ')}`);
-  // Only paths that accept a standby read the query string. The others ignore it, because a load balancer may add one to each request.
+  // Only paths that accept a standby read the query string. The other paths ignore it, because a load balancer might add the same query
+  // string to every request.
   if (healthRequest.asks !== 'role' || healthRequest.standby === undefined) return healthRequest;
   const condition = parseCondition([...new URLSearchParams(query)], healthRequest.standby);
   return typeof condition === 'string' ? buildBadRequest(400, condition) : { ...healthRequest, standby: condition };

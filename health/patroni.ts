@@ -12,7 +12,7 @@ const reportedPatroniVersion = '4.0.0';
 /** Patroni's names for the states of a server that does not answer. */
 const failureStates: Readonly<Record<string, string>> = { ABSENT: 'stopped', STARTING: 'starting' };
 
-/** Returns the fields that each answer of Patroni has. `failure` is the failure code if PostgreSQL did not answer. */
+/** Returns the fields that Patroni includes in every health check response. `failure` is the failure code if PostgreSQL did not answer. */
 export function buildPatroniServerFields({ state, record }: ClusterFacts, failure: string | undefined) {
   return {
     ...(state === undefined

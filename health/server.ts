@@ -26,7 +26,7 @@ const serverOptions = {
   ...{ connectionsCheckingInterval: 1000, requireHostHeader: false },
 };
 
-/** The limits for connections, in total and per address. A load balancer uses few connections. */
+/** The limits for connections, in total and per address. A load balancer needs far fewer connections than these limits. */
 const maxConnections = 512;
 const maxConnectionsPerAddress = 32;
 
@@ -36,9 +36,9 @@ const maxBodyBytes = 4096;
 /** A client's connection is closed if the client has not read its answer within this time. */
 const answerTimeoutMs = 5000;
 
-/** Returns an HTTP server that calls `find` for each valid request. `find` must have its own timeout. */
+/** Returns an HTTP server that calls `checkServer` for each valid request. `checkServer` must have its own timeout. */
 export function createHealthServer(
-  find: () => Promise<HealthCheckResult>,
+  checkServer: () => Promise<HealthCheckResult>,
   allow?: ConnectionLimits['allow'],
   identity?: TlsIdentity,
 ): Server {
@@ -53,7 +53,7 @@ export function createHealthServer(
       enforceSendTimeout(socket, response, connections.end);
     };
     // After an internal error the status is 503, so that a load balancer sends no clients.
-    answerRequest(request, find).then(send, (bug: unknown) =>
+    answerRequest(request, checkServer).then(send, (bug: unknown) =>
       send(formatJsonAnswer({ status: 503, body: { ok: false, reason: 'BUG', says: cleanLine(String(bug)) } })),
     );
   });
@@ -71,7 +71,8 @@ function createEncryptedServer(identity: TlsIdentity): Server {
 }
 
 /**
- * Calls `done` when the answer has left this process, and closes the connection if that takes too long. Most answers are sent immediately.
+ * Calls `done` when the answer has been passed to the kernel. Closes the connection if that takes longer than `answerTimeoutMs`. Most
+ * answers are sent immediately.
  */
 function enforceSendTimeout(socket: Socket, response: ServerResponse, done: (socket: Socket) => void): void {
   if (response.writableLength === 0) return done(socket);
@@ -111,13 +112,13 @@ function formatJsonAnswer({ status, body }: HealthAnswer): TextAnswer {
 
 async function answerRequest(
   { method = '', url = '', socket }: IncomingMessage,
-  find: () => Promise<HealthCheckResult>,
+  checkServer: () => Promise<HealthCheckResult>,
 ): Promise<TextAnswer> {
   if (!allowedMethods.includes(method))
     return formatJsonAnswer(buildBadRequest(405, `method not allowed: use one of ${allowedMethods.join(', ')}`));
   const healthRequest = parseHealthRequest(url);
   if ('status' in healthRequest) return formatJsonAnswer(healthRequest);
-  const checkResult = await find();
+  const checkResult = await checkServer();
   const known = formattedAnswers.get(checkResult) ?? new Map<string, TextAnswer>();
   const answer = known.get(url) ?? formatAnswer(healthRequest, checkResult, socket);
   if (known.size < maxFormattedAnswers) formattedAnswers.set(checkResult, known.set(url, answer));

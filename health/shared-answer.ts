@@ -29,15 +29,15 @@ export function shareConcurrentCalls<T>(
   };
 }
 
-/** Returns a function that calls `ask` and caches the result for `freshMs` milliseconds. */
-export function cacheResult<T>(ask: () => Promise<T>, freshMs: number, nowMs: () => number): () => Promise<T> {
+/** Returns a function that calls `compute` and caches the result for `freshMs` milliseconds. */
+export function cacheResult<T>(compute: () => Promise<T>, freshMs: number, nowMs: () => number): () => Promise<T> {
   let last: { readonly at: number; readonly value: Promise<T> } | undefined;
   return () => {
     if (last === undefined || nowMs() - last.at >= freshMs) {
-      const value = ask();
+      const value = compute();
       const mine = { at: Infinity, value };
       last = mine;
-      // The age counts from the start of the call, because the state may have changed during the call.
+      // The result's age counts from the start of the call, because the result might already be out of date when the call ends.
       const began = nowMs();
       value.then(
         () => void (mine.at = began),

@@ -10,10 +10,10 @@ export const statusUnitName = 'cfha-status.service';
 export const statusUnitFile = `/etc/systemd/system/${statusUnitName}`;
 
 /**
- * Returns the text of the unit. `user` is cfha_health, or the service user if the server does not accept that role. Every distribution's
- * pg_hba.conf admits the service user over the Unix socket, and that user may also use the reserved connection slots. The sandbox removes
- * that user's other rights: the service cannot write files or gain privileges. The service also cannot read /home, /root or PostgreSQL's
- * log.
+ * Returns the text of cfha-serve.service. `user` is cfha_health, or PostgreSQL's service user (postgres) if PostgreSQL rejects the role
+ * cfha_health. Every distribution's pg_hba.conf admits the service user over the Unix socket, and that user may also use the reserved
+ * connection slots. The sandbox removes that user's other rights: the endpoint cannot write files or gain privileges. The endpoint also
+ * cannot read /home, /root or PostgreSQL's log.
  */
 export function buildServeUnit({ user, argv }: { user: string; argv: readonly string[] }): string {
   return `# Written by cfha serve --install. Each call replaces this file.
@@ -36,8 +36,8 @@ WantedBy=multi-user.target
 }
 
 /**
- * Returns the text of the unit that writes the status of the region for the endpoint. The service runs as root, because the cluster answers
- * only root. The service listens on no port.
+ * Returns the text of the unit that writes the status of the region for the endpoint. The unit runs as root, because querying the cluster
+ * needs root. The unit listens on no port.
  */
 export function buildStatusUnit(executable: string): string {
   return `# Written by cfha serve --install. Each call replaces this file.

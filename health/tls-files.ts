@@ -3,7 +3,7 @@ import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { createSecureContext } from 'node:tls';
 import { readSmallFile } from '../lib/host/files/transfer.ts';
 
-/** The paths of PEM files; empty if not set. */
+/** The paths of the PEM files. A path is empty if its option is not set. */
 export type TlsFiles = {
   readonly tlsCert: string;
   /** If this path is empty, the key is read from the certificate's file. */
@@ -16,7 +16,7 @@ export type TlsIdentity = { readonly cert: string; readonly key: string; readonl
 
 type TlsReadResult = { readonly identity?: TlsIdentity } | { readonly problem: string };
 
-/** Returns the options that are set, each with its path. */
+/** Returns the TLS options that are set, each with its path. */
 export function listTlsOptions({ tlsCert, tlsKey, tlsClientCa }: TlsFiles): [option: string, path: string][] {
   const all = { '--tls-cert': tlsCert, '--tls-key': tlsKey, '--tls-client-ca': tlsClientCa };
   return Object.entries(all).filter(([, path]) => path !== '');

@@ -33,12 +33,12 @@ export type WatchOptions = {
 /** The time after which a check that hangs is abandoned and repeated. A session to a server that was replaced may hang forever. */
 const maxCheckMs = 10_000;
 
-/** The size limit of one query result. The answer of a primary with 100 standbys has 20 kB. */
+/** The size limit of one query result. On a primary with 100 standbys, the result is about 20 kB. */
 const maxAnswerBytes = 256 * 1024;
 
 /**
- * The settings of the session. The test write waits for no standby. The check reads default_transaction_read_only, so the session must not
- * set it.
+ * The settings of the session that checks PostgreSQL. With synchronous_commit=local, the test write waits for no standby. The check reads
+ * default_transaction_read_only, so the session must not set it.
  */
 const watchSessionSettings = { synchronous_commit: 'local', default_transaction_read_only: undefined };
 
@@ -52,7 +52,7 @@ export function watchServer({ target, gate, record, limitMs, freshMs, proofMs }:
     maxBytes: maxAnswerBytes,
   });
   const querySession = shareConcurrentCalls(
-    createServerProbe(session, { proofMs, proofSql: selectTestWriteSql(target.user) }),
+    createStateAndWriteCheck(session, { proofMs, proofSql: selectTestWriteSql(target.user) }),
     getTimeMs,
   );
   const probePostmaster = shareConcurrentCalls(() => probeServer(target, maxCheckMs), getTimeMs);
@@ -75,7 +75,7 @@ export function watchServer({ target, gate, record, limitMs, freshMs, proofMs }:
   return { find: cacheResult(find, freshMs, getTimeMs), end: session.end };
 }
 
-/** Returns the value of a promise; undefined if it fails. A gate whose state cannot be read counts as closed. */
+/** Returns the value of a promise; undefined if the promise is rejected. */
 async function valueOrUndefined<T>(promise: Promise<T>): Promise<T | undefined> {
   try {
     return await promise;
@@ -100,22 +100,22 @@ type ServerCheckResult = Omit<HealthCheckResult, 'gateOpen' | 'record'>;
 type TestWriteOptions = { readonly proofMs: number; readonly proofSql: string };
 
 /**
- * Returns a function that reads the state of the server. On a primary that function also makes a test write, if the last one is older than
- * `proofMs`.
+ * Returns a function that reads the state of the server. On a primary that function also makes a test write, if the last successful test
+ * write is older than `proofMs`.
  */
-function createServerProbe(
+function createStateAndWriteCheck(
   session: PersistentSession,
   { proofMs, proofSql }: TestWriteOptions,
 ): () => Promise<ServerCheckResult> {
-  let proven = -Infinity;
+  let lastTestWriteMs = -Infinity;
   const failed = (failure: HealthFailure): ServerCheckResult => {
-    proven = -Infinity;
+    lastTestWriteMs = -Infinity;
     return { state: undefined, written: false, failure };
   };
   const proof = async (state: HealthState): Promise<ServerCheckResult> => {
     const answer = await session.ask(proofSql);
     if ('failure' in answer) return { ...failed(convertFailure(answer.failure)), state };
-    proven = getTimeMs();
+    lastTestWriteMs = getTimeMs();
     return { state, written: true, failure: undefined };
   };
   return async () => {
@@ -123,10 +123,10 @@ function createServerProbe(
     if ('failure' in answer) return failed(convertFailure(answer.failure));
     const state = readHealthState(answer.rows[0]);
     if (state.inRecovery || !state.mayWrite) {
-      proven = -Infinity;
+      lastTestWriteMs = -Infinity;
       return { state, written: false, failure: undefined };
     }
-    return getTimeMs() - proven < proofMs ? { state, written: true, failure: undefined } : proof(state);
+    return getTimeMs() - lastTestWriteMs < proofMs ? { state, written: true, failure: undefined } : proof(state);
   };
 }
 

@@ -38,7 +38,7 @@ const formatTask = (task: Task): string =>
 const formatAdvice = ({ code, says, todo }: Advice): string =>
   `[${code}] ${cleanLine(says)}\n  To do: ${cleanLine(todo)}`;
 
-/** Prints the tasks and the advice. Returns 3 if an administrator has to act, otherwise 0. */
+/** Prints the tasks and the advice. Returns exit code 3 if there is advice for an administrator, otherwise 0. */
 export async function printPlan(job: Job): Promise<0 | 3> {
   await expectPrimary(job);
   const { tasks, advice } = await readPlan(job);
@@ -52,7 +52,7 @@ export async function printPlan(job: Job): Promise<0 | 3> {
   return advice.length === 0 ? 0 : 3;
 }
 
-/** Runs the tasks once. Returns 3 if work remains, otherwise 0. */
+/** Runs the tasks once. Returns exit code 3 if a task has failed or could not start, otherwise 0. */
 export async function maintainOnce(job: Job): Promise<0 | 3> {
   await expectPrimary(job);
   await dropInvalidIndexes(job);
@@ -101,7 +101,7 @@ function runTasks(job: Job, tasks: readonly Task[], onFailure: (task: Task) => v
   });
 }
 
-/** Returns true if the task is done. */
+/** Runs one task and prints its result. Returns true if the task has succeeded. */
 async function runAndReport(job: Job, task: Task, governor: Governor): Promise<boolean> {
   job.progress(formatTask(task));
   const [name, beganMs] = [cleanLine(formatTaskName(task)), monotonicMs()];
@@ -123,7 +123,10 @@ async function runAndReport(job: Job, task: Task, governor: Governor): Promise<b
 /** How often the service checks whether this node is the primary, in ms. A new primary starts to drop invalid indexes within this time. */
 const roleIntervalMs = 10_000;
 const hourMs = 3_600_000;
-/** A stopped task is not retried for this number of intervals, because a stopped rebuild has to start again from the beginning. */
+/**
+ * A failed or stopped task is retried only after this multiple of `maintenance.interval`, because a stopped rebuild has to start again from
+ * the beginning.
+ */
 const retryDelayIntervals = 12;
 
 /** Repeats the maintenance until a signal stops the service. */
@@ -134,18 +137,20 @@ export async function maintainContinuously(job: Job): Promise<0> {
   const isDue = (name: string): boolean => monotonicMs() >= (nextDueMs.get(name) ?? 0);
   const postpone = (name: string, ms: number): void => void nextDueMs.set(name, monotonicMs() + ms);
   const logHourly = (text: string): void => {
-    // Sizes and ages change between rounds. Digits inside a name, as in metrics_01, identify the object.
+    // The message's key omits numbers, because sizes and ages change between rounds. Digits inside a name, as in metrics_01, stay in the
+    // key.
     const name = text.replaceAll(/\b\d[\d.]*/g, '');
     if (!isDue(name)) return;
     job.progress(text);
     postpone(name, hourMs);
   };
-  let isClean = false;
+  let canRebuildIndexes = false;
   const runRound = async (): Promise<void> => {
     if (!(await isPrimaryNode(job))) return;
-    // An old transaction prevents dropping an invalid index, and would make each further rebuild fail too. Vacuums and advice continue.
+    // An old transaction prevents dropping an invalid index, and would make each further rebuild fail too. So rebuilds are postponed, while
+    // vacuums and advice continue.
     if (isDue('rebuilds'))
-      isClean = await dropInvalidIndexes(job).then(
+      canRebuildIndexes = await dropInvalidIndexes(job).then(
         () => true,
         (error: unknown) => {
           logHourly(
@@ -161,7 +166,7 @@ export async function maintainContinuously(job: Job): Promise<0> {
     advice.map(formatAdvice).forEach(logHourly);
     const obstacle = await runTasks(
       job,
-      tasks.filter((task) => isDue(formatTaskName(task)) && (isClean || task.action === 'vacuum')),
+      tasks.filter((task) => isDue(formatTaskName(task)) && (canRebuildIndexes || task.action === 'vacuum')),
       (task) => postpone(formatTaskName(task), retryDelayIntervals * intervalMs),
     );
     if (obstacle !== undefined) logHourly(`maintenance is postponed, because ${obstacle}`);

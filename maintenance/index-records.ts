@@ -9,12 +9,12 @@ import { emptyIndexBytes, quoteRelation, type Relation } from './rules/tasks.ts'
 export const workerName = 'cfha maintenance';
 
 /**
- * The lock_timeout of a task. The value exceeds any usual deadlock_timeout, after which PostgreSQL cancels a blocking autovacuum. No reader
- * or writer queues behind the locks that a task waits for.
+ * The lock_timeout of a task. The value exceeds any usual deadlock_timeout, after which PostgreSQL cancels a blocking autovacuum. While a
+ * task waits for a lock, it blocks no reader or writer.
  */
 export const lockTimeout = '15s';
 
-// `rebuilding`: the table's OID, from the start of a rebuild until the cleanup.
+// `rebuilding`: the OID of the index's table. The column is set until the rebuild has finished or its invalid indexes are dropped.
 // `spared`: the table's indexes that were invalid before the rebuild. cfha did not create those indexes, and does not drop them.
 const createSql = formatCreateTableSql(
   'indexes (database text, name text, bytes_per_row float8, rebuilding oid, spared oid[], primary key (database, name))',
@@ -40,8 +40,8 @@ export async function readRebuiltIndexSizes(data: string): Promise<(index: Relat
 }
 
 /**
- * Records that a rebuild starts. The record precedes the rebuild in the WAL, so every server that has the invalid index also has the
- * record.
+ * Records in cfha_jobs.indexes that the rebuild of an index starts. The record precedes the rebuild in the WAL, so every server that has
+ * the invalid index also has the record.
  */
 export async function recordRebuild(data: string, index: Relation, { query }: Session): Promise<void> {
   const sql =
@@ -55,10 +55,10 @@ export async function recordRebuild(data: string, index: Relation, { query }: Se
   );
 }
 
-/** With fewer rows, the bytes per row are not recorded: the partly filled last page would distort the value. */
+/** For an index with fewer rows than this, the bytes per row are not recorded: the partly filled last page would distort the value. */
 const minMeasuredRows = 1000;
 
-/** Records the size of a rebuilt index, and returns it in bytes. */
+/** Records the bytes per row of a rebuilt index, and returns the index's size in bytes. */
 export async function recordRebuiltIndexSize(data: string, index: Relation, { query }: Session): Promise<number> {
   const [found] = await query(
     'select pg_relation_size(oid)::float8 as bytes, greatest(reltuples, 0) as rows from pg_class where oid = $1::regclass',

@@ -130,7 +130,7 @@ export const attributes = {
   },
 } as const satisfies Record<string, AttributeDeclaration>;
 
-/** The name of a node attribute in this program. The function `name` of its declaration builds the name in Pacemaker. */
+/** The key by which this program refers to a node attribute. The function `name` of its declaration builds the name in Pacemaker. */
 export type AttributeKey = keyof typeof attributes;
 
 /** Returns true if commits wait for a standby whose attribute `dataStatus` has this value. */

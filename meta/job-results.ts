@@ -1,6 +1,9 @@
-// The results of the periodic jobs. Each result is a permanent node attribute, so every node reports the results of all nodes.
+// The results of the periodic jobs. Each result is a permanent node attribute, so every node can report the results of all nodes.
 
-/** `backup`: a base backup. `check`: the test of the stored files. `proof`: a trial restore. `scan`: the search for damage on a node. */
+/**
+ * `backup`: a base backup. `check`: the verification of the stored backups and their WAL. `proof`: a trial restore. `scan`: the search for
+ * damage on a node.
+ */
 export const jobNames = ['backup', 'check', 'proof', 'scan'] as const;
 export type JobName = (typeof jobNames)[number];
 

@@ -25,15 +25,16 @@ case $1/\${OCF_RESKEY_CRM_meta_on_node:+$OCF_RESKEY_CRM_meta_notify_type-$OCF_RE
 esac`;
 
 /**
- * The launcher asks the watcher only if the monitor's timeout is at least this long. The agent's margin (calculateMarginMs) is then at
- * least twice the wait for the watcher.
+ * The launcher asks the watcher only if the monitor's timeout is at least this long. The agent's margin before that timeout
+ * (calculateMarginMs) is then at least twice the wait for the watcher's reply.
  */
-const minWatchedTimeoutMs = 20_000 * watcherReplyTimeoutSeconds;
+const minTimeoutForWatcherMs = 20_000 * watcherReplyTimeoutSeconds;
 
 /**
  * Returns the bash script that is installed as the resource agent. The script runs the executable by `exec`, under the name cfpgsql. For a
  * recurring monitor the script first asks the watcher, if one runs. Then the script starts the query of this node's CIB (cibadmin(8)). That
- * query takes half as long as the start of the executable. A link to the executable works as the agent too, but is slower.
+ * query runs while the executable starts, and takes half as long as that start. A link to the executable also works as the agent, but is
+ * slower than this script.
  */
 export function buildLauncherScript(executable: string, directory = watcherDirectory): string {
   const { requests, replies, program } = locateMonitorChannel(directory, '${OCF_RESOURCE_INSTANCE%%:*}');
@@ -54,7 +55,7 @@ ask_watcher() {
 }
 if [[ $1 == monitor && \${OCF_RESKEY_CRM_meta_interval:-0} != 0 && $OCF_RESKEY_rep_mode == *sync ]]; then
   # Only a watcher of this executable has the rules of this agent.
-  if [[ "${program}" -ef ${executable} ]] && [ "\${OCF_RESKEY_CRM_meta_timeout:-0}" -ge ${minWatchedTimeoutMs} ] 2>/dev/null; then
+  if [[ "${program}" -ef ${executable} ]] && [ "\${OCF_RESKEY_CRM_meta_timeout:-0}" -ge ${minTimeoutForWatcherMs} ] 2>/dev/null; then
     ask_watcher 2>/dev/null 3<>"${requests}" 4<>"${replies}"
   fi
   # cibadmin reads the CIB while the executable starts. cibadmin gets none of the resource's parameters, which may include a password.

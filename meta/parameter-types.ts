@@ -9,7 +9,7 @@ export const parameterTypes = {
     expects: 'a whole number',
     read: (raw: string): number | undefined => (/^\d{1,9}$/.test(raw) ? Number(raw) : undefined),
   },
-  // Like `ocf_is_true`: every text that does not mean true is false, so no text is invalid.
+  // Like `ocf_is_true`: every value that is not in `trueTexts` means false, so no value is invalid.
   boolean: { xml: 'boolean', expects: 'true or false', read: (raw: string): boolean | undefined => trueTexts.has(raw) },
   goAlone: { xml: 'string', expects: 'proven or unproven', read: createChoiceParser('proven', 'unproven') },
   rejoin: {

@@ -1,5 +1,5 @@
-// Every parameter of the resource. Names, types and defaults are those of ClusterLabs' pgsql agent. Metadata, validation,
-// docs/parameters.md and the arguments of `pcs resource create` are generated from this declaration.
+// Every parameter of the resource. A parameter that also exists in ClusterLabs' pgsql agent has the same name, type and default as there.
+// Metadata, validation, docs/parameters.md and the arguments of `pcs resource create` are generated from this declaration.
 import type { TypeName, ParameterValue } from './parameter-types.ts';
 
 export type ParameterDeclaration = {
@@ -209,7 +209,8 @@ export const parameters = {
     short: 'Standbys outside the cluster',
     long: 'Values of application_name, separated by spaces, of standbys outside the cluster that take part in synchronous replication. Requires rep_mode=sync.',
   },
-  // The pgsql agent does not have the following parameters. The defaults keep the behaviour of the pgsql agent.
+  // The pgsql agent does not have the following parameters. The defaults keep the behaviour of the pgsql agent, except for go_alone and
+  // password_auth.
   demote_to: {
     type: 'string',
     default: 'stopped',

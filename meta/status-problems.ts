@@ -188,10 +188,13 @@ export const statusWarnings = {
   ],
 } as const satisfies Readonly<Record<string, ProblemText>>;
 
-/** A warning of `cfha status`. CERTIFICATE_EXPIRES is only a warning if no standby verifies the certificate. */
+/** A warning of `cfha status`. CERTIFICATE_EXPIRES is a problem if a standby verifies the certificate, and otherwise a warning. */
 export type Warning = Omit<Problem, 'code'> & { readonly code: keyof typeof statusWarnings | 'CERTIFICATE_EXPIRES' };
 
-/** The thresholds, in bytes, for the warnings and for the monitoring alerts that match them. */
+/**
+ * The thresholds, in bytes, for the warnings and for the matching monitoring alerts. `lagBytes`: the largest acceptable lag of a standby.
+ * `safeBytes`: the smallest acceptable safe_wal_size of a replication slot.
+ */
 export const warningLimits = { lagBytes: 256 * 1024 ** 2, safeBytes: 512 * 1024 ** 2 } as const;
 
 /** The remedy for a node without quorum. */

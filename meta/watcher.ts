@@ -13,9 +13,11 @@ export const watcherDirectory = `/run/${watcherName}`;
 export type MonitorChannel = {
   /** A pipe with one line for each monitor: a ticket that starts with the launcher's pid. */
   readonly requests: string;
-  /** A pipe with one line for each request: the ticket, and an exit code or the word `agent`. */
+  /**
+   * A pipe with one line for each request: the ticket, and either an exit code or the word `agent`, which means that the agent must run.
+   */
   readonly replies: string;
-  /** A link to /proc/PID/exe of the watcher. The link shows that the watcher runs, and in which version. */
+  /** A link to /proc/PID/exe of the watcher. The link shows that the watcher runs, and from which executable. */
   readonly program: string;
 };
 

@@ -1,7 +1,7 @@
 // cfha cleanup: clear recorded failures, so that Pacemaker starts PostgreSQL again.
 import { isSameNode } from '../lib/pacemaker/node-name.ts';
 import { findNode, getNodeName, type View } from '../lib/pacemaker/cib/region-view.ts';
-import { readExitReason } from './status/exit-reason.ts';
+import { parseExitReason } from './status/exit-reason.ts';
 import {
   endCommand,
   isPostgresRunning,
@@ -18,7 +18,7 @@ function listFailedNodes(view: View, only: string | undefined): readonly string[
   return chosen.filter((node) => node.failures > 0).map(({ name }) => name);
 }
 
-/** Clears the recorded failures of one node or of all. */
+/** Returns the command that clears PostgreSQL's fail count on the node `name`, or on all nodes. */
 export function clearRecordedFailures(name?: string): RegionCommand {
   return {
     plan: (view) => planCleanup(view, name),
@@ -37,7 +37,7 @@ function planCleanup(view: View, name: string | undefined): CommandPlan {
       };
 }
 
-/** A failure that is recorded this many milliseconds after the cleanup is a new failure. */
+/** If a fail count is still set this many milliseconds after the cleanup, PostgreSQL has failed again. */
 const repeatedFailureMs = 5000;
 
 function nextCleanupStep(view: View, progress: CommandProgress, name: string | undefined): CommandStep {
@@ -57,6 +57,6 @@ function describeRepeatedFailure(view: View, name: string): string {
   const { reason } = findNode(view, name) ?? {};
   if (reason === undefined)
     return `PostgreSQL failed again on ${name}; for the cause: cfha explain, and pacemaker.log there`;
-  const { code, words } = readExitReason(reason);
+  const { code, words } = parseExitReason(reason);
   return `PostgreSQL failed again on ${name}: ${words}${code === undefined ? '' : ` (what to do: cfha explain ${code})`}`;
 }

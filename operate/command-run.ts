@@ -8,7 +8,7 @@ import type { Terminal } from '../lib/host/terminal.ts';
 import { createSpawnExec } from '../lib/host/processes/spawn.ts';
 import { queryCibArgv } from '../lib/pacemaker/cib/state.ts';
 import type { CommandStep, CommandPlan, CommandProgress, RegionCommand } from './region-command.ts';
-import { readRegionView, type View } from '../lib/pacemaker/cib/region-view.ts';
+import { parseRegionView, type View } from '../lib/pacemaker/cib/region-view.ts';
 import { readPoolers } from '../lib/postgres/client/pooler.ts';
 import { isPromotionPlan } from './history/signs.ts';
 import { checkpointBeforePause, createPoolerSwitch } from './switchover/pooler-pause.ts';
@@ -17,7 +17,7 @@ export type RegionCommandOptions = {
   readonly resource: string | undefined;
   readonly yes: boolean;
   readonly json: boolean;
-  /** False: a switchover pauses no pooler. */
+  /** If false, a switchover does not pause the connection poolers. */
   readonly pause?: boolean | undefined;
 };
 
@@ -27,7 +27,7 @@ export type RegionCommandOptions = {
  */
 export type RegionCommandExitCode = 0 | 1 | 2 | 130;
 
-/** Returns why `cibadmin` printed no CIB, and what to do. `uid`: the user who called it. */
+/** Returns why `cibadmin` printed no CIB, and what to do. `uid`: the user who ran `cibadmin`. */
 export function describeCibQueryFailure({ failure }: Pick<Result, 'failure'>, uid: number): string {
   if (failure === 'not found')
     return 'Pacemaker is not installed on this host. Run cfha on a node of the region, as root';
@@ -37,7 +37,7 @@ export function describeCibQueryFailure({ failure }: Pick<Result, 'failure'>, ui
 }
 
 export async function readRegion(exec: Exec, resource: string | undefined): Promise<View> {
-  return readRegionView(await queryCib(exec), resource, timeOfDayMs());
+  return parseRegionView(await queryCib(exec), resource, timeOfDayMs());
 }
 
 /** Returns the output of cibadmin. Throws `OperationalError` with the reason why the cluster does not answer. */
@@ -56,7 +56,10 @@ export function calculateConstraintExpiry(): Date {
 }
 
 const pollIntervalMs = 250;
-/** The poll interval while poolers are paused. The interval is shorter, because their clients wait until the next poll. */
+/**
+ * The poll interval while poolers are paused. The interval is shorter than `pollIntervalMs`, because the poolers are resumed only after a
+ * poll.
+ */
 const pausedPollIntervalMs = 100;
 
 /** Prints the plan, asks the administrator, and takes the steps until the region has the intended state. */
@@ -85,7 +88,7 @@ export async function performRegionCommand(
 
 /**
  * Asks the administrator to confirm the plan, and returns the state of the region after the answer. Returns undefined without a
- * confirmation, or if the region now needs another plan.
+ * confirmation, or if the region has changed so that the plan would now differ.
  */
 async function askForConsent(
   command: RegionCommand,
@@ -96,7 +99,7 @@ async function askForConsent(
   return readRegionIfPlanUnchanged(command, plan, { options, world });
 }
 
-/** Reads the region again, and returns its state; undefined if the region now needs another plan. */
+/** Reads the region again, and returns its state; undefined if the command's plan for that state differs from `plan`. */
 async function readRegionIfPlanUnchanged(
   command: RegionCommand,
   plan: CommandPlan,
@@ -133,7 +136,7 @@ type CommandRunContext = {
   readonly printer: ReturnType<typeof createPrinter>;
 };
 
-/** Takes the steps. The poolers are paused at most once, and are resumed at the end, even after an error. */
+/** Runs the steps of a command. The connection poolers are paused at most once, and are resumed at the end, even after an error. */
 async function performWithPoolers(
   command: RegionCommand,
   before: View,
@@ -186,13 +189,13 @@ async function performSteps(
 
 type AwaitedState = { readonly for: string; readonly at: number };
 
-/** Returns the text of the awaited state, and the time at which that text last changed. */
+/** Returns the description of what the command waits for, and the time at which that description last changed. */
 function updateAwaitedState(step: CommandStep, before: AwaitedState, now: number): AwaitedState {
   const waitsFor = step.do === 'wait' ? step.for : '';
   return waitsFor !== '' && waitsFor === before.for ? before : { for: waitsFor, at: now };
 }
 
-/** Returns undefined while the cluster does not answer. The command's time limits end such a wait. */
+/** Returns undefined while the cluster does not answer. The caller then keeps polling until the command's time limit expires. */
 async function readRegionIfAnswering(exec: Exec, resource: string | undefined): Promise<View | undefined> {
   try {
     return await readRegion(exec, resource);
@@ -210,7 +213,7 @@ async function runStep({ argv, says }: Extract<CommandStep, { do: 'run' }>, exec
     );
 }
 
-/** Returns functions that print plans and steps: as sentences, or as one JSON object per line. */
+/** Returns functions that print plans and steps: as plain text, or as one JSON object per line. */
 function createPrinter(json: boolean, { out, err }: Pick<Terminal, 'out' | 'err'>) {
   let waitingFor = '';
   const event = (name: string, of: object): void => out(`${JSON.stringify({ event: name, ...of })}\n`);

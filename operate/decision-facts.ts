@@ -6,7 +6,10 @@ import { formatLsn } from '../lib/postgres/wal/lsn.ts';
 import { attributes } from '../meta/attributes.ts';
 import { parameters as declared, type ParameterName } from '../meta/parameters.ts';
 
-/** The agent's parameters on which its decisions depend. The other parameters might contain a password, or describe only this host. */
+/**
+ * The agent's parameters on which its decisions depend. The other parameters are omitted: they might contain a password, or describe only
+ * this host.
+ */
 const decisionParameters: readonly ParameterName[] = [
   'rep_mode',
   'node_list',

@@ -11,9 +11,9 @@ import { OperationalError, type Exec } from '../lib/host/processes/exec.ts';
 import { findUser, getOwnIdentity } from '../lib/host/identity.ts';
 import { createSpawnExec } from '../lib/host/processes/spawn.ts';
 import { describeCibQueryFailure } from './command-run.ts';
-import { defaultLogPath, findLastFailure } from '../lib/pacemaker/failure-log.ts';
+import { defaultLogPath, readLastLoggedFailure } from '../lib/pacemaker/failure-log.ts';
 import { queryCibArgv } from '../lib/pacemaker/cib/state.ts';
-import { readConfiguration, type Configuration } from '../lib/pacemaker/cib/configuration.ts';
+import { parseCibConfiguration, type Configuration } from '../lib/pacemaker/cib/configuration.ts';
 import type { Output } from '../lib/host/terminal.ts';
 
 type ExplainOptions = { readonly resource: string | undefined; readonly json: boolean; readonly facts: boolean };
@@ -47,7 +47,7 @@ export async function explainCommand(options: ExplainOptions, env: Environment, 
     return 0;
   }
   const explanation = explainState(snapshot, call);
-  const failure = findLastFailure(call.resource, env['PCMK_logfile'] ?? defaultLogPath);
+  const failure = readLastLoggedFailure(call.resource, env['PCMK_logfile'] ?? defaultLogPath);
   out(
     options.json
       ? `${JSON.stringify({ ...explanation, lastFailure: failure })}\n`
@@ -67,7 +67,7 @@ async function readAgentEnvironment(wanted: string | undefined, exec: Exec): Pro
       exitCode: 1,
     };
   try {
-    return buildAgentEnvironment(readConfiguration(cib.stdout), wanted);
+    return buildAgentEnvironment(parseCibConfiguration(cib.stdout), wanted);
   } catch (error) {
     if (error instanceof OperationalError) return { problem: error.message, exitCode: 1 };
     throw error;

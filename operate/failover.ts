@@ -82,7 +82,7 @@ function buildFailoverPlan(view: View, node: NodeView | undefined, loss: string 
   };
 }
 
-/** Returns the possible loss for each node that can be promoted; empty with fewer than two such nodes. */
+/** Returns a text with the possible data loss for each running standby; empty with fewer than two such nodes. */
 function formatCandidateLosses(view: View): string {
   const all = listCandidateLosses(view);
   return all.length > 1 ? `. The choices: ${all.join('. ')}` : '';
@@ -103,7 +103,10 @@ function listFailoverRefusals(view: View, node: NodeView | undefined, to: string
   ];
 }
 
-/** Returns the WAL that a promotion of this node may lose, and the record that marks the node as out of date. */
+/**
+ * Returns messages about the WAL that a promotion of `node` might lose. If the node is recorded as out of date, the first message reports
+ * that.
+ */
 export function findPossibleLosses(view: View, node: NodeView | undefined): readonly string[] {
   if (node === undefined) return [];
   const lost = listPossibleLosses(view, node);

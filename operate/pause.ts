@@ -10,7 +10,7 @@ import {
   type View,
 } from '../lib/pacemaker/cib/region-view.ts';
 import { predictReaction, type ServerStates } from './status/pause-end.ts';
-import { endMaintenanceCommand, isManualMaintenance, formatLocalTime } from './status/pause-text.ts';
+import { formatEndMaintenanceCommand, isManualMaintenance, formatLocalTime } from './status/pause-text.ts';
 import {
   endCommand,
   firstDefined,
@@ -36,7 +36,7 @@ function planPause(view: View, { until, why }: Pause): CommandPlan {
     refuseIf(
       isManualMaintenance(view),
       'an administrator has put the cluster into maintenance mode without an end time',
-      `end it first: ${endMaintenanceCommand(view)}`,
+      `end it first: ${formatEndMaintenanceCommand(view)}`,
     ),
     refuseIf(
       !view.quorate,
@@ -58,7 +58,10 @@ function planPause(view: View, { until, why }: Pause): CommandPlan {
   };
 }
 
-/** During a partition, each side has its own copy of the CIB. Returns what happens on nodes that do not receive the new end time. */
+/**
+ * During a network split, each partition has its own copy of the CIB. Returns a warning about offline nodes, which do not receive the new
+ * end time of the pause.
+ */
 function describeUnreachedNodes({ pause: present, nodes }: View): readonly string[] {
   const names = nodes
     .filter(({ online }) => !online)
@@ -100,7 +103,7 @@ function nextPauseStep(view: View, progress: CommandProgress, wanted: Pause): Co
   return finishPauseCommand(view, progress.before, `the region is paused until ${formatLocalTime(view.pause.until)}`);
 }
 
-/** Fails if the region has lost its primary or a connection while the pause began. */
+/** Returns the last step of `cfha pause`. The exit code is 1 if the primary was lost, or a node went offline, while the command ran. */
 function finishPauseCommand(view: View, before: View, result: string): CommandStep {
   if (isPrimary(before, findPrimaryNode(before)) && !isPrimary(view, findPrimaryNode(view)))
     return endCommand(
@@ -121,7 +124,10 @@ function finishPauseCommand(view: View, before: View, result: string): CommandSt
   );
 }
 
-/** First deletes maintenance options without a time rule: they take precedence over a pause, even with the value false. */
+/**
+ * Returns the next step that begins the pause. Maintenance options without a time rule are deleted first: they would override the pause,
+ * even with the value false.
+ */
 function beginPause({ before, done, stopping }: CommandProgress, wanted: Pause): CommandStep {
   if (stopping) return endCommand(1, 'interrupted; the region is not paused');
   const option = before.permanentMaintenance.find((id) => !done.includes(id));
@@ -140,7 +146,7 @@ function planResume(view: View, servers: ServerStates): CommandPlan {
   if (isManualMaintenance(view))
     return refusePlan(
       'maintenance mode was set without cfha pause, and has no end time',
-      `if the maintenance is finished: ${endMaintenanceCommand(view)}`,
+      `if the maintenance is finished: ${formatEndMaintenanceCommand(view)}`,
     );
   if (view.pause === undefined) return { nothing: 'the region is not paused' };
   const changes = predictReaction(view, servers);
@@ -168,7 +174,7 @@ function nextResumeStep(view: View, progress: CommandProgress): CommandStep {
   return waitUntilLimit(progress, 'Pacemaker monitors a primary and its standbys', 'see cfha status for the remedy');
 }
 
-/** False for a node that is offline or in standby. */
+/** False for a node that is offline or in Pacemaker's standby mode. */
 function canRunPostgres({ online, standby }: NodeView): boolean {
   return online && !standby;
 }

@@ -1,5 +1,5 @@
-// The common form of the commands that change a region. A command first prints a plan, then takes steps until the region has the intended
-// state.
+// The types and helpers shared by the commands that change a region. A command first prints a plan, then takes steps until the region has
+// the intended state.
 import type { Argv } from '../lib/host/processes/exec.ts';
 import { isLastSynchronousStandby, type NodeView, type View } from '../lib/pacemaker/cib/region-view.ts';
 
@@ -26,7 +26,7 @@ export type CommandProgress = {
   readonly done: readonly string[];
   /** Milliseconds since the last `run` step. */
   readonly sinceMs: number;
-  /** Milliseconds since the text of the awaited state last changed. */
+  /** Milliseconds without progress: the time since the text `for` of the `wait` step last changed. */
   readonly quietMs: number;
   /** The present time, in milliseconds since 1970. */
   readonly nowMs: number;
@@ -76,15 +76,22 @@ export function isPostgresRunning(node: NodeView | undefined): boolean {
 
 const waitLimitSeconds = 120;
 
-/** Waits for the state `what`. After 120 s the command fails with the advice `late`. */
-export function waitUntilLimit({ sinceMs, stopping }: CommandProgress, what: string, late: string): CommandStep {
-  if (stopping) return endCommand(1, `interrupted while waiting until ${what}`);
+/**
+ * Returns a step that waits for `awaitedState`. After Ctrl-C or after 120 s, returns a step that fails the command. `timeoutAdvice` is
+ * printed in the second case.
+ */
+export function waitUntilLimit(
+  { sinceMs, stopping }: CommandProgress,
+  awaitedState: string,
+  timeoutAdvice: string,
+): CommandStep {
+  if (stopping) return endCommand(1, `interrupted while waiting until ${awaitedState}`);
   return sinceMs < waitLimitSeconds * 1000
-    ? { do: 'wait', for: what, seconds: waitLimitSeconds }
-    : endCommand(1, `not reached within ${waitLimitSeconds} s: ${what}`, late);
+    ? { do: 'wait', for: awaitedState, seconds: waitLimitSeconds }
+    : endCommand(1, `not reached within ${waitLimitSeconds} s: ${awaitedState}`, timeoutAdvice);
 }
 
-/** Returns how long clients wait if PostgreSQL stops on a standby. */
+/** Returns a text for the plan about how long clients wait if PostgreSQL stops on a standby. */
 export function describeStandbyStopWait(view: View, name: string): string {
   return isLastSynchronousStandby(view, name)
     ? `commits wait a few seconds, until the primary has recorded ${name} as disconnected`

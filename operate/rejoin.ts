@@ -1,5 +1,5 @@
-// cfha rejoin: make a node a standby again, with an administrator's consent. The consent is a node attribute that the agent reads at its
-// start. The agent rewinds or clones the data, and publishes its progress in another attribute.
+// cfha rejoin: make a node a standby again, with an administrator's consent. The consent is a node attribute that the agent reads in its
+// `start` action. The agent rewinds or clones the data, and publishes its progress in another attribute.
 import { isSameNode } from '../lib/pacemaker/node-name.ts';
 import { findMaintenanceObjection } from './status/pause-text.ts';
 import type { Argv } from '../lib/host/processes/exec.ts';
@@ -33,7 +33,7 @@ import { quorumRemedy } from '../meta/status-problems.ts';
 const constraintId = 'cfha-rejoin';
 /** A rejoin fails after this many seconds without progress. A node that is being cloned reports progress every few seconds. */
 const stallSeconds = 180;
-/** A failure that is recorded this many milliseconds after the last step is a new failure. */
+/** If a fail count is still set this many milliseconds after the last step, PostgreSQL has failed again. */
 const repeatedFailureMs = 5000;
 
 export type RejoinRequest = {
@@ -137,7 +137,9 @@ function consentArgv(view: View, name: string, value: string | undefined): Argv 
   });
 }
 
-/** Restarts PostgreSQL on one node, by a temporary constraint. */
+/**
+ * Returns the next step of a restart: a temporary constraint stops PostgreSQL, and is then removed. Returns undefined after the removal.
+ */
 function restartServer(
   view: View,
   progress: CommandProgress,
@@ -159,8 +161,8 @@ function restartServer(
 }
 
 /**
- * Removes the constraint, but first clears any failure on the node. Otherwise Pacemaker would wait for failure-timeout before it starts
- * PostgreSQL.
+ * Removes the constraint that keeps PostgreSQL stopped, but first clears any failure on the node. Otherwise Pacemaker would wait for
+ * failure-timeout before it starts PostgreSQL.
  */
 function allowStart(view: View, progress: CommandProgress, name: string): CommandStep {
   const hasFailed = (findNode(view, name)?.failures ?? 0) > 0;
@@ -225,7 +227,7 @@ function isStalled({ quietMs }: CommandProgress): boolean {
 }
 
 function describeAwaitedStream(view: View, name: string, { nowMs }: CommandProgress): string {
-  // A changed text counts as progress, so the text changes only as often as the node attribute: every few seconds.
+  // A changed text counts as progress, so the time is rounded down to 5 s. The text then changes about as often as the node attribute.
   const now = new Date(nowMs - (nowMs % 5000));
   const found = listRejoins(view, now).find(({ node }) => isSameNode(node, name));
   return found === undefined ? `${name} streams` : `${name} streams: ${formatRejoinProgress(found)}`;

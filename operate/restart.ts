@@ -32,7 +32,7 @@ import {
 
 const statusAdvice = 'see cfha status for the remedy';
 
-/** `id`: the number of this request, for example its time. */
+/** `id`: a number that identifies this restart request, such as the current time. */
 export function restartPostgres(name: string, id: number): RegionCommand {
   return {
     plan: (view) => planRestart(view, findNode(view, name), name),
@@ -127,8 +127,8 @@ function findNewPrimary(view: View, before: View, name: string): NodeView | unde
 }
 
 /**
- * The time limit for the agent to accept a request. The next monitor reads the request, if monitors run and the agent's version supports
- * restarts.
+ * The time limit for the agent to accept a restart request. The next monitor reads the request, if monitors run and the agent's version
+ * supports restarts.
  */
 const requestLimitMs = 60_000;
 

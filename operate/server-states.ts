@@ -1,4 +1,4 @@
-// Queries PostgreSQL on all online nodes during a pause, because Pacemaker does not update its records then.
+// Queries PostgreSQL on all online nodes during a pause, because Pacemaker does not update the roles in the CIB in maintenance mode.
 import { isSameNode } from '../lib/pacemaker/node-name.ts';
 import { queryPrimaryHistory, withPrimaryClient } from '../agent/look/primary-connection.ts';
 import type { ActionContext } from '../agent/context.ts';
@@ -7,7 +7,7 @@ import { createSpawnExec } from '../lib/host/processes/spawn.ts';
 import type { View } from '../lib/pacemaker/cib/region-view.ts';
 import { readRegion } from './command-run.ts';
 import { createMonitorContext, queryLocalServer } from './local-query.ts';
-import { localReplicationSql, readLocalReplication, type LocalReplication } from './status/local-server.ts';
+import { localReplicationSql, parseLocalReplication, type LocalReplication } from './status/local-server.ts';
 import type { ServerState, ServerStates } from './status/pause-end.ts';
 
 /** Returns the role of PostgreSQL on each online node; empty if the region is not paused, or the cluster does not answer. */
@@ -25,7 +25,7 @@ export async function findServerStates(resource: string | undefined): Promise<Se
 export async function readServerStates(view: View, exec: Exec): Promise<ServerStates> {
   const context = await createMonitorContext(view, exec);
   const row = await queryLocalServer(localReplicationSql, view, exec);
-  const local = row && readLocalReplication(row);
+  const local = row && parseLocalReplication(row);
   const stateOf = async (name: string): Promise<ServerState> => {
     if (context === undefined)
       return { role: 'none', because: 'not queried: the service user (pgdba) does not exist on this node' };
@@ -41,7 +41,10 @@ function classifyLocalServer(local: LocalReplication | undefined): ServerState {
   return local.role === 'primary' ? { role: 'primary' } : { role: 'standby', follows: local.behindBytes !== undefined };
 }
 
-/** Connects with the settings of a standby's connection to its primary, but to the node instead of the virtual IP. */
+/**
+ * Returns the role of PostgreSQL on another node. The connection uses the standbys' replication settings, with the node's name instead of
+ * the virtual IP.
+ */
 async function queryNodeServer(node: string, context: ActionContext): Promise<ServerState> {
   const call = { ...context.call, parameters: { ...context.call.parameters, master_ip: node } };
   const access = { ...context, call };
@@ -55,7 +58,9 @@ async function queryNodeServer(node: string, context: ActionContext): Promise<Se
   }
 }
 
-/** Adds whether the standby streams. The state is unchanged unless this node is the primary, which reports its standbys. */
+/**
+ * Adds to a standby's state whether the standby streams. Only the primary reports that, so on any other node `state` is returned unchanged.
+ */
 function addStreamingState(state: ServerState, node: string, local: LocalReplication | undefined): ServerState {
   if (state.role !== 'standby' || local?.role !== 'primary') return state;
   const sender = local.standbys.find((standby) => isSameNode(standby.node, node));

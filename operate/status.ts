@@ -2,7 +2,7 @@
 import { readParameters } from '../agent/invocation.ts';
 import { OperationalError, type Exec } from '../lib/host/processes/exec.ts';
 import { createSpawnExec } from '../lib/host/processes/spawn.ts';
-import { fenceHistoryArgv, readFenceHistory } from '../lib/pacemaker/fence-history.ts';
+import { fenceHistoryArgv, parseFenceHistory } from '../lib/pacemaker/fence-history.ts';
 import { checkReplacementSpace } from '../lib/postgres/data/data-directory.ts';
 import { readLocalName } from '../lib/pacemaker/attributes.ts';
 import { addNodeReports } from './observation/node-reports.ts';
@@ -25,7 +25,8 @@ import type { Warning } from '../meta/status-problems.ts';
 type StatusOptions = { readonly resource: string | undefined; readonly json: boolean };
 
 /**
- * Returns the exit code. 0: healthy; 1: the cluster does not answer; 3: writable, but a failover would fail or lose data; 4: not writable.
+ * Returns the exit code. 0: healthy; 1: the cluster does not answer; 3: writable, but there is a warning, or a failover would fail or lose
+ * data; 4: not writable.
  */
 export async function statusCommand(
   { resource, json }: StatusOptions,
@@ -45,7 +46,7 @@ export async function statusCommand(
   }
 }
 
-/** Returns the facts of this node, with the problems that the other nodes report. */
+/** Returns the result of `collectStatusFacts`, with warnings about the problems that other nodes have published. */
 export async function collectRegionFacts(view: View, exec: Exec): Promise<FactsOutsideCib> {
   const [own, node] = await Promise.all([collectStatusFacts(view, exec), readLocalName(exec)]);
   return addNodeReports(view, own, node);
@@ -70,7 +71,7 @@ export async function collectStatusFacts(view: View, exec: Exec): Promise<FactsO
     servers,
     silent: { ...own.silent, ...silent },
     fenceProof: readFenceProof(),
-    fencing: readFenceHistory(history),
+    fencing: parseFenceHistory(history),
     now: new Date(),
     copyObstacle,
   };
@@ -93,7 +94,7 @@ function findDeliveryWarning(node: string): readonly Warning[] {
     : [];
 }
 
-/** Returns why this node cannot be cloned; undefined if it can, or if cfha cannot read its data directory. */
+/** Returns why this node cannot be cloned; undefined if it can, if `rejoin` allows no clone, or if cfha cannot read the data directory. */
 function findCloneObstacle({ parameters }: View): string | undefined {
   const { rejoin, pgdata } = readParameters(
     Object.fromEntries(Object.entries(parameters).map(([name, value]) => [`OCF_RESKEY_${name}`, value])),

@@ -1,4 +1,4 @@
-// Parses durations, times and reasons of the command line.
+// Parses the duration and the reason of `cfha pause`, and the time of `cfha switchover --at`.
 import { formatLocalTime } from './status/pause-text.ts';
 
 const unitMs: Readonly<Record<string, number>> = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
@@ -30,7 +30,7 @@ const startTimePattern = /^(?:(\d{4}-\d\d-\d\d)[ T])?((?:[01]\d|2[0-3]):[0-5]\d(
 export function parseStartTime(text: string, now: number): number | undefined {
   const [, date, time = '', utc] = startTimePattern.exec(text) ?? [];
   const dayAt = (at: number) => (utc === undefined ? formatLocalTime(at) : new Date(at).toISOString()).slice(0, 10);
-  // A day has 23 to 25 hours.
+  // The candidates are half a day apart, because with daylight saving time a day has 23 to 25 hours.
   const days =
     date === undefined ? [0, 0.5, 1, 1.5].map((later) => dayAt(now + later * dayMs)) : [date].filter(isCalendarDate);
   const times = days.map((day) => Date.parse(`${day}T${time}${utc === undefined ? '' : 'Z'}`));

@@ -1,4 +1,4 @@
-// The record that scripts/build.ts writes into the folder of an executable. The packages are built with this record.
+// The record that scripts/build.ts writes into the folder of an executable. The build of the packages reads this record.
 
 /** A processor architecture, as Node.js names it. */
 export type Architecture = 'x64' | 'arm64';

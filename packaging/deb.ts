@@ -25,7 +25,7 @@ Description: ${packageSummary}
 ${packageDescription.map((line) => ` ${line}\n`).join('')}`;
 }
 
-/** Returns the changelog that Debian requires of every package. The text refers to CHANGELOG.md, which has the changes. */
+/** Returns the changelog that Debian requires of every package. The text only refers to CHANGELOG.md, which lists the changes. */
 export function formatDebianChangelog({ version, committed, packager }: Release): string {
   return `cfha (${version}) unstable; urgency=medium
 

@@ -67,8 +67,11 @@ function ensureExecutable(architecture: Architecture): void {
   execFileSync(process.execPath, [join(repositoryFolder, 'scripts/build.ts'), architecture], { stdio: 'inherit' });
 }
 
-/** Builds everything in the folder `work`, and returns the paths. */
-function makeFiles({ release, kinds, compression, key, ...options }: PackageOptions, work: string): readonly string[] {
+/** Builds the packages in the folder `work`, with `key` also the signed archive, and returns their paths. */
+function makePackageFiles(
+  { release, kinds, compression, key, ...options }: PackageOptions,
+  work: string,
+): readonly string[] {
   const packages = options.architectures.flatMap((architecture) => {
     ensureExecutable(architecture);
     const own = join(work, architecture);
@@ -84,7 +87,7 @@ function buildIntoDistFolder(options: PackageOptions): void {
   mkdirSync(distFolder, { recursive: true });
   const work = mkdtempSync(join(distFolder, '.package-'));
   try {
-    for (const file of makeFiles(options, work)) {
+    for (const file of makePackageFiles(options, work)) {
       const to = join(distFolder, basename(file));
       renameSync(file, to);
       process.stdout.write(`${to}\n`);

@@ -11,7 +11,7 @@ export function combineLicences({ node, packages }: Components): string {
   return [ownLicence, ...[...new Set(all)].sort()].join(' AND ');
 }
 
-/** Returns the notice of each component, unchanged except for line endings. */
+/** Returns the copyright and licence notice of each component, unchanged except for line endings. */
 export function formatThirdPartyNotices({ node, packages }: Components): string {
   const rule = '='.repeat(78);
   const entries = [...packages, node].map(

@@ -22,14 +22,14 @@ export function makeOfflineArchive(
   writeFileSync(join(work, name, 'SHA256SUMS'), checksums.join(''));
 
   const [archive, signature] = [join(work, `${name}.tar`), join(work, `${name}.tar.sig`)];
-  const fixed = [
+  const reproducibleOptions = [
     '--sort=name',
     '--owner=root:0',
     '--group=root:0',
     '--mode=u=rwX,go=rX',
     `--mtime=${release.committed.toISOString()}`,
   ];
-  execFileSync('tar', ['--create', '--file', archive, '--directory', work, ...fixed, name]);
+  execFileSync('tar', ['--create', '--file', archive, '--directory', work, ...reproducibleOptions, name]);
   // The terminal stays connected, because GnuPG may ask for a passphrase.
   execFileSync('gpg', ['--local-user', key, '--output', signature, '--detach-sign', archive], {
     stdio: ['inherit', 'ignore', 'inherit'],

@@ -7,7 +7,7 @@ export type PackageKind = 'deb' | 'rpm';
 export type PackagedFile = Readonly<{ path: string; from: string; mode: number }>;
 
 /** The folders from which the files come, besides the repository. */
-export type Origins = Readonly<{
+export type SourceFolders = Readonly<{
   /** The folder with the executable and the agent. */
   build: string;
   /** The folder with the files of `generatedNames`. */
@@ -28,12 +28,12 @@ export const generatedNames = {
 const documentsFolder = '/usr/share/doc/cfha';
 
 /**
- * Returns the files that a package installs. The list has no unit, user or link that a command of cfha creates. Those depend on the region
- * file or global.yaml, and the command itself repairs and removes them.
+ * Returns the files that a package installs. The list leaves out the systemd units, users and links that commands of cfha create. These
+ * items depend on the region file or global.yaml, and the commands themselves repair and remove them.
  */
 export function listPackagedFiles(
   kind: PackageKind,
-  { build, generated, share, listFiles }: Origins,
+  { build, generated, share, listFiles }: SourceFolders,
 ): readonly PackagedFile[] {
   const place = (from: string, path: string): PackagedFile => ({ path, from, mode: 0o644 });
   const placeNames = (folder: string, to: string, names = listFiles(folder)) =>
@@ -63,7 +63,7 @@ export function listPackagedFiles(
 export const isConfigurationFile = ({ path }: PackagedFile): boolean => path.startsWith('/etc/');
 
 /** Returns the directories that only this package uses. Removing the package removes these directories too. */
-export function listFolders(files: readonly PackagedFile[]): readonly string[] {
+export function listOwnedFolders(files: readonly PackagedFile[]): readonly string[] {
   const listOwnParents = (path: string): readonly string[] => {
     const parent = path.slice(0, path.lastIndexOf('/'));
     return parent.split('/').includes('cfha') ? [...listOwnParents(parent), parent] : [];
@@ -85,8 +85,8 @@ export type ReleaseVersion = Readonly<{
 }>;
 
 /**
- * Returns the package version, such as 0.1.0, or 0.1.0~git20261222093000.COMMIT for a build between releases. The second form sorts before
- * 0.1.0.
+ * Returns the package version, such as 0.1.0, or 0.1.0~git20261222093000.COMMIT for a build between releases. Package managers sort the
+ * form with `~git` before 0.1.0.
  */
 export function formatVersion({ version, since }: ReleaseVersion): string {
   if (since === undefined) return version;
@@ -105,7 +105,7 @@ export const packageDescription: readonly string[] = [
 
 /**
  * The oldest versions of the C and C++ libraries with which cfha runs. EL 8 and Debian 11 have these versions. On arm64 cfha also needs
- * libatomic, because the build has a substitute for that library only on x86-64.
+ * libatomic, because only the x86-64 build includes a substitute for that library.
  */
 export const requiredLibraries = { glibc: '2.28', libstdcxx: '8' } as const;
 

@@ -8,13 +8,13 @@ import { isConfigurationFile, type Release } from './package-contents.ts';
 import { copyIntoTree, type PackageSources } from './package-tree.ts';
 import { formatSpecFile } from './rpm.ts';
 
-/** The options of both tools for each compression. zstd is not offered, because dpkg of Debian 11 cannot unpack it. */
+/** The options of dpkg-deb and rpmbuild for each level of compression. zstd is not offered, because dpkg of Debian 11 cannot unpack it. */
 const compressions = {
   smallest: { deb: ['-Zxz', '-z9'], rpm: 'w9.xzdio' },
   fastest: { deb: ['-Zgzip', '-z1'], rpm: 'w1.gzdio' },
 } as const;
 
-/** `work`: a folder for the tree and the package. */
+/** `work`: a folder for the package's file tree and for the finished package. */
 export type ToolOptions = Readonly<{ work: string; compression: keyof typeof compressions }>;
 
 const architectureNames = { x64: { deb: 'amd64', rpm: 'x86_64' }, arm64: { deb: 'arm64', rpm: 'aarch64' } } as const;
@@ -24,7 +24,7 @@ function runTool([program = '', ...args]: readonly string[], { committed }: Rele
   execFileSync(program, args, { env, stdio: ['ignore', 'ignore', 'pipe'] });
 }
 
-function setTimes(tree: string, { committed }: Release): void {
+function setFileTimes(tree: string, { committed }: Release): void {
   execFileSync('find', [tree, '-exec', 'touch', '-h', '-d', `@${committed.getTime() / 1000}`, '{}', '+']);
 }
 
@@ -48,7 +48,7 @@ export function makeDeb(
   mkdirSync(join(tree, 'DEBIAN'));
   for (const [name, text] of Object.entries(controlFiles)) writeFileSync(join(tree, 'DEBIAN', name), text);
   writeFileSync(join(tree, 'DEBIAN/prerm'), prermScript, { mode: 0o755 });
-  setTimes(tree, release);
+  setFileTimes(tree, release);
   const path = join(work, `cfha_${release.version}_${architecture}.deb`);
   runTool(['dpkg-deb', '--root-owner-group', ...compressions[compression].deb, '--build', tree, path], release);
   return path;
@@ -62,7 +62,7 @@ export function makeRpm(
   const architecture = architectureNames[sources.architecture].rpm;
   const [tree, spec] = [join(work, 'buildroot'), join(work, 'cfha.spec')];
   copyIntoTree(tree, files);
-  setTimes(tree, release);
+  setFileTimes(tree, release);
   writeFileSync(spec, formatSpecFile({ ...release, licence, architecture, files }));
   const name = `cfha-${release.version}-1.${architecture}.rpm`;
   const defines = {

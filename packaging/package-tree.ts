@@ -31,7 +31,10 @@ export function readBuildRecord(architecture: Architecture): BuildRecord {
   return JSON.parse(readFileSync(path, 'utf8')) as BuildRecord;
 }
 
-/** Generates the files that neither the repository nor the build has, in the folder `work`. Returns the sources of both packages. */
+/**
+ * Generates the licence notices, the SBOM, the Debian changelog and the files for /usr/share in the folder `work`. Returns the sources of
+ * both packages.
+ */
 export function prepareSources(release: Release, architecture: Architecture, work: string): PackageSources {
   const { version, committed } = release;
   const record = readBuildRecord(architecture);
@@ -48,10 +51,10 @@ export function prepareSources(release: Release, architecture: Architecture, wor
   execFileSync(process.execPath, [join(repositoryFolder, 'scripts/share/main.ts'), share, ...edition], {
     stdio: 'inherit',
   });
-  const origins = { build: findBuildFolder(architecture), generated: work, share, listFiles };
+  const folders = { build: findBuildFolder(architecture), generated: work, share, listFiles };
   return {
     ...{ release, architecture, licence: combineLicences(components) },
-    files: { deb: listPackagedFiles('deb', origins), rpm: listPackagedFiles('rpm', origins) },
+    files: { deb: listPackagedFiles('deb', folders), rpm: listPackagedFiles('rpm', folders) },
   };
 }
 

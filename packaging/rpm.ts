@@ -2,7 +2,7 @@
 import {
   beforeRemovalScript,
   packageDescription,
-  listFolders,
+  listOwnedFolders,
   requiredLibraries,
   packageSummary,
   isConfigurationFile,
@@ -55,7 +55,7 @@ ${packageDescription.join('\n')}
 [ "$1" = 0 ] || exit 0
 ${beforeRemovalScript}
 %files
-${listFolders(files)
+${listOwnedFolders(files)
   .map((folder) => `%dir %attr(0755, root, root) ${folder}\n`)
   .join('')}${files.map(formatFileEntry).join('\n')}
 

@@ -33,7 +33,7 @@ function describePackage({ name, version, licence }: Component) {
   return { type: 'library', 'bom-ref': purl, name, version, purl, licenses: [{ expression: licence }] };
 }
 
-/** Scanners find the vulnerabilities of Node.js and OpenSSL by their CPE names. */
+/** Returns the SBOM entry of Node.js and its libraries. Scanners find the vulnerabilities of Node.js and OpenSSL by their CPE names. */
 function describeNode({ node: { name, version, licence }, nodeLibraries }: Components) {
   const formatCpe = (product: string, release: string) => `cpe:2.3:a:${product}:${release}:*:*:*:*:*:*:*`;
   const libraries = Object.entries(nodeLibraries).map(([library, release]) => ({

@@ -126,7 +126,7 @@ function describeBundles(outputs: readonly [string, Metafile['outputs'][string]]
 }
 
 function stripExecutable({ path, strip }: TargetNode, to: string): void {
-  // Node.js leaves arbitrary bytes in the section .comment when it adds the program, and rpmlint cannot read those.
+  // Node.js leaves arbitrary bytes in the section .comment when it adds the program, and rpmlint cannot read those bytes.
   execFileSync(strip, ['--remove-section=.comment', '-o', to, path], { stdio: 'inherit' });
   if (architecture !== 'x64') return;
   const bytes = readFileSync(to);
@@ -138,7 +138,7 @@ async function buildSingleExecutable({ command: [program, ...args] }: TargetNode
   const stage = await setUpRehearsal(workFolder);
   try {
     // Node warns that a snapshot with node:child_process is not fully verified. The warning is suppressed, because the executable's tests
-    // cover that case.
+    // cover child processes.
     const stdio = ['ignore', 'ignore', 'inherit', 'pipe'] as const;
     const child = spawn(program, [...args, '--no-warnings', '--build-sea', join(workFolder, 'sea.json')], {
       env: stage.env,

@@ -124,7 +124,8 @@ export function formatDashboard(): string {
 } // prettier-ignore
 
 /**
- * Returns Grafana's threshold steps: one colour for values below 1, and another for 1 and above. `red` is the value that means a problem.
+ * Returns Grafana's threshold steps: one colour for values below 1, and another for 1 and above. `red` is the metric value, 0 or 1, that
+ * means a problem.
  */
 function buildThresholdSteps(red: 0 | 1) {
   const [below, from] = red === 0 ? ['red', 'green'] : ['green', 'orange'];

@@ -20,7 +20,7 @@ export type Segment = Readonly<{
 }>;
 type DynamicEntry = Readonly<{ at: number; tag: number; value: number }>;
 
-export function readElf(elf: Buffer) {
+export function parseElf(elf: Buffer) {
   const word = (at: number): number => Number(elf.readBigUInt64LE(at));
   const segments = Array.from({ length: elf.readUInt16LE(56) }, (_, i): Segment => {
     const at = word(32) + i * elf.readUInt16LE(54);
@@ -46,7 +46,7 @@ export function readElf(elf: Buffer) {
   return { elf, word, segments, fileOffset, entries, readTag, text };
 }
 
-export type ElfFile = ReturnType<typeof readElf>;
+export type ElfFile = ReturnType<typeof parseElf>;
 
 function readDynamicEntries(word: (at: number) => number, offset: number): readonly DynamicEntry[] {
   const entries: DynamicEntry[] = [];

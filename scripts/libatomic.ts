@@ -1,7 +1,7 @@
 // Removes the dependency on libatomic.so.1 from Node's executable for x86-64. `cfha bootstrap` copies the executable to freshly installed
 // hosts. A minimal Debian lacks the package libatomic1, so the executable would not start there. Node needs only one function of the
 // library, and this script writes a replacement for that function into the executable. docs/decisions/0001-one-sealed-executable.md
-import { executeFlag, loadSegmentType, readElf, dynamicTags, type ElfFile } from './elf.ts';
+import { executeFlag, loadSegmentType, parseElf, dynamicTags, type ElfFile } from './elf.ts';
 
 const atomicDependency = { library: 'libatomic.so.1', symbol: '__atomic_compare_exchange' };
 
@@ -28,7 +28,7 @@ const jumpSlotRelocation = 7;
 
 /** Removes the dependency on libatomic from an executable's bytes, in place. Throws if the ELF structure is not as expected. */
 export function removeLibatomic(elf: Buffer): void {
-  const file = readElf(elf);
+  const file = parseElf(elf);
   const needed = file.entries.filter((entry) => entry.tag === dynamicTags.needed);
   const index = needed.findIndex((entry) => file.text(entry.value) === atomicDependency.library);
   const [entry, other] = [needed[index], needed[index + 1]];
@@ -38,7 +38,7 @@ export function removeLibatomic(elf: Buffer): void {
   if (other === undefined) throw new Error(`no library is needed after ${atomicDependency.library}`);
   redirectAtomicCalls(file, writeReplacementCode(file));
   replaceVersionRequirement(file);
-  // libatomic's entry now names another required library a second time. The loader loads that library once.
+  // libatomic's DT_NEEDED entry is overwritten with the name of another required library. The loader loads that library once.
   elf.writeBigUInt64LE(BigInt(other.value), entry.at + 8);
 }
 

@@ -6,10 +6,11 @@ import { allSay, aPrimary, aStandby, silent } from '../test/unit/sites/pretend-s
 import { formatDiagram, type Edge } from './state-diagrams.ts';
 import type { FormatTable } from './docs-faults.ts';
 
-/** An event that changes the facts of a site, such as the loss of the other site. */
+/** An event that changes what a site observes, such as the loss of the other site. */
 type SiteEvent = Readonly<{ label: string; changes: Partial<Facts> }>;
 /**
- * The initial facts of a site, and the events that happen to it. After each event the site runs its look-decide-act loop `maxLooks` times.
+ * The initial state of a simulated site, and the events that happen to that site. After each event the site runs its look-decide-act loop
+ * `maxLooks` times.
  */
 type Scenario = readonly [site: Facts, ...events: readonly SiteEvent[]];
 

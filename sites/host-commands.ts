@@ -1,7 +1,7 @@
 // The commands `cfha sites install`, `remove`, `status` and `witness-secret`, and the jobs such as `cfha sites check-start`.
 import { resolve } from 'node:path';
 import { installOnHost } from './commands/installation.ts';
-import { readWitnessAddress, createWitnessSecret } from './lease/voter-keys.ts';
+import { parseWitnessAddress, createWitnessSecret } from './lease/voter-keys.ts';
 import { configFile } from './config/site-name.ts';
 import { findServiceUser } from './config/site.ts';
 import { jobs, type Job } from './paths.ts';
@@ -81,7 +81,7 @@ export function witnessSecretCommand(host: string, options: ConfigOption, termin
   const { spec, secret, site } = found;
   if (spec.witnesses?.hosts.includes(host) !== true)
     return printRefusal(terminal, `${host} is not listed in witnesses.hosts of global.yaml`);
-  if (site === undefined || secret === undefined || readWitnessAddress(secret) !== undefined)
+  if (site === undefined || secret === undefined || parseWitnessAddress(secret) !== undefined)
     return printRefusal(
       terminal,
       'this host does not have the secret of the sites: run the command on one of the two sites',

@@ -11,7 +11,8 @@ export const wakeFile = '/run/cfha-global/wake';
 export const logFolder = '/var/log';
 
 /**
- * The command with which systemd units and the other site call `cfha sites`. The former name `cfha global` also works with older versions.
+ * The command with which systemd units and the other site call `cfha sites`. The former name `cfha global` is used because older versions
+ * of cfha accept it too.
  */
 export const remoteCommand = ['cfha', 'global'] as const;
 

@@ -22,7 +22,7 @@ type SiteWork = (site: Site) => Promise<number>;
 /**
  * Wraps `work` so that it runs with the site's lock. The watch renews no lease meanwhile, so an open gate closes when the lease expires.
  */
-function runWithSiteLock(name: string, work: SiteWork): SiteWork {
+function wrapWithSiteLock(name: string, work: SiteWork): SiteWork {
   return async (site) => {
     const lock = await waitForSiteLock(`cfha sites ${name}`);
     if ('holder' in lock) {
@@ -48,7 +48,10 @@ export async function rejoinCommand(
   const what =
     'This site becomes a standby of the other site. Changes that only this site has are lost from the database; their WAL is preserved next to the data directory.';
   return (await askToContinue(yes, terminal, what))
-    ? runAtSite(options, terminal, { log: logName, work: runWithSiteLock('rejoin', (site) => rejoinSite(site, clone)) })
+    ? runAtSite(options, terminal, {
+        log: logName,
+        work: wrapWithSiteLock('rejoin', (site) => rejoinSite(site, clone)),
+      })
     : 2;
 }
 
@@ -64,7 +67,7 @@ Without witnesses, first make sure that the other site is off. If the other site
         log: logName,
         work: (site) =>
           terminal.runUninterrupted('The failover is cancelled, unless this site has been promoted already.', () =>
-            runWithSiteLock('failover', (here) => failOverToSite(here, choice))(site),
+            wrapWithSiteLock('failover', (here) => failOverToSite(here, choice))(site),
           ),
       })
     : 2;
@@ -81,7 +84,7 @@ export async function switchoverCommand(
   // lease during that time.
   const handsOver = 'The switchover continues: an interruption now would leave no site as the primary.';
   const work: SiteWork = async (site) =>
-    (await terminal.runUninterrupted(handsOver, () => runWithSiteLock('switchover', switchOverToSite)(site))) ||
+    (await terminal.runUninterrupted(handsOver, () => wrapWithSiteLock('switchover', switchOverToSite)(site))) ||
     rejoinOtherSite(site);
   return runAtSite(options, terminal, { log: logName, work });
 }
@@ -111,7 +114,7 @@ export function receiveBackupCommand(
 
 /** Runs a part of a switchover for the other site: `hand-over` stops this primary, and `take-back` starts this primary again. */
 export function switchoverStepCommand(name: string, options: ConfigOption, terminal: RoleTerminal): Promise<number> {
-  const work = runWithSiteLock(name, (site) =>
+  const work = wrapWithSiteLock(name, (site) =>
     name === 'hand-over' ? handOverPrimary(site, terminal.out) : resumeAsPrimary(site),
   );
   return runAtSite(options, terminal, { log: logName, work });

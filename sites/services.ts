@@ -1,4 +1,4 @@
-// The services that systemd starts on the hosts of a pair: the watch, the voter, the gate, and the pruning of the WAL archive.
+// The systemd services on the hosts of a pair: the watch, the voter, and the services that create the gate and prune the WAL archive.
 import { runReportingErrors } from '../lib/host/terminal.ts';
 import { pruneArchive } from './commands/wal-archive.ts';
 import { readGateState, createGate } from './gate/gate.ts';

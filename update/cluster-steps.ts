@@ -24,8 +24,11 @@ import {
   type ConnectedRegion,
 } from './region.ts';
 
-/** Throws if a node is absent, or if the region is paused. An absent node could return as a primary with the former data. */
-export function expectAllNodes({ nodes, maintenance }: View): void {
+/**
+ * Throws if a node is absent, or if the region is paused. An absent node could return as a primary with the data from before the upgrade or
+ * restore.
+ */
+export function expectOnlineAndUnpaused({ nodes, maintenance }: View): void {
   const absent = nodes.find(({ online }) => !online);
   if (absent !== undefined)
     throw new OperationalError(`${absent.name} is not in the cluster. Start it: pcs cluster start ${absent.name}`);
@@ -40,10 +43,10 @@ const changeCloneArgv = ({ clone }: View, ...options: readonly string[]): Argv =
   ...options,
 ];
 
-export function stopRegion(region: ConnectedRegion, on: string): Step {
+export function createRegionStopStep(region: ConnectedRegion, on: string): Step {
   return createStep('stop PostgreSQL on all nodes: clients are disconnected', async () => {
     const view = await readView(region);
-    expectAllNodes(view);
+    expectOnlineAndUnpaused(view);
     await runOn(
       region,
       on,
@@ -53,7 +56,10 @@ export function stopRegion(region: ConnectedRegion, on: string): Step {
   });
 }
 
-/** Returns a step that first proves that the region is stopped. An administrator might have started the region since an interrupted run. */
+/**
+ * Returns a step that calls `run` only if PostgreSQL is stopped on all nodes, and throws otherwise. An administrator might have started the
+ * region since an interrupted run.
+ */
 export function createStepWhileStopped(
   region: ConnectedRegion,
   says: string,
@@ -69,7 +75,7 @@ export function createStepWhileStopped(
   });
 }
 
-export function startRegion(region: ConnectedRegion, on: string): Step {
+export function createRegionStartStep(region: ConnectedRegion, on: string): Step {
   return createStep('start PostgreSQL: clients can connect again', async () => {
     await runOn(region, on, changeCloneArgv(await readView(region), '--meta', '--delete-parameter=target-role'));
     await waitUntil(region, 'a node is the primary and clients can connect', () =>
@@ -90,14 +96,16 @@ export function listStartAndCloneSteps(
   return [
     createStepWhileStopped(region, `record that only ${first} has the data`, async (view) => {
       for (const node of others) await runOn(region, node, setStandbyArgv(node, 'on'));
-      await Promise.all(listNodes(region).map((node) => resetRecords(region, view, { node, isFirst: node === first })));
+      await Promise.all(
+        listNodes(region).map((node) => resetAgentState(region, view, { node, isFirst: node === first })),
+      );
       // Remove what an interrupted clone has left. Otherwise the agent would replace the data directory with that copy.
       for (const node of listNodes(region))
         await runAsPostgres(region, node, ['rm', '-rf', '--', `${installation.data}.cfpgsql-new`]);
-      await setPaths(region, view, { ...installation, on: first });
+      await setResourcePaths(region, view, { ...installation, on: first });
       await runOn(region, first, changeCloneArgv(view, '--cleanup'));
     }),
-    startRegion(region, first),
+    createRegionStartStep(region, first),
     ...others.map((node) =>
       createStep(`clone ${node} from ${first}: until then, no failover is possible`, () => cloneNode(region, node)),
     ),
@@ -112,9 +120,9 @@ function setAttributeArgv({ resource }: View, node: string, [key, value]: readon
 }
 
 /**
- * Resets the agent's node attributes and removes its lock. Both describe the former data, and would forbid a promotion with the new data.
+ * Resets the agent's node attributes and removes PGSQL.lock. Both describe the former data, and would forbid a promotion with the new data.
  */
-async function resetRecords(
+async function resetAgentState(
   region: ConnectedRegion,
   view: View,
   { node, isFirst }: { node: string; isFirst: boolean },
@@ -129,7 +137,7 @@ async function resetRecords(
   if (isFirst) await runOn(region, node, setStandbyArgv(node, undefined));
 }
 
-async function setPaths(
+async function setResourcePaths(
   region: ConnectedRegion,
   { resource, parameters }: View,
   { data, bindir, on }: Installation & { on: string },

@@ -8,7 +8,7 @@ import { OperationalError } from '../lib/host/processes/exec.ts';
 import { askToContinue, type Terminal } from '../lib/host/terminal.ts';
 import { createDryRunStep } from './major.ts';
 import { planProcedure, type ProcedurePlan, type ProcedureRequest } from './plan.ts';
-import { listRemainingSteps, removeProcedure, takeSteps } from './procedure.ts';
+import { listRemainingSteps, deleteProcedureFile, takeSteps } from './procedure.ts';
 import { listNodes, type ConnectedRegion } from './region.ts';
 
 type ProcedureOptions = ProcedureRequest &
@@ -66,7 +66,7 @@ async function performPlan(
   if (!(await askToContinue(options.yes, terminal, 'After an interruption, the same command continues.'))) return 2;
   try {
     await takeSteps(region, procedure, steps);
-    if (next === undefined) await removeProcedure(region);
+    if (next === undefined) await deleteProcedureFile(region);
     region.report(next === undefined ? 'Done.' : `Done. Next: ${next}.`);
     return 0;
   } catch (error) {

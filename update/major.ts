@@ -1,17 +1,17 @@
-// The steps of a major upgrade. pg_upgrade runs with --link on a standby. Linking takes seconds for a database of any size, and makes only
-// that standby's former data unusable.
+// The steps of a major upgrade. pg_upgrade runs with --link on a standby. Linking takes seconds for a database of any size, and makes that
+// standby's old data directory unusable. The primary's data stay intact.
 import { upgradeArgv } from '../bootstrap/files/source-upgrade.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import type { ControlData } from '../lib/postgres/data/controldata.ts';
 import { listStartAndCloneSteps, createStepWhileStopped } from './cluster-steps.ts';
 import { createStep, type Procedure, type Step } from './procedure.ts';
-import { clientArgv, readControl, runAsPostgres, runOn, scriptArgv, type ConnectedRegion } from './region.ts';
+import { clientArgv, readNodeControlData, runAsPostgres, runOn, scriptArgv, type ConnectedRegion } from './region.ts';
 import {
   copyNodeFiles,
   expectNoPromotion,
   listStoppingSteps,
   locateNextData,
-  replaceDirectories,
+  createDirectorySwapStep,
 } from './replacement.ts';
 import { describeError } from '../lib/jobs/job.ts';
 
@@ -24,7 +24,8 @@ const moveArchive = `move() {
 export const upgradeScripts = {
   expectDiskSpace: `needed=$(($(du -sk --exclude=pg_wal "$1" | cut -f 1) * 12 / 10 + 2097152)) free=$(df -k --output=avail "$1" | tail -n 1)
 [ "$free" -gt "$needed" ] || { echo "a copy of $1 needs $((needed / 1024)) MB including a safety margin, but only $((free / 1024)) MB are free" >&2; exit 1; }`,
-  // pg_upgrade needs the data of a primary. An interrupted pg_upgrade has renamed pg_control, and has changed no linked file.
+  // pg_upgrade needs the data of a primary, so the script removes standby.signal. An interrupted pg_upgrade might have renamed pg_control,
+  // but has changed no linked file. So the script renames pg_control back.
   prepare: `rm -rf -- "$2" "$1/standby.signal" "\${1:?}"/pg_replslot/*; mkdir -m 700 "$2"
 [ -e "$1/global/pg_control" ] || mv "$1/global/pg_control.old" "$1/global/pg_control"`,
   setArchiveAside: `${moveArchive}; [ -e "$1/before-$2/cfha-archive.json" ] || move "$1" "$1/before-$2"`,
@@ -115,7 +116,9 @@ export function listMajorSteps(region: ConnectedRegion, procedure: Procedure): r
   return [
     createDryRunStep(region, procedure),
     ...listStoppingSteps(region, procedure, async () => {
-      if (!hasAllWal(await readControl(region, successor, from), await readControl(region, primary, from)))
+      if (
+        !hasAllWal(await readNodeControlData(region, successor, from), await readNodeControlData(region, primary, from))
+      )
         throw new OperationalError(
           `${successor} has not replayed all WAL of ${primary}. Use --back, then start again when the standby has no lag`,
         );
@@ -124,7 +127,7 @@ export function listMajorSteps(region: ConnectedRegion, procedure: Procedure): r
       expectNoPromotion(view, procedure);
       return upgradeData(region, procedure, [from.data, locateNextData(procedure)]);
     }),
-    replaceDirectories(region, procedure),
+    createDirectorySwapStep(region, procedure),
     ...listArchiveSteps(region, procedure, [
       'setArchiveAside',
       `move the WAL archive and its backups into its folder before-${stamp}`,
@@ -151,7 +154,7 @@ export function listMajorSteps(region: ConnectedRegion, procedure: Procedure): r
   ];
 }
 
-export function listArchiveBackSteps(region: ConnectedRegion, procedure: Procedure): readonly Step[] {
+export function listArchiveRollbackSteps(region: ConnectedRegion, procedure: Procedure): readonly Step[] {
   return [
     ...listArchiveSteps(region, procedure, [
       'abandonArchive',

@@ -1,14 +1,14 @@
-// Finds the procedure that a request begins or continues, and its steps. Throws `OperationalError` for a refusal, and changes nothing.
+// Plans the update, upgrade or restore that a command begins or continues. Throws `OperationalError` for a refusal, and changes nothing.
 import { dirname } from 'node:path';
 import { findNodeLayout } from '../bootstrap/inventory/node-layout.ts';
-import { readSurvey, formatSurveyScript } from '../bootstrap/inventory/survey.ts';
+import { parseSurvey, formatSurveyScript } from '../bootstrap/inventory/survey.ts';
 import { timeOfDayMs } from '../lib/host/clock.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { findNode, getAttribute, type View } from '../lib/pacemaker/cib/region-view.ts';
 import { readAgentParameters } from '../operate/status/agent-parameters.ts';
 import { findDamagedNodes } from '../operate/observation/job-findings.ts';
-import { expectAllNodes } from './cluster-steps.ts';
-import { listArchiveBackSteps, listMajorSteps } from './major.ts';
+import { expectOnlineAndUnpaused } from './cluster-steps.ts';
+import { listArchiveRollbackSteps, listMajorSteps } from './major.ts';
 import { listRemainingSteps, readProcedure, type Procedure, type Step } from './procedure.ts';
 import { clientArgv, listNodes, readView, runAsPostgres, type Installation, type ConnectedRegion } from './region.ts';
 import {
@@ -16,9 +16,9 @@ import {
   runDirectoryScripts,
   expectRollbackPossible,
   hasChangedData,
-  listPromotions,
+  joinPromotionRecords,
   listAcceptSteps,
-  listBackSteps,
+  listRollbackSteps,
   locateFormerData,
 } from './replacement.ts';
 import { listRestoreSteps } from './restore.ts';
@@ -34,7 +34,7 @@ export type ProcedureRequest = RollingOptions & {
 export type ProcedurePlan = {
   readonly procedure: Procedure;
   readonly steps: readonly Step[];
-  /** The losses that the administrator accepts by confirming the plan. */
+  /** The data losses that the administrator accepts by confirming the plan. */
   readonly losses: readonly string[];
   /** What the administrator does afterwards; undefined if the procedure ends with these steps. */
   readonly next?: string;
@@ -58,7 +58,7 @@ export async function planProcedure(region: ConnectedRegion, request: ProcedureR
     (kind === 'restore') !== (request.target !== undefined),
     `a ${kind} is unfinished. Run the command that started it again: unchanged to continue, or with --accept or --back to end it`,
   );
-  if (request.back === true) return planBack(region, recorded);
+  if (request.back === true) return planRollback(region, recorded);
   refuseIf(undone !== undefined, 'a rollback is in progress. Continue it with --back');
   if (request.accept === true) return planAccept(region, recorded);
   refuseIf(
@@ -70,7 +70,7 @@ export async function planProcedure(region: ConnectedRegion, request: ProcedureR
 
 async function beginProcedure(region: ConnectedRegion, { target }: ProcedureRequest): Promise<Procedure> {
   const view = await readView(region);
-  expectAllNodes(view);
+  expectOnlineAndUnpaused(view);
   const { pgdata: data, pgctl, config, rejoin } = readAgentParameters(view);
   const from = { data, bindir: dirname(pgctl) };
   const [primary = '', ...more] = listNodes(region).filter(
@@ -83,7 +83,7 @@ async function beginProcedure(region: ConnectedRegion, { target }: ProcedureRequ
   const common = {
     primary,
     from,
-    promotions: listPromotions(view),
+    promotions: joinPromotionRecords(view),
     done: [],
     stamp: new Date(timeOfDayMs()).toISOString().replaceAll(/[-:]|\.\d+/g, ''),
   };
@@ -120,17 +120,17 @@ async function chooseUpdateKind(
     : { ...common, kind: 'major upgrade', to: await findInstallation(region, version) };
 }
 
-/** Returns the paths that bootstrap uses for a version. */
+/** Returns the data directory and the bindir that `cfha bootstrap` uses for a PostgreSQL major version. */
 async function findInstallation(region: ConnectedRegion, version: number): Promise<Installation> {
-  // The upgraded server starts at timeline 1, and would fetch the timeline history files of the former version. cfha and pgBackRest prevent
-  // that, because they compare the system identifier.
+  // The upgraded server starts at timeline 1, and would fetch the former version's timeline history files from the archive. cfha and
+  // pgBackRest prevent that, because they compare the system identifier.
   refuseIf(
     region.spec.postgres.archive?.restore_command?.includes('pgbackrest') === false,
     'postgres.archive.restore_command could restore WAL of the former version into the upgraded server. Remove postgres.archive for the upgrade',
   );
   const surveys = await Promise.all(
     listNodes(region).map(async (node) =>
-      readSurvey(
+      parseSurvey(
         await region.hosts.run(node, { argv: ['sh', '-s'], input: formatSurveyScript(['sh']), timeoutMs: 120_000 }),
       ),
     ),
@@ -189,7 +189,7 @@ async function describeFeedLosses(region: ConnectedRegion, { primary, from }: Pr
     : [`Logical replication loses its position (${names}). Afterwards compare the rows: cfha feed repair.`];
 }
 
-async function planBack(region: ConnectedRegion, recorded: Procedure): Promise<ProcedurePlan> {
+async function planRollback(region: ConnectedRegion, recorded: Procedure): Promise<ProcedurePlan> {
   const procedure = { ...recorded, undone: recorded.undone ?? [] };
   if (procedure.kind === 'rolling update')
     return {
@@ -204,10 +204,10 @@ async function planBack(region: ConnectedRegion, recorded: Procedure): Promise<P
     'the removal of the former data has started. Continue it with --accept',
   );
   if (recorded.undone === undefined) await expectRollbackPossible(region, procedure, await readView(region));
-  const steps = listBackSteps(
+  const steps = listRollbackSteps(
     region,
     procedure,
-    procedure.kind === 'restore' ? [] : listArchiveBackSteps(region, procedure),
+    procedure.kind === 'restore' ? [] : listArchiveRollbackSteps(region, procedure),
   );
   return {
     procedure,

@@ -1,5 +1,5 @@
-// A procedure is a list of steps, each of which can be repeated. The first node records the finished steps. So after a kill, the same
-// command continues the procedure from any host. See docs/decisions/0028.
+// A procedure is a list of steps, each of which can be repeated. The first node of the region file records the finished steps. So if cfha
+// is killed, the same command continues the procedure, even from another host. See docs/decisions/0028.
 import * as z from 'zod';
 import { absolutePath } from '../lib/config-file/values.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
@@ -20,7 +20,10 @@ const procedureSchema = z.object({
   /** The primary at the start, and the node that is the primary afterwards. */
   primary: z.string(),
   successor: z.string(),
-  /** The promotions that the cluster had recorded at the start. Each start of the region adds a promotion. */
+  /**
+   * The `timeline` attributes of all nodes at the start of the procedure. Every promotion changes this value, even one at a start of the
+   * region.
+   */
   promotions: z.string(),
   from: installationSchema,
   to: installationSchema,
@@ -55,7 +58,7 @@ export async function readProcedure(region: ConnectedRegion): Promise<Procedure 
   return data;
 }
 
-export const removeProcedure = (region: ConnectedRegion): Promise<unknown> =>
+export const deleteProcedureFile = (region: ConnectedRegion): Promise<unknown> =>
   runOnFirstNode(region, recordScripts.remove);
 
 export function listRemainingSteps({ done, undone }: Procedure, steps: readonly Step[]): readonly Step[] {

@@ -6,10 +6,10 @@ import { monotonicMs, timeOfDayMs } from '../lib/host/clock.ts';
 import { rootScriptArgv } from '../lib/host/files/owner-script.ts';
 import { OperationalError, type Argv } from '../lib/host/processes/exec.ts';
 import { maxProgramHours, formatLastOutputLines } from '../lib/jobs/programs.ts';
-import { readRegionView, type View } from '../lib/pacemaker/cib/region-view.ts';
+import { parseRegionView, type View } from '../lib/pacemaker/cib/region-view.ts';
 import { queryCibArgv } from '../lib/pacemaker/cib/state.ts';
 import { buildPgOptions } from '../lib/postgres/client/session-settings.ts';
-import { controlDataArgv, readControlData, type ControlData } from '../lib/postgres/data/controldata.ts';
+import { controlDataArgv, parseControlData, type ControlData } from '../lib/postgres/data/controldata.ts';
 
 export type ConnectedRegion = {
   readonly spec: RegionSpec;
@@ -29,7 +29,7 @@ export async function runOn({ hosts }: ConnectedRegion, node: string, argv: Argv
   return result.stdout.trim();
 }
 
-/** Like `runOn`, but runs the command as the service user. Only that user touches data directories and the archive. */
+/** Like `runOn`, but runs the command as the service user. Only that user accesses the data directories and the WAL archive. */
 export function runAsPostgres(region: ConnectedRegion, node: string, argv: Argv): Promise<string> {
   return runOn(region, node, rootScriptArgv('cd /; as_user postgres "$@"', ['update', 'env', 'LC_ALL=C', ...argv]));
 }
@@ -49,7 +49,7 @@ export type Installation = { readonly data: string; readonly bindir: string };
 export const clientScript =
   'PGPORT=$(sed -n 4p "$1/postmaster.pid") PGHOST=$(sed -n 5p "$1/postmaster.pid"); export PGPORT PGHOST; shift; exec "$@"';
 
-/** Returns the command that connects a program of PostgreSQL to the running server. */
+/** Returns the command that runs a PostgreSQL client, such as psql, against the node's running server. */
 export function clientArgv({ data, bindir }: Installation, program: string, ...options: readonly string[]): Argv {
   return scriptArgv(clientScript, data, 'env', buildPgOptions(), `${bindir}/${program}`, '--no-password', ...options);
 }
@@ -58,7 +58,7 @@ export function clientArgv({ data, bindir }: Installation, program: string, ...o
 export async function readView(region: ConnectedRegion): Promise<View> {
   for (const node of listNodes(region)) {
     const cib = await region.hosts.run(node, { argv: queryCibArgv, timeoutMs: 30_000 });
-    if (cib.code === 0) return readRegionView(cib, region.spec.cluster.resources.postgresql, timeOfDayMs());
+    if (cib.code === 0) return parseRegionView(cib, region.spec.cluster.resources.postgresql, timeOfDayMs());
   }
   throw new OperationalError('Pacemaker does not answer on any node. See cfha status');
 }
@@ -83,12 +83,12 @@ export async function waitUntil(
   }
 }
 
-export async function readControl(
+export async function readNodeControlData(
   region: ConnectedRegion,
   node: string,
   { data, bindir }: Installation,
 ): Promise<ControlData> {
-  return readControlData({
+  return parseControlData({
     code: 0,
     stderr: '',
     stdout: await runAsPostgres(region, node, controlDataArgv(`${bindir}/pg_ctl`, data)),

@@ -6,9 +6,14 @@
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { findNode, getAttribute, type View } from '../lib/pacemaker/cib/region-view.ts';
 import { restoreNodeFilesArgv, saveNodeFilesArgv } from '../lib/postgres/data/node-files.ts';
-import { listStartAndCloneSteps, startRegion, stopRegion, createStepWhileStopped } from './cluster-steps.ts';
+import {
+  listStartAndCloneSteps,
+  createRegionStartStep,
+  createRegionStopStep,
+  createStepWhileStopped,
+} from './cluster-steps.ts';
 import { createStep, type Procedure, type Step } from './procedure.ts';
-import { listNodes, readControl, runAsPostgres, scriptArgv, type ConnectedRegion } from './region.ts';
+import { listNodes, readNodeControlData, runAsPostgres, scriptArgv, type ConnectedRegion } from './region.ts';
 
 export const locateNextData = ({ from }: Procedure): string => `${from.data}.cfha-next`;
 export const locateFormerData = ({ from }: Procedure): string => `${from.data}.cfha-former`;
@@ -58,26 +63,29 @@ export async function copyNodeFiles(
     await runAsPostgres(region, successor, argv);
 }
 
-/** The name of the last step before the region's data change. Until this step has finished, the data are unchanged. */
+/** The name of the last step before the procedure changes the region's data. Until this step has finished, the data are unchanged. */
 const lastCheckStepName = 'prove that no failover has happened meanwhile';
 
-export const listPromotions = (view: View): string =>
+export const joinPromotionRecords = (view: View): string =>
   view.nodes.map((node) => getAttribute(view, node, 'timeline')).join();
 
-/** Throws if the region has had another primary, or has run again since its stop. The new data would lack the commits of that time. */
+/**
+ * Throws if the region has had another primary, or has been restarted, since the procedure began. The new data might lack the commits since
+ * that time.
+ */
 export function expectNoPromotion(view: View, { promotions }: Procedure): void {
-  if (listPromotions(view) !== promotions)
+  if (joinPromotionRecords(view) !== promotions)
     throw new OperationalError('a node was promoted since the start of the procedure. Use --back, then start again');
 }
 
-/** Returns the steps that stop the region. `prove` throws if the new data would be wrong. */
+/** Returns the steps that stop the region. `prove` runs after the stop, and throws if the data must not be replaced. */
 export function listStoppingSteps(
   region: ConnectedRegion,
   procedure: Procedure,
   prove: (view: View) => Promise<void>,
 ): readonly Step[] {
   return [
-    stopRegion(region, procedure.primary),
+    createRegionStopStep(region, procedure.primary),
     createStepWhileStopped(region, lastCheckStepName, (view) => {
       expectNoPromotion(view, procedure);
       return prove(view);
@@ -87,7 +95,7 @@ export function listStoppingSteps(
 
 const renameStepName = 'give the data of each node the suffix .cfha-former, and put the new data in place';
 
-export function replaceDirectories(region: ConnectedRegion, procedure: Procedure): Step {
+export function createDirectorySwapStep(region: ConnectedRegion, procedure: Procedure): Step {
   return createStepWhileStopped(region, renameStepName, (view) => {
     expectNoPromotion(view, procedure);
     return runDirectoryScripts(region, procedure, () => 'replace');
@@ -95,8 +103,8 @@ export function replaceDirectories(region: ConnectedRegion, procedure: Procedure
 }
 
 /**
- * Throws if --back cannot use the former primary's data. Either another node has later data, or the former data cannot start with the
- * restored timeline in the archive.
+ * Throws if --back cannot use the former primary's data. Either another node has later data, or the archive now has the restored timeline,
+ * which would prevent the former data from starting.
  */
 export async function expectRollbackPossible(region: ConnectedRegion, procedure: Procedure, view: View): Promise<void> {
   const { kind, done, primary, from } = procedure;
@@ -104,8 +112,12 @@ export async function expectRollbackPossible(region: ConnectedRegion, procedure:
     if (hasChangedData(procedure) && getAttribute(view, findNode(view, primary), 'dataStatus') !== 'LATEST')
       throw new OperationalError(`${primary} no longer has the latest data. Run cfha switchover --to ${primary} first`);
   } else if (kind === 'restore') {
-    // Only `cfha wal restore` withholds the restored timeline from a server, and only if the server's pg_control shows later WAL.
-    const { state, timeline } = await readControl(region, primary, { ...from, data: locateFormerData(procedure) });
+    // The former data must not follow the restored timeline. Only `cfha wal restore` withholds that timeline, and only if pg_control shows
+    // WAL after the timeline's start.
+    const { state, timeline } = await readNodeControlData(region, primary, {
+      ...from,
+      data: locateFormerData(procedure),
+    });
     if (!state.startsWith('shut down') || region.spec.postgres.archive?.directory === undefined)
       throw new OperationalError(
         `the former data cannot start with this archive. Save a copy of ${locateFormerData(procedure)}, use --accept, then restore with --to latest --timeline ${timeline}`,
@@ -115,15 +127,19 @@ export async function expectRollbackPossible(region: ConnectedRegion, procedure:
 
 export const hasChangedData = ({ done }: Procedure): boolean => done.includes(lastCheckStepName);
 
-/** `more`: further steps while the region is stopped. */
-export function listBackSteps(region: ConnectedRegion, procedure: Procedure, more: readonly Step[]): readonly Step[] {
+/** Returns the steps of --back. `more`: further steps that run while the region is stopped. */
+export function listRollbackSteps(
+  region: ConnectedRegion,
+  procedure: Procedure,
+  more: readonly Step[],
+): readonly Step[] {
   const { primary, successor, from, stamp } = procedure;
   const removeNext = createStep(`remove ${locateNextData(procedure)}`, () =>
     runAsPostgres(region, successor, ['rm', '-rf', '--', locateNextData(procedure)]),
   );
-  if (!hasChangedData(procedure)) return [removeNext, startRegion(region, primary)];
+  if (!hasChangedData(procedure)) return [removeNext, createRegionStartStep(region, primary)];
   return [
-    stopRegion(region, primary),
+    createRegionStopStep(region, primary),
     createStepWhileStopped(
       region,
       `put the former data of ${primary} back; all other data get the suffix .cfha-abandoned-${stamp}`,

@@ -4,8 +4,8 @@ import { OperationalError } from '../lib/host/processes/exec.ts';
 import { getAttribute } from '../lib/pacemaker/cib/region-view.ts';
 import { listStartAndCloneSteps } from './cluster-steps.ts';
 import { createStep, type Procedure, type Step } from './procedure.ts';
-import { readControl, runAsPostgres, runOn, scriptArgv, type ConnectedRegion } from './region.ts';
-import { copyNodeFiles, listStoppingSteps, locateNextData, replaceDirectories } from './replacement.ts';
+import { readNodeControlData, runAsPostgres, runOn, scriptArgv, type ConnectedRegion } from './region.ts';
+import { copyNodeFiles, listStoppingSteps, locateNextData, createDirectorySwapStep } from './replacement.ts';
 
 export function listRestoreSteps(region: ConnectedRegion, procedure: Procedure): readonly Step[] {
   const { successor, from, target } = procedure;
@@ -19,19 +19,19 @@ export function listRestoreSteps(region: ConnectedRegion, procedure: Procedure):
           (await runOn(region, successor, ['cfha', 'backup', 'restore', ...target, `--into=${next}`])).split('\n')[0] ??
             '',
         );
-      // If the present data directory is lost, the backup's configuration files stay. Only postgresql.auto.conf is emptied: it has the
-      // settings that isolate a restored server.
+      // If the present data directory is lost, the configuration files from the backup are used. Only postgresql.auto.conf is emptied: it
+      // has the settings that `cfha backup restore` has added to isolate the restored server.
       if (await exists(`${from.data}/postgresql.conf`)) await copyNodeFiles(region, procedure, next);
       else await runAsPostgres(region, successor, ['truncate', '--size=0', `${next}/postgresql.auto.conf`]);
     }),
     ...listStoppingSteps(region, procedure, async (view) => {
-      const { timeline } = await readControl(region, successor, { ...from, data: next });
+      const { timeline } = await readNodeControlData(region, successor, { ...from, data: next });
       if (view.nodes.some((node) => parseInt(getAttribute(view, node, 'timeline') ?? '0', 16) >= timeline))
         throw new OperationalError(
           `the restored data are on timeline ${timeline}, but a promotion has already used that timeline or a later one. Use --back, then start again`,
         );
     }),
-    replaceDirectories(region, procedure),
+    createDirectorySwapStep(region, procedure),
     ...listStartAndCloneSteps(region, successor, from),
   ];
 }

@@ -9,7 +9,7 @@ export type ReachableHosts = {
   readonly run: (node: string, command: CommandWithInputFile) => Promise<Result>;
 };
 
-/** Returns a list of hosts that contains only this machine. Throws `OperationalError` if this host is not a node of a running cluster. */
+/** Returns a list of hosts that contains only this host. Throws `OperationalError` if this host is not a node of a running cluster. */
 export async function findLocalNode(): Promise<ReachableHosts> {
   const { code, stdout } = await localExec({ argv: localNameArgv, timeoutMs: 10_000 });
   const name = stdout.trim();

@@ -4,7 +4,7 @@ import { timeOfDayMs } from '../lib/host/clock.ts';
 import { becomeUser, findUser } from '../lib/host/identity.ts';
 import { readText } from '../lib/host/files/disk.ts';
 import { createSpawnExec } from '../lib/host/processes/spawn.ts';
-import { readWalHeader, walHeaderBytes } from '../lib/postgres/wal/wal-header.ts';
+import { parseWalHeader, walHeaderBytes } from '../lib/postgres/wal/wal-header.ts';
 import { queryWalServer } from './server-query.ts';
 import { readFirstBytes, nodeFileSystem } from './disk.ts';
 import { isSegmentFile, listArchive, type ArchiveListing } from './archive-contents/listing.ts';
@@ -21,7 +21,8 @@ type ArchiveOptions = { readonly directory: string | undefined; readonly data: s
 type ReportOptions = ArchiveOptions & { readonly json: boolean };
 
 /**
- * Runs `cfha wal prune`. Exit code 0: the archive is pruned, or this node is not the primary; 1: after an error, some or all files remain.
+ * Runs `cfha wal prune`. Exit code 0: the archive is pruned, or this node is not the primary. Exit code 1: an error, after which files may
+ * remain.
  */
 export function walPruneCommand(
   options: ReportOptions & { keepDays: number | undefined; dryRun: boolean },
@@ -87,7 +88,7 @@ export function walStatusCommand(options: ReportOptions, output: Output): Promis
 
 function findSegmentBytes(directory: string, { files }: ArchiveListing): number {
   const first = files.find(isSegmentFile);
-  const header = first && readWalHeader(readFirstBytes(nodeFileSystem, `${directory}/${first.name}`, walHeaderBytes));
+  const header = first && parseWalHeader(readFirstBytes(nodeFileSystem, `${directory}/${first.name}`, walHeaderBytes));
   return header?.segmentBytes ?? 16 * 1024 * 1024;
 }
 

@@ -21,14 +21,14 @@ import { selectFilesToPrune, type RetentionLimits, type Pruning } from './prunin
 import { readBackupCatalog } from './archive-contents/backups.ts';
 
 /**
- * The name of this node in the archive. The host name is used, although Pacemaker may have another name for the node. The standbys' note
- * files only need names that differ from each other.
+ * The name of this node in the archive. The host name is enough, although Pacemaker may have another name for the node: the name only has
+ * to be unique.
  */
 const nodeName = hostname();
 
 /**
- * Writes a note file into the archive, which the primary reads before it prunes. The note has the LSN from which this standby would need
- * WAL after a restart.
+ * Writes this standby's note file into the archive. The primary reads the note before it prunes. The note has the LSN from which this
+ * standby would need WAL after a restart.
  */
 export function writeStandbyNote(directory: string, { restart, systemId }: WalServer): void {
   expectSameSystem(directory, systemId);
@@ -59,8 +59,8 @@ export function planPruning(directory: string, server: WalServer, limits: Retent
 }
 
 /**
- * Returns the present time in ms since 1970, by the clock of the archive's file server or of this host, whichever is earlier. So no file
- * appears older than it is.
+ * Returns the present time in ms since 1970, by the clock of the archive's file server or of this host, whichever is earlier. The earlier
+ * time ensures that no file appears older than it is.
  */
 function readArchiveTime(directory: string): number {
   const probe = join(directory, `.clock.${nodeName}${unfinishedSuffix}`);
@@ -72,7 +72,7 @@ function readArchiveTime(directory: string): number {
   }
 }
 
-/** Removes files from the archive, the oldest first, so that an interruption leaves no gap. */
+/** Removes files from the archive, the oldest first, so that an interruption leaves no gap in the WAL. */
 export function removeArchivedFiles(directory: string, files: readonly WalFile[], parts: readonly string[]): void {
   for (const name of [...parts, ...files.map((file) => file.name)]) removeIfPresent(join(directory, name));
   removeNoteFile(directory, nodeName);

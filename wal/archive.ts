@@ -2,7 +2,7 @@
 // https://www.postgresql.org/docs/current/continuous-archiving.html#BACKUP-ARCHIVING-WAL
 import { join } from 'node:path';
 import { formatLsn } from '../lib/postgres/wal/lsn.ts';
-import { readWalHeader, walHeaderBytes, type WalHeader } from '../lib/postgres/wal/wal-header.ts';
+import { parseWalHeader, walHeaderBytes, type WalHeader } from '../lib/postgres/wal/wal-header.ts';
 import { parseWalName, type WalName } from '../lib/postgres/wal/wal-names.ts';
 import {
   copyBytes,
@@ -24,7 +24,7 @@ export type ArchiveCommandArguments = {
   /** The name of the file in the archive, PostgreSQL's %f. */
   readonly name: string;
   readonly directory: string;
-  /** Host and process of the caller. Both are in the name of the unfinished copy, so that two callers do not use the same file. */
+  /** The host name and pid of the caller. Both are in the name of the unfinished copy, so that two callers do not use the same file. */
   readonly writer: string;
 };
 
@@ -55,7 +55,7 @@ function readCheckedHeader(
 ): WalHeader | undefined {
   const mark = readArchiveMark(disk, directory);
   if (kind !== 'segment' && kind !== 'partial') return undefined;
-  const header = readWalHeader(readFirstBytes(disk, path, walHeaderBytes));
+  const header = parseWalHeader(readFirstBytes(disk, path, walHeaderBytes));
   if (header === undefined) throw new ExpectedError(`${path} has no header of a WAL segment`);
   if (header.systemId !== mark.systemId)
     throw new ExpectedError(
@@ -74,7 +74,7 @@ function placeInArchive(request: ArchiveCommandArguments, header: WalHeader | un
   const part = join(directory, `.${name}.${writer}${unfinishedSuffix}`);
   try {
     copyBytes(disk, { from: path, to: part, flags: 'wx', sync: true });
-    // Another caller may have been faster, or the NFS client has repeated a request whose answer was lost.
+    // The name may exist by now: another caller was faster, or the NFS client has repeated a link request whose answer was lost.
     if (!linkFile(disk, part, target) && !isArchivedAlready(request, header, disk))
       throw new ExpectedError(`another process removed the file from ${directory} during the copy`);
   } finally {
@@ -83,7 +83,7 @@ function placeInArchive(request: ArchiveCommandArguments, header: WalHeader | un
   syncFile(disk, target, directory);
 }
 
-/** Gives a file a second name. Returns false if that name exists. rename(2) would replace the existing file. */
+/** Creates the hard link `to`. Returns false if that name exists. A link is used because rename(2) would replace an existing file. */
 function linkFile(disk: FileSystem, from: string, to: string): boolean {
   try {
     disk.linkSync(from, to);
@@ -99,8 +99,8 @@ function linkFile(disk: FileSystem, from: string, to: string): boolean {
 }
 
 /**
- * Returns true if the archive already has this file with the same content: an earlier call was killed before PostgreSQL received its
- * result. Throws `ExpectedError` if the content differs.
+ * Returns true if the archive already has this file with the same content. That happens if an earlier call was killed before PostgreSQL
+ * received its result. Throws `ExpectedError` if the content differs.
  */
 function isArchivedAlready(
   { path, name, directory }: ArchiveCommandArguments,

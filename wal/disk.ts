@@ -20,7 +20,7 @@ export type FileSystem = Pick<
 
 export const nodeFileSystem: FileSystem = fs;
 
-/** The size of one read. The size is large enough for few NFS requests, and small enough for the memory of any host. */
+/** The size of one read: large enough to keep the number of NFS requests low, and small enough for the memory of any host. */
 const chunkBytes = 1 << 20;
 
 /**
@@ -73,7 +73,9 @@ export function readSize(disk: FileSystem, path: string): number {
   return withOpenFile(disk, [path], (handle) => disk.fstatSync(handle).size);
 }
 
-/** Copies a file into a new or emptied one, and returns the number of bytes. `sync`: the copy is on disk when the function returns. */
+/**
+ * Copies a file, and returns the number of bytes. `flags`: how the target is opened. `sync`: the copy is on disk when the function returns.
+ */
 export function copyBytes(
   disk: FileSystem,
   { from, to, flags, sync }: { from: string; to: string; flags: string; sync: boolean },
@@ -130,7 +132,8 @@ export function syncFile(disk: FileSystem, path: string, directory: string): voi
 }
 
 /**
- * Writes a directory to the disk (fsync). Some file systems cannot do that, and return EINVAL. PostgreSQL ignores that too (fsync_fname).
+ * Writes a directory to the disk (fsync). Some file systems cannot sync a directory, and return EINVAL or EBADF. These errors are ignored,
+ * as in PostgreSQL (fsync_fname).
  */
 export function syncDirectory(disk: FileSystem, directory: string): void {
   try {

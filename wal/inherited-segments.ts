@@ -9,7 +9,7 @@ import { getErrorCode } from './outcome.ts';
 /**
  * Makes PostgreSQL archive the segments of earlier timelines that are in pg_wal and not in the archive. PostgreSQL then also retains these
  * segments while the archive is unavailable. `history`: the path of the new timeline's history file in pg_wal. A promoted server archives
- * that file first.
+ * that file before any segment.
  */
 export function queueInheritedSegments(history: string, archive: string, disk: FileSystem): void {
   const wal = dirname(history);
@@ -26,8 +26,8 @@ export function queueInheritedSegments(history: string, archive: string, disk: F
 }
 
 /**
- * Returns true if a segment ends before its timeline does. The segment in which the promotion happened is archived under the new timeline's
- * name.
+ * Returns true if a segment of an earlier timeline lies completely before the promotion that ended this timeline. The segment in which the
+ * promotion happened is archived under the new timeline's name.
  */
 function isBeforePromotion(name: string, bytes: number, ancestors: readonly EarlierTimeline[]): boolean {
   const ancestor = ancestors.find(({ timeline }) => timeline === parseWalName(name)?.timeline);

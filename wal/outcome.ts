@@ -3,7 +3,7 @@
 /** The result of a command. `says`: a message of one line, if there is any. */
 export type WalOutcome = { readonly code: number; readonly says?: string };
 
-/** An expected error, whose message is a sentence for the administrator. */
+/** An expected error, whose message is written for an administrator. */
 export class ExpectedError extends Error {
   override readonly name = 'Refusal';
 }

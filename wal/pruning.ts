@@ -1,5 +1,5 @@
-// Decides which files of a WAL archive can be removed, and why the others are retained. Only the oldest files are removed, so there is
-// never a gap.
+// Decides which files of a WAL archive can be removed, and why the others are retained. Only the oldest files are removed, so the remaining
+// WAL never has a gap.
 import { buildSegmentName } from '../lib/postgres/wal/timeline-history.ts';
 import type { Lsn } from '../lib/postgres/wal/lsn.ts';
 import { isSegmentFile, getWalPosition, type ArchiveListing, type WalFile } from './archive-contents/listing.ts';
@@ -30,10 +30,10 @@ export type Pruning =
   | { readonly refused: string }
   | {
       readonly remove: readonly WalFile[];
-      /** Unfinished copies whose writer has ended. */
+      /** The names of unfinished copies that are older than an hour, and are to be removed. */
       readonly parts: readonly string[];
       readonly kept: readonly WalFile[];
-      /** The reasons to retain WAL. The first reason requires the oldest WAL. */
+      /** The reasons to retain WAL, sorted so that the reason for the oldest WAL comes first. */
       readonly holds: readonly RetentionReason[];
       readonly warnings: readonly string[];
     };
@@ -112,7 +112,7 @@ function findRetentionReasons(found: PruningFacts, { keepDays, standbyDays }: Re
   ];
 }
 
-/** Retains the first segment that is younger than the time limit, and everything after it, whatever the times of later files are. */
+/** Retains the first segment that was archived within `keepDays`, and all later segments, whatever their modification times are. */
 function listAgeRetentionReasons({ files }: ArchiveListing, since: number, keepDays: number): RetentionReason[] {
   const first = files.find((file) => isSegmentFile(file) && file.at >= since);
   return first === undefined
@@ -121,9 +121,9 @@ function listAgeRetentionReasons({ files }: ArchiveListing, since: number, keepD
 }
 
 /**
- * Retains the WAL of the base backups that are younger than the time limit, and of the last backup before the limit. Without that backup,
- * no restore could reach a time between the limit and the next backup. If no backup is older than the limit, WAL is retained from the
- * oldest backup on. A backup from a standby leaves no NAME.backup file, so the catalog may have a later backup before the limit.
+ * Retains the WAL of the base backups after the time `since`, and of the last backup before `since`. Without that backup, no restore could
+ * reach a time between `since` and the next backup. If no backup is older than `since`, WAL is retained from the oldest backup on. A backup
+ * from a standby leaves no NAME.backup file, so the last backup before `since` may be only in `catalog`.
  */
 function listBackupRetentionReasons({ listing: { files }, catalog }: PruningFacts, since: number): RetentionReason[] {
   const replacedMs = catalog.backups.findLast(({ endedMs }) => endedMs < since)?.endedMs ?? -Infinity;

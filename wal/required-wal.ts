@@ -1,4 +1,5 @@
-// Queries the role of the PostgreSQL server on this node, and the WAL that the server and its standbys may still need.
+// Queries whether the PostgreSQL server on this node is a primary or a standby, and the WAL that the server and its standbys may still
+// need.
 import {
   requireRow,
   readBoolean,

@@ -1,7 +1,7 @@
 // Implements restore_command: copies one file from the WAL archive, atomically.
 // https://www.postgresql.org/docs/current/runtime-config-wal.html#GUC-RESTORE-COMMAND
 import { join } from 'node:path';
-import { readWalHeader, walHeaderBytes } from '../lib/postgres/wal/wal-header.ts';
+import { parseWalHeader, walHeaderBytes } from '../lib/postgres/wal/wal-header.ts';
 import { parseWalName, type WalName } from '../lib/postgres/wal/wal-names.ts';
 import { copyBytes, readFirstBytes, ignoreErrors, unfinishedSuffix, type FileSystem } from './disk.ts';
 import { readArchiveMark } from './archive-contents/mark.ts';
@@ -22,8 +22,8 @@ export type RestoreRequest = {
 
 /**
  * Returns the exit code after an error. For PostgreSQL, a code up to 125 means that the archive has no more files, and a higher code stops
- * the server. A standby must not stop: it can stream instead, and calls restore_command again within seconds. A point-in-time recovery must
- * stop: otherwise it would end at the unreadable file and become a primary without the remaining WAL.
+ * the server. A standby must not stop: it can stream the WAL from its primary, and calls restore_command again within seconds. A
+ * point-in-time recovery must stop: otherwise it would end at the unreadable file and become a primary without the remaining WAL.
  */
 const selectFailureCode = (standby: boolean): number => (standby ? 1 : 255);
 
@@ -43,7 +43,7 @@ function fetchFile({ name, path, directory, requester }: RestoreRequest, disk: F
   const mark = readArchiveMark(disk, directory);
   const part = `${path}${unfinishedSuffix}`;
   try {
-    // The copy need not be on disk, because PostgreSQL syncs a file that it retains (durable_rename).
+    // The copy needs no fsync, because PostgreSQL syncs each restored file that it keeps in pg_wal (durable_rename).
     const bytes = copyFromArchive(disk, source, part);
     if (bytes === undefined) return false;
     const reason =
@@ -75,7 +75,7 @@ type RestoredCopy = { file: string; source: string; bytes: number; named: WalNam
 
 function verifyRestoredCopy(disk: FileSystem, { file, source, bytes, named, systemId }: RestoredCopy): void {
   if (named.kind !== 'segment' && named.kind !== 'partial') return;
-  const header = readWalHeader(readFirstBytes(disk, file, walHeaderBytes));
+  const header = parseWalHeader(readFirstBytes(disk, file, walHeaderBytes));
   if (header === undefined) throw new ExpectedError(`${source} is not a WAL segment (${bytes} bytes)`);
   if (bytes !== header.segmentBytes)
     throw new ExpectedError(`${source} has ${bytes} bytes instead of the ${header.segmentBytes} of a WAL segment`);

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { readText } from '../lib/host/files/disk.ts';
 import { getOwnIdentity } from '../lib/host/identity.ts';
-import { readPidFile, type PidFile } from '../lib/postgres/server/pidfile.ts';
+import { parsePidFile, type PidFile } from '../lib/postgres/server/pidfile.ts';
 import { query } from '../lib/postgres/client/session.ts';
 import { readWalServer, walServerSql, type WalServer } from './required-wal.ts';
 import type { WalSettings } from './settings.ts';
@@ -14,7 +14,7 @@ export type WalServerAnswer =
 
 export async function queryWalServer({ data, user }: WalSettings): Promise<WalServerAnswer> {
   if (data === undefined) return queryServerAt({ host: '/var/run/postgresql', port: 5432 }, user);
-  const running = readPidFile(readText(join(data, 'postmaster.pid')) ?? '');
+  const running = parsePidFile(readText(join(data, 'postmaster.pid')) ?? '');
   if (running === undefined) return { absent: `no server runs in ${data}` };
   return queryServerAt(buildSocketAddress(running), user);
 }

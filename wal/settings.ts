@@ -1,11 +1,11 @@
-// Reads /etc/cfha/wal.conf: the directory of the archive and the retention times. Lines of `key = value`; # starts a comment. Every
-// archive_command reads the file, so the format must be cheap to read.
+// Reads /etc/cfha/wal.conf: the directory of the archive and the retention times. Each line has the form `key = value`, and # starts a
+// comment. Every archive_command reads the file, so the format must be cheap to read.
 import { ExpectedError } from './outcome.ts';
 
 export type WalSettings = {
   readonly directory: string | undefined;
   readonly keepDays: number;
-  /** The number of days for which the archive retains the WAL that an absent standby has last reported to need. */
+  /** For how many days after a standby's last note file the archive retains the WAL that this standby needs. */
   readonly standbyDays: number;
   /** The data directory, whose postmaster.pid has the server's socket and port. */
   readonly data: string | undefined;
@@ -23,15 +23,15 @@ export const defaultSettings: WalSettings = {
   user: 'postgres',
 };
 
-type ValueReader = (value: string) => string | number | undefined;
-const readPath: ValueReader = (value) => (value.startsWith('/') ? value : undefined);
-const readDays: ValueReader = (value) => (/^\d{1,4}$/.test(value) && Number(value) > 0 ? Number(value) : undefined);
+type ValueParser = (value: string) => string | number | undefined;
+const parsePath: ValueParser = (value) => (value.startsWith('/') ? value : undefined);
+const parseDays: ValueParser = (value) => (/^\d{1,4}$/.test(value) && Number(value) > 0 ? Number(value) : undefined);
 
-const settingReaders: Readonly<Record<keyof WalSettings, { read: ValueReader; expects: string }>> = {
-  directory: { read: readPath, expects: 'an absolute path' },
-  keepDays: { read: readDays, expects: 'a whole number of days, at least 1' },
-  standbyDays: { read: readDays, expects: 'a whole number of days, at least 1' },
-  data: { read: readPath, expects: 'an absolute path' },
+const settingReaders: Readonly<Record<keyof WalSettings, { read: ValueParser; expects: string }>> = {
+  directory: { read: parsePath, expects: 'an absolute path' },
+  keepDays: { read: parseDays, expects: 'a whole number of days, at least 1' },
+  standbyDays: { read: parseDays, expects: 'a whole number of days, at least 1' },
+  data: { read: parsePath, expects: 'an absolute path' },
   user: { read: (value) => (/^[a-z_][a-z0-9_.-]*$/.test(value) ? value : undefined), expects: 'a user’s name' },
 };
 

@@ -2,14 +2,17 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import type { Result } from '../../lib/host/processes/exec.ts';
-import { measureRestoreMs } from '../../lib/postgres/server/children.ts';
+import { measureRestoreCommandMs } from '../../lib/postgres/server/children.ts';
 import { readOwnPidFile, findOwnPostmaster } from '../look/files.ts';
 import { isArchiveUnresponsive } from '../rules/settings/recovery-archive.ts';
 import { timeLeftMs, type ActionContext } from '../context.ts';
 
 const pollMs = 200;
 
-/** Returns the result of pg_ctl; undefined if the WAL archive does not answer. pg_ctl then still runs, and ends with the server. */
+/**
+ * Returns the result of pg_ctl; undefined if the WAL archive does not answer. With undefined, pg_ctl is still running; it exits when the
+ * server stops.
+ */
 export async function waitWhileArchiveAnswers(
   context: ActionContext,
   action: 'promote' | 'start',
@@ -23,7 +26,7 @@ export async function waitWhileArchiveAnswers(
         context.maxWaitMs === undefined ? timeLeftMs(context) : context.maxWaitMs - (monotonicMs() - startedMs);
       if (
         postmaster !== undefined &&
-        isArchiveUnresponsive(action, { restoringMs: measureRestoreMs(postmaster), remainingMs }, context.call)
+        isArchiveUnresponsive(action, { restoringMs: measureRestoreCommandMs(postmaster), remainingMs }, context.call)
       )
         return;
     }

@@ -11,10 +11,10 @@ import {
   type DataReplacement,
   type FailedProgram,
 } from '../../lib/postgres/data/replace-data.ts';
-import { readErrorDetails, expectSuccess, readErrors } from '../../lib/postgres/client/stderr.ts';
+import { extractErrorDetails, expectSuccess, extractErrors } from '../../lib/postgres/client/stderr.ts';
 import { deleteFailedBackups, recordFailedBackup } from '../records/failed-base-backup.ts';
 import type { FailedBackup } from '../snapshot.ts';
-import { restoreNodeFilesInCopy, archiveNodeFiles } from './node-files.ts';
+import { restoreNodeFilesInBackup, saveNodeFilesForClone } from './node-files.ts';
 import { timeLeftMs, type ActionContext } from '../context.ts';
 import type { NamedStep } from './outcome.ts';
 import { withPrimaryClient } from '../look/primary-connection.ts';
@@ -30,7 +30,7 @@ export async function takeBaseBackup(
 ): Promise<void> {
   const replacement = buildDataReplacement(context);
   const { unfinished } = replacement.paths;
-  const own = await archiveNodeFiles(context);
+  const own = await saveNodeFilesForClone(context);
   const failed = await takeVerifiedBackup(replacement, {
     leftMs: () => timeLeftMs(context),
     run: async (argv) => {
@@ -48,7 +48,7 @@ export async function takeBaseBackup(
     expectSuccess(failed.program, failed.result);
   }
   deleteFailedBackups(context.call.resource);
-  if (own !== undefined) await restoreNodeFilesInCopy(own, unfinished, context);
+  if (own !== undefined) await restoreNodeFilesInBackup(own, unfinished, context);
   asServiceUser(context.user, () => {
     replaceFile(`${unfinished}/standby.signal`, '', { ...context.user, mode: 0o600 });
   });
@@ -61,8 +61,8 @@ function buildDataReplacement({ call, user, exec }: ActionContext): DataReplacem
 }
 
 /**
- * Records a failed base backup, so that the agent stops repeating it until an administrator has repaired the cause. A killed program, an
- * exceeded deadline and an unreachable primary are not recorded.
+ * Records a failed base backup, so that the agent stops repeating it until an administrator has repaired the cause. The failure is not
+ * recorded if the program was killed, the deadline has passed, or the primary is unreachable.
  */
 async function recordBackupFailure(
   { result }: FailedProgram,
@@ -72,8 +72,8 @@ async function recordBackupFailure(
   if (result.failure !== undefined || !(await isPrimaryAnswering(context))) return;
   recordFailedBackup(context.call.resource, {
     ...by,
-    error: readErrors(result.stderr),
-    words: readErrorDetails(result.stderr),
+    error: extractErrors(result.stderr),
+    words: extractErrorDetails(result.stderr),
   });
 }
 

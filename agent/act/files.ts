@@ -52,7 +52,9 @@ function applyFileStep(step: FileStep, context: ActionContext): void {
   }
 }
 
-/** Writes a file of the service user. Only the record of a rewind belongs to root, because the agent, as root, decides by that record. */
+/**
+ * Writes a file of the service user. Only the record of a rewind belongs to root, because the agent runs as root and trusts that record.
+ */
 function writeStepFile({ file, content }: NamedStep<'write file'>, context: ActionContext): void {
   if (file === 'rejoin') return writeStartedRewind(context.call, content.trim());
   const path = buildAgentFilePath(file, context);

@@ -39,10 +39,10 @@ async function extractNodeFiles(file: string, data: string, context: ActionConte
 }
 
 /**
- * Saves this node's own files before a base backup, and returns the path of the tar file; undefined if there are no data. After an
- * interrupted rewind the function returns the tar file from before the rewind.
+ * Saves this node's own files before a base backup, and returns the path of the tar file; undefined if the data directory is missing, empty
+ * or incomplete. After an interrupted rewind the function returns the tar file from before the rewind.
  */
-export async function archiveNodeFiles(context: ActionContext): Promise<string | undefined> {
+export async function saveNodeFilesForClone(context: ActionContext): Promise<string | undefined> {
   const { pgdata, tmpdir } = context.call.parameters;
   const started = readStartedRewind(context.call);
   const saved = started === undefined ? undefined : `${buildPreservedWalPath(started, context)}/${archiveName}`;
@@ -53,7 +53,7 @@ export async function archiveNodeFiles(context: ActionContext): Promise<string |
 }
 
 /** Restores this node's own files in an unfinished base backup. Then removes the tar file, unless that file was saved for a rewind. */
-export async function restoreNodeFilesInCopy(from: string, copy: string, context: ActionContext): Promise<void> {
+export async function restoreNodeFilesInBackup(from: string, copy: string, context: ActionContext): Promise<void> {
   await extractNodeFiles(from, copy, context);
   if (from !== `${context.call.parameters.tmpdir}/${archiveName}`) return;
   asServiceUser(context.user, () => {

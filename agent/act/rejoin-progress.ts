@@ -1,19 +1,19 @@
 // Records the progress of a rejoin in a node attribute, which all nodes can read.
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { writeAttributeArgv } from '../../lib/pacemaker/attributes.ts';
-import { readProgress } from '../../lib/postgres/data/base-backup.ts';
+import { parseCopyProgress } from '../../lib/postgres/data/base-backup.ts';
 import { attributes } from '../../meta/attributes.ts';
 import type { RejoinMethod } from '../../meta/parameter-types.ts';
 import type { ActionContext } from '../context.ts';
 
-/** Shortest time between two writes. Each write makes Pacemaker calculate a new transition. */
+/** The shortest time between two writes of the progress attribute. Each write makes Pacemaker calculate a new transition. */
 const minProgressIntervalMs = 5000;
 
 type ProgressWriter = { readonly follow: (text: string) => void; readonly settled: () => Promise<unknown> };
 
 /**
  * Returns a writer that reads the progress from the output of pg_rewind or pg_basebackup. Outside the background job the writer records
- * nothing, because such a rejoin is short.
+ * nothing, because the rejoin must then finish within the time-out of one start.
  */
 export function createProgressWriter(method: RejoinMethod, context: ActionContext, bytes = 0): ProgressWriter {
   const since = Math.floor(timeOfDayMs() / 1000);
@@ -27,7 +27,7 @@ export function createProgressWriter(method: RejoinMethod, context: ActionContex
   if (context.job === true) write(0, bytes);
   const follow = (text: string): void => {
     const amount =
-      context.job === true && monotonicMs() - last >= minProgressIntervalMs ? readProgress(text) : undefined;
+      context.job === true && monotonicMs() - last >= minProgressIntervalMs ? parseCopyProgress(text) : undefined;
     if (amount !== undefined) write(amount.done, amount.total);
   };
   return { follow, settled: () => writing };

@@ -6,18 +6,18 @@ import { OperationalError, type Argv, type Result } from '../../lib/host/process
 import { execAs } from '../../lib/host/identity.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { parseLsn, type Lsn } from '../../lib/postgres/wal/lsn.ts';
-import { expectSuccess, readErrors } from '../../lib/postgres/client/stderr.ts';
+import { expectSuccess, extractErrors } from '../../lib/postgres/client/stderr.ts';
 import {
   copySegments,
   isTransientFailure,
-  readLastCommonCheckpoint,
+  parseLastCommonCheckpoint,
   recoverInSingleUserMode,
   rewindArgv,
   rewindDryRunArgv,
   runRewind,
 } from '../../lib/postgres/data/rewind.ts';
 import { isSegmentName, selectSegments } from '../../lib/postgres/wal/wal-files.ts';
-import { readCommits, transactionsArgv, type Transaction } from '../../lib/postgres/wal/waldump.ts';
+import { parseCommits, transactionsArgv, type Transaction } from '../../lib/postgres/wal/waldump.ts';
 import { readControlData } from '../look/control-file.ts';
 import { findMissingSegmentAt } from '../look/divergence.ts';
 import { takeBaseBackup, putBaseBackupInPlace, deleteOldData } from './base-backup.ts';
@@ -74,7 +74,10 @@ export async function executeRejoinStep(step: RejoinStep, context: ActionContext
   }
 }
 
-/** Removes the replaced data. A failure is only a warning: root may have put files there, and the new data are complete. */
+/**
+ * Removes the old data that a base backup has replaced. The removal can fail, for example on files of root. A failure is only a warning,
+ * because the new data are complete.
+ */
 function removeOldData(step: NamedStep<'remove old data'>, context: ActionContext): StepOutcome {
   try {
     deleteOldData(context);
@@ -112,8 +115,8 @@ function copyControlFile(from: string, to: string, { user }: ActionContext): voi
 }
 
 /**
- * Saves the WAL that a rewind needs, a list of the diverged transactions, and pg_control. A folder without pg_control is incomplete: the
- * function removes that file first and writes it last.
+ * Saves the WAL that a rewind needs, a list of the diverged transactions, and pg_control. The function removes the saved pg_control first
+ * and writes it last, so a folder without that file is incomplete.
  */
 async function preserveDivergedWal(step: NamedStep<'preserve diverged WAL'>, context: ActionContext): Promise<void> {
   const { folder: name, fork, end, timeline } = step;
@@ -153,7 +156,7 @@ async function findRewindStart(fork: Lsn, context: ActionContext): Promise<Rewin
   const dry = await runPgRewind(context, rewindDryRunArgv(getRewindTarget(context), 'database'));
   const obstacle =
     dry.code === 0 ? ((await findUnwritableFile(context)) ?? (await findMissingWal(fork, context))) : undefined;
-  if (dry.code === 0 && obstacle === undefined) return { at: readLastCommonCheckpoint(dry).at };
+  if (dry.code === 0 && obstacle === undefined) return { at: parseLastCommonCheckpoint(dry).at };
   return { noRewind: describePermanentFailure(obstacle === undefined ? dry : { ...dry, stderr: obstacle }) };
 }
 
@@ -166,12 +169,12 @@ async function findMissingWal(fork: Lsn, context: ActionContext): Promise<string
 }
 
 /**
- * Returns the error of a rewind that would fail again. Throws if another attempt may succeed: the primary did not answer, or pg_rewind was
- * killed.
+ * Returns the error message of a failed pg_rewind, if another attempt would fail too. Throws if another attempt may succeed: the primary
+ * did not answer, or pg_rewind was killed.
  */
 function describePermanentFailure(result: Result): string {
   if (isTransientFailure(result)) expectSuccess('pg_rewind', result);
-  return readErrors(result.stderr);
+  return extractErrors(result.stderr);
 }
 
 async function listTransactions(
@@ -179,7 +182,7 @@ async function listTransactions(
   context: ActionContext,
 ): Promise<readonly Transaction[]> {
   const argv = transactionsArgv(getRewindTarget(context), span);
-  return readCommits(await execAs(context.user, context.exec)({ argv, timeoutMs: timeLeftMs(context) }));
+  return parseCommits(await execAs(context.user, context.exec)({ argv, timeoutMs: timeLeftMs(context) }));
 }
 
 const runPgRewind = (context: ActionContext, argv: Argv, follow?: (text: string) => void): Promise<Result> =>
@@ -193,8 +196,8 @@ const runPgRewind = (context: ActionContext, argv: Argv, follow?: (text: string)
   );
 
 /**
- * Returns the record of the preserved WAL. Throws if the data directory belongs to another database system than the record. That happens if
- * another resource shares tmpdir, or if initdb has created new data.
+ * Returns the record of the preserved WAL. Throws if the data directory has a different system identifier than the record. The identifiers
+ * differ if another resource shares tmpdir, or if initdb has created new data.
  */
 async function expectSameSystem(name: string, context: ActionContext): Promise<PreservedWalRecord> {
   const record = readPreservedWalRecord(context.call, name);

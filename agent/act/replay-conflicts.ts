@@ -1,6 +1,6 @@
 // Ends sessions that block WAL replay during a promotion. The standby must replay all its WAL before it accepts writes.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { endConflictsSql } from '../../lib/postgres/server/replay-conflicts.ts';
+import { terminateConflictingSessionsSql } from '../../lib/postgres/server/replay-conflicts.ts';
 import { query, type ConnectionTarget } from '../../lib/postgres/client/session.ts';
 
 const pollMs = 500;
@@ -22,7 +22,7 @@ export async function endConflictsUntilPromoted<T>(
 
 async function endReplayConflicts(owner: ConnectionTarget): Promise<number> {
   const [answer] = await query({ ...owner, timeoutMs: 2000 }, (rows) =>
-    rows.length === 0 ? endConflictsSql : undefined,
+    rows.length === 0 ? terminateConflictingSessionsSql : undefined,
   );
   return answer !== undefined && 'rows' in answer ? Number(answer.rows[0]?.['ended'] ?? 0) : 0;
 }

@@ -1,5 +1,5 @@
 // Builds the environment variables of the PostgreSQL server, in which archive_command and restore_command run. Like the pgsql agent, this
-// agent passes on Pacemaker's variables. Pure.
+// agent passes Pacemaker's variables on to the server. Pure.
 import { programPath, type Argv } from '../../lib/host/processes/exec.ts';
 import { prefetchVariableName } from '../../meta/launcher.ts';
 import type { Environment } from '../invocation.ts';
@@ -34,16 +34,16 @@ export function withoutUnitVariables(environment: Environment): Environment {
 /** Variables of the shell and user that started the agent. */
 const shellVariables = /^(PWD|OLDPWD|SHLVL|_|HOME|USER|LOGNAME|SHELL|MAIL|LANG|LANGUAGE|LC_.*|PATH|LD_LIBRARY_PATH)$/;
 /**
- * Parameters of the resource, which may include a password, and connection settings of the monitor. The pgsql agent removes only the
- * connection settings.
+ * Variables that the server must not inherit: the resource's parameters, which may include a password, and the monitor's connection
+ * settings. The pgsql agent withholds only the connection settings.
  */
 const resourceVariables = /^(OCF_.*|PGUSER|PGPASSWORD)$/;
 
 type ServerEnvironmentValues = { readonly port: number; readonly home: string; readonly libraries: string };
 
 /**
- * Returns all variables of the server except PATH. PATH is set only after the change to the service user, because root must not run
- * programs from the server's PATH.
+ * Returns all environment variables of the server except PATH. PATH is set only after the process has switched to the service user, because
+ * root must not run programs from the server's PATH.
  */
 export function buildServerEnvironment(
   agentEnvironment: Environment,
@@ -82,8 +82,8 @@ const oomProtectionScript = `{ read -r now && [ "$now" -gt ${protectedOomScore} 
 exec "$@"`;
 
 /**
- * Returns a command line that runs a program with protection from the OOM killer. Where that is not permitted, as in a container, the
- * program runs unprotected.
+ * Returns a command line that runs a program with protection from the OOM killer. Where the OOM score cannot be lowered, as in a container,
+ * the program runs unprotected.
  */
 export function withOomProtection(argv: Argv): Argv {
   return ['sh', '-c', oomProtectionScript, 'sh', ...argv];

@@ -25,12 +25,12 @@ import { describeStep, type SettingOverride } from '../steps.ts';
  * Returns the time limit for pg_ctl. The limit ends one second before the agent's deadline, so that the agent can report the error of
  * pg_ctl.
  */
-function calculatePgCtlSeconds(context: ActionContext): number {
+function calculatePgCtlTimeoutSeconds(context: ActionContext): number {
   return Math.max(1, Math.floor(timeLeftMs(context) / 1000) - 1);
 }
 
 /**
- * Returns the options of the postmaster as one text, which pg_ctl passes to a shell. If an option occurs twice, PostgreSQL uses the last
+ * Returns the options of the postmaster as one string, which pg_ctl passes to a shell. If an option occurs twice, PostgreSQL uses the last
  * value.
  */
 function buildServerOptions(step: NamedStep<'start server'>, { call }: ActionContext): string {
@@ -47,7 +47,7 @@ function buildServerOptions(step: NamedStep<'start server'>, { call }: ActionCon
     .join(' ');
 }
 
-/** Returns options that disable streaming or restore_command for this start, whatever the configuration has. */
+/** Returns options that disable streaming or restore_command for this start, regardless of the configuration files. */
 function buildRecoverySourceOptions({ withoutArchive, isolated }: NamedStep<'start server'>): readonly string[] {
   return [
     ...(isolated === true ? ['-c primary_conninfo='] : []),
@@ -63,7 +63,7 @@ export async function startServer(step: NamedStep<'start server'>, context: Acti
     logfile: p.logfile,
     ctlOptions: p.ctl_opt,
     serverOptions: buildServerOptions(step, context),
-    seconds: calculatePgCtlSeconds(context),
+    seconds: calculatePgCtlTimeoutSeconds(context),
     wait: step.unattended !== true,
   });
   const renamed = await renameForeignHistoryFiles(context);
@@ -80,7 +80,7 @@ export async function findStartFailure(context: ActionContext, message: string):
   const { logfile, pgdata, pgdba: user } = context.call.parameters;
   const what = isServerAlive(context) ? undefined : await renameForeignHistoryFiles(context);
   if (what !== undefined) return { code: 'FOREIGN_HISTORY', what };
-  // If the directory exists, the log message about a missing tablespace is from an earlier start.
+  // If the log reports a missing tablespace whose directory now exists, that message is from an earlier start.
   return asServiceUser(context.user, () => {
     const directory = readTablespaceDirectories(logfile, pgdata).find((one) => !exists(one));
     return directory === undefined
@@ -98,7 +98,7 @@ function buildOverrideRemark(overrides: readonly SettingOverride[]): Reason {
 
 export async function promoteServer(context: ActionContext): Promise<StepOutcome> {
   const { pgctl, pgdata } = context.call.parameters;
-  const argv = promoteServerArgv({ pgctl, data: pgdata, seconds: calculatePgCtlSeconds(context) });
+  const argv = promoteServerArgv({ pgctl, data: pgdata, seconds: calculatePgCtlTimeoutSeconds(context) });
   const { result, ended } = await endConflictsUntilPromoted(
     buildSuperuserTarget(context),
     waitWhileArchiveAnswers(context, 'promote', runAsServiceUser(context, argv)),
@@ -160,8 +160,8 @@ const receiverWaitMs = 5000;
 const archiverWaitMs = 10_000;
 
 /**
- * A fast shutdown waits until all WAL is sent and archived. Returns timed calls that end the WAL receivers outside the cluster, and the
- * archiver. Each call adds the names of the ended processes to `ended`.
+ * A fast shutdown waits until all WAL is sent and archived. Returns callbacks, each with a delay in ms, that end the archiver and the
+ * connections of WAL receivers outside the cluster. Each call adds the names of the ended processes to `ended`.
  */
 async function scheduleEndOfShutdownBlockers(
   postmaster: Process,
@@ -218,9 +218,9 @@ export async function resumeReplay(context: ActionContext): Promise<StepOutcome>
     : {};
 }
 
-/** The names need no quoting: rules/sync/slots.ts permits only lower-case letters, digits and underscores. */
+/** The slot names need no escaping: rules/sync/slots.ts permits only lower-case letters, digits and underscores. */
 const slotSql = {
-  // Waits up to 2 s for the end of the session. The slot's client reconnects only after several seconds.
+  // Terminates the session that uses the slot, and waits up to 2 s for its end. The slot's client reconnects only after several seconds.
   release: (name: string) =>
     `select pg_terminate_backend(active_pid, 2000) from pg_replication_slots where slot_name = '${name}' and active`,
   drop: (name: string) =>

@@ -12,7 +12,7 @@ import { timeLeftMs, type ActionContext } from '../context.ts';
 
 const runDirectory = '/run/postgresql';
 
-/** Creates the directory if it is missing. Returns an error message if that fails. */
+/** Creates the directory that stats_temp_directory names, if it is missing. Returns an error message if that fails. */
 export async function makeStatsDirectory(context: ActionContext): Promise<string | undefined> {
   const { pgctl, pgdata, config } = context.call.parameters;
   const version = asServiceUser(context.user, () => readFirstLine(`${pgdata}/PG_VERSION`, 16));
@@ -27,8 +27,8 @@ export async function makeStatsDirectory(context: ActionContext): Promise<string
     '-C',
     'stats_temp_directory',
   ] as const;
-  // `postgres -C` prints the value of the setting, with all included files applied. If the directory cannot be created, the start of the
-  // server reports the reason.
+  // `postgres -C` prints the value of the setting, with all included files applied. If the command prints no absolute path, the function
+  // creates nothing.
   const directory = (await runAsServiceUser(context, query)).stdout.trim();
   if (!directory.startsWith('/') || asServiceUser(context.user, () => exists(directory))) return undefined;
   if (/^(\/var)?\/run\/postgresql\//.test(directory) && !exists(runDirectory))

@@ -10,15 +10,15 @@ type ServerAccess = { readonly call: AgentCall; readonly user: User; readonly ex
 /** Returns the content of pg_control. Throws `OperationalError` if pg_controldata fails. */
 export function readControlData({ call, user, exec, deadline }: ServerAccess): Promise<ControlData> {
   const { pgctl, pgdata } = call.parameters;
-  return runControlData({ pgctl, user, exec }, pgdata, calculateControlDataMs({ deadline }));
+  return runControlData({ pgctl, user, exec }, pgdata, calculateControlDataTimeoutMs({ deadline }));
 }
 
 const maxControlDataMs = 5000;
 
 /**
- * Returns the time limit of pg_controldata in ms. A read may block forever if the disk has failed, or if a pipe has replaced the file. An
- * action reads the file several times, so each read gets at most a third of the remaining time.
+ * Returns the time limit of pg_controldata in ms. A read may block forever if the disk has failed, or if a named pipe has replaced
+ * pg_control. An action reads pg_control several times, so each read gets at most a third of the remaining time.
  */
-export function calculateControlDataMs(access: Pick<ServerAccess, 'deadline'>): number {
+export function calculateControlDataTimeoutMs(access: Pick<ServerAccess, 'deadline'>): number {
   return Math.min(maxControlDataMs, timeLeftMs(access) / 3);
 }

@@ -17,11 +17,11 @@ import {
   type EarlierTimeline,
   type TimelineHistory,
 } from '../../lib/postgres/wal/timeline-history.ts';
-import { readErrors } from '../../lib/postgres/client/stderr.ts';
+import { extractErrors } from '../../lib/postgres/client/stderr.ts';
 import { selectLaterLsn, type Lsn } from '../../lib/postgres/wal/lsn.ts';
 import { describeMissingSegment, receiveWalArgv } from '../../lib/postgres/wal/receivewal.ts';
 import { findNewestWalTimeline } from '../../lib/postgres/wal/wal-files.ts';
-import { readLastRecordEnd, readScanResult, printRecordsArgv, scanWalArgv } from '../../lib/postgres/wal/waldump.ts';
+import { parseLastRecordEnd, parseScanResult, printRecordsArgv, scanWalArgv } from '../../lib/postgres/wal/waldump.ts';
 import { readControlData } from './control-file.ts';
 import type { ServiceClient } from '../../lib/postgres/client/service-file.ts';
 import { withPrimaryClient, queryPrimaryHistory, type PrimaryConnectionContext } from './primary-connection.ts';
@@ -35,22 +35,25 @@ import {
   type WalRange,
 } from '../rules/rejoin/divergence.ts';
 
-/** WAL of the primary was not received. The primary runs, and another attempt may succeed. */
+/** Thrown if the transfer of WAL from the primary has failed. The primary runs, and another attempt may succeed. */
 class WalNotReceived extends OperationalError {}
 
 const calculateRemainingMs = ({ deadline }: PrimaryConnectionContext): number =>
   Math.max(500, deadline - monotonicMs());
 
-/** Returns the evidence of a divergence. The verdict is `unknown` if the local files or the primary's answers cannot be read. */
+/**
+ * Compares this node's timelines and WAL with the primary's, and returns the result. The verdict is `unknown` if the local files or the
+ * primary's answers cannot be read.
+ */
 export async function gatherDivergenceEvidence(context: PrimaryConnectionContext): Promise<DivergenceEvidence> {
   try {
     const { lineage, written, control } = await readLocalHistory(context);
     return await withPrimaryClient(context, async (primary) => {
       const other = await queryPrimaryHistory(context, primary);
-      const sides = { local: lineage, other };
-      const range = findRangeToCompare(sides, { written, segmentBytes: control.segmentBytes });
-      const comparison = range === undefined ? comparisonWithoutWal : await compareWal(context, primary, range);
-      const evidence = judgeDivergence(sides, comparison.bytes, context.call.parameters.restart_on_promote);
+      const histories = { local: lineage, other };
+      const range = findRangeToCompare(histories, { written, segmentBytes: control.segmentBytes });
+      const comparison = range === undefined ? skippedComparison : await compareWal(context, primary, range);
+      const evidence = judgeDivergence(histories, comparison.bytes, context.call.parameters.restart_on_promote);
       if (evidence.verdict === 'same history')
         return {
           ...evidence,
@@ -82,7 +85,7 @@ async function isSameSystem(context: PrimaryConnectionContext): Promise<boolean>
   }
 }
 
-/** `written`: the end of the WAL in pg_wal. The data may need later WAL than that to be consistent. */
+/** `written`: the end of the WAL in pg_wal. The data may need WAL after that LSN to become consistent. */
 type LocalWal = { readonly lineage: TimelineHistory; readonly written: Lsn; readonly control: ControlData };
 
 /** Returns the timeline history and the end of WAL of this node, whose server is stopped. */
@@ -123,33 +126,33 @@ async function findWalEnd(context: PrimaryConnectionContext, control: ControlDat
   const { pgctl, pgdata: data } = context.call.parameters;
   const wal = { pgctl, data };
   const ask = (argv: Argv) => execAs(context.user, context.exec)({ argv, timeoutMs: calculateRemainingMs(context) });
-  const scan = readScanResult(await ask(scanWalArgv(wal, start)));
+  const scan = parseScanResult(await ask(scanWalArgv(wal, start)));
   if (scan === 'nothing') return expectEmptyTimeline(start, control);
   if (scan !== 'to the last file') {
     const only = { timeline: start.timeline, from: scan.lastRecord };
-    return readLastRecordEnd(await ask(printRecordsArgv(wal, only)), control);
+    return parseLastRecordEnd(await ask(printRecordsArgv(wal, only)), control);
   }
   const last = findLastSegmentStart(
     asServiceUser(context.user, () => listWalNames(data)),
     start,
     control,
   );
-  return readLastRecordEnd(
+  return parseLastRecordEnd(
     await ask(printRecordsArgv(wal, { timeline: start.timeline, from: last }, control)),
     control,
   );
 }
 
 /**
- * Returns the start of a new timeline that has no WAL record yet. Throws if the timeline is that of the last checkpoint, because the
- * checkpoint's record is then missing.
+ * Returns the LSN at which a new timeline starts, for a timeline that has no WAL record yet. Throws if the timeline is that of the last
+ * checkpoint, because the checkpoint's record is then missing.
  */
 function expectEmptyTimeline({ timeline, from }: WalStart, control: ControlData): Lsn {
   if (timeline !== control.timeline) return from;
   throw new OperationalError('the WAL of the last checkpoint is not in pg_wal');
 }
 
-/** Returns the start of the last segment in pg_wal before a gap. */
+/** Returns the first LSN of the last segment in the unbroken series of segments in pg_wal that starts at `from`. */
 function findLastSegmentStart(
   names: readonly string[],
   { timeline, from }: WalStart,
@@ -166,7 +169,7 @@ function findLastSegmentStart(
 
 /** `gone`: the error message if the primary has removed the segment from which this standby would start to stream. */
 type WalComparison = { readonly bytes: ByteComparison; readonly gone?: string | undefined };
-const comparisonWithoutWal: WalComparison = { bytes: 'not there' };
+const skippedComparison: WalComparison = { bytes: 'not there' };
 
 /** Compares one range of the primary's WAL with that of this node. An incomplete segment is not compared. */
 async function compareWal(
@@ -203,10 +206,10 @@ export function compareReceivedBytes(
   if (theirs?.equals(ours) === true) return 'same';
   if (code === 0) return theirs === undefined ? 'not there' : 'other';
   if (describeMissingSegment(stderr) !== undefined) return 'not there';
-  throw new WalNotReceived(`the primary's WAL was not received and not compared: ${failure ?? readErrors(stderr)}`);
+  throw new WalNotReceived(`the primary's WAL was not received and not compared: ${failure ?? extractErrors(stderr)}`);
 }
 
-/** Receives a segment of the primary's WAL, up to an LSN that the primary has. */
+/** Fetches one segment of the primary's WAL with pg_receivewal, up to the LSN `to`. The primary's WAL must reach that LSN. */
 async function receiveSegment(
   context: PrimaryConnectionContext,
   primary: ServiceClient,
@@ -215,7 +218,7 @@ async function receiveSegment(
   const part = join(primary.folder, `${file}.partial`);
   asServiceUser(context.user, () => replaceFile(part, '', { ...context.user, mode: 0o600 }));
   const argv = receiveWalArgv(context.call.parameters.pgctl, 'replication', { into: primary.folder, to });
-  // The limit is long enough for a transfer at 1 MB/s. A segment can be as large as 1 GB.
+  // The time limit is long enough for a transfer at 1 MB/s. A segment can be as large as 1 GB.
   const receiveMs = 10_000 + Number(to - begin) / 1000;
   return primary.run(argv, { timeoutMs: Math.min(receiveMs, calculateRemainingMs(context) / 2) });
 }
@@ -237,8 +240,8 @@ async function findMissingNextSegment(
 }
 
 /**
- * Returns an error message if the primary has removed the WAL at an LSN where a rewound server would continue. Returns undefined if the
- * primary has that WAL or does not answer.
+ * Returns an error message if the primary has removed the WAL at the LSN `at`, from which a rewound server would replay. Returns undefined
+ * if the primary has that WAL or does not answer.
  */
 export async function findMissingSegmentAt(context: PrimaryConnectionContext, at: Lsn): Promise<string | undefined> {
   const { segmentBytes } = await readControlData(context);

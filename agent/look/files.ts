@@ -1,11 +1,11 @@
-// Reads the files of the server and the agent for a snapshot. These files belong to the service user, so the agent changes to that user
-// once and reads them all.
+// Reads the files of the server and the agent for a snapshot. These files belong to the service user, so the agent switches to that user
+// once and reads all of the files.
 import { dirname } from 'node:path';
 import { exists, isMissing, realPath } from '../../lib/host/files/disk.ts';
 import { readTextIfSmall } from '../../lib/host/files/bounded-read.ts';
 import type { Process, ServerIdentity } from '../../lib/host/processes/processes.ts';
 import { asServiceUser, isWritableByRootOnly } from '../../lib/host/files/as-owner.ts';
-import { readPidFile, type PidFile } from '../../lib/postgres/server/pidfile.ts';
+import { parsePidFile, type PidFile } from '../../lib/postgres/server/pidfile.ts';
 import { findPostmaster } from '../../lib/postgres/server/shutdown.ts';
 import { rogueLockText } from '../rules/election/timeline-record.ts';
 import { parseLogicalWaitConf } from '../rules/sync/logical-wait.ts';
@@ -68,7 +68,7 @@ function readElectionFiles(directory: string): readonly string[] {
 }
 
 function readPidFileFrom(data: string): PidFile | undefined {
-  return readPidFile(readTextIfSmall(`${data}/postmaster.pid`, maxFileBytes.pidFile) ?? '');
+  return parsePidFile(readTextIfSmall(`${data}/postmaster.pid`, maxFileBytes.pidFile) ?? '');
 }
 
 /** Returns the content of postmaster.pid; undefined if it is missing or no postmaster has written it. */
@@ -79,8 +79,8 @@ export function readOwnPidFile({ call, user }: Pick<ActionContext, 'call' | 'use
 /** Returns the data directory, user and bindir by which a process of this server is recognised. */
 export function identifyServer({ call, user }: Pick<ActionContext, 'call' | 'user'>): ServerIdentity {
   const { pgdata, pgctl } = call.parameters;
-  // If the service user is unknown, a stop ends any postmaster of this data directory. If a stop required that user, the stop would fail
-  // and the node would be fenced.
+  // If the service user does not exist, a stop ends the postmaster of this data directory, whichever user runs it. Otherwise the stop would
+  // fail, and the node would be fenced.
   return { data: pgdata, uid: user.uid === 0 ? undefined : user.uid, programs: dirname(realPath(pgctl)) };
 }
 

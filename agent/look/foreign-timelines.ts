@@ -14,7 +14,7 @@ import { readControlData } from './control-file.ts';
 import { withPrimaryClient, queryPrimaryHistory } from './primary-connection.ts';
 import { timeLeftMs, type ActionContext } from '../context.ts';
 
-/** How long a start waits for the primary's history. The start also succeeds without the history. */
+/** How long a start waits for the primary to report its timeline history. Without an answer, the start continues without that history. */
 const maxPrimaryWaitMs = 3000;
 
 /**
@@ -33,9 +33,9 @@ export async function buildRestoreEnvironment(context: ActionContext): Promise<R
 type JudgedHistoryFile = { readonly path: string; readonly timeline: number; readonly why: string | undefined };
 
 /**
- * Renames the timeline history files in pg_wal that do not fit this node's data and are newer than every file that fits. PostgreSQL does
- * not start with such a file, and never removes one that restore_command has delivered. Returns the names of the renamed files with the
- * reasons, as text; undefined if none was renamed.
+ * Renames the timeline history files in pg_wal that are incompatible with this node's data and are newer than every compatible file.
+ * PostgreSQL does not start with such a file, and never removes one that restore_command has delivered. Returns the names of the renamed
+ * files with the reasons, as text; undefined if none was renamed.
  */
 export async function renameForeignHistoryFiles(context: ActionContext): Promise<string | undefined> {
   const folder = join(context.call.parameters.pgdata, 'pg_wal');
@@ -47,7 +47,10 @@ export async function renameForeignHistoryFiles(context: ActionContext): Promise
   }, undefined);
 }
 
-/** Returns the names of the timeline history files, newest first. Returns none for a primary, which follows no other timeline. */
+/**
+ * Returns the names of the timeline history files, newest first. Returns none without standby.signal, because only a standby follows a
+ * newer timeline.
+ */
 function listHistoryFiles(folder: string): readonly string[] {
   if (!exists(join(folder, '../standby.signal'))) return [];
   return listDirectory(folder)

@@ -9,8 +9,8 @@ import type { ConnectionTarget } from '../../lib/postgres/client/session.ts';
 import { timeLeftMs, type ActionContext } from '../context.ts';
 
 /**
- * Returns the parameters with which the pgsql agent would call psql. `passfile`: the text of the password file, if the caller has read it
- * already.
+ * Returns the connection parameters with which the pgsql agent would call psql. `passfile`: the text of the password file, if the caller
+ * has read it already.
  */
 export function buildServerTarget(
   context: ActionContext,
@@ -35,9 +35,9 @@ export function buildServerTarget(
 }
 
 /**
- * Selects the database to connect to, and avoids template databases. CREATE DATABASE locks its template. With synchronous replication, the
- * lock lasts until a standby has confirmed the commit. A session in the template would wait, or make CREATE DATABASE fail. So the agent
- * uses a template only if the server refuses a session in `postgres`.
+ * Selects the database to connect to, and avoids template databases, because CREATE DATABASE locks its template. With synchronous
+ * replication, the lock lasts until a standby has confirmed the commit. A session in the template would wait, or make CREATE DATABASE fail.
+ * So the agent uses a template only if the server refuses a session in `postgres`.
  */
 function selectDatabases({
   pgdb,
@@ -48,8 +48,8 @@ function selectDatabases({
 const templateDatabases = ['template0', 'template1'];
 
 /**
- * Returns the password of a database user. monitor_password comes first, for monitor_user. Next comes the file in the parameter passfile
- * or, without that parameter, the service user's ~/.pgpass.
+ * Returns the password of a database user. For monitor_user, the parameter monitor_password takes precedence. Otherwise the password comes
+ * from the file that the parameter passfile names, by default the service user's ~/.pgpass.
  */
 export function findServerPassword(user: string, context: ActionContext, passfile?: string): string | undefined {
   const p = context.call.parameters;
@@ -66,7 +66,10 @@ export function findServerPassword(user: string, context: ActionContext, passfil
 
 const maxPassfileBytes = 1024 * 1024;
 
-/** Returns the text of the password file, or an empty text. Like libpq, the function ignores a ~/.pgpass that other users may read. */
+/**
+ * Returns the text of the password file, or an empty string if the file cannot be read. Like libpq, the function ignores a ~/.pgpass that
+ * other users may read.
+ */
 export function readPassfile({ call: { parameters: p }, user }: Pick<ActionContext, 'call' | 'user'>): string {
   const file = p.passfile === '' ? join(user.home, '.pgpass') : p.passfile;
   return p.passfile === '' && !isPrivateFile(file, user.uid) ? '' : (readTextIfSmall(file, maxPassfileBytes) ?? '');
@@ -80,8 +83,8 @@ function selectHost({ pghost, socketdir }: HostParameters): string | undefined {
 }
 
 /**
- * Returns the host names by which libpq finds this server in a password file: localhost for the default socket, and also the directory for
- * any other socket.
+ * Returns the host names by which libpq finds this server in a password file: `localhost` for the default socket, the directory and
+ * `localhost` for any other socket, and the host name for TCP.
  */
 function listPassfileHosts(where: HostParameters): readonly string[] {
   const host = selectHost(where);

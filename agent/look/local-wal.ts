@@ -1,5 +1,5 @@
 // Reads pg_wal for two decisions: whether a failed promotion has changed the timeline, and whether a standby that is recorded as out of
-// date has all WAL.
+// date has the WAL of all other nodes.
 import { join } from 'node:path';
 import { listDirectory, readText } from '../../lib/host/files/disk.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
@@ -8,7 +8,7 @@ import { buildHistoryName, parseHistoryFile, type TimelineHistory } from '../../
 import { selectLaterLsn } from '../../lib/postgres/wal/lsn.ts';
 import type { ServerStatus } from '../../lib/postgres/server/queries.ts';
 import { findNewestWalTimeline } from '../../lib/postgres/wal/wal-files.ts';
-import { calculateChecksumBefore } from '../../lib/postgres/wal/wal-checksum.ts';
+import { calculateWalChecksumBefore } from '../../lib/postgres/wal/wal-checksum.ts';
 import { isReplicated, type AgentCall } from '../invocation.ts';
 import { readPublishedHistories, needsWalComparison } from '../rules/election/wal-completeness.ts';
 import { needsWalTimeline } from '../rules/election/promotion-intent.ts';
@@ -16,8 +16,8 @@ import type { ActionContext } from '../context.ts';
 import { getServerStatus, type HistoryComparison, type Snapshot } from '../snapshot.ts';
 
 /**
- * Returns the snapshot with the newest timeline in pg_wal, if a promotion may have failed. If the records permit no promotion, adds a
- * comparison of WAL instead.
+ * Adds the newest timeline in pg_wal to the snapshot if `needsWalTimeline` is true. Otherwise adds a comparison with the other nodes' WAL
+ * if `needsWalComparison` is true.
  */
 export function addLocalWal(
   { action, call, user }: Pick<ActionContext, 'action' | 'call' | 'user'>,
@@ -35,8 +35,8 @@ export function addLocalWal(
 }
 
 /**
- * Compares this node's WAL with what the other nodes have published. Returns undefined if pg_wal lacks the history of this node's timeline,
- * or if no LSN is known.
+ * Compares this node's WAL with what the other nodes have published. Returns undefined if pg_wal lacks the history file of this node's
+ * timeline, or if the server has reported no end of WAL.
  */
 function compareWithPeers(snapshot: Snapshot, call: AgentCall): HistoryComparison | undefined {
   const { pgdata } = call.parameters;
@@ -45,11 +45,11 @@ function compareWithPeers(snapshot: Snapshot, call: AgentCall): HistoryCompariso
   if (lineage === undefined) return undefined;
   const sums = Object.entries(readPublishedHistories({ snapshot, call })).map(([node, other]) => [
     node,
-    calculateChecksumBefore(pgdata, lineage, other.lineage.end),
+    calculateWalChecksumBefore(pgdata, lineage, other.lineage.end),
   ]);
   return {
     lineage,
-    sum: calculateChecksumBefore(pgdata, lineage, lineage.end),
+    sum: calculateWalChecksumBefore(pgdata, lineage, lineage.end),
     sums: Object.fromEntries(sums) as HistoryComparison['sums'],
   };
 }

@@ -5,8 +5,8 @@ import { OperationalError, type Result } from '../../lib/host/processes/exec.ts'
 import { execAs } from '../../lib/host/identity.ts';
 import type { Process } from '../../lib/host/processes/processes.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
-import { queryCibArgv, readCluster, type Cluster } from '../../lib/pacemaker/cib/state.ts';
-import { measureRestoreMs } from '../../lib/postgres/server/children.ts';
+import { queryCibArgv, parseCluster, type Cluster } from '../../lib/pacemaker/cib/state.ts';
+import { measureRestoreCommandMs } from '../../lib/postgres/server/children.ts';
 import { controlDataArgv, findShutdownCheckpoint, wasShutDownCleanly } from '../../lib/postgres/data/controldata.ts';
 import type { SessionFailure } from '../../lib/postgres/client/failure.ts';
 import {
@@ -20,7 +20,7 @@ import { findNewestWalTimeline } from '../../lib/postgres/wal/wal-files.ts';
 import { parameters as declared } from '../../meta/parameters.ts';
 import { selectQueries } from './required-queries.ts';
 import { findOwnPostmaster, readServerFiles, type ServerFiles } from './files.ts';
-import { calculateControlDataMs } from './control-file.ts';
+import { calculateControlDataTimeoutMs } from './control-file.ts';
 import { addRejoinFacts, readRejoinFacts } from './rejoin-facts.ts';
 import { addConfiguredSettings } from './settings.ts';
 import { readWalDiskSpace } from './wal-disk-space.ts';
@@ -33,8 +33,8 @@ import { buildServerTarget } from './local-connection.ts';
 import type { ServerSession, Snapshot } from '../snapshot.ts';
 
 /**
- * The CIB as one action knows it. The action reads the CIB once, and applies its own attribute writes to this cache. The action reads the
- * membership again if a decision needs it.
+ * The copy of the CIB that the agent caches during one action. The action reads the CIB once, and applies its own attribute writes to this
+ * cache. The action reads the cluster membership again if a decision needs it.
  */
 export type ActionCache = {
   cluster: Cluster | undefined;
@@ -71,13 +71,13 @@ export async function takeSnapshot(context: ActionContext, cache: ActionCache): 
 /** Returns how long restore_command has been running, for the actions that wait for recovery. */
 function measureRestoreTime({ action }: ActionContext, postmaster: Process | undefined): number | undefined {
   return postmaster !== undefined && (action === 'promote' || action === 'start')
-    ? measureRestoreMs(postmaster)
+    ? measureRestoreCommandMs(postmaster)
     : undefined;
 }
 
 /**
- * Returns the time until which the action may wait for a change. In the background job the deadline moves with each step, because a base
- * backup may take hours.
+ * Returns the time until which the action may wait for a change. In the background job of a rejoin, the wait counts from the end of the
+ * last step, because a base backup may take hours.
  */
 export function calculateWaitDeadline(
   { deadline, maxWaitMs }: ActionContext,
@@ -86,7 +86,7 @@ export function calculateWaitDeadline(
   return maxWaitMs === undefined ? deadline : lastStepMs + maxWaitMs;
 }
 
-/** Adds the facts that only some decisions need. The facts that are already in the snapshot determine which are needed. */
+/** Adds the facts that only some decisions need. The snapshot so far determines which further facts are needed. */
 async function addRequiredFacts(context: ActionContext, first: Snapshot): Promise<Snapshot> {
   const snapshot = addLocalWal(context, first);
   if (needsPeerRecords(context.action, snapshot, context.call))
@@ -126,7 +126,7 @@ async function queryServer(
     queryStarted();
     return synchronisesSlots(context.call) ? slotStatusSql : serverStatusSql;
   });
-  const result = readServerAnswer(first);
+  const result = parseServerAnswer(first);
   if ('failure' in result) return result;
   const answer = addNewestTimeline(result.answer, context);
   const extra = selectMonitorSql(context);
@@ -137,8 +137,8 @@ async function queryServer(
   };
 }
 
-/** Reads the server's reply. An unreadable row counts as a failure of the server, not as a bug of the agent. */
-function readServerAnswer(first: QueryResult | undefined): { answer: ServerStatus } | { failure: SessionFailure } {
+/** Parses the server's reply to the status query. An unreadable row counts as a failure of the server, not as a bug of the agent. */
+function parseServerAnswer(first: QueryResult | undefined): { answer: ServerStatus } | { failure: SessionFailure } {
   if (first === undefined) return { failure: { kind: 'failed', message: 'no answer' } };
   if ('failure' in first) return first;
   try {
@@ -167,8 +167,8 @@ function addNewestTimeline(answer: ServerStatus, context: ActionContext): Server
 }
 
 /**
- * Returns monitor_sql if the agent must run it: the default needs no query. Like the pgsql agent, this agent does not run monitor_sql on a
- * standby of a promotable clone.
+ * Returns the statement in monitor_sql if the agent must run it. The default statement is never run, because the agent's status query
+ * already shows that the server answers. Like the pgsql agent, this agent does not run monitor_sql on a standby of a promotable clone.
  */
 function selectMonitorSql({
   action,
@@ -191,12 +191,12 @@ async function readShutdownFacts({
   deadline,
 }: ActionContext): Promise<ShutdownFacts | undefined> {
   if (action !== 'demote' || p.demote_to !== 'standby') return undefined;
-  const timeoutMs = calculateControlDataMs({ deadline });
+  const timeoutMs = calculateControlDataTimeoutMs({ deadline });
   const result = await execAs(user, exec)({ argv: controlDataArgv(p.pgctl, p.pgdata), timeoutMs });
   try {
     return { cleanShutdown: wasShutDownCleanly(result), shutdownAt: findShutdownCheckpoint(result) };
   } catch (error) {
-    if (error instanceof OperationalError) return { cleanShutdown: false }; // without this proof the server stays stopped
+    if (error instanceof OperationalError) return { cleanShutdown: false }; // without proof of a clean shutdown the server stays stopped
     throw error;
   }
 }
@@ -210,7 +210,7 @@ function calculateCibTimeoutMs(context: Pick<ActionContext, 'deadline'>): number
   return Math.max(500, Math.min(10_000, timeLeftMs(context) / 2));
 }
 
-/** Returns the CIB that the launcher has prefetched. Queries the CIB if no text was prefetched. */
+/** Returns the CIB that the launcher has prefetched. Queries the CIB if the launcher's query is missing or has failed. */
 async function readFirstCib(context: ActionContext): Promise<Result> {
   return (await context.prefetched?.read(calculateCibTimeoutMs(context))) ?? queryCib(context);
 }
@@ -225,7 +225,7 @@ async function refreshCachedCib(
   const result = first ? await readFirstCib(context) : await queryCib(context);
   await serverQueryStarted;
   try {
-    const now = readCluster(result, context.call.resource);
+    const now = parseCluster(result, context.call.resource);
     // A probe without quorum has written no attributes, and waits for those of the other nodes. So the function replaces the whole cached
     // CIB.
     const known = isProbeWithoutQuorum(cache.cluster, context.call) ? undefined : cache.cluster;

@@ -1,6 +1,6 @@
 // Reads the CIB copies of the other members, to prove that a written attribute has reached them.
 import { OperationalError, type Exec, type Result } from '../../lib/host/processes/exec.ts';
-import { queryNodesArgv, readNodesAttributes, type Cluster, type ClusterNode } from '../../lib/pacemaker/cib/state.ts';
+import { queryNodesArgv, parseNodesAttributes, type Cluster, type ClusterNode } from '../../lib/pacemaker/cib/state.ts';
 import { attributes } from '../../meta/attributes.ts';
 import type { AgentCall } from '../invocation.ts';
 import { listOtherMembers } from '../rules/sync/record-proof.ts';
@@ -19,14 +19,14 @@ export async function queryPeerDataStatus(
   const answers = listOtherMembers(snapshot, call).map(async (member) => {
     const name = snapshot.cluster?.nodes[member]?.name ?? member;
     const timeoutMs = Math.max(500, Math.min(memberTimeoutMs, leftMs / 2));
-    return [member, readDataStatus(await exec({ argv: queryNodesArgv(name), timeoutMs }), key)] as const;
+    return [member, parseDataStatus(await exec({ argv: queryNodesArgv(name), timeoutMs }), key)] as const;
   });
   return Object.fromEntries(await Promise.all(answers));
 }
 
 /**
- * Returns the cached CIB with the current membership. The cached attributes of online nodes remain, because this action has written some of
- * them.
+ * Returns the cached CIB, updated with the current cluster membership. The cached attributes of online nodes remain, because this action
+ * may have written some of these attributes.
  */
 export function updateMembership(known: Cluster, now: Cluster): Cluster {
   const nodes = Object.entries(now.nodes).map(([name, node]): [string, ClusterNode] => {
@@ -37,9 +37,9 @@ export function updateMembership(known: Cluster, now: Cluster): Cluster {
   return { ...now, nodes: Object.fromEntries(nodes) };
 }
 
-function readDataStatus(result: Result, key: string): Readonly<Record<string, string>> {
+function parseDataStatus(result: Result, key: string): Readonly<Record<string, string>> {
   try {
-    const records = Object.entries(readNodesAttributes(result)).map(([node, values]) => [node, values[key] ?? '']);
+    const records = Object.entries(parseNodesAttributes(result)).map(([node, values]) => [node, values[key] ?? '']);
     return Object.fromEntries(records) as Record<string, string>;
   } catch (error) {
     if (error instanceof OperationalError) return {};

@@ -20,8 +20,8 @@ export type PrimaryConnectionContext = {
 };
 
 /**
- * Calls `ask` with a client whose libpq service file has two entries. `replication` connects as a standby does, and `database` is an
- * ordinary connection, which pg_rewind needs.
+ * Calls `ask` with a client for the primary. The client's libpq service file has two entries. `replication` connects as a standby does, and
+ * `database` is an ordinary connection, which pg_rewind needs.
  */
 export async function withPrimaryClient<T>(
   context: PrimaryConnectionContext,
@@ -45,8 +45,8 @@ function buildServiceFilePrefix({ call }: PrimaryConnectionContext): string {
 }
 
 /**
- * Kills programs that an earlier, killed agent has left running, because they would still write into the data directory. Returns when they
- * have ended.
+ * Kills programs that an earlier, killed agent has left running, because these programs would still write into the data directory. Returns
+ * when the programs have ended, or at the deadline.
  */
 export async function killLeftoverPrograms(context: PrimaryConnectionContext): Promise<void> {
   const leftovers = listProcessesUnder(buildServiceFilePrefix(context), context.user.uid);
@@ -63,7 +63,10 @@ const transientErrors: Readonly<Record<string, string>> = {
   ECONNRESET: 'the server at the primary’s address closes the connection',
 };
 
-/** Returns the primary's system identifier and timeline history. Throws `OperationalError` if the primary does not answer. */
+/**
+ * Returns the primary's system identifier and timeline history, or why the primary does not answer. Throws `OperationalError` if the answer
+ * is not that of a PostgreSQL server.
+ */
 export function queryPrimaryHistory(
   { call, deadline }: PrimaryConnectionContext,
   primary: ServiceClient,

@@ -1,10 +1,10 @@
-// Collects the facts that decide whether and how this node rejoins the primary. Most of them are needed only before a start.
+// Collects the facts that decide whether and how this node rejoins the primary. Most of these facts are needed only before a start.
 import { join } from 'node:path';
 import { exists } from '../../lib/host/files/disk.ts';
 import { asPathOwner, asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { hasSystemd } from '../../lib/host/processes/systemd.ts';
-import { readSourceSize, sourceSizeArgv } from '../../lib/postgres/data/base-backup.ts';
+import { parseSourceSize, sourceSizeArgv } from '../../lib/postgres/data/base-backup.ts';
 import { findMissingData, buildDataPaths, checkReplacementSpace } from '../../lib/postgres/data/data-directory.ts';
 import { gatherDivergenceEvidence } from './divergence.ts';
 import { readFailedBackup } from '../records/failed-base-backup.ts';
@@ -25,8 +25,8 @@ export function buildPreservedWalPath(name: string, { call }: Pick<ActionContext
 }
 
 /**
- * Returns the state of the background job, and before a start also the state of the data directory. If no rejoin runs, the state of the job
- * costs only one check for a missing file.
+ * Returns the state of the background job, and before a start also the state of the data directory. If no job is recorded, reading its
+ * state takes only one file lookup.
  */
 export async function readRejoinFacts(context: ActionContext, alive: boolean): Promise<Partial<Snapshot>> {
   const { action, call, exec } = context;
@@ -39,7 +39,7 @@ export async function readRejoinFacts(context: ActionContext, alive: boolean): P
     background: context.job !== true && hasSystemd(),
     failedCopy: readFailedBackup(call.resource),
     rewinding: readStartedRewind(call),
-    // A new volume still belongs to root.
+    // A data directory on a newly mounted volume may still belong to root.
     ...asPathOwner(`${pgdata}/PG_VERSION`, context.user, () => readDataFacts(pgdata, alive)),
   };
 }
@@ -54,8 +54,8 @@ function readDataFacts(pgdata: string, alive: boolean): Pick<Snapshot, 'copy' | 
 }
 
 /**
- * Adds the evidence of a divergence and the preserved WAL. The agent needs them before a start, and while the primary records this standby
- * as disconnected.
+ * Adds the comparison with the primary's data to the snapshot, and before a start also the state of the preserved WAL. The agent needs the
+ * comparison before a start, and while the primary records this standby as disconnected.
  */
 export async function addRejoinFacts(context: ActionContext, seen: Snapshot): Promise<Snapshot> {
   return needsFollowCheck(context.action, seen, context.call)
@@ -97,9 +97,9 @@ function findPreservedWal(
 function readPreservedWal(name: string, end: string | undefined, context: ActionContext): PreservedWal {
   const record = readPreservedWalRecord(context.call, name);
   const control = `${buildPreservedWalPath(name, context)}/pg_control`;
-  const isThere = record !== undefined && asServiceUser(context.user, () => exists(control));
+  const hasSavedFiles = record !== undefined && asServiceUser(context.user, () => exists(control));
   return {
-    complete: isThere && (end === undefined || record.end === end),
+    complete: hasSavedFiles && (end === undefined || record.end === end),
     rewound: record?.rewound === true,
     noRewind: record?.noRewind,
   };
@@ -113,7 +113,7 @@ async function queryBackupSource(context: ActionContext): Promise<BackupSource> 
       primary.run(sourceSizeArgv(psql, 'database'), { timeoutMs }),
     );
     return {
-      ...readSourceSize(answer),
+      ...parseSourceSize(answer),
       ...asPathOwner(`${pgdata}/PG_VERSION`, context.user, () => checkReplacementSpace(pgdata)),
     };
   } catch (error) {

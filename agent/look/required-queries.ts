@@ -24,7 +24,7 @@ export function selectQueries(action: Action, call: AgentCall): RequiredQueries 
     : { session: needed.session, cluster: call.parameters.check_wal_receiver && needed.cluster };
 }
 
-const selectAllIf = (isNeeded: boolean): RequiredQueries => (isNeeded ? serverAndClusterQueries : noQueries);
+const selectAllQueriesIf = (isNeeded: boolean): RequiredQueries => (isNeeded ? serverAndClusterQueries : noQueries);
 
 function selectNotifyQueries(call: AgentCall): RequiredQueries {
   if (call.notification === undefined || !isReplicated(call)) return noQueries;
@@ -32,9 +32,9 @@ function selectNotifyQueries(call: AgentCall): RequiredQueries {
   switch (`${type}-${operation}` as const) {
     case 'post-start':
     case 'post-stop':
-      return selectAllIf(promoted[0] === call.node);
+      return selectAllQueriesIf(promoted[0] === call.node);
     case 'post-demote':
-      return selectAllIf(!demoting.includes(call.node));
+      return selectAllQueriesIf(!demoting.includes(call.node));
     case 'post-promote':
       return { session: false, cluster: true };
     case 'pre-promote':

@@ -9,13 +9,13 @@ import { readArguments } from '../../lib/host/processes/processes.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import {
   readConfigFiles,
-  readServerOptions,
+  parseServerOptions,
   UnreadableSettings,
   type ConfigReader,
   type Settings,
 } from '../../lib/postgres/settings/config-files.ts';
 import { controlDataArgv } from '../../lib/postgres/data/controldata.ts';
-import { readRecordedLimits, type StandbyLimits } from '../../lib/postgres/settings/standby-limits.ts';
+import { parseRecordedLimits, type StandbyLimits } from '../../lib/postgres/settings/standby-limits.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
 import { isReplicated } from '../invocation.ts';
 import { changeIncludeLine } from '../rules/settings/include-line.ts';
@@ -25,7 +25,7 @@ import { relevantSettingNames } from '../rules/settings/overrides.ts';
 import { formatRepModeConf } from '../rules/sync/sync-names.ts';
 import type { ActionContext } from '../context.ts';
 import type { ConfiguredSettings, Snapshot } from '../snapshot.ts';
-import { calculateControlDataMs } from './control-file.ts';
+import { calculateControlDataTimeoutMs } from './control-file.ts';
 
 const maxConfigBytes = 1024 * 1024;
 
@@ -57,23 +57,26 @@ async function readPrimaryLimits({
   exec,
   deadline,
 }: ActionContext): Promise<StandbyLimits | undefined> {
-  const timeoutMs = calculateControlDataMs({ deadline });
+  const timeoutMs = calculateControlDataTimeoutMs({ deadline });
   try {
-    return readRecordedLimits(await execAs(user, exec)({ argv: controlDataArgv(p.pgctl, p.pgdata), timeoutMs }));
+    return parseRecordedLimits(await execAs(user, exec)({ argv: controlDataArgv(p.pgctl, p.pgdata), timeoutMs }));
   } catch (error) {
     if (error instanceof OperationalError) return undefined; // the server checks the limits at its start
     throw error;
   }
 }
 
-/** Reads the settings on which a decision depends. `beforeStart`: also those in files that a start is about to write. */
+/**
+ * Reads the settings in `relevantSettingNames`. With `beforeStart`, the result includes the settings in the files that the start is about
+ * to write.
+ */
 function readRelevantSettings({ call }: ActionContext, beforeStart: boolean): Settings {
   const { config, pgdata, start_opt: startOptions, ctl_opt: ctlOptions } = call.parameters;
   const read = beforeStart ? createReaderWithPendingFiles(call) : readConfigFile;
   const all = {
     ...readConfigFiles(config, pgdata, { read, list: listConfigFiles }),
-    ...readServerOptions(extractServerOptions(ctlOptions), 'ctl_opt'),
-    ...readServerOptions(startOptions, 'start_opt'),
+    ...parseServerOptions(extractServerOptions(ctlOptions), 'ctl_opt'),
+    ...parseServerOptions(startOptions, 'start_opt'),
   };
   const needed = Object.entries(all).filter(
     ([name, { value }]) => relevantSettingNames.includes(name) && !isSameDataDirectory(name, value, pgdata),
@@ -117,5 +120,5 @@ function isSameDataDirectory(name: string, value: string, pgdata: string): boole
 }
 
 function readServerCommandLine(pid: number): Settings {
-  return readServerOptions(readArguments(pid).map(quoted).join(' '), 'the command line');
+  return parseServerOptions(readArguments(pid).map(quoted).join(' '), 'the command line');
 }

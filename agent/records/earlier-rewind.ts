@@ -1,5 +1,6 @@
-// Moves the record of a rewind from the path where earlier versions of the agent stored it. So the agent can be updated during a rewind.
-// The old path is in tmpdir, which belongs to the service user. So the agent reads the earlier record once and ignores later changes there.
+// Moves the record of a rewind from the path where earlier versions of the agent stored it, so that the agent can be updated during a
+// rewind. The old path is in tmpdir, which belongs to the service user. So the agent reads the earlier record once and ignores later
+// changes there.
 import { readFirstLine, readTextIfSmall } from '../../lib/host/files/bounded-read.ts';
 import { exists, deleteFile } from '../../lib/host/files/disk.ts';
 import { asPathOwner } from '../../lib/host/files/as-owner.ts';
@@ -19,7 +20,10 @@ import type { ActionContext } from '../context.ts';
 /** Size limit of the record, which lists each diverged transaction. */
 const maxRecordBytes = 16 * 1024 * 1024;
 
-/** Moves the record to root's directory at the first start of this version. Does nothing while the background job runs. */
+/**
+ * Moves the record to root's directory at the first `start` action after an update of the agent. Does nothing while the background job
+ * runs.
+ */
 export async function adoptEarlierRewind(context: ActionContext): Promise<void> {
   const { call } = context;
   if (!isReplicated(call) || isEarlierRewindAdopted(call) || (await isRejoinRunning(context))) return;
@@ -30,7 +34,10 @@ export async function adoptEarlierRewind(context: ActionContext): Promise<void> 
   if (name !== undefined) asPathOwner(file, context.user, () => deleteFile(file));
 }
 
-/** Returns true while a background job runs, because an earlier version of the agent may have started that job. */
+/**
+ * Returns true while another process runs the background job. That job may belong to an earlier version of the agent, which still uses the
+ * old path.
+ */
 async function isRejoinRunning({ job, call, exec }: ActionContext): Promise<boolean> {
   return job !== true && (await readRejoinJobState(call.resource, exec))?.state === 'runs';
 }

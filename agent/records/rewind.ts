@@ -1,6 +1,6 @@
-// Records that a rewind has started, and which WAL was preserved for it. By these records the agent, as root, decides whether to start the
-// server, rewind it or replace its data. So these records are in root's directory, and survive a reboot. The preserved WAL itself is in
-// tmpdir and belongs to the service user.
+// Records that a rewind has started, and which WAL was preserved for it. The agent runs as root, and uses these records to decide whether
+// to start the server, rewind it or replace its data. So these records are in a directory that belongs to root, and survive a reboot. The
+// preserved WAL itself is in tmpdir and belongs to the service user.
 import { join } from 'node:path';
 import { readBoundedText } from '../../lib/host/files/bounded-read.ts';
 import { exists, makeDirectory, deleteFile, replaceFile } from '../../lib/host/files/disk.ts';
@@ -48,7 +48,7 @@ function writeRecordFile(location: RecordLocation, file: string, text: string): 
   replaceFile(file, text, { ...rootOwner, mode: 0o600 });
 }
 
-/** Returns the name of the preserved WAL if a rewind has started and not finished; undefined otherwise. */
+/** Returns the folder name of the preserved WAL if a rewind has started and not finished; undefined otherwise. */
 export function readStartedRewind(location: RecordLocation): string | undefined {
   const name = readRecordFile(buildStartedRewindPath(location))?.trim();
   if (name === undefined || isPreservedWalName(name)) return name;
@@ -81,7 +81,10 @@ export function removePreservedWalRecord(location: RecordLocation, name: string)
 
 const buildAdoptedMarkPath = (location: RecordLocation): string => join(buildRecordFolder(location), 'adopted');
 
-/** Returns true if the agent has moved the record of an earlier version here. The agent then ignores the old path. */
+/**
+ * Returns true if the agent has already moved any rewind record of an earlier agent version out of tmpdir. The agent then ignores such
+ * records in tmpdir.
+ */
 export function isEarlierRewindAdopted(location: RecordLocation): boolean {
   return exists(buildAdoptedMarkPath(location));
 }

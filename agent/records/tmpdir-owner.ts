@@ -1,5 +1,6 @@
 // Records which resource uses a tmpdir, because two resources in one directory would overwrite each other's locks, settings and rewinds.
-// The record is in root's directory. A record that an earlier version wrote to tmpdir is valid until root's directory has a record.
+// The record is in the agent's state directory, which belongs to root. Until that record exists, the agent uses the record that an earlier
+// version of the agent wrote to tmpdir.
 import { join, resolve } from 'node:path';
 import { readFirstLine } from '../../lib/host/files/bounded-read.ts';
 import { createFile, makeDirectory, realPath, deleteFile } from '../../lib/host/files/disk.ts';
@@ -47,9 +48,9 @@ export function recordTmpdirOwner(context: TmpdirContext): void {
   const { resource, stateFolder, parameters } = context.call;
   const root = { uid: 0, gid: 0 };
   for (const folder of [stateFolder, join(stateFolder, 'tmpdir')]) makeDirectory(folder, { ...root, mode: 0o700 });
-  const isMade = createFile(buildTmpdirRecordPath(context), `${resource}\n`, { ...root, mode: 0o600 });
+  const isCreated = createFile(buildTmpdirRecordPath(context), `${resource}\n`, { ...root, mode: 0o600 });
   const other = findOtherTmpdirOwner(context);
   if (other !== undefined) throw new Error(`${parameters.tmpdir} is in use by resource ${other.owner}`);
   const earlier = `${parameters.tmpdir}/cfpgsql.resource`;
-  if (isMade) asPathOwner(earlier, context.user, () => deleteFile(earlier));
+  if (isCreated) asPathOwner(earlier, context.user, () => deleteFile(earlier));
 }

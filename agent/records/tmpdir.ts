@@ -5,8 +5,9 @@ import { asTargetOwner } from '../../lib/host/files/as-owner.ts';
 import type { ActionContext } from '../context.ts';
 
 /**
- * Creates tmpdir. If only root can change the path, the service user becomes the owner of the directory. The group stays unchanged, as with
- * the pgsql agent. Throws `OperationalError` if the directory belongs to another user and a user other than root could have created it.
+ * Creates tmpdir. If no user but root can change the directories on the path, root makes the service user the owner of tmpdir. The group
+ * stays unchanged, as with the pgsql agent. Throws `OperationalError` if the directory belongs to another user and a user other than root
+ * could have created it.
  */
 export function makeTmpdir({ call, user }: Pick<ActionContext, 'call' | 'user'>): void {
   const { tmpdir } = call.parameters;

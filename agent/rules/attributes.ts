@@ -1,5 +1,5 @@
-// Reads node attributes, and returns the steps that change them. A write starts a process, so there is no step for an attribute that has
-// the right value.
+// Reads node attributes, and returns the steps that change them. Each write starts a process, so no step is returned for an attribute that
+// already has the wanted value.
 import { attributes, type AttributeKey } from '../../meta/attributes.ts';
 import { changeNodeAttribute, type ClusterNode } from '../../lib/pacemaker/cib/state.ts';
 import type { AgentCall } from '../invocation.ts';

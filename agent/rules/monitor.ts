@@ -111,15 +111,18 @@ function monitorRecordedPrimary(answer: ServerStatus, { snapshot, call }: RuleAr
   return lookAgainOrFinish({ ...recorded, steps }, answer, { snapshot, call });
 }
 
-/** Returns the steps that ban a rogue primary and lock its data, so that its next start compares them with the primary's. */
+/**
+ * Returns the steps that ban a rogue primary and lock its data, so that the next start compares these data with those of the region's
+ * primary.
+ */
 function banRoguePrimary({ snapshot, call }: RuleArguments): readonly Step[] {
   return [...banThisNode({ snapshot, call }), ...lockRoguePrimary(snapshot)];
 }
 
 /**
  * Adopts a running primary that a probe has found. In synchronous mode with go_alone=proven, the adoption is recorded like a promotion: the
- * other nodes count as out of date until they stream. An older copy of the CIB then has fewer changes, so Pacemaker does not prefer it when
- * partitions merge.
+ * other nodes count as out of date until they stream. These writes also raise the version of this CIB, so Pacemaker does not prefer an
+ * older copy when partitions merge.
  */
 function adoptRunningPrimary({ snapshot, call }: RuleArguments): Decision | undefined {
   const isAdopted = isElected({ snapshot, call });
@@ -138,10 +141,16 @@ function isDefaultMonitorSql(call: AgentCall): boolean {
   return call.parameters.monitor_sql === parameters.monitor_sql.default;
 }
 
-/** Adds the include line for rep_mode.conf, which the action `start` writes. A standby that was started in another way may lack it. */
+/**
+ * The step that adds the include line for rep_mode.conf. The action `start` writes that line, so a server that was started in another way
+ * may lack the line.
+ */
 const includeRepModeConfStep: Step = { do: 'include in configuration', file: 'rep_mode.conf' };
 
-/** Looks again if the standby names in rep_mode.conf have changed, or if the server has not loaded them. */
+/**
+ * Looks again if the standby names in rep_mode.conf have changed, if the server has not loaded them, or if a standby is catching up.
+ * Otherwise ends the monitor.
+ */
 function lookAgainOrFinish(
   { steps, again, because }: StandbyRecording,
   answer: ServerStatus,

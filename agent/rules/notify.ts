@@ -27,7 +27,7 @@ export function handleNotification(snapshot: Snapshot, call: AgentCall): Decisio
   return notificationRules[`${call.notification.type}-${call.notification.operation}`](snapshot, call);
 }
 
-/** Records the standbys at once if this node is the primary, instead of at its next monitor. */
+/** If this node is the primary, records each standby's data status and promotion score now, without waiting for the next monitor. */
 function recordStandbysIfPrimary(snapshot: Snapshot, call: AgentCall): Decision {
   const answer = getServerStatus(snapshot);
   const mine = call.notification?.promoted[0] === call.node;
@@ -44,14 +44,14 @@ function recordStandbysIfPrimary(snapshot: Snapshot, call: AgentCall): Decision 
  */
 function banDuringOtherPromotion(snapshot: Snapshot, call: AgentCall): Decision {
   const node = call.notification?.promoting[0];
-  if (!hasBaselineComparison(call) || node === undefined || node === call.node) return exit('success');
+  if (!needsBaselineComparison(call) || node === undefined || node === call.node) return exit('success');
   const mine = readAttribute(snapshot, call, { node: call.node, key: 'baseline' });
   const other = readAttribute(snapshot, call, { node, key: 'baseline' });
   if (mine === undefined || other === undefined || mine <= other) return exit('success');
   return exitAfter('generic', [{ do: 'ban this node' }], { code: 'NEWER_THAN_PROMOTED', mine, other, node });
 }
 
-function hasBaselineComparison(call: AgentCall): boolean {
+function needsBaselineComparison(call: AgentCall): boolean {
   return call.members.length > 2 && call.parameters.rep_mode === 'sync';
 }
 

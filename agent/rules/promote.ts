@@ -1,4 +1,5 @@
-// Decides how a standby is promoted: the proofs and records that come first, the promotion, and the records after it.
+// Decides how a standby is promoted: the checks and node attributes before the promotion, the promotion itself, and the node attributes
+// after it.
 import type { ServerStatus } from '../../lib/postgres/server/queries.ts';
 import { listPeers, type AgentCall } from '../invocation.ts';
 import { exit, exitAfter, lookAgainAfter, waitOrFail, type RuleArguments, type Decision } from '../decision.ts';
@@ -40,8 +41,8 @@ export function promoteStandby(snapshot: Snapshot, call: AgentCall): Decision {
 }
 
 /**
- * Restarts the standby if it could not be promoted quickly as it is. A standby with lower limits than the primary's, such as
- * max_connections, would exit at the promotion. A WAL archive that does not answer would delay the promotion.
+ * Restarts the standby if its current state would make the promotion fail or take long. A standby with lower limits than the primary's,
+ * such as max_connections, would exit at the promotion. A WAL archive that does not answer would delay the promotion.
  */
 function restartBeforePromotion(snapshot: Snapshot, call: AgentCall): Decision | undefined {
   if (call.parameters.restart_on_promote) return undefined;
@@ -95,8 +96,8 @@ function promoteCandidate({ answer, position }: PromotionCandidate, snapshot: Sn
 }
 
 /**
- * Returns the steps that correct outdated records. If this node has all WAL of all members, its own record and those of later promotions
- * are wrong, even if this promotion fails.
+ * Returns the steps that correct outdated records. If this node has all WAL of all members, a record that this node is out of date is
+ * wrong, and so are the records of later promotions. The corrections stay valid even if this promotion fails.
  */
 function correctOutdatedRecords({ answer }: PromotionCandidate, context: RuleArguments): readonly Step[] {
   const { snapshot, call } = context;
@@ -138,9 +139,9 @@ function awaitPromotionProof(first: readonly Step[], { snapshot, call }: RuleArg
 }
 
 /**
- * The rule for a promotion while the server is stopped. The agent resumes only a promotion with restart_on_promote during which the agent
- * was killed. No other case leaves both PGSQL.lock and the attribute `baseline`, because every demote, stop and start deletes that
- * attribute.
+ * The rule for a promotion while the server is stopped. The agent continues only a promotion with restart_on_promote that was interrupted
+ * because the agent was killed. No other case leaves both PGSQL.lock and the attribute `baseline`, because every demote, stop and start
+ * deletes that attribute.
  */
 export function resumePromotion(snapshot: Snapshot, call: AgentCall): Decision {
   const isStarted = snapshot.lock && readAttribute(snapshot, call, { node: call.node, key: 'baseline' }) !== undefined;
@@ -172,9 +173,9 @@ export function finishPromotion(snapshot: Snapshot, call: AgentCall): Decision {
     ...setOwnAttribute(snapshot, call, { key: 'dataStatus', value: 'LATEST' }),
     ...(record.length > 0 ? [] : setOwnAttribute(snapshot, call, { key: 'promoting', value: undefined })),
     ...setOwnAttribute(snapshot, call, { key: 'lineage', value: undefined }),
-    // The attribute `handover` is the end of WAL at this node's last demotion. New WAL makes the published end obsolete.
+    // The attribute `handover` is the end of WAL at this node's last demotion. That value is obsolete once this node writes new WAL.
     ...setOwnAttribute(snapshot, call, { key: 'handover', value: undefined }),
-    ...slots.steps, // these steps depend on the consent, which the next step deletes
+    ...slots.steps, // these steps depend on the attribute `acceptLoss`, which the next step deletes
     ...setOwnAttribute(snapshot, call, { key: 'acceptLoss', value: undefined }),
     ...deleteStandbyObstacle(snapshot, call),
     ...electThisNode({ snapshot, call }),

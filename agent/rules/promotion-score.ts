@@ -1,8 +1,8 @@
 // The promotion score of each node. No other file decides or writes a score: a rule in eslint.config.js enforces that.
 //   -INFINITY  banned     Pacemaker never promotes this node.
 //   100        candidate  A standby that its primary has recorded as current: Pacemaker may promote it without an election.
-//   1000       elected    The primary, or the standby that has won the election. Above every candidate, so that the primary stays.
-// A node without a score is not promoted either: its agent has not started there.
+//   1000       elected    The primary, or the standby that has won the election. Above 100, so that Pacemaker keeps the primary.
+// A node without a score is not promoted either: the resource has not been started on that node.
 import type { PromotionScore } from '../../meta/attributes.ts';
 import type { AgentCall } from '../invocation.ts';
 import type { RuleArguments } from '../decision.ts';
@@ -70,8 +70,8 @@ export function calculateStandbyScore({ dataStatus, voters }: StandbyRecord, cal
     case 'STREAMING|SYNC':
       return candidateScore;
     case 'STREAMING|QUORUM':
-      // The score is that of SYNC if every synchronous standby confirms each commit. If fewer standbys confirm, only an election finds the
-      // standby that has all commits. (The pgsql agent bans such a standby: deviation D10.)
+      // The standby is a candidate, as with STREAMING|SYNC, if every synchronous standby confirms each commit. If fewer standbys confirm,
+      // only an election finds the standby that has all commits. (The pgsql agent bans such a standby: see D10 in docs/deviations.md.)
       return countNeededConfirmations(voters, call) >= voters ? candidateScore : bannedScore;
     case 'STREAMING|ASYNC':
       return call.parameters.rep_mode === 'async' && call.members.length <= 2 ? candidateScore : bannedScore;

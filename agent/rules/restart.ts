@@ -30,7 +30,8 @@ export function restartOnRequest(context: RuleArguments, role: 'primary' | 'stan
   if (request === undefined || hasServerRestarted(request, context)) return undefined;
   if (call.probe || snapshot.remainingMs < minRestartMs) return undefined;
   if (request.from === undefined) return lookAgainAfter(...recordServerPid(request, context, snapshot.postmaster?.pid));
-  // The last step records the pid 0. That prevents a second restart if the new postmaster gets the same pid as the old one.
+  // The last step sets PID in the attribute `restart` to 0. That value prevents a second restart if the new postmaster gets the same pid as
+  // the old one.
   const steps = role === 'primary' ? buildPrimaryRestartSteps(context) : buildRestartSteps(context);
   return lookAgainAfter(...steps, ...recordServerPid(request, context));
 }
@@ -59,7 +60,7 @@ function buildPrimaryRestartSteps({ call }: RuleArguments): readonly Step[] {
 
 /**
  * Returns the step that records the end of a restart. `cfha restart` waits for this record, so the step comes after the steps that record
- * the standbys.
+ * each standby's data status.
  */
 export function recordRestartEnd(context: RuleArguments): readonly Step[] {
   const request = readRestartRequest(context);

@@ -1,4 +1,5 @@
-// Decides how the server starts: as a standby in replication modes, otherwise as its files determine.
+// Decides how the server starts: as a standby in replication modes and with rep_mode=slave; with rep_mode=none, in the role that the data
+// directory determines.
 import type { AgentCall } from '../invocation.ts';
 import { isReplicated } from '../invocation.ts';
 import { exit, exitAfter, lookAgainAfter, type Decision } from '../decision.ts';
@@ -29,8 +30,9 @@ function buildStandbyFileSteps(call: AgentCall, isolated = false): readonly Step
 }
 
 /**
- * Returns true if the data are a rogue primary's, and no comparison has shown that they are part of the primary's. A unit that starts
- * PostgreSQL at boot could make the server follow a primary whose different timeline has the same number.
+ * Returns true if the data are a rogue primary's, and no comparison has shown that the current primary has all their WAL. Such a server
+ * needs a recovery.conf without a primary. Otherwise a systemd unit could start it at boot, and it could follow a different timeline with
+ * the same number.
  */
 function isRogueDataUncompared(snapshot: Snapshot, call: AgentCall): boolean {
   return hasRogueData({ snapshot, call }) && snapshot.evidence?.verdict !== 'same history';
@@ -94,7 +96,7 @@ function buildStartStep(snapshot: Snapshot, call: AgentCall): Step {
   return { do: 'start server', ...asking, ...buildSettingOverrides({ snapshot, call }) };
 }
 
-/** Returns a warning if the standby will start but cannot stream, because the primary has removed the next WAL. */
+/** Returns a warning if the standby will start but cannot stream, because the primary has removed the WAL that the standby needs next. */
 function warnAboutMissingWal({ evidence }: Snapshot): Pick<Decision, 'because'> {
   return evidence?.verdict === 'same history' && evidence.walGone !== undefined
     ? { because: { code: 'WAL_GONE', message: evidence.walGone } }
@@ -149,8 +151,8 @@ function hasReplacedData({ copy, background }: Snapshot): boolean {
 }
 
 /**
- * Returns true while the start must wait for the cloned standby to stream. The old data are removed only after that. Returns false shortly
- * before the deadline.
+ * Returns true while the start must wait for the cloned standby to stream. The old data are removed only when the standby streams. Returns
+ * false shortly before the deadline.
  */
 function isWaitingForStream(snapshot: Snapshot): boolean {
   return hasReplacedData(snapshot) && getServerStatus(snapshot)?.walReceiver !== true && snapshot.remainingMs > 1000;

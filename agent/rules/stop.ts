@@ -47,20 +47,20 @@ export function demoteServer(snapshot: Snapshot, call: AgentCall): Decision {
 
 /**
  * Returns true if the demoted server starts again as a standby. Returns false with restart_on_promote: such a promotion keeps the timeline,
- * so a common history could not be proven.
+ * so the agent could not prove that the new primary has all WAL of this node.
  */
 function isDemotedToStandby(call: AgentCall): boolean {
   return call.parameters.demote_to === 'standby' && !call.parameters.restart_on_promote;
 }
 
 /** Returns true if a promotion of this node has started. The files of the stopped server show whether that promotion has failed. */
-function hasStartedPromotion(snapshot: Snapshot, call: AgentCall): boolean {
+function hasPromotingAttribute(snapshot: Snapshot, call: AgentCall): boolean {
   return readAttribute(snapshot, call, { node: call.node, key: 'promoting' }) !== undefined;
 }
 
 /** The rule for a demotion of a standby, in replication modes. With demote_to=standby only attributes change. */
 export function demoteStandby(snapshot: Snapshot, call: AgentCall): Decision {
-  if (!isDemotedToStandby(call) || hasStartedPromotion(snapshot, call)) return demoteServer(snapshot, call);
+  if (!isDemotedToStandby(call) || hasPromotingAttribute(snapshot, call)) return demoteServer(snapshot, call);
   return exitAfter('success', [
     ...banThisNode({ snapshot, call }),
     ...setOwnAttribute(snapshot, call, { key: 'status', value: 'HS:alone' }),
@@ -75,13 +75,14 @@ export function finishDemotion(snapshot: Snapshot, call: AgentCall): Decision {
   const startsAsStandby =
     isDemotedToStandby(call) &&
     !isRogue &&
-    !hasStartedPromotion(snapshot, call) &&
+    !hasPromotingAttribute(snapshot, call) &&
     findStartRefusal({ snapshot, call }) === undefined;
   if (startsAsStandby && snapshot.cleanShutdown === true) {
     // The lock can be removed: its only purpose is to prevent an unnoticed start of a former primary. If this server has WAL that the new
     // primary lacks, it cannot stream. The new primary then records this node as disconnected, so this node cannot be promoted.
     const unlock: Step = { do: 'remove file', file: 'PGSQL.lock' };
-    // The status is written only once, because clients wait and each write starts a process.
+    // The attribute `status` is written only once, without the intermediate value STOP, because clients wait and each write starts a
+    // process.
     const alone = setOwnAttribute(snapshot, call, { key: 'status', value: 'HS:alone' });
     const prepared = prepareStandbyStart(snapshot, call).filter(
       (step) => step.do !== 'set attribute' || step.key !== 'status',

@@ -16,7 +16,7 @@ export type NodeFacts = {
   /** The text of the configuration file; undefined if it is missing. */
   readonly configText: string | undefined;
   readonly dataWritable: boolean;
-  /** Returns true if missing data are no error, because this node is being rejoined or may need a rejoin. */
+  /** Returns true if a missing or incomplete data directory is not an error, because this node is being rejoined or may need a rejoin. */
   readonly mayLackData: () => boolean;
   /** Returns true if the file belongs to pgdba and no other user may read it. */
   readonly isPrivate: (file: string) => boolean;
@@ -128,7 +128,7 @@ const checkSlotNames: NodeCheck = (call) => {
   return objection && buildFailure('configured', { code: 'SLOT_NAMES_WRONG', name, ...objection });
 };
 
-/** Fails if another resource uses tmpdir. Only a start needs this check, so that the check never stops a running server. */
+/** Fails if another resource uses tmpdir. Only start and validate-all run this check, so it never makes Pacemaker stop a running server. */
 const checkTmpdirOwner = (call: AgentCall, { tmpdirOwner }: NodeFacts): ValidationFailure | undefined => {
   const { tmpdir } = call.parameters;
   const taken = tmpdirOwner();

@@ -1,5 +1,5 @@
-// Decides which backups expire. A restore must be able to reach every time in the last `keep_days` days on the current timeline, back to
-// the first backup. `cfha wal prune` retains all WAL after each backup that has not expired.
+// Decides which backups expire. A restore must be able to reach every time in the last `keep_days` days on the current timeline, provided
+// that a backup precedes that time. `cfha wal prune` retains all WAL after each backup that has not expired.
 import type { Backup } from '../../wal/archive-contents/backups.ts';
 import { isInTimelineHistory, selectBackup, type Lineage } from './target.ts';
 
@@ -9,17 +9,17 @@ export const dayMs = 86_400_000;
  * `expired`: the IDs of the backups to remove. `mustBeIntact`: the oldest and the newest remaining backup, which are verified before the
  * removal.
  */
-export type Expiry = { readonly expired: readonly string[]; readonly mustBeIntact: readonly Backup[] };
+export type ExpiryPlan = { readonly expired: readonly string[]; readonly mustBeIntact: readonly Backup[] };
 
 /**
  * Returns the backups that no restore to a time after `sinceMs` needs. `unreadable`: the IDs of backups without a valid backup.json. Such a
- * backup prevents all pruning of WAL, so it expires together with readable backups of the same age.
+ * backup prevents all pruning of WAL, so it expires too, if it is older than the oldest backup that is still needed.
  */
 export function planExpiry(
   { backups, unreadable }: { readonly backups: readonly Backup[]; readonly unreadable: readonly string[] },
   lineage: Lineage,
   sinceMs: number,
-): Expiry {
+): ExpiryPlan {
   const first = selectBackup(backups, lineage, { kind: 'time', atMs: sinceMs });
   if (first === undefined) return { expired: [], mustBeIntact: [] };
   const needed = backups.slice(backups.indexOf(first));

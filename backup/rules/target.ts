@@ -18,7 +18,10 @@ export const targetForms =
 
 const timePattern = /^(\d{4}-\d\d-\d\d)[ T](\d\d:\d\d(?::\d\d(?:\.\d{1,6})?)?) ?(Z|UTC|[+-]\d\d(?::\d\d)?)?$/;
 
-/** Returns undefined for a text that has none of the `targetForms`. A time without a time zone is read in the time zone of this host. */
+/**
+ * Parses a recovery target; returns undefined if the text has none of the `targetForms`. A time without a time zone is read in the time
+ * zone of this host.
+ */
 export function parseTarget(text: string): RestoreTarget | undefined {
   const at = parseLsn(text);
   if (at !== undefined) return { kind: 'lsn', at };

@@ -10,7 +10,7 @@ import {
   verifySegmentRunArgv,
   type SegmentRun,
 } from '../../lib/postgres/wal/segment-runs.ts';
-import { readWalHeader, walHeaderBytes } from '../../lib/postgres/wal/wal-header.ts';
+import { parseWalHeader, walHeaderBytes } from '../../lib/postgres/wal/wal-header.ts';
 import { calculateSegmentNumber, parseWalName } from '../../lib/postgres/wal/wal-names.ts';
 import type { Backup } from '../../wal/archive-contents/backups.ts';
 import { listArchive } from '../../wal/archive-contents/listing.ts';
@@ -20,7 +20,10 @@ import type { BackupTool, Damage } from './tool.ts';
 
 type WalRange = { readonly backup: Backup; readonly lineage: Lineage };
 
-/** Reads all WAL from the end of a backup to the last archived segment of a timeline. */
+/**
+ * Reports missing or damaged segments in the WAL from the end of a backup to the last archived segment of a timeline. pg_waldump reads that
+ * WAL.
+ */
 export async function checkArchivedWal(
   job: Job,
   { directory, ...range }: WalRange & { readonly directory: string },
@@ -38,9 +41,9 @@ export async function checkArchivedWal(
   return damage;
 }
 
-/** Returns the size that the header of a segment states; undefined if the file is missing or is not a segment. */
+/** Returns the segment size in bytes from the header of a WAL file; undefined if the file is missing or is not a segment. */
 const readSegmentBytes = (path: string): number | undefined =>
-  readWalHeader(readByteRange(path, { from: 0, to: walHeaderBytes }) ?? Buffer.alloc(0))?.segmentBytes;
+  parseWalHeader(readByteRange(path, { from: 0, to: walHeaderBytes }) ?? Buffer.alloc(0))?.segmentBytes;
 
 /** How long to wait before a gap is reported. A tool that archives in parallel can store a later segment shortly before an earlier one. */
 const gapRecheckDelayMs = 5000;
@@ -90,7 +93,7 @@ function listNeededRuns(
   segmentBytes: number,
 ): readonly SegmentRun[] {
   const [last, size] = [findLastSegment(names, lineage), BigInt(segmentBytes)];
-  // A timeline without a segment has only just started.
+  // A timeline without an archived segment has only just started, so none of its segments counts as missing.
   const end = last === undefined ? 0n : (calculateSegmentNumber(last.slice(8), segmentBytes) + 1n) * size;
   return listSegmentRuns({ ...lineage, systemId: '', end }, backup.end - (backup.end % size), segmentBytes);
 }

@@ -18,7 +18,7 @@ const backupSchema = z.object({
     end_time: z.string().transform(Date.parse).pipe(z.number()),
     disk_usage_bytes: z.number(),
   }),
-  // Barman would restore a tablespace into the directory that the running server uses.
+  // A backup with tablespaces is rejected, because Barman would restore a tablespace into the directory that the running server uses.
   tablespaces: z.array(z.unknown()).max(0),
 });
 

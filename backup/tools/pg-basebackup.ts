@@ -1,5 +1,5 @@
-// Stores backups of pg_basebackup in the archive of `cfha wal`. A backup is renamed to its ID only when it is complete, verified and on
-// disk.
+// Stores backups of pg_basebackup in the archive of `cfha wal`. The directory of a backup gets the backup's ID as its name only when the
+// backup is complete, verified and on disk.
 import { statSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { basename, join } from 'node:path';
@@ -65,7 +65,9 @@ export function openPgBasebackup(job: Job, { directory, keepDays }: NonNullable<
 }
 
 const buildBackupDataPath = (archive: string, id: string): string => join(buildBackupsPath(archive), id, 'data');
-/** Returns the work directory of this node. Each node has its own work directory, and removes what its last run has left there. */
+/**
+ * Returns the work directory of this node. Each node has its own work directory, and removes the files that its last backup has left there.
+ */
 const buildUnfinishedPath = (archive: string): string => join(buildBackupsPath(archive), `unfinished-${hostname()}`);
 const verifyArgv = (job: Job, data: string) => verifyBackupArgv(locateProgram(job, 'pg_ctl'), data, true);
 
@@ -148,8 +150,8 @@ function listAbandonedBackups(archive: string): readonly string[] {
   const sinceMs = timeOfDayMs() - maxProgramHours * 3_600_000;
   return listDirectory(buildBackupsPath(archive)).filter((name) => {
     const path = join(buildBackupsPath(archive), name);
-    const isOthers = name.startsWith('unfinished-') && path !== buildUnfinishedPath(archive);
-    return isOthers && (statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? Infinity) < sinceMs;
+    const isFromOtherNode = name.startsWith('unfinished-') && path !== buildUnfinishedPath(archive);
+    return isFromOtherNode && (statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? Infinity) < sinceMs;
   });
 }
 

@@ -85,6 +85,6 @@ function parseBackupList(json: string, stanza: string): readonly Backup[] {
     .map(({ label, prior, archive, lsn, timestamp, info: { size } }) => ({
       ...{ id: label, parent: prior ?? undefined, bytes: size, end: lsn.stop },
       timeline: parseInt(archive.stop.slice(0, 8), 16),
-      endedMs: (timestamp.stop + 1) * 1000, // the time is rounded down
+      endedMs: (timestamp.stop + 1) * 1000, // plus 1 s, because pgBackRest rounds the time down
     }));
 }

@@ -12,9 +12,11 @@ export type BackupTool = {
   readonly list: () => Promise<readonly Backup[]>;
   /** Takes a backup, and removes expired ones. `parent`: the full backup on which an incremental backup can be based. */
   readonly take: (parent: Backup | undefined, lineage: Lineage) => Promise<unknown>;
-  /** Reads the files of all backups. */
+  /** Verifies the files of all backups, and returns the damage that it finds. */
   readonly checkBackups: () => Promise<readonly Damage[]>;
-  /** Tests the archived WAL after a backup, at least for gaps. */
+  /**
+   * Checks the WAL that was archived after a backup. Every tool finds missing segments; with pg_basebackup, damaged segments are found too.
+   */
   readonly checkWal: (backup: Backup, lineage: Lineage) => Promise<readonly Damage[]>;
   /** Creates a data directory from a backup. */
   readonly fetch: (backup: Backup, directory: string) => Promise<unknown>;

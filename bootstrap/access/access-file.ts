@@ -26,24 +26,24 @@ export type AccessRecord = {
 /** The comment at the end of each pg_hba.conf line that bootstrap writes. */
 export const regionLineMarker = ' # cfha';
 
-export function readAccessFile(text: string): AccessRecord[] {
+export function parseAccessFile(text: string): AccessRecord[] {
   const records: AccessRecord[] = [];
   const lines = text.replace(/\n$/, '').split('\n');
   let first = 0;
   for (const [index, line] of lines.entries()) {
     if (line.endsWith('\\') && index < lines.length - 1) continue;
-    records.push(readAccessRecord(lines.slice(first, index + 1), first + 1));
+    records.push(parseAccessRecord(lines.slice(first, index + 1), first + 1));
     first = index + 1;
   }
   return text === '' ? [] : records;
 }
 
-function readAccessRecord(lines: readonly string[], line: number): AccessRecord {
+function parseAccessRecord(lines: readonly string[], line: number): AccessRecord {
   const text = lines.join('\n');
   return {
     line,
     text,
-    rule: readAccessRule(lines.join('\n').replaceAll('\\\n', '')),
+    rule: parseAccessRule(lines.join('\n').replaceAll('\\\n', '')),
     marked: text.endsWith(regionLineMarker),
   };
 }
@@ -59,13 +59,15 @@ function splitFields(text: string): [string, string, string, ...string[]] {
 
 const typePattern = /^(local|host(ssl|nossl|gssenc|nogssenc)?)$/;
 
-/** Reads one line of pg_hba.conf. Returns undefined for a comment or an empty line. */
-export function readAccessRule(line: string): AccessRecord['rule'] {
+/**
+ * Parses one line of pg_hba.conf. Returns undefined for a comment or an empty line, and `unreadable` for any other line that is not a rule.
+ */
+export function parseAccessRule(line: string): AccessRecord['rule'] {
   const text = line.replace(commentPattern, '$1').trim();
   if (text === '') return undefined;
   const [type, databases, roles, ...rest] = splitFields(text);
   if (!typePattern.test(type)) return 'unreadable';
-  const { address, after } = type === 'local' ? { address: undefined, after: rest } : readAddress(rest);
+  const { address, after } = type === 'local' ? { address: undefined, after: rest } : parseRuleAddress(rest);
   const [method, ...options] = after;
   const matches = { type, databases: splitList(databases), roles: splitList(roles), address };
   return method === undefined ? 'unreadable' : { ...matches, method, options };
@@ -73,15 +75,15 @@ export function readAccessRule(line: string): AccessRecord['rule'] {
 
 const splitList = (list: string): string[] => list.match(new RegExp(itemPattern, 'g')) ?? [];
 
-/** Reads the address of a rule. If the next field is a netmask, the result is ADDRESS/NETMASK. */
-function readAddress([address = '', ...rest]: readonly string[]): { address: string; after: readonly string[] } {
+/** Parses the address of a rule. If the next field is a netmask, the result is ADDRESS/NETMASK. */
+function parseRuleAddress([address = '', ...rest]: readonly string[]): { address: string; after: readonly string[] } {
   const [mask = '', ...after] = rest;
   return /^[0-9.]+$/.test(mask) || mask.includes(':')
     ? { address: `${address}/${mask}`, after }
     : { address, after: rest };
 }
 
-/** Returns a rule as it is printed in messages. The options are left out, because they may contain passwords. */
+/** Returns a pg_hba.conf rule as it is printed in messages. The authentication options are left out, because they may contain passwords. */
 export function formatRule({ rule, text }: Pick<AccessRecord, 'rule' | 'text'>): string {
   if (typeof rule !== 'object') return cleanLine(text.trim().split(/\s+/).slice(0, 2).join(' '), 80);
   const { type, databases, roles, address, method, options } = rule;

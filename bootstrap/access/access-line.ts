@@ -2,7 +2,10 @@
 import type { AccessKeys } from '../region-file/schema/access.ts';
 import { findEnclosingNetwork } from '../../lib/host/network/address.ts';
 
-/** Returns the first field of the pg_hba.conf line. In a region with TLS, a rule without `type` admits only encrypted connections. */
+/**
+ * Returns the first field of the pg_hba.conf line. In a region with TLS, a rule without `type` gets `hostssl`, unless its method is
+ * `reject`.
+ */
 export function selectAccessType({ type, method }: AccessKeys, isEncrypted: boolean): NonNullable<AccessKeys['type']> {
   return type ?? (isEncrypted && method !== 'reject' ? 'hostssl' : 'host');
 }

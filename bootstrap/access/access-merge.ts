@@ -1,6 +1,6 @@
 // Merges the region file's access rules into a node's pg_hba.conf. An administrator's lines keep their places and their order.
 import { findConflict, type RegionRule } from './conflicts.ts';
-import { regionLineMarker, readAccessFile, type AccessRecord } from './access-file.ts';
+import { regionLineMarker, parseAccessFile, type AccessRecord } from './access-file.ts';
 
 export type InvalidLine = { readonly line: number; readonly error: string };
 
@@ -25,12 +25,12 @@ export type AccessMergeOptions = {
   readonly removeForeign: boolean;
 };
 
-/** A line of the merged pg_hba.conf: `entry` if the region file requires it, else an administrator's `record`. */
+/** A line of the merged pg_hba.conf: `entry` is set for a rule of the region file, and `record` for a line of an administrator. */
 type MergedLine = { readonly record?: AccessRecord; readonly entry?: RegionRule };
 
 export function mergeAccess(present: string, options: AccessMergeOptions): AccessMerge {
   const { head, rules } = options;
-  const records = readAccessFile(present).filter(({ text }) => !isHeadLine(text, head));
+  const records = parseAccessFile(present).filter(({ text }) => !isHeadLine(text, head));
   const places = arrangeLines(records, rules);
   const judged = places.map((place, index) => ({
     ...place,
@@ -62,8 +62,8 @@ const hasRuleText = ({ text }: AccessRecord, line: string): boolean =>
   (text.endsWith(regionLineMarker) ? text.slice(0, -regionLineMarker.length) : text).trim() === line;
 
 /**
- * Returns the present lines with the region's rules inserted. A missing rule is inserted before the next region rule that is present, or
- * else after the last region rule.
+ * Returns the existing lines of pg_hba.conf with the region's rules inserted. A missing rule is inserted before the next region rule that
+ * is present, or else after the last region rule.
  */
 function arrangeLines(records: readonly AccessRecord[], rules: readonly RegionRule[]): MergedLine[] {
   const places: MergedLine[] = [];

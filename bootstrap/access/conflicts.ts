@@ -32,7 +32,8 @@ export function findConflict(
  * line that matches.
  */
 function findShadowedRule(rule: AccessRule, after: readonly RegionRule[]): string | undefined {
-  // The region's own `reject` rule is ignored here: without that rule the region still works, and only a switchover takes longer.
+  // The region's own `reject` rule is ignored here. If a line overrides that rule, the region still works, and only a switchover takes
+  // longer.
   const shadowed = after
     .filter((one) => !one.vital || one.rule.method !== 'reject')
     .find((one) => {
@@ -45,7 +46,8 @@ function findShadowedRule(rule: AccessRule, after: readonly RegionRule[]): strin
 }
 
 /**
- * Returns method and options as text. The method md5 counts as SCRAM, because PostgreSQL then uses SCRAM for a role with a SCRAM verifier.
+ * Returns the authentication method and its options as text. The method md5 counts as SCRAM, because PostgreSQL then uses SCRAM for a role
+ * with a SCRAM verifier.
  */
 const normalizeMethod = ({ method, options }: AccessRule): string =>
   [method === 'md5' ? 'scram-sha-256' : method, ...options.toSorted()].join(' ');
@@ -107,8 +109,8 @@ export function findWeakenedLines(
 }
 
 /**
- * Whether `rule` is stricter than `other` for network connections: `rule` requires TLS, a certificate or another method, or rejects the
- * client.
+ * Whether `rule` is stricter than `other` for network connections: only `rule` requires TLS, or `rule` has a different method that is
+ * neither `trust` nor `password`.
  */
 function isStricter(rule: AccessRule, other: AccessRule): boolean {
   if (other.type === 'local' || other.method === 'reject') return false;
@@ -127,7 +129,7 @@ function isAdmittedByRegion({ address }: AccessRule, role: string, all: readonly
   return own.some((one) => one.vital || findAddressOverlap(one.rule.address, address) === 'all');
 }
 
-/** Whether the region file also admits the role by connections of this type: `hostssl` does not include `host`. */
+/** Whether the region file admits the role with this line's connection type. A `hostssl` rule does not cover a `host` line. */
 function isTypeAdmittedByRegion({ type }: AccessRule, role: string, all: readonly RegionRule[]): boolean {
   const own = all.filter((one) => one.rule.roles.includes(role) && one.rule.method !== 'reject');
   return own.some((one) => findTypeOverlap(one.rule.type, type) === 'all');

@@ -1,15 +1,15 @@
 // The access rules that follow from the region file, as lines of pg_hba.conf.
 import { findEnclosingNetwork, findAddressFamily } from '../../lib/host/network/address.ts';
-import { findReplicationAddress, listNodeSources } from '../inventory/virtual-ips.ts';
+import { findReplicationAddress, listNodeSourceAddresses } from '../inventory/virtual-ips.ts';
 import { healthHbaLine } from '../../lib/postgres/server/health-role.ts';
 import { usesTls, type RegionSpec } from '../region-file/schema.ts';
 import { formatAccessLine } from './access-line.ts';
 import type { RegionRule } from './conflicts.ts';
 import { mergeAccess, type AccessMerge, type InvalidLine } from './access-merge.ts';
-import { readAccessRule } from './access-file.ts';
+import { parseAccessRule } from './access-file.ts';
 
 function buildRegionRule(text: string, vital: boolean): RegionRule {
-  const rule = readAccessRule(text);
+  const rule = parseAccessRule(text);
   if (typeof rule !== 'object') throw new Error(`not a line of pg_hba.conf: ${text}`);
   return { text, rule, vital };
 }
@@ -22,7 +22,7 @@ export function listRegionRules(spec: RegionSpec): RegionRule[] {
   const { replication, database, clients, access } = spec.postgres;
   const isEncrypted = usesTls(spec);
   const host = isEncrypted ? 'hostssl' : 'host';
-  const peers = listNodeSources(spec).map(findEnclosingNetwork);
+  const peers = listNodeSourceAddresses(spec).map(findEnclosingNetwork);
   const vital = [
     'local all postgres peer',
     'local replication postgres peer',
@@ -42,8 +42,8 @@ export function listRegionRules(spec: RegionSpec): RegionRule[] {
 
 /**
  * Returns the rule that rejects replication connections from an IPv6 virtual IP. In a switchover the former primary starts as a standby
- * while it still has the virtual IP, and would stream from itself. With IPv6 that connection comes from the virtual IP, so no host resets
- * it when the address moves. Without this rule the standby would wait for wal_receiver_timeout.
+ * while it still has the virtual IP, and would stream from itself. With IPv6 that connection comes from the virtual IP, so no host sends a
+ * TCP reset when the address moves. Without this rule the standby would wait for wal_receiver_timeout.
  */
 function listSelfReplicationRejects(spec: RegionSpec): string[] {
   const address = findReplicationAddress(spec);

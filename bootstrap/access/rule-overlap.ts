@@ -2,10 +2,13 @@
 import { parseAddressRange, type AddressRange } from '../../lib/host/network/address.ts';
 import type { AccessRule } from './access-file.ts';
 
-/** How many of the second rule's connections the first rule matches. */
+/** Whether one pg_hba.conf rule matches all, some or none of the connections that another rule matches. */
 export type Overlap = 'all' | 'some' | 'none';
 
-/** Returns how many of the second rule's connections the first rule matches. A group or a regular expression counts as `some`. */
+/**
+ * Returns whether `first` matches all, some or none of the connections that `second` matches. A group or a regular expression counts as
+ * `some`.
+ */
 export function findRuleOverlap(first: AccessRule, second: AccessRule): Overlap {
   const parts = [
     findTypeOverlap(first.type, second.type),
@@ -25,10 +28,16 @@ export function findTypeOverlap(first: string, second: string): Overlap {
 }
 
 const removeQuotes = (item: string): string => item.replaceAll('"', '');
-/** Whether an item is a keyword, group, file or regular expression. Only PostgreSQL can resolve such an item to names. */
+/**
+ * Whether an item of a database or role list is a keyword, group, file or regular expression. Only PostgreSQL can resolve such an item to
+ * names.
+ */
 const isKeywordOrPattern = (item: string): boolean => /^(all|sameuser|samerole|samegroup|[+@/].*)$/.test(item);
 
-/** Compares two lists of databases or roles. The keyword `all` matches no name in `except`, such as `replication`. */
+/**
+ * Returns whether the list `first` covers all, some or none of the databases or roles in `second`. The keyword `all` matches no name in
+ * `except`, such as `replication`.
+ */
 export function findNameListOverlap(
   first: readonly string[],
   second: readonly string[],
@@ -49,7 +58,10 @@ export function findNameListOverlap(
 /** Whether an address field is a keyword (`all`, `samenet`, `samehost`), which cannot be converted to one range of addresses. */
 const isAddressKeyword = (address = ''): boolean => ['all', 'samenet', 'samehost'].includes(address);
 
-/** Compares two address fields. A host name matches only itself; `samenet` and `samehost` count as `some`. */
+/**
+ * Returns whether the address field `first` covers all, some or none of the addresses in `second`. A host name matches only itself;
+ * `samenet` and `samehost` count as `some`.
+ */
 export function findAddressOverlap(first: string | undefined, second: string | undefined): Overlap {
   if (first === second || first === 'all') return 'all';
   if (isAddressKeyword(first) || isAddressKeyword(second)) return 'some';

@@ -3,7 +3,7 @@
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { selectUsableHosts, buildContextFromSurveys } from '../preflight/usable-hosts.ts';
 import { surveyNodes } from '../look/preflight-scripts.ts';
-import { findOpenGoals } from './run-result.ts';
+import { findUnreachedGoals } from './run-result.ts';
 import type { CfhaExecutable } from '../context.ts';
 import type { Hosts } from '../hosts/connections.ts';
 import { listGoals } from '../plan/plan.ts';
@@ -24,7 +24,7 @@ type DriftCheckInput = {
 
 const silentPrinter = createPrinter({ out: () => undefined, err: () => undefined, json: false });
 
-/** Returns one line "GOAL: PROBLEM" for each difference; undefined if a node did not answer. */
+/** Returns one line "GOAL: PROBLEM" for each difference; undefined if the facts of a node could not be collected. */
 export async function findDrift({ hosts, ...given }: DriftCheckInput): Promise<readonly string[] | undefined> {
   const usable = selectUsableHosts(await surveyNodes(given.spec, hosts));
   const context = buildContextFromSurveys(given, usable);
@@ -35,7 +35,7 @@ export async function findDrift({ hosts, ...given }: DriftCheckInput): Promise<r
   try {
     const seen = await createSideEffects(run, names).look();
     if ('lost' in seen) return undefined;
-    return findOpenGoals(listGoals(context), seen.facts)
+    return findUnreachedGoals(listGoals(context), seen.facts)
       .filter(({ goal }) => given.executable !== undefined || goal.id !== 'nodes/executable')
       .flatMap(({ goal, lacks }) => lacks.map((lack) => `${goal.id}: ${lack}`));
   } catch (error) {

@@ -1,5 +1,5 @@
-// Reaches the goals one after the other. For each goal that does not hold, the loop runs the goal's commands and then checks the goal
-// again.
+// The loop that brings the nodes into the state of each goal, one goal after the other. For each goal that does not hold yet, the loop runs
+// the goal's commands and then checks the goal again.
 import type { Facts } from '../look/facts.ts';
 import type { Command, Goal } from '../plan/goal.ts';
 import type { Message } from '../messages/messages.ts';
@@ -25,7 +25,7 @@ export const printedStateNames = {
 /** The facts of all nodes, or a message if a node does not answer. */
 type LookResult<F> = { readonly facts: F } | { readonly lost: Message };
 
-/** All input and output of the goal loop. Tests replace these effects by simulated hosts. */
+/** All input and output of the goal loop. Tests implement this interface with simulated hosts. */
 export interface SideEffects<F = Facts> {
   /** Collects the facts of all nodes at the same time. */
   look(): Promise<LookResult<F>>;

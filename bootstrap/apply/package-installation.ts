@@ -2,7 +2,7 @@
 import { selectUsableHosts } from '../preflight/usable-hosts.ts';
 import { surveyNodes } from '../look/preflight-scripts.ts';
 import type { BootstrapRequest } from '../request.ts';
-import { findOpenGoals, reportUnfinished, type ExitCode } from './run-result.ts';
+import { findUnreachedGoals, reportUnfinished, type ExitCode } from './run-result.ts';
 import { listNodeDifferenceFindings } from '../preflight/findings/node-differences.ts';
 import { listHostFindings, type SurveyResult } from '../preflight/findings/hosts.ts';
 import { buildPackagesInstalledGoals, type SurveysByHost } from '../plan/goals/packages.ts';
@@ -22,7 +22,7 @@ export type PackageInstallationInput = {
   readonly hosts: Hosts;
 };
 
-/** The surveys of the nodes after the installation, or the exit code if the run ends before the preflight. */
+/** The output of the survey script for each node after the package installation, or the exit code if the run ends before the preflight. */
 export type SurveyOutcome = { readonly surveys: Readonly<Record<string, SurveyResult>> } | { readonly ended: ExitCode };
 
 /** Preflight errors that disappear when the missing packages are installed. */
@@ -36,7 +36,7 @@ export async function surveyAndInstall(
   const { request, spec, hosts } = given;
   const surveys = await surveyNodes(spec, hosts);
   const first = selectUsableSurveys(surveys);
-  const open = findOpenGoals(buildPackagesInstalledGoals(spec), first);
+  const open = findUnreachedGoals(buildPackagesInstalledGoals(spec), first);
   if (open.length === 0 || request.mode === 'check' || forbids(listNonPackageFindings(given, surveys)))
     return { surveys };
   if (request.mode === 'plan') {

@@ -20,12 +20,12 @@ export type Printer = {
   /** Prints the accepted warnings and the notes of the preflight. */
   readonly notes: (findings: { readonly accepted: readonly Message[]; readonly notes: readonly Message[] }) => void;
   readonly plan: (goals: readonly PlannedGoal[], difference: string | undefined) => void;
-  /** Prints the goals that do not hold, each with what is missing. */
+  /** Prints each goal that is not reached, with what the nodes lack for that goal. */
   readonly drift: (goals: readonly Omit<PlannedGoal, 'commands'>[]) => void;
   readonly end: (outcome: string, sentence: string, details: object) => void;
 };
 
-/** A goal that does not hold, what is missing, and the commands that would reach the goal. */
+/** A goal that is not reached, what the nodes lack for that goal, and the commands that would reach the goal. */
 export type PlannedGoal = {
   readonly goal: Pick<Goal, 'id' | 'title'>;
   readonly lacks: readonly string[];

@@ -14,14 +14,14 @@ import type { BootstrapRequest, BootstrapRunContext } from '../request.ts';
 /** Exit codes of cfha bootstrap: 0 done, 1 failed, 2 invalid region file or failed preflight, 3 drift, 130 interrupted. */
 export type ExitCode = 0 | 1 | 2 | 3 | 130;
 
-type OpenGoal<F = Facts> = {
+type UnreachedGoal<F = Facts> = {
   readonly goal: Goal<F>;
   readonly lacks: readonly string[];
   readonly restarts: readonly string[];
 };
 
-/** Returns the goals that do not hold, each with what is missing and with the services that its commands restart. */
-export function findOpenGoals<F>(goals: readonly Goal<F>[], facts: F): OpenGoal<F>[] {
+/** Returns each goal that is not reached, with what the nodes lack and with the resources or servers that its commands restart. */
+export function findUnreachedGoals<F>(goals: readonly Goal<F>[], facts: F): UnreachedGoal<F>[] {
   return goals
     .map((goal) => ({ goal, lacks: goal.lacks(facts), restarts: goal.restarts?.(facts) ?? [] }))
     .filter(({ lacks }) => lacks.length > 0);
@@ -30,7 +30,7 @@ export function findOpenGoals<F>(goals: readonly Goal<F>[], facts: F): OpenGoal<
 /** Prints the commands that cfha bootstrap would run, and how the CIB would change. Changes nothing. */
 export async function printPlan({ request, context, hosts }: BootstrapRunContext, facts: Facts): Promise<ExitCode> {
   const goals = listGoals(context);
-  const open = findOpenGoals(goals, facts);
+  const open = findUnreachedGoals(goals, facts);
   // pcs cannot show the parameters of an agent that is not installed yet: `cfha adopt` lists these parameters under the goal `adopt/agent`.
   const isComparable = findClusterFacts(facts) !== undefined && context.adoption === undefined;
   const pending = isComparable && open.some(({ goal }) => isPacemakerGoal(goal));
@@ -51,13 +51,13 @@ export async function printPlan({ request, context, hosts }: BootstrapRunContext
 
 const isPacemakerGoal = ({ id }: Goal): boolean => id === 'cluster/configured' || id === 'cluster/parameters';
 
-/** Prints the goals that do not hold and the preflight's findings. Returns exit code 3 if there are any, else 0. */
+/** Prints the unreached goals and the preflight's findings. Returns exit code 3 if a goal or a finding was printed, otherwise 0. */
 export function printDrift(
   { request, context }: BootstrapRunContext,
   facts: Facts,
   findings: readonly Message[],
 ): ExitCode {
-  const open = findOpenGoals(listGoals(context), facts);
+  const open = findUnreachedGoals(listGoals(context), facts);
   if (findings.length > 0) request.printer.messages(`${request.file.name}: findings on the nodes`, findings);
   request.printer.drift(open);
   const drifted = open.length > 0 || findings.length > 0;
@@ -77,7 +77,7 @@ async function readCibDifference(context: RegionContext, hosts: Hosts, facts: Fa
   return shown;
 }
 
-/** Prints how the run has ended, and returns its exit code. */
+/** Prints whether the run succeeded, failed or was interrupted, and returns the exit code. */
 export function reportOutcome({ request, context, log }: BootstrapRunContext, outcome: GoalLoopOutcome): ExitCode {
   log.write('end', { outcome: outcome.ended });
   return outcome.ended === 'done'

@@ -11,7 +11,7 @@ import { findConnectionError, type Hosts } from '../hosts/connections.ts';
 import { formatLookScript } from '../look/look-script.ts';
 import type { Printer } from './printer.ts';
 import { printedStateNames, type SideEffects } from './goal-loop.ts';
-import { readFacts } from '../look/facts-reader.ts';
+import { parseHostFacts } from '../look/facts-reader.ts';
 import type { Message } from '../messages/messages.ts';
 
 export type SideEffectOptions = {
@@ -39,7 +39,7 @@ export function createSideEffects(given: SideEffectOptions, names: readonly stri
     );
     const because = findConnectionError(result);
     if (because !== undefined) return { lost: { code: 'HOST_LOST', host: name, because } };
-    const read = readFacts(result, context.spec.cluster.resources.postgresql);
+    const read = parseHostFacts(result, context.spec.cluster.resources.postgresql);
     known.set(name, read.known);
     return { name, host: read.host };
   };
@@ -64,7 +64,7 @@ export function createSideEffects(given: SideEffectOptions, names: readonly stri
 
 type ActionOptions = Omit<SideEffectOptions, 'context'> & { readonly secrets: readonly string[] };
 
-/** Returns the functions that run commands and report them to log and printer. These functions do not depend on the type of the facts. */
+/** Returns the functions that run, log and print commands. The package installation and the main goal loop both use these functions. */
 export function createActions({
   hosts,
   printer,

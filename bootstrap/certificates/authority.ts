@@ -27,16 +27,17 @@ export function readIssuedCertificates(spec: RegionSpec, folder: string): Certif
 }
 
 const dayMs = 86_400_000;
-/** Any run of cfha bootstrap renews a certificate that expires within this number of days. */
+/** A run of cfha bootstrap that applies changes also renews a certificate that expires within this number of days. */
 const renewalDays = 30;
 /**
- * Certificates are backdated by one day, so they are valid for 825 days in total. Some clients refuse a longer validity:
+ * Days from issue to expiry. Certificates are backdated by one day, so they are valid for 825 days in total. Some clients refuse a longer
+ * validity:
  * https://support.apple.com/en-us/103769
  */
 const validDays = 824;
 const authorityValidDays = 20 * 365;
 
-/** Returns the nodes whose certificate is missing, expires soon, or lacks a name or an address. */
+/** Returns the nodes whose certificate is missing, expires soon, lacks a required name or address, or is invalid for another reason. */
 export function findNodesToIssue(spec: RegionSpec, issued: Certificates): string[] {
   const at = new Date(timeOfDayMs() + renewalDays * dayMs);
   return spec.nodes.flatMap((node) => {

@@ -5,8 +5,8 @@ import { findNodesToIssue, readIssuedCertificates } from './authority.ts';
 import type { Certificates } from './certificate.ts';
 
 /**
- * Returns the certificates of all nodes. `pem` is empty for a certificate that cfha will renew. Relative paths start at `folder`, the
- * directory of the region file. region-file/passwords.ts reports a file that cannot be read.
+ * Returns the certificates of all nodes. `pem` is empty for a certificate that cfha will issue or renew. Relative paths start at `folder`,
+ * the directory of the region file. region-file/passwords.ts reports a file that cannot be read.
  */
 export function readCertificates(spec: RegionSpec, folder: string): Certificates {
   if (spec.tls !== undefined) {

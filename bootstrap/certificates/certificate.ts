@@ -9,8 +9,8 @@ import type { Node, RegionSpec } from '../region-file/schema.ts';
 export type NodeCertificate = {
   readonly ca: string;
   /**
-   * The certificate, the intermediate CAs and the private key. All are in one file, so PostgreSQL never reads a key without the matching
-   * certificate.
+   * The certificate, the intermediate CAs and the private key. These parts are in one file, so PostgreSQL never reads a key without the
+   * matching certificate.
    */
   readonly pem: string;
 };
@@ -75,8 +75,8 @@ function parsePrivateKey(pem: string): KeyObject | undefined {
   }
 }
 
-/** Returns when the certificate of a node expires; undefined if it cannot be read. */
-export function readExpiryDate({ pem }: NodeCertificate): Date | undefined {
+/** Returns the expiry date of a node's certificate; undefined if the certificate cannot be parsed. */
+export function parseExpiryDate({ pem }: NodeCertificate): Date | undefined {
   return parseCertificates(pem)[0]?.validToDate;
 }
 
@@ -93,7 +93,9 @@ type CertificateChain = {
   readonly at: Date;
 };
 
-/** Whether a chain of issuers leads to a root in `roots`. libpq accepts no chain that ends before a self-signed certificate. */
+/**
+ * Whether a chain of issuers leads to a root certificate in `roots`. libpq accepts only a chain that ends with a self-signed certificate.
+ */
 function isTrusted(certificate: X509Certificate, chain: CertificateChain, depth = 0): boolean {
   const { intermediate, roots, at } = chain;
   if (isIssuedBy(certificate, certificate))

@@ -5,7 +5,7 @@ import type { Output } from '../../lib/host/terminal.ts';
 import { readFileWithoutPasswords } from '../region-file/file-without-passwords.ts';
 import { usesTls, type RegionSpec } from '../region-file/schema.ts';
 import { authorityFolderPath, issueCertificates, readIssuedCertificates } from './authority.ts';
-import { readExpiryDate, type Certificates } from './certificate.ts';
+import { parseExpiryDate, type Certificates } from './certificate.ts';
 
 type CertificatesOptions = { readonly file: string; readonly renew: boolean; readonly newCa: boolean };
 
@@ -67,7 +67,7 @@ function printRefusal({ err }: Output, why: string): 2 {
 function formatExpiryDates({ nodes }: RegionSpec, certificates: Certificates): string {
   const lines = nodes.map(({ name }) => {
     const found = certificates[name];
-    const expiry = found && readExpiryDate(found);
+    const expiry = found && parseExpiryDate(found);
     if (expiry === undefined) return `${name.padEnd(12)} no certificate yet: cfha bootstrap issues it`;
     const days = Math.floor((expiry.getTime() - timeOfDayMs()) / 86_400_000);
     const date = expiry.toISOString().slice(0, 10);

@@ -6,7 +6,7 @@ import { connectHosts } from '../hosts/connections.ts';
 import { surveyNodes } from '../look/preflight-scripts.ts';
 import type { Message } from '../messages/messages.ts';
 import type { SurveyResult } from '../preflight/findings/hosts.ts';
-import { findInstalledSoftware, selectUsableHosts } from '../preflight/usable-hosts.ts';
+import { findLayoutAndDialect, selectUsableHosts } from '../preflight/usable-hosts.ts';
 import { readFileWithoutPasswords } from '../region-file/file-without-passwords.ts';
 import { listHaClusterVariables } from './ha-cluster-variables.ts';
 import { formatVariables } from './variables-file.ts';
@@ -19,7 +19,7 @@ export async function exportCommand({ file }: { readonly file: string }, output:
   const hosts = connectHosts(spec, dirname(resolve(file)), 'impatient');
   const surveys = await surveyNodes(spec, hosts).finally(hosts.close);
   const lost = Object.entries(surveys).flatMap(([host, survey]) => listConnectionFindings(host, survey));
-  const installed = findInstalledSoftware(spec, selectUsableHosts(surveys));
+  const installed = findLayoutAndDialect(spec, selectUsableHosts(surveys));
   const problems = [...lost, ...(lost.length === 0 && 'code' in installed ? [installed] : [])];
   if (problems.length > 0 || 'code' in installed) {
     createPrinter({ ...output, json: false }).messages(`${file}: nothing was exported`, problems);

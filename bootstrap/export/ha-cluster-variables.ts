@@ -1,5 +1,6 @@
 // The variables of the Ansible role ha_cluster (linux-system-roles) that describe the cluster of a region: Corosync, fencing, resources and
-// constraints. The variables are derived from the configuration that bootstrap pushes to Pacemaker, so both describe the same cluster.
+// constraints. The variables are derived from the configuration that bootstrap pushes to Pacemaker, so the role and bootstrap build the
+// same cluster.
 import type { Values } from '../../lib/pacemaker/cib/element.ts';
 import type { Dialect } from '../../lib/pacemaker/dialect.ts';
 import type { ResourceOperation } from '../../lib/pacemaker/pcs.ts';
@@ -9,7 +10,7 @@ import type { NodeLayout } from '../inventory/node-layout.ts';
 import { buildDesiredConfiguration, type DesiredResource } from '../plan/cib/desired-configuration.ts';
 import type { Node, RegionSpec } from '../region-file/schema.ts';
 
-/** A reference to a variable with a secret. An administrator defines the variable in an encrypted file. */
+/** A reference to an Ansible variable that contains a secret. An administrator defines the variable in an ansible-vault file. */
 export type VaultReference = { readonly vault: string; readonly means: string };
 
 export type VariableValue =
@@ -19,7 +20,7 @@ export type Variables = Readonly<Record<string, VariableValue>>;
 
 type RegionDescription = { readonly spec: RegionSpec; readonly layout: NodeLayout; readonly dialect: Dialect };
 
-/** Returns the variables of the role. A list that is empty is left out, because an empty list is the role's default. */
+/** Returns the variables of the Ansible role ha_cluster. An empty list is left out, because an empty list is the role's default. */
 export function listHaClusterVariables({ spec, layout, dialect }: RegionDescription): Variables {
   const { properties, defaults, resources, clone, constraints, levels } = buildDesiredConfiguration(spec, layout);
   const renamed = Object.fromEntries(
@@ -30,19 +31,19 @@ export function listHaClusterVariables({ spec, layout, dialect }: RegionDescript
     ha_cluster_hacluster_password: { vault: 'vault_hacluster_password', means: 'password of the user hacluster' },
     ha_cluster_transport: { type: 'knet' },
     ha_cluster_totem: { options: listPairs(listTotemOptions(spec)) },
-    ha_cluster_node_options: spec.nodes.map(describeNode),
-    ...describeQuorum(spec),
+    ha_cluster_node_options: spec.nodes.map(buildNodeVariables),
+    ...buildQuorumVariables(spec),
     ha_cluster_cluster_properties: [{ attrs: listPairs(renamed) }],
     ha_cluster_resource_defaults: { meta_attrs: [{ attrs: listPairs(defaults) }] },
-    ha_cluster_resource_primitives: resources.map((resource) => describeResource(resource, dialect)),
+    ha_cluster_resource_primitives: resources.map((resource) => buildResourceVariables(resource, dialect)),
     ha_cluster_resource_clones: [
       { resource_id: clone.of, id: clone.id, promotable: true, meta_attrs: [{ attrs: listPairs(clone.meta) }] },
     ],
     ha_cluster_stonith_levels: levels.map(({ index, target, devices }) => {
       return { level: Number(index), target, resource_ids: devices.split(',') };
     }),
-    ha_cluster_constraints_colocation: constraints.filter(isColocation).map(describeColocation),
-    ha_cluster_constraints_order: constraints.filter((one) => !isColocation(one)).map(describeOrder),
+    ha_cluster_constraints_colocation: constraints.filter(isColocation).map(buildColocationVariables),
+    ha_cluster_constraints_order: constraints.filter((one) => !isColocation(one)).map(buildOrderVariables),
   };
   return Object.fromEntries(Object.entries(all).filter(([, value]) => !Array.isArray(value) || value.length > 0));
 }
@@ -51,7 +52,7 @@ function listTotemOptions(spec: RegionSpec): Values {
   return Object.fromEntries(Object.entries(listCorosyncTimeouts(spec)).map(([name, ms]) => [name, String(ms)]));
 }
 
-function describeNode({ name, address, second_address: second }: Node): VariableValue {
+function buildNodeVariables({ name, address, second_address: second }: Node): VariableValue {
   return {
     node_name: name,
     pcs_address: address,
@@ -59,7 +60,7 @@ function describeNode({ name, address, second_address: second }: Node): Variable
   };
 }
 
-function describeQuorum({ quorum }: RegionSpec): Variables {
+function buildQuorumVariables({ quorum }: RegionSpec): Variables {
   if (quorum === undefined) return {};
   const { host, address, algorithm } = quorum;
   const means = `password of the user hacluster on ${host}`;
@@ -71,7 +72,10 @@ function describeQuorum({ quorum }: RegionSpec): Variables {
   };
 }
 
-function describeResource({ id, agent, attributes, operations, meta }: DesiredResource, dialect: Dialect): Variables {
+function buildResourceVariables(
+  { id, agent, attributes, operations, meta }: DesiredResource,
+  dialect: Dialect,
+): Variables {
   const attrs = Object.entries(attributes).map(([name, value]) => {
     return { name, value: agent.startsWith('stonith:') && isSecretName(name) ? referToSecret(id, name) : value };
   });
@@ -80,14 +84,15 @@ function describeResource({ id, agent, attributes, operations, meta }: DesiredRe
     agent,
     instance_attrs: [{ attrs }],
     ...(Object.keys(meta).length === 0 ? {} : { meta_attrs: [{ attrs: listPairs(meta) }] }),
-    operations: operations.map((one) => describeOperation(one, dialect)),
+    operations: operations.map((one) => buildOperationVariables(one, dialect)),
   };
 }
 
 /**
- * Describes one operation. The Ansible role passes operations to pcs unchanged, so `role` gets the spelling that the installed pcs expects.
+ * Returns the variables for one resource operation. The Ansible role passes operations to pcs unchanged, so the option `role` is spelled as
+ * the installed pcs expects (Master or Promoted).
  */
-function describeOperation({ name, ...options }: ResourceOperation, dialect: Dialect): Variables {
+function buildOperationVariables({ name, ...options }: ResourceOperation, dialect: Dialect): Variables {
   const pairs = Object.entries(options).map(([key, value]) => [key, key === 'role' ? dialect.role(value) : value]);
   return { action: name, attrs: listPairs(Object.fromEntries(pairs) as Values) };
 }
@@ -99,7 +104,7 @@ function referToSecret(device: string, option: string): VaultReference {
 
 const isColocation = ({ constraint }: Values): boolean => constraint === 'colocation';
 
-function describeColocation({
+function buildColocationVariables({
   rsc = '',
   'with-rsc': leader = '',
   'with-rsc-role': role = '',
@@ -112,7 +117,7 @@ function describeColocation({
   };
 }
 
-function describeOrder(constraint: Values): Variables {
+function buildOrderVariables(constraint: Values): Variables {
   const {
     first = '',
     'first-action': before = '',

@@ -2,7 +2,7 @@
 import { Document, Scalar, visit } from 'yaml';
 import type { VariableValue, Variables, VaultReference } from './ha-cluster-variables.ts';
 
-/** Returns the text of the file. A comment in the file lists the secrets that the variables refer to. */
+/** Returns the text of the Ansible variables file. A comment in the file lists the secrets that the variables refer to. */
 export function formatVariables(variables: Variables, region: string): string {
   const secrets = new Map(listReferences(variables).map(({ vault, means }) => [vault, means]));
   const head = [

@@ -6,8 +6,8 @@ import { ownerScriptArgv, rootScriptArgv } from '../../lib/host/files/owner-scri
 /** The user of the operating system that owns the data directory and runs PostgreSQL. */
 export const serviceUser = 'postgres';
 
-// An interrupted run may have left a running server in the unfinished directory. The service user removes the files in that directory. Root
-// may have to remove the directory itself, if only root can write to the parent directory.
+// An interrupted run may have left a running server in the unfinished data directory. The service user removes the files in that directory.
+// Root may have to remove the directory itself, if only root can write to the parent directory.
 const prepareDirectoryProgram = `building=$1 pg_ctl=$2 user=$3
 if [ -d "$building" ] && [ ! -L "$building" ]; then
   as_user "$user" sh -uc '
@@ -21,7 +21,7 @@ as_owner "$building" "$user" rm -rf --one-file-system -- "$building" </dev/null
 make_directory "\${building%/*}" "$user" 0755
 make_directory "$building" "$user" 0700`;
 
-/** Returns the command that creates an empty directory for the new data. The command removes what an interrupted run has left there. */
+/** Returns the command that creates an empty directory for the new data. The command first removes the files of an interrupted run. */
 export function prepareDirectoryArgv(building: string, bindir: string, user = serviceUser): Argv {
   return rootScriptArgv(prepareDirectoryProgram, ['prepare', building, `${bindir}/pg_ctl`, user]);
 }
@@ -54,7 +54,10 @@ for file in postgresql.conf pg_ident.conf; do
   chmod 0600 -- "$file"
 done`;
 
-/** Returns the command that prepares another server's data directory for the region: its settings stay, its recovery files are removed. */
+/**
+ * Returns the command that prepares another server's data directory for the region: the settings stay, and files such as standby.signal are
+ * removed.
+ */
 export function adaptForeignDataArgv(data: string, version: number, user = serviceUser): Argv {
   return runInDirectoryArgv({ data, user }, removeRecoveryFilesProgram, ['settle', data, String(version)]);
 }
@@ -81,7 +84,7 @@ fi
 
 /**
  * Returns the command that runs before a file in the data directory is replaced. The command fails if the file has changed since bootstrap
- * last read it. `known`: the file's SHA-256 at that time. With `copies` the command saves the file as FILE.before-cfha.
+ * last read it. `known`: the file's SHA-256 at that time. If `copies` is true, the command saves the file as FILE.before-cfha.
  */
 export function checkUnchangedArgv(
   path: string,

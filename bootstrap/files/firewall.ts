@@ -1,7 +1,7 @@
 // Creates the firewall script of a node. The script opens the ports of the cluster and of PostgreSQL for the region's addresses, and closes
 // them for all others. The script does not change rules for other ports.
 import { allAddresses, isInNetwork, parseAddressRange, type Family } from '../../lib/host/network/address.ts';
-import { listNodeSources, listSecondRing } from '../inventory/virtual-ips.ts';
+import { listNodeSourceAddresses, listSecondRing } from '../inventory/virtual-ips.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
 
 export type PortOpening = {
@@ -15,7 +15,7 @@ export function listPortOpenings(spec: RegionSpec): readonly PortOpening[] {
   const { nodes, postgres, firewall, monitoring } = spec;
   // Corosync sends from exactly these addresses.
   const rings = [...nodes.map(({ address }) => address), ...listSecondRing(spec).map(({ address }) => address)];
-  const sources = listNodeSources(spec);
+  const sources = listNodeSourceAddresses(spec);
   const peers = sources.filter((source) => rings.some((address) => isInNetwork(address, source)));
   return [
     { protocol: 'tcp', ports: '2224', from: [...peers, ...(firewall?.administrators ?? [])] },
@@ -81,8 +81,8 @@ const nftablesNamesByFamily = {
   ipv6: { table: 'ip6', comment: 'cfha-ip6' },
 } as const;
 
-// A packet passes only if all tables accept it. So the script inserts accept rules into the existing input chains, and puts the drop rules
-// into a separate table.
+// A packet passes only if all tables accept it. Therefore the script inserts accept rules into the existing input chains, and puts the drop
+// rules into a separate table.
 function formatNftablesFunctions(all: readonly PortOpening[]): string {
   const drops = families.flatMap((family) => all.map((opening) => formatDropRule(opening, family)));
   const accepts = families.flatMap((family) => {

@@ -11,7 +11,10 @@ import type { RegionSpec } from '../region-file/schema.ts';
 import { findWalArchive } from './wal-archive.ts';
 import { formatWatcherService } from './watcher.ts';
 
-/** For each job: its key in the region file, the unit to enable, and the node attributes to delete when the key is removed. */
+/**
+ * For each background job: its key in the region file, the systemd unit to enable, and the node attributes to delete when the key is
+ * removed.
+ */
 export const jobs = [
   {
     key: 'backup',
@@ -27,11 +30,14 @@ export function isJobWanted(spec: RegionSpec, { key }: (typeof jobs)[number]): b
   return key === 'watcher' ? spec.cluster.watcher : spec[key] !== undefined;
 }
 
-export const locateUnit = (name: string): string => `/etc/systemd/system/${name}`;
+export const unitFilePath = (name: string): string => `/etc/systemd/system/${name}`;
 
-/** The paths of all files that jobs can have. Bootstrap removes such a file if the region file does not need it. */
+/**
+ * The paths of all unit files and settings files that bootstrap can write for the jobs. Bootstrap removes such a file if the region file
+ * does not need it.
+ */
 export const jobFilePaths = [
-  ...new Set(jobs.flatMap(({ key, unit }) => [unit, `cfha-${key}.service`].map(locateUnit))),
+  ...new Set(jobs.flatMap(({ key, unit }) => [unit, `cfha-${key}.service`].map(unitFilePath))),
   poolersFile,
   jobSettingsFile,
 ];
@@ -60,8 +66,8 @@ const formatTimer = (job: string, calendar: string): string =>
   `[Unit]\nDescription=cfha ${job}, on the node whose role it is\n\n[Timer]\nOnCalendar=${calendar}\n\n[Install]\nWantedBy=timers.target\n`;
 
 /**
- * ManageIQ's tables that need maintenance. The ManageIQ appliance reindexed the first three entries every hour. ManageIQ's purge jobs
- * delete many rows from the other tables.
+ * ManageIQ's tables that need regular reindexing or vacuuming. The ManageIQ appliance reindexed the first three tables of this list every
+ * hour. ManageIQ's purge jobs delete many rows from the other tables.
  */
 const manageiqTables = [
   'miq_queue',
@@ -86,7 +92,7 @@ function buildJobSettings(spec: RegionSpec, { data, bindir: programs }: NodeLayo
   };
 }
 
-const describeFile = (path: string, content: string, description: string) => ({
+const buildRootFile = (path: string, content: string, description: string) => ({
   path,
   content,
   description,
@@ -95,32 +101,32 @@ const describeFile = (path: string, content: string, description: string) => ({
 });
 
 /**
- * Returns the units and the settings file of the jobs. The settings contain the hash of cfha, so that a new executable restarts the
- * maintenance service.
+ * Returns the units and the settings file of the jobs. The settings contain the hash of the cfha executable, so that after an update
+ * bootstrap restarts the maintenance service.
  */
 export function listJobFiles(spec: RegionSpec, layout: NodeLayout, executableHash: string) {
   const calendars = { backup: 'hourly', scan: `${spec.scan?.hour ?? 0}:00` };
   const units = jobs
     .flatMap((job) => (job.key !== 'watcher' && isJobWanted(spec, job) ? [job] : []))
     .flatMap(({ key, unit }) => [
-      describeFile(locateUnit(`cfha-${key}.service`), jobServices[key], `the ${key} service`),
+      buildRootFile(unitFilePath(`cfha-${key}.service`), jobServices[key], `the ${key} service`),
       ...(key === 'maintenance'
         ? []
-        : [describeFile(locateUnit(unit), formatTimer(key, calendars[key]), `the ${key} timer`)]),
+        : [buildRootFile(unitFilePath(unit), formatTimer(key, calendars[key]), `the ${key} timer`)]),
     ]);
   const settings = `${JSON.stringify({ ...buildJobSettings(spec, layout), executableHash }, undefined, 2)}\n`;
-  return units.length === 0 ? [] : [...units, describeFile(jobSettingsFile, settings, 'the settings of the jobs')];
+  return units.length === 0 ? [] : [...units, buildRootFile(jobSettingsFile, settings, 'the settings of the jobs')];
 }
 
 export function listWatcherFiles({ cluster: { watcher, failover, resources } }: RegionSpec, executableHash: string) {
   const text = formatWatcherService({ failover, resource: resources.postgresql }, executableHash);
-  return watcher ? [describeFile(locateUnit(`${watcherName}.service`), text, 'the service of the watcher')] : [];
+  return watcher ? [buildRootFile(unitFilePath(`${watcherName}.service`), text, 'the service of the watcher')] : [];
 }
 
 export function listPoolerFiles({ poolers, postgres }: RegionSpec, password: string) {
   if (poolers === undefined) return [];
   const content: Poolers = { ...poolers, password, databases: poolers.databases ?? [postgres.database.name] };
   return [
-    { ...describeFile(poolersFile, `${JSON.stringify(content)}\n`, 'the poolers and their password'), mode: '0600' },
+    { ...buildRootFile(poolersFile, `${JSON.stringify(content)}\n`, 'the poolers and their password'), mode: '0600' },
   ];
 }

@@ -1,4 +1,4 @@
-// The command that installs the endpoint, and the file that tells the recorder where to send events.
+// The command that installs the health endpoint, and the file that configures where the status recorder sends events.
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import { monitoringFile } from '../../lib/pacemaker/status-record.ts';
 import { executablePath } from '../inventory/paths.ts';
@@ -25,7 +25,7 @@ export function installEndpointArgv(spec: RegionSpec): Argv {
 
 /**
  * Returns the settings file of monitoring; none without the key `monitoring`. The file also contains the endpoint's options and the hash of
- * cfha, so that a change of either restarts the units.
+ * the cfha executable, so that bootstrap restarts both monitoring units if an option or the executable changes.
  */
 export function listMonitoringFiles(spec: RegionSpec, executableHash: string) {
   if (spec.monitoring === undefined) return [];

@@ -36,7 +36,10 @@ export function listRolePasswords({ postgres }: RegionSpec, passwords: Passwords
 
 const rolePrivileges = ['createdb', 'createrole', 'replication'] as const;
 
-/** Returns how a role differs from the region file. `found`: its present attributes, such as `createdb` and `member of pg_monitor`. */
+/**
+ * Returns how a PostgreSQL role differs from its definition in the region file. `found`: the role's attributes on the server, such as
+ * `createdb` and `member of pg_monitor`.
+ */
 export function findRoleDifferences(role: WantedRole, found: readonly string[]): string[] {
   const wanted = [['login', role.login], ...rolePrivileges.map((power) => [power, role[power]] as const)] as const;
   const limit = role.connections === undefined ? [] : [`connections ${String(role.connections)}`];

@@ -6,7 +6,7 @@ import { findWalArchive } from './wal-archive.ts';
 import { serviceUser } from './data-directory.ts';
 import type { NodeLayout } from '../inventory/node-layout.ts';
 import { findArchiveMount } from '../inventory/mounts.ts';
-import { describeStorage } from './storage.ts';
+import { deriveNodeStorage } from './storage.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
 
 /** The SELinux type of PostgreSQL's data files: postgresql_selinux(8). */
@@ -14,7 +14,7 @@ export const postgresLabelType = 'postgresql_db_t';
 
 /** Returns the directories of a node that need PostgreSQL's SELinux type. An NFS mount has one label for all its files and is left out. */
 export function listLabelledFolders(spec: RegionSpec, layout: NodeLayout, node: string): readonly string[] {
-  const storage = describeStorage(spec, layout, node);
+  const storage = deriveNodeStorage(spec, layout, node);
   const archive = findWalArchive(spec);
   const ownArchive =
     archive?.by === 'cfha' && !findArchiveMount(spec)?.type.startsWith('nfs') ? [archive.directory] : [];
@@ -36,7 +36,8 @@ export function formatLabelPattern(folder: string): string {
   return `${folder.replaceAll('.', '\\.')}(\\.cfha-new|\\.cfpgsql-[a-z]+)?(/.*)?`;
 }
 
-// restorecon runs as the directory's owner. As root, restorecon could label any file, if the owner planted a symbolic link during the run.
+// restorecon runs as the directory's owner. As root, restorecon could label any file, if the owner created a symbolic link while restorecon
+// runs.
 const labelProgram = `command -v semanage >/dev/null || { echo 'semanage is missing: install policycoreutils-python-utils' >&2; exit 1; }
 semanage fcontext -a -t "$1" "$2" 2>/dev/null || semanage fcontext -m -t "$1" "$2"
 as_owner "$3" "$4" restorecon "$3"

@@ -7,9 +7,9 @@ import type { RegionSpec } from '../region-file/schema.ts';
 import { formatTlsSettings } from './tls.ts';
 
 /** Returns the first line of cfha.conf. Bootstrap recognises the data directory of a region by this line. */
-export const formatRegionMark = (spec: RegionSpec): string => `# cfha region ${spec.region}`;
+export const formatRegionMarkerLine = (spec: RegionSpec): string => `# cfha region ${spec.region}`;
 
-/** Returns cfha.conf, which postgresql.conf includes. A setting in `postgres.settings` replaces cfha's own value. */
+/** Returns cfha.conf, which postgresql.conf includes. A setting in `postgres.settings` replaces cfha's default for that setting. */
 export function formatServerSettings(spec: RegionSpec, layout: Pick<NodeLayout, 'home'>): string {
   const settings = Object.entries(spec.postgres.settings);
   const isReplaced = (line: string) => settings.some(([name]) => line.startsWith(`${name} = `));
@@ -22,7 +22,7 @@ export function formatServerSettings(spec: RegionSpec, layout: Pick<NodeLayout, 
 }
 
 function formatCfhaSettings(spec: RegionSpec, layout: Pick<NodeLayout, 'home'>): string {
-  return `${formatRegionMark(spec)}
+  return `${formatRegionMarkerLine(spec)}
 # Written by cfha bootstrap: change postgres.settings of the region file, not this file.
 listen_addresses = '*'
 port = ${String(spec.postgres.port)}

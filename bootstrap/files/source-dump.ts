@@ -6,13 +6,16 @@ import { disableStatementLoggingSql } from '../../lib/postgres/sql/secret-statem
 import { serviceUser } from './data-directory.ts';
 import { tarFunctions, tarVariables } from './source-tar.ts';
 
-/** The new instance during its creation. The instance listens only on a private socket in its own data directory. */
+/**
+ * The new PostgreSQL instance while bootstrap is still creating it. The instance listens only on a private socket in its own data
+ * directory.
+ */
 export type PrivateServer = { readonly bindir: string; readonly data: string; readonly port: number };
 
 // The shell function `there` runs a client program against the source server, and `here` against the new instance. Both functions pass the
-// database name in PGDATABASE, because a name can look like a connection string. The password comes on standard input. Only two session
-// settings are passed, because an old server lacks some of cfha's usual settings.
-const serverFunctions = `umask 077
+// database name in PGDATABASE, because a name can look like a connection string. The password comes on standard input. PGOPTIONS sets only
+// statement_timeout and search_path, because an old server lacks some of the other settings that cfha sets in its sessions.
+const serverClientFunctions = `umask 077
 IFS= read -r password
 bindir=$1 data=$2 port=$3 source=$4
 work=$data/cfha-dump
@@ -36,9 +39,10 @@ UNION ALL SELECT row_to_json(m) FROM (SELECT pg_get_userbyid(roleid) AS granted,
 UNION ALL SELECT row_to_json(s) FROM (SELECT pg_get_userbyid(setrole) AS owner, unnest(setconfig) AS setting FROM pg_db_role_setting WHERE setdatabase = 0 AND setrole <> 0) s
 ) TO STDOUT`;
 
-// The rows from the source are loaded as data, so neither psql nor the server can execute them as commands. The superuser of the new
-// instance is not changed. Since version 16, several roles may have granted the same membership; the options of these grants are combined
-// with OR. The settings `role` and `session_authorization` bypass set_config(), which would change the user of the next statement.
+// The role definitions from the source server are loaded as data, so neither psql nor the server can execute them as commands. The
+// superuser of the new instance is not changed. Since version 16, several roles may have granted the same membership; the options of these
+// grants are combined with OR. The settings `role` and `session_authorization` are not passed through set_config(), because that call would
+// change the user of the next statement.
 const createRolesSql = `DO $do$
 DECLARE one jsonb; name text; value text;
 BEGIN
@@ -71,9 +75,9 @@ BEGIN
   END LOOP;
 END $do$`;
 
-// Error logging is off and psql is terse, because an error would quote a statement with a password verifier. The CSV and JSON logs quote
-// the statement at any verbosity.
-const copyRolesProgram = `${serverFunctions}
+// The logging of failed statements is off and psql has VERBOSITY=terse, because an error would quote a statement with a password verifier.
+// The CSV and JSON logs quote the statement at any verbosity.
+const copyRolesProgram = `${serverClientFunctions}
 rm -rf -- "$work"; mkdir -- "$work"
 there postgres psql -XAtq -v ON_ERROR_STOP=1 -c "$5" >"$work/roles"
 here postgres psql -XAtq -v ON_ERROR_STOP=1 -v VERBOSITY=terse -c '${disableStatementLoggingSql}' \\
@@ -82,7 +86,7 @@ rm -- "$work/roles"`;
 
 // The database postgres exists already in the new instance, and is copied last. The directory format allows parallel jobs in pg_dump and
 // pg_restore.
-const copyDatabasesProgram = `${serverFunctions}
+const copyDatabasesProgram = `${serverClientFunctions}
 jobs=$(nproc); [ "$jobs" -le 8 ] || jobs=8
 there postgres psql -XAtq -v ON_ERROR_STOP=1 -c "SELECT datname FROM pg_database WHERE datallowconn AND NOT datistemplate ORDER BY datname = 'postgres', datname" >"$work/databases"
 while IFS= read -r name; do
@@ -100,7 +104,7 @@ WHERE relkind = 'r' AND nspname !~ '^pg_' AND nspname <> 'information_schema'
   AND NOT EXISTS (SELECT 1 FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid AND deptype = 'e')
 ORDER BY (nspname || '.' || relname) COLLATE "C"`;
 
-const compareRowsProgram = `${serverFunctions}
+const compareRowsProgram = `${serverClientFunctions}
 while IFS= read -r name; do
   there "$name" psql -XAtq -v ON_ERROR_STOP=1 -c "$5" >"$work/there"
   here "$name" psql -XAtq -v ON_ERROR_STOP=1 -c "$5" >"$work/here" </dev/null
@@ -141,7 +145,8 @@ export function listDumpPrograms(from: DumpSource): readonly { readonly summary:
   ];
 }
 
-// The owner is a superuser during the restore, because a dump may contain extensions that no other role may create or comment on.
+// The database owner is a superuser during the restore, because a dump may contain extensions that only a superuser is allowed to create or
+// comment on.
 const restoreFileProgram = `${tarFunctions}opener=$1; file=$2; user=$3; bindir=$4; data=$5; port=$6; database=$7; owner=$8
 role() { as_user "$user" env PGOPTIONS='-c search_path=pg_catalog' "$bindir/psql" -XAtqw -v ON_ERROR_STOP=1 -h "$data" -p "$port" -d postgres -c "ALTER ROLE \\"$owner\\" $1"; }
 role SUPERUSER
@@ -150,7 +155,7 @@ role NOSUPERUSER`;
 
 type RestoredDatabase = { readonly file: string; readonly database: string; readonly owner: string };
 
-/** Returns the command that restores a file of pg_dump into a database of the new instance. All restored objects belong to `owner`. */
+/** Returns the command that restores a pg_dump archive into a database of the new instance. All restored objects belong to `owner`. */
 export function restoreFileArgv({ bindir, data, port }: PrivateServer, restored: RestoredDatabase): Argv {
   const { file, database, owner } = restored;
   const words = [tarVariables.opener, file, serviceUser, bindir, data, String(port), database, owner] as const;

@@ -4,8 +4,8 @@ import type { Argv } from '../../lib/host/processes/exec.ts';
 import { rootScriptArgv } from '../../lib/host/files/owner-script.ts';
 import { serviceUser } from './data-directory.ts';
 
-// Opens the tar file, tests that it is a regular file of root or the service user, and starts tar with it as standard input. The program
-// passes the compression type as an option, because tar cannot detect the type on standard input.
+// Opens the tar file, tests that it is a regular file owned by root or the service user, and starts tar with the file as standard input.
+// The program passes the compression type as an option, because tar cannot detect the type on standard input.
 const openTarProgram = `import os, pwd, stat, sys
 path, user, *argv = sys.argv[1:]
 try:
@@ -27,8 +27,8 @@ os.execvp(argv[0], [kind if word == "COMPRESSION" else word for word in argv])
 `;
 
 /**
- * Shell functions. `open_tar TAR USER PROGRAM …` starts a program as the user, with the tar file as standard input. The function replaces
- * an argument COMPRESSION by tar's option for the detected compression. These functions need the functions of owner-script.ts.
+ * Shell functions. `open_tar TAR USER PROGRAM …` starts a program as USER, with the tar file as standard input. The function replaces an
+ * argument COMPRESSION by tar's option for the detected compression. The script must also contain the shell functions of owner-script.ts.
  */
 export const tarFunctions = `python() { command -v python3 || echo /usr/libexec/platform-python; }
 open_tar() {
@@ -41,8 +41,8 @@ open_tar() {
 /** The shell variable that the functions in `tarFunctions` need. */
 export const tarVariables = { opener: openTarProgram } as const;
 
-// Unpacks the tar file as the service user, who can create neither devices nor files of other owners. The data directory is the one that
-// contains PG_VERSION, at any depth in the tar file.
+// Unpacks the tar file as the service user, who can create neither devices nor files of other owners. The data directory is the topmost
+// directory that contains PG_VERSION, at any depth in the tar file.
 const unpackProgram = `umask 077
 cd "$1" || exit 1
 rm -rf -- .cfha-unpacking

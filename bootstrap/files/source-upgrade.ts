@@ -15,9 +15,9 @@ const versionedPrograms = listPackagings('$version').flatMap(({ programs }) =>
   programs.includes('$') ? `"${programs}"` : [],
 );
 
-// Finds the old version and its bindir. An interrupted run may have left a server running on the old data. `is_left_over` recognises that
-// server by its socket in the new directory.
-const findOldVersion = `old=$1 programs=$2 bindir=$3 new=$4
+// Finds the PostgreSQL version of the old data directory, and the bindir of that version. An interrupted run may have left a server running
+// on the old data. `is_left_over` recognises that server by its socket in the new directory.
+const findOldVersionScript = `old=$1 programs=$2 bindir=$3 new=$4
 fail() { echo "$*" >&2; exit 1; }
 [ -f "$old/PG_VERSION" ] || fail "$old is not a data directory that $(id -un) can read"
 version=$(head -c 10 -- "$old/PG_VERSION" | head -n 1)
@@ -36,7 +36,7 @@ is_left_over() { case $(timeout 20 head -c 4096 -- "$old/postmaster.pid" 2>/dev/
  * The shell program that prints why old data cannot be upgraded, and then fails. The program changes nothing, and runs as the service user.
  * Arguments: the old data directory, the old bindir or an empty string, the new bindir, the new data directory, and the new version.
  */
-export const upgradableProgram = `${findOldVersion}
+export const upgradableProgram = `${findOldVersionScript}
 wanted=$5
 [ "\${version%%.*}" -lt "$wanted" ] || fail "its version is PostgreSQL $version. An upgrade needs a version older than $wanted"
 state=$(control 'Database cluster state')
@@ -47,7 +47,7 @@ state=$(control 'Database cluster state')
 // pg_upgrade 16 and later copy the locale of the old instance. Earlier versions require that both instances have the same locale.
 // pg_upgrade starts both servers with a private socket. The old data stay, because this program does not run pg_upgrade's
 // delete_old_cluster.sh.
-const upgradeProgram = `${findOldVersion}
+const upgradeProgram = `${findOldVersionScript}
 umask 077
 cd "$new" || exit 1
 if is_left_over && "$at/pg_ctl" -D "$old" status >/dev/null; then "$at/pg_ctl" -D "$old" -w -t 300 -m fast stop >/dev/null; fi
@@ -81,8 +81,8 @@ upgrade "$@" || explain
 cd /; rm -rf -- "$work" "$new/pg_upgrade_output.d"`;
 
 /**
- * Returns the command that fills an empty directory with the upgraded data. The command first lets pg_upgrade check both versions.
- * After `--link` the old data are unusable.
+ * Returns the command that fills an empty directory with the upgraded data. The command first runs `pg_upgrade --check`. If `transfer` is
+ * `--link`, the old data are unusable afterwards.
  */
 export function upgradeArgv(
   { data, programs = '' }: UpgradeSource,

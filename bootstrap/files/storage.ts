@@ -14,14 +14,14 @@ export type NodeStorage = {
   readonly filesystem: 'ext4' | 'xfs';
   readonly group: string;
   readonly volume: string;
-  /** Tag of the volume group. The tag and the UUID of the file system show that cfha created this storage for this node. */
+  /** Tag of the LVM volume group. The tag and the UUID of the file system show that cfha created this storage for this node. */
   readonly tag: string;
   readonly uuid: string;
   readonly mount: Mount;
 };
 
 /** Returns device, file system and mount for a node's data; undefined without `storage` in the region file. */
-export function describeStorage(
+export function deriveNodeStorage(
   { region, storage }: RegionSpec,
   { home }: NodeLayout,
   node: string,
@@ -46,7 +46,7 @@ function deriveUuid(text: string): string {
 }
 
 // A device is blank if it has no signature, partition or volume, is not in use, and has only zeros at its start and end.
-const storageTests = `
+const storageTestFunctions = `
 blank() {
   size=$(blockdev --getsize64 "$1") && [ "$size" -ge 33554432 ] || return 1
   [ -z "$(wipefs -n "$1")" ] && [ "$(lsblk -n -o NAME "$1" | wc -l)" = 1 ] || return 1
@@ -66,7 +66,7 @@ made() { [ "$(blkid -p -o value -s UUID "$1" 2>/dev/null)" = "$uuid" ]; }
 export function formatStorageScript({ device, filesystem, group, volume, tag, uuid }: NodeStorage): string {
   const mkfs = filesystem === 'ext4' ? 'mkfs.ext4 -q -U "$uuid"' : 'mkfs.xfs -q -m uuid="$uuid"';
   return `set -eu
-${formatAssignments({ device, group, volume, tag, uuid })}${storageTests}
+${formatAssignments({ device, group, volume, tag, uuid })}${storageTestFunctions}
 refuse() { echo "$1 is not blank: nothing was done" >&2; exit 1; }
 target=$device
 if [ -n "$group" ]; then
@@ -105,14 +105,15 @@ const changeOwnerProgram = `roots_alone "$1" || { echo "$1 is in a directory tha
 as_user "$3" chmod -- "$2" "$1"`;
 
 /**
- * Returns the command that makes the service user the owner of a mount point, and sets the mode. If the owner is correct already, root
- * changes nothing.
+ * Returns the command that makes the service user the owner of a mount point, and sets the mode. If the owner is correct already, the
+ * command only sets the mode, as the service user.
  */
 export function changeOwnerArgv(at: string, mode: string, user = serviceUser): Argv {
   return rootScriptArgv(changeOwnerProgram, ['own', at, mode, user]);
 }
 
-// findmnt prints the kernel's device name, and /etc/fstab may have a link, UUID= or LABEL=. So both names are resolved before a comparison.
+// findmnt prints the kernel's device name, and /etc/fstab may have a link, UUID= or LABEL=. Therefore both names are resolved to a device
+// before they are compared.
 const printMountFunction = `
 place() {
   source=$(findmnt -n -o SOURCE --mountpoint "$1" | head -n 1)
@@ -129,8 +130,8 @@ const noStorage = { device: '', group: '', volume: '', tag: '', uuid: '' } as co
 /** Returns the part of the look script that prints the node's mounts, the state of its storage device, and its static routes. */
 export function formatStorageAndRoutesScript(spec: RegionSpec, layout: NodeLayout, node: string): string {
   const mounts = listMounts(spec, layout, node);
-  const { device, group, volume, tag, uuid } = describeStorage(spec, layout, node) ?? noStorage;
-  return `${formatAssignments({ first: mounts[0]?.at ?? '', device, group, volume, tag, uuid })}${storageTests}${printMountFunction}
+  const { device, group, volume, tag, uuid } = deriveNodeStorage(spec, layout, node) ?? noStorage;
+  return `${formatAssignments({ first: mounts[0]?.at ?? '', device, group, volume, tag, uuid })}${storageTestFunctions}${printMountFunction}
 ${mounts.map(({ at, from }) => `place ${quoted(at)} ${quoted(from)}\n`).join('')}
 if [ -n "$device" ]; then
   target=$device; [ -z "$group" ] || target=/dev/$group/$volume
@@ -148,12 +149,15 @@ fi
 
 /** Returns the mounts that the region file defines for a node: its storage, then the WAL archive. */
 export function listMounts(spec: RegionSpec, layout: NodeLayout, node: string): readonly Mount[] {
-  const storage = describeStorage(spec, layout, node);
+  const storage = deriveNodeStorage(spec, layout, node);
   const archive = findArchiveMount(spec);
   return [...(storage === undefined ? [] : [storage.mount]), ...(archive === undefined ? [] : [archive])];
 }
 
-/** Returns the script and the systemd unit that add a node's static routes at each boot. This method works with every distribution. */
+/**
+ * Returns the script and the systemd unit that add a node's static routes at each boot. Unlike network configuration files, such a unit
+ * works with every distribution.
+ */
 export function listRouteFiles({ name, routes }: Node) {
   if (routes.length === 0) return [];
   const all = routes.map(

@@ -23,7 +23,7 @@ export function formatTlsConninfo(spec: RegionSpec, layout: NodeLayout): string 
   return usesTls(spec) ? ` sslmode=verify-full sslrootcert=${authorityFilePath(layout)}` : '';
 }
 
-/** Returns ca.pem and server.pem of a node. Both files are empty until cfha has issued the certificate. */
+/** Returns ca.pem and server.pem of a node. The content of both files is empty until cfha has issued the certificate. */
 export function listTlsFiles({ name }: Node, layout: NodeLayout, certificates: Certificates) {
   const { ca, pem } = certificates[name] ?? { ca: '', pem: '' };
   const common = { mode: '0600', owner: 'postgres', folderMode: '0700' };

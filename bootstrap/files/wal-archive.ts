@@ -9,7 +9,7 @@ export type WalArchive =
   | { readonly by: 'cfha'; readonly directory: string; readonly keepDays: number }
   | { readonly by: 'own'; readonly archiveCommand: string; readonly restoreCommand: string };
 
-/** Returns the WAL archive of the region file; undefined if it has none. */
+/** Returns the WAL archive that the region file configures; undefined without `postgres.archive`. */
 export function findWalArchive({ postgres: { archive } }: RegionSpec): WalArchive | undefined {
   const {
     directory,

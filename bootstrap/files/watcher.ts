@@ -1,4 +1,4 @@
-// The systemd unit of the key `cluster.watcher`.
+// The systemd unit of the watcher, which the region-file key `cluster.watcher` enables.
 import { buildWatcherSandbox } from '../../lib/host/unit-sandbox.ts';
 import { watcherName } from '../../meta/watcher.ts';
 import { executablePath } from '../inventory/paths.ts';
@@ -6,7 +6,10 @@ import type { RegionSpec } from '../region-file/schema.ts';
 
 type WatcherSettings = Pick<RegionSpec['cluster'], 'failover'> & { readonly resource: string };
 
-/** Returns the watcher's systemd unit. The unit contains the hash of cfha, so that a new executable restarts the service. */
+/**
+ * Returns the watcher's systemd unit. The unit contains the hash of the cfha executable, so that after an update bootstrap restarts the
+ * watcher.
+ */
 export function formatWatcherService({ failover, resource }: WatcherSettings, executableHash: string): string {
   return `# cfha ${executableHash}
 [Unit]

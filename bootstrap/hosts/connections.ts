@@ -15,16 +15,16 @@ export type Hosts = {
   readonly close: () => Promise<void>;
 };
 
-// Runs a command under a lock. If cfha was killed, its last command may still run on the node: the next run waits until that command has
-// ended. --close: a server that the command starts must not inherit the lock. Only root can open the lock file, so no other user can hold
-// the lock.
+// Runs a command while holding the lock file /run/cfha.lock. If cfha was killed, its last command may still run on the node: the next run
+// waits until that command has ended. --close: a server that the command starts must not inherit the lock. Only root can open the lock
+// file, so no other user can hold the lock.
 export const runLockedScript = `(umask 077; : >>/run/cfha.lock; chmod 0600 /run/cfha.lock)
 exec flock --close --wait 600 /run/cfha.lock "$@"`;
 const runLockedArgv = ['sh', '-euc', runLockedScript, 'locked'] as const;
 
 /**
- * `impatient` is for drills, which break nodes on purpose. In that mode commands do not wait for the lock of another run, and ssh
- * disconnects early from a node that does not answer.
+ * `impatient` is for commands that only read, and for drills, which make nodes fail on purpose. In that mode commands do not wait for the
+ * lock of another run, and ssh disconnects early from a node that does not answer.
  */
 export type ConnectionMode = 'patient' | 'impatient';
 

@@ -1,5 +1,5 @@
 // Locks all nodes, so that only one cfha bootstrap changes a region at a time. A program on each node holds the lock while the ssh
-// connection lives, so the lock is released even if cfha is killed.
+// connection is open, so the lock is released even if cfha is killed.
 import type { Hosts } from './connections.ts';
 import type { Message } from '../messages/messages.ts';
 

@@ -23,8 +23,8 @@ const consensusFraction = 0.2;
 
 /**
  * Returns the timeouts of a region. After the token is lost, Corosync waits for the consensus timeout before it forms a cluster without the
- * lost node. corosync.conf(5): "For two node clusters, a consensus larger than the join timeout but less than token is safe." More nodes
- * need a consensus timeout above the token timeout.
+ * lost node. corosync.conf(5): "For two node clusters, a consensus larger than the join timeout but less than token is safe." Clusters of
+ * more than two nodes need a consensus timeout above the token timeout.
  */
 export function listCorosyncTimeouts({ nodes, cluster }: TimeoutKeys): CorosyncTimeouts {
   const token = cluster.token ?? tokenMs[cluster.failover];
@@ -32,8 +32,10 @@ export function listCorosyncTimeouts({ nodes, cluster }: TimeoutKeys): CorosyncT
   return { token, consensus: Math.round(token * consensusFraction) };
 }
 
-/** Returns the values of `cluster.failover` and `cluster.token` that correspond to the timeouts in the corosync.conf of two nodes. */
-export function describeCorosyncTimeouts({ token, consensus }: Partial<CorosyncTimeouts>): {
+/**
+ * Returns the values of `cluster.failover` and `cluster.token` that correspond to the timeouts in the corosync.conf of a two-node cluster.
+ */
+export function deriveFailoverKeys({ token, consensus }: Partial<CorosyncTimeouts>): {
   readonly failover: RegionSpec['cluster']['failover'];
   readonly token?: number;
 } {

@@ -1,4 +1,5 @@
-// The fence devices of a region. The region file has either one device or a list of devices; both are returned as a list.
+// The fence devices of a region. The region file has either one device or a list of devices; `listFenceDevices` returns a list in both
+// cases.
 import { formatUrlHost } from '../../lib/host/network/address.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import type { RegionSpec } from '../region-file/schema.ts';

@@ -1,4 +1,4 @@
-// Finds PostgreSQL's directories and systemd unit on the nodes, and whether IPaddr2 can skip duplicate address detection. The result
+// Finds PostgreSQL's directories and systemd unit on the nodes, and whether IPaddr2 can skip IPv6 duplicate address detection. The result
 // depends on the region file, the distribution and PostgreSQL's version.
 import { findPackaging, supportedVersions } from '../../lib/postgres/packagings.ts';
 import type { Node, RegionSpec } from '../region-file/schema.ts';
@@ -15,7 +15,7 @@ export type NodeLayout = {
   readonly home: string;
   /** The directory in which a new data directory is built. The directory is renamed to `data` when it is complete. */
   readonly building: string;
-  /** Directory in which the resource agent has its files (parameter tmpdir). */
+  /** Directory in which the resource agent stores its state files (parameter tmpdir). */
   readonly agentFolder: string;
   readonly passfile: string;
   /** The distribution's systemd unit for PostgreSQL. Bootstrap disables the unit, because only the cluster starts PostgreSQL. */

@@ -6,7 +6,7 @@ import { listRequiredPrograms, type Survey } from './survey.ts';
 
 type DistributionFamily = 'debian' | 'redhat';
 
-/** The package that contains each program or systemd unit, in both families of distributions. */
+/** The package that contains each program or systemd unit, on Debian and on Red Hat. */
 const packagesByProgram: Readonly<Record<string, Readonly<Record<DistributionFamily, string>> | undefined>> = {
   pcs: { debian: 'pcs', redhat: 'pcs' },
   'pcsd.service': { debian: 'pcs', redhat: 'pcs' },
@@ -47,13 +47,13 @@ export type MissingSoftware =
       readonly what: string;
       /** The package that contains the program. */ readonly from: string;
     }
-  /** PostgreSQL itself. The installation script determines the package name. */
+  /** PostgreSQL itself is missing. The installation script determines the package name. */
   | { readonly kind: 'server'; readonly what: string };
 
 export const isMissingProgram = (lack: MissingSoftware): lack is Extract<MissingSoftware, { kind: 'program' }> =>
   lack.kind === 'program';
 
-/** Returns the programs that a region needs and this host lacks, and PostgreSQL if it is not installed. */
+/** Returns the required programs that this host lacks. The result includes PostgreSQL itself if the required version is not installed. */
 export function findMissingSoftware(spec: RegionSpec, survey: Survey): MissingSoftware[] {
   const { version } = spec.postgres;
   const missing = listRequiredPrograms(spec).filter((program) => !survey.programs.includes(program));

@@ -1,4 +1,4 @@
-// Reads the output of the survey, look and probe scripts: lines of the form `key value`, and `end` as the last line.
+// Parses the output of the survey, look and probe scripts: lines of the form `key value`, and `end` as the last line.
 import { OperationalError, type Result } from '../../lib/host/processes/exec.ts';
 
 export type ScriptOutput = {
@@ -8,8 +8,8 @@ export type ScriptOutput = {
   readonly all: (key: string) => readonly string[];
 };
 
-/** Reads the output of a script. Throws `OperationalError` if the script failed or its last line is not `end`. */
-export function readScriptOutput({ code, stdout, stderr, failure }: Result): ScriptOutput {
+/** Parses the output of a script. Throws `OperationalError` if the script failed or its last line is not `end`. */
+export function parseScriptOutput({ code, stdout, stderr, failure }: Result): ScriptOutput {
   const lines = stdout.split('\n');
   if (code !== 0 || lines.at(-1) !== '' || lines.at(-2) !== 'end') {
     const why = failure ?? `exit code ${String(code)}`;

@@ -1,13 +1,14 @@
-// The survey of a host: distribution, programs, versions, locales. The survey runs first, also on a host without PostgreSQL and Pacemaker.
+// The survey script lists a host's distribution, programs, versions and locales. This script runs before all others, and works even on a
+// host without PostgreSQL and Pacemaker.
 import type { Result } from '../../lib/host/processes/exec.ts';
 import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
 import { listPackagings, serverPrograms } from '../../lib/postgres/packagings.ts';
 import { firewallPrograms } from '../files/firewall.ts';
 import { findArchiveMount } from './mounts.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
-import { decodeBase64, readScriptOutput, type ScriptOutput } from './script-output.ts';
+import { decodeBase64, parseScriptOutput, type ScriptOutput } from './script-output.ts';
 import { listFenceAgents } from './fence-devices.ts';
-import { readFenceMetadata, type FenceMetadata } from '../../lib/pacemaker/fence-metadata.ts';
+import { parseFenceMetadata, type FenceMetadata } from '../../lib/pacemaker/fence-metadata.ts';
 
 export type Survey = {
   /** The host name (`uname -n`) in lower case. */
@@ -23,7 +24,7 @@ export type Survey = {
   readonly servers: Readonly<Record<number, string>>;
   /** The full version of each installed PostgreSQL, such as `15.14`, by major version. */
   readonly serverVersions: Readonly<Record<number, string>>;
-  /** The paths of the programs that an installed PostgreSQL lacks. */
+  /** The paths of required programs, such as pg_waldump, that are missing from the bindir of an installed PostgreSQL. */
   readonly absentServerPrograms: readonly string[];
   /** Versions of the installed pacemaker, corosync and pcs, by program. */
   readonly versions: Readonly<Record<string, string>>;
@@ -133,49 +134,49 @@ echo end
 `;
 }
 
-/** Reads the output of the survey script. Throws `OperationalError` if the output is truncated. */
-export function readSurvey(result: Result): Survey {
-  const answer = readScriptOutput(result);
+/** Parses the output of the survey script. Throws `OperationalError` if the script failed or its output is truncated. */
+export function parseSurvey(result: Result): Survey {
+  const answer = parseScriptOutput(result);
   const family = answer.one('family');
   const servers = answer.all('server').map((line) => {
     const [major = '', full = '', ...folder] = line.split(' ');
     return { major: Number(major), full, folder: folder.join(' ') };
   });
   return {
-    name: readTrimmedValue(answer, 'name').toLowerCase(),
+    name: getTrimmedValue(answer, 'name').toLowerCase(),
     root: answer.one('uid') === '0',
-    machine: readTrimmedValue(answer, 'machine'),
+    machine: getTrimmedValue(answer, 'machine'),
     family: family === 'debian' || family === 'redhat' ? family : 'other',
-    system: readTrimmedValue(answer, 'system'),
+    system: getTrimmedValue(answer, 'system'),
     programs: answer.all('program'),
     servers: Object.fromEntries(servers.map(({ major, folder }) => [major, folder])),
     serverVersions: Object.fromEntries(servers.map(({ major, full }) => [major, full])),
     absentServerPrograms: answer.all('absent'),
-    versions: readVersions(answer),
-    glibc: readTrimmedValue(answer, 'glibc') || undefined,
-    machineId: readTrimmedValue(answer, 'machineid'),
-    clockSynchronised: clockStates[readTrimmedValue(answer, 'clock')],
-    selinux: readTrimmedValue(answer, 'selinux'),
+    versions: parseVersions(answer),
+    glibc: getTrimmedValue(answer, 'glibc') || undefined,
+    machineId: getTrimmedValue(answer, 'machineid'),
+    clockSynchronised: clockStates[getTrimmedValue(answer, 'clock')],
+    selinux: getTrimmedValue(answer, 'selinux'),
     apparmor: answer.all('apparmor'),
     watchdog: answer.all('watchdog').length > 0,
     vipSkipsDetection: answer.one('vip') === 'nodad',
-    postgresIds: /^\d+:\d+$/.exec(readTrimmedValue(answer, 'postgres'))?.[0],
+    postgresIds: /^\d+:\d+$/.exec(getTrimmedValue(answer, 'postgres'))?.[0],
     locales: answer.all('locale'),
     masked: answer.all('masked'),
-    fenceAgents: Object.fromEntries(answer.all('agent').map(readAgentMetadata)),
+    fenceAgents: Object.fromEntries(answer.all('agent').map(parseAgentMetadata)),
   };
 }
 
-function readAgentMetadata(line: string): [string, FenceMetadata] {
+function parseAgentMetadata(line: string): [string, FenceMetadata] {
   const [agent = '', text] = line.split(' ');
-  return [agent, readFenceMetadata(decodeBase64(text) ?? '')];
+  return [agent, parseFenceMetadata(decodeBase64(text) ?? '')];
 }
 
-const readTrimmedValue = (answer: ScriptOutput, key: string): string => (answer.one(key) ?? '').trim();
+const getTrimmedValue = (answer: ScriptOutput, key: string): string => (answer.one(key) ?? '').trim();
 
 const clockStates: Readonly<Record<string, boolean | undefined>> = { yes: true, no: false };
 
-function readVersions(answer: ScriptOutput): Record<string, string> {
+function parseVersions(answer: ScriptOutput): Record<string, string> {
   const pairs = answer.all('version').map((line) => line.split(' '));
   return Object.fromEntries(pairs.flatMap(([name = '', version = '']) => (version === '' ? [] : [[name, version]])));
 }

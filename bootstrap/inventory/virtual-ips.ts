@@ -21,9 +21,9 @@ export function findReplicationAddress({ vip, postgres }: RegionSpec): string {
 /**
  * Returns the addresses and networks from which nodes connect to each other. The primary may connect to itself through a virtual IP: its
  * source address is then the virtual IP. A host can have further, autoconfigured IPv6 addresses in a network, and connect from any of them
- * (RFC 6724). So for IPv6 the result contains the whole network of each virtual IP.
+ * (RFC 6724). Therefore, for IPv6, the result contains the whole network of each virtual IP.
  */
-export function listNodeSources(spec: RegionSpec): readonly string[] {
+export function listNodeSourceAddresses(spec: RegionSpec): readonly string[] {
   const virtuals = listVirtualIps(spec);
   const networks = virtuals
     .filter(({ address }) => findAddressFamily(address) === 'ipv6')

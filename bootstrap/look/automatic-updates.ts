@@ -7,7 +7,10 @@ export type AutomaticUpdates = {
    * needrestart.
    */
   readonly needrestart?: { readonly mode: string; readonly units: readonly string[] } | undefined;
-  /** The program of automatic updates, and the packages that it excludes; undefined without automatic updates. */
+  /**
+   * The package manager that installs updates automatically (apt or dnf), and the packages that it excludes; undefined without automatic
+   * updates.
+   */
   readonly upgrades?: { readonly by: string; readonly except: readonly string[] } | undefined;
 };
 
@@ -25,7 +28,7 @@ if systemctl -q is-enabled dnf-automatic-install.timer 2>/dev/null || { systemct
 fi
 `;
 
-export function readAutomaticUpdates(answer: ScriptOutput): AutomaticUpdates {
+export function parseAutomaticUpdates(answer: ScriptOutput): AutomaticUpdates {
   const [mode, ...units] = answer.one('needrestart')?.match(/\S+/g) ?? [];
   const [by, ...except] = answer.one('upgrades')?.match(/\S+/g) ?? [];
   return {
@@ -34,15 +37,17 @@ export function readAutomaticUpdates(answer: ScriptOutput): AutomaticUpdates {
   };
 }
 
-/** Returns a sentence if needrestart restarts units of the cluster. In mode `l` needrestart only lists the units. */
+/**
+ * Returns the text of a finding if needrestart would restart systemd units of the cluster. In mode `l` needrestart only lists the units.
+ */
 export function listAutomaticRestarts({ needrestart }: AutomaticUpdates): string[] {
   if (needrestart === undefined || needrestart.mode === 'l' || needrestart.units.length === 0) return [];
   return [`needrestart restarts ${needrestart.units.join(', ')} (mode ${needrestart.mode})`];
 }
 
 /**
- * Returns a sentence if automatic updates include packages that restart the cluster or PostgreSQL. `major`: the major version of
- * PostgreSQL.
+ * Returns the text of a finding if automatic updates include packages whose installation restarts the cluster or PostgreSQL. `major`: the
+ * major version of PostgreSQL.
  */
 export function listAutomaticInstallations({ upgrades }: AutomaticUpdates, major: string | undefined): string[] {
   if (upgrades === undefined) return [];

@@ -1,14 +1,14 @@
-// Reads the output of the look script, and returns the facts of one host.
+// Parses the output of the look script (look-script.ts) into the facts of one host.
 import { findEnclosingNetwork } from '../../lib/host/network/address.ts';
 import { OperationalError, type Result } from '../../lib/host/processes/exec.ts';
-import { readCluster } from '../../lib/pacemaker/cib/state.ts';
+import { parseCluster } from '../../lib/pacemaker/cib/state.ts';
 import { children } from '../../lib/pacemaker/cib/element.ts';
 import { findLastOperationTime, type OperationTime } from '../../lib/pacemaker/cib/operations.ts';
 import { parseCib } from '../../lib/pacemaker/cib/sections.ts';
-import { readConfiguration } from '../../lib/pacemaker/cib/configuration.ts';
-import { readCorosyncConf } from '../../lib/pacemaker/corosync-conf.ts';
+import { parseCibConfiguration } from '../../lib/pacemaker/cib/configuration.ts';
+import { parseCorosyncConf } from '../../lib/pacemaker/corosync-conf.ts';
 import type { InvalidLine } from '../access/access-merge.ts';
-import { decodeBase64, readScriptOutput, type ScriptOutput } from '../inventory/script-output.ts';
+import { decodeBase64, parseScriptOutput, type ScriptOutput } from '../inventory/script-output.ts';
 import type {
   DataFacts,
   FileFacts,
@@ -24,11 +24,11 @@ import type {
  * Returns the host's facts, and the executable's hash (`known`) for the next run of the look script. Throws `OperationalError` if the
  * output is truncated.
  */
-export function readFacts(result: Result, resource: string): { host: HostFacts; known: string } {
-  const answer = readScriptOutput(result);
+export function parseHostFacts(result: Result, resource: string): { host: HostFacts; known: string } {
+  const answer = parseScriptOutput(result);
   const corosync = decodeBase64(answer.one('corosync'));
   const host: HostFacts = {
-    files: Object.fromEntries(answer.all('file').map(readFileFacts)),
+    files: Object.fromEntries(answer.all('file').map(parseFileFacts)),
     names: Object.fromEntries(
       answer
         .all('name')
@@ -36,13 +36,13 @@ export function readFacts(result: Result, resource: string): { host: HostFacts; 
         .map(([name = '', ...all]) => [name, all]),
     ),
     addresses: answer.all('address'),
-    units: Object.fromEntries(answer.all('unit').map(readUnitFacts)),
-    corosync: corosync === undefined ? undefined : readCorosyncConf(corosync),
+    units: Object.fromEntries(answer.all('unit').map(parseUnitFacts)),
+    corosync: corosync === undefined ? undefined : parseCorosyncConf(corosync),
     authenticated: answer.all('authenticated').filter((name) => name !== 'known_hosts'),
-    data: readDataFacts(answer.one('data') ?? ''),
-    server: readServerFacts(answer),
+    data: parseDataFacts(answer.one('data') ?? ''),
+    server: parseServerFacts(answer),
     access: answer.one('access') === undefined ? undefined : (decodeBase64(answer.one('access')) ?? ''),
-    invalidAccess: readServerAnswer(answer).invalid ?? [],
+    invalidAccess: parseServerAnswer(answer).invalid ?? [],
     extensions: Object.fromEntries(
       answer
         .all('extensions')
@@ -50,20 +50,20 @@ export function readFacts(result: Result, resource: string): { host: HostFacts; 
         .map(([name = '', ...all]) => [name, all]),
     ),
     missingExtensions: answer.all('no-extension'),
-    ...readSettingsState(answer),
+    ...parseSettingsState(answer),
     firewall: answer.one('firewall') === 'yes',
-    ...readStorageAndRouteFacts(answer),
-    ...readLabelFacts(answer),
+    ...parseStorageAndRouteFacts(answer),
+    ...parseLabelFacts(answer),
     vipAnswers: answer.one('vip') === 'answers',
-    archive: readArchiveMark(decodeBase64(answer.one('archive'))),
+    archive: parseArchiveMark(decodeBase64(answer.one('archive'))),
     runnablePrograms: answer.all('runs'),
-    cluster: readClusterFacts(decodeBase64(answer.one('cib')), resource),
+    cluster: parseClusterFacts(decodeBase64(answer.one('cib')), resource),
   };
   return { host, known: answer.one('known') ?? '' };
 }
 
-/** Reads mounts, the state of the storage device, and static routes. */
-function readStorageAndRouteFacts(answer: ScriptOutput): Pick<HostFacts, 'folders' | 'storage' | 'routes'> {
+/** Parses the mounts, the state of the storage device, and static routes. */
+function parseStorageAndRouteFacts(answer: ScriptOutput): Pick<HostFacts, 'folders' | 'storage' | 'routes'> {
   const of = (key: string) => answer.all(key).map(splitWords);
   const [state, ...is] = splitWords(answer.one('storage') ?? '');
   // ip prints a route to a single address without its prefix.
@@ -90,7 +90,7 @@ function readStorageAndRouteFacts(answer: ScriptOutput): Pick<HostFacts, 'folder
   };
 }
 
-function readLabelFacts(answer: ScriptOutput): Pick<HostFacts, 'labels'> {
+function parseLabelFacts(answer: ScriptOutput): Pick<HostFacts, 'labels'> {
   const all = answer.all('label').map(splitWords);
   if (all.length === 0) return {};
   const of = all.map(([folder = '', wanted = '', is]): [string, LabelFacts] => [
@@ -108,19 +108,19 @@ const formatMode = (mode: string): string => mode.padStart(4, '0').slice(-4);
 
 const splitWords = (line: string): string[] => line.split(' ').filter((word) => word !== '');
 
-function readFileFacts(line: string): [string, FileFacts] {
+function parseFileFacts(line: string): [string, FileFacts] {
   const [sha256 = '', mode = '', owner = '', ...path] = line.split(' ');
   return [path.join(' '), { sha256, mode: formatMode(mode), owner }];
 }
 
-// Each value follows its name, because systemctl prints the properties in any order.
-function readUnitFacts(line: string): [string, UnitFacts] {
+// The line has a name before each value, because systemctl prints the properties in any order.
+function parseUnitFacts(line: string): [string, UnitFacts] {
   const all = splitWords(`unit ${line}`);
   const after = (word: string) => all[all.indexOf(word) + 1] ?? '';
   return [after('unit'), { active: after('active') === 'active', enabled: after('enabled') === 'enabled' }];
 }
 
-function readDataFacts(line: string): DataFacts {
+function parseDataFacts(line: string): DataFacts {
   const [state = '', version = '', systemId = '', ...region] = line.split(' ');
   switch (state) {
     case 'absent':
@@ -144,15 +144,15 @@ type ServerAnswer = {
   readonly use?: HostFacts['replicationUse'];
 };
 
-function readServerAnswer(answer: ScriptOutput): ServerAnswer {
+function parseServerAnswer(answer: ScriptOutput): ServerAnswer {
   const json = decodeBase64(answer.one('server'));
   return json === undefined ? {} : (JSON.parse(json) as ServerAnswer);
 }
 
-function readSettingsState(
+function parseSettingsState(
   answer: ScriptOutput,
 ): Pick<HostFacts, 'pendingRestart' | 'unloadedFiles' | 'settingLines' | 'replicationUse'> {
-  const { pending, unloaded, lines, use } = readServerAnswer(answer);
+  const { pending, unloaded, lines, use } = parseServerAnswer(answer);
   return {
     pendingRestart: pending ?? [],
     unloadedFiles: unloaded ?? [],
@@ -161,7 +161,7 @@ function readSettingsState(
   };
 }
 
-function readServerFacts(answer: ScriptOutput): ServerFacts {
+function parseServerFacts(answer: ScriptOutput): ServerFacts {
   const base64 = answer.one('server');
   if (base64 === undefined) return { state: 'stopped' };
   const json = decodeBase64(base64);
@@ -184,19 +184,19 @@ function readServerFacts(answer: ScriptOutput): ServerFacts {
   };
 }
 
-function readArchiveMark(json: string | undefined): HostFacts['archive'] {
+function parseArchiveMark(json: string | undefined): HostFacts['archive'] {
   const [, systemId, id] = /^\{"systemId":"(\d+)","id":"(\w+)"\}\n$/.exec(json ?? '') ?? [];
   return systemId === undefined || id === undefined ? undefined : { systemId, id };
 }
 
 // Returns undefined if Pacemaker does not run, or does not answer because it is starting or stopping.
-function readClusterFacts(xml: string | undefined, resource: string): HostFacts['cluster'] {
+function parseClusterFacts(xml: string | undefined, resource: string): HostFacts['cluster'] {
   if (xml === undefined) return undefined;
-  const status = readCluster({ code: 0, stdout: xml, stderr: '' }, resource);
-  return { status, configuration: readConfiguration(xml), times: readOperationTimes(xml, resource) };
+  const status = parseCluster({ code: 0, stdout: xml, stderr: '' }, resource);
+  return { status, configuration: parseCibConfiguration(xml), times: parseOperationTimes(xml, resource) };
 }
 
-function readOperationTimes(xml: string, resource: string): Readonly<Record<string, OperationTime>> {
+function parseOperationTimes(xml: string, resource: string): Readonly<Record<string, OperationTime>> {
   const states = children(parseCib(xml).status, 'node_state');
   return Object.fromEntries(
     states.flatMap((state) => {

@@ -37,7 +37,9 @@ export type ServerFacts =
       readonly locales: Readonly<Record<string, { readonly encoding: string; readonly locale: string }>>;
     };
 
-/** A setting that waits for a restart. `now` is the value in effect, and `next` is the value in the configuration files. */
+/**
+ * A PostgreSQL setting whose new value needs a restart. `now` is the value in effect, and `next` is the value in the configuration files.
+ */
 export type PendingSetting = { readonly name: string; readonly now: string; readonly next: string };
 
 export type ReplicationSlot = {
@@ -47,7 +49,10 @@ export type ReplicationSlot = {
   readonly inUse: boolean;
 };
 
-/** The slots, receivers and origins of a running server. Limits such as max_replication_slots must be high enough for them. */
+/**
+ * The replication slots, WAL receivers and replication origins of a running server. Limits such as max_replication_slots must be high
+ * enough for them.
+ */
 export type ReplicationUse = {
   readonly slots: readonly ReplicationSlot[];
   /** The application names of connected standbys and subscribers; base backups are left out. */
@@ -79,7 +84,8 @@ export type FolderFacts = {
 };
 
 /**
- * The state of the storage device. `made`: cfha has created the file system. `foreign`: the device has other content, described in `is`.
+ * The state of the storage device. `made`: cfha has created the file system. `foreign`: the device has other content, which the field `is`
+ * describes.
  */
 export type StorageFacts = {
   readonly state: 'absent' | 'blank' | 'made' | 'foreign';
@@ -99,7 +105,7 @@ export type HostFacts = {
   readonly addresses: readonly string[];
   readonly units: Readonly<Record<string, UnitFacts | undefined>>;
   readonly corosync: CorosyncFacts | undefined;
-  /** The hosts for which pcs on this host has a token. */
+  /** The hosts for which pcs on this host has an authentication token (`pcs host auth`). */
   readonly authenticated: readonly string[];
   readonly data: DataFacts;
   readonly server: ServerFacts;
@@ -107,7 +113,7 @@ export type HostFacts = {
   readonly access?: string | undefined;
   /** Lines of pg_hba.conf that PostgreSQL cannot read. */
   readonly invalidAccess?: readonly InvalidLine[];
-  /** Installed extensions by database, for the databases whose extensions the region file names. */
+  /** Installed extensions by database, only for databases that have `extensions` in the region file. */
   readonly extensions?: Readonly<Record<string, readonly string[]>>;
   /** Extensions in the region file whose packages are missing on this host. */
   readonly missingExtensions?: readonly string[];
@@ -129,7 +135,7 @@ export type HostFacts = {
   readonly storage?: StorageFacts | undefined;
   readonly routes?: readonly { readonly to: string; readonly via: string }[];
   readonly vipAnswers: boolean;
-  /** The content of cfha-archive.json, which identifies the WAL archive; undefined if the service user cannot read it. */
+  /** The content of cfha-archive.json, which identifies the WAL archive; undefined if the service user cannot read that file. */
   readonly archive?: { readonly systemId: string; readonly id: string } | undefined;
   /** The programs in archive_command and restore_command that the service user can run. */
   readonly runnablePrograms?: readonly string[];

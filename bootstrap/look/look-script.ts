@@ -1,5 +1,5 @@
-// Creates the look script. The script prints all facts about a host that the goals check. The script changes nothing, and runs again after
-// each goal.
+// Creates the look script. The script prints the facts of a host that are needed to check the goals. The script changes nothing, and runs
+// again after the commands of each goal.
 import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
 import { formatAssignments } from '../../lib/host/processes/shell.ts';
 import { findWalArchive, listArchiveFiles, listArchivePrograms, pruneTimer } from '../files/wal-archive.ts';
@@ -7,7 +7,7 @@ import { serviceUser } from '../files/data-directory.ts';
 import { listLabelledFolders, formatLabelsScript } from '../files/selinux.ts';
 import { listDatabases, listRoles } from '../files/roles.ts';
 import type { NodeLayout } from '../inventory/node-layout.ts';
-import { dataScript, filesScript, ownerPrograms } from './owner-files-script.ts';
+import { dataScript, filesScript, serviceUserLookPrograms } from './owner-files-script.ts';
 import { certificateFilePath, executablePath, listComparedFiles } from '../inventory/paths.ts';
 import { formatStorageAndRoutesScript } from '../files/storage.ts';
 import {
@@ -17,7 +17,7 @@ import {
   usesTls,
   type RegionSpec,
 } from '../region-file/schema.ts';
-import { readServerOptions } from '../../lib/postgres/settings/config-files.ts';
+import { parseServerOptions } from '../../lib/postgres/settings/config-files.ts';
 import { limitNames } from '../../lib/postgres/settings/standby-limits.ts';
 import { healthRole } from '../../lib/postgres/server/health-role.ts';
 import { buildPgOptions } from '../../lib/postgres/client/session-settings.ts';
@@ -57,18 +57,18 @@ systemctl -q is-active pacemaker && echo "cib $(timeout 20 cibadmin --query 2>/d
 `;
 
 /**
- * Returns the query for a running server: standby or primary, pending settings, files that were changed after the last reload, roles and
+ * Returns the SQL that reads a running server's facts: recovery state, pending settings, files changed since the last reload, roles and
  * databases. The query ignores recovery.conf and rep_mode.conf, because the resource agent writes and reloads these files itself.
  *
  * PostgreSQL reports the same error for a wrong value and for a change that needs a restart. Only a change that needs a restart sets
  * `pending_restart`, and a session sees that flag only after it has read pg_file_settings. The agent starts a standby with the primary's
- * limits (such as max_connections) on the command line. These values stay in effect after a promotion. Other options of the command line
- * are the same after a restart. A line of pg_hba.conf counts as valid if pg_hba_file_rules shows its type, even with an error. An example
- * is `hostssl` without `ssl = on`.
+ * limits (such as max_connections) on the command line. These values stay in effect after a promotion. Other settings on the command line
+ * never count as pending, because a restart does not change them. A line of pg_hba.conf counts as valid if pg_hba_file_rules shows its
+ * type, even with an error. For example, a `hostssl` line has both a type and an error while `ssl` is off.
  */
 export function formatServerFactsSql(spec: RegionSpec): string {
   const roles = [...listRoles(spec).map(({ name }) => name), healthRole].map((name) => `'${name}'`).join(', ');
-  const options = readServerOptions(listAgentParameters(spec)['start_opt'] ?? '', 'start_opt');
+  const options = parseServerOptions(listAgentParameters(spec)['start_opt'] ?? '', 'start_opt');
   const limits = limitNames.filter((name) => options[name] === undefined).join(',');
   return `DO $$ BEGIN PERFORM FROM pg_file_settings; END $$;
 SELECT json_build_object(
@@ -142,7 +142,7 @@ export function formatLookScript(
     port: String(spec.postgres.port),
     socket: socket ?? '',
     user: serviceUser,
-    ...ownerPrograms,
+    ...serviceUserLookPrograms,
     vip: spec.vip.address,
     certificate: usesTls(spec) ? certificateFilePath(layout) : '',
     options: buildPgOptions(),

@@ -1,7 +1,10 @@
 // The part of the look script that reads files of the service user and queries PostgreSQL. This part runs as the service user, and root
 // filters its output, because the service user could forge lines about other files.
 
-/** The maximum number of bytes that the script reads from a file or from PostgreSQL's answer. Files of cfha have a few kilobytes. */
+/**
+ * The maximum number of bytes that the script reads from a file or from PostgreSQL's answer. The files that cfha writes have only a few
+ * kilobytes.
+ */
 const maxFileBytes = 1_048_576;
 /** The maximum number of bytes that the script reads from pg_hba.conf: enough for a few thousand lines. */
 const maxAccessFileBytes = 262_144;
@@ -43,10 +46,13 @@ fi
 echo "pid $(first "$1" postmaster.pid)"
 [ ! -f "$1/pg_hba.conf" ] || echo "access $(head -c ${maxAccessFileBytes} <"$1/pg_hba.conf" | base64 -w0)"`;
 
-/** Shell programs that the look script runs as the service user, by their variable in the script. */
-export const ownerPrograms = { hashing: hashFilesProgram, indata: readDataProgram } as const;
+/** Shell programs that the look script runs as the service user, by the name of the shell variable that contains each program. */
+export const serviceUserLookPrograms = { hashing: hashFilesProgram, indata: readDataProgram } as const;
 
-/** Prints the state of the data directory, PostgreSQL's answer to the query of the look script, and whether the virtual IP answers. */
+/**
+ * Prints the state of the data directory, PostgreSQL's answer to the query of the look script, and whether PostgreSQL answers at the
+ * virtual IP.
+ */
 export const dataScript = `
 pid=
 if mountpoint -q "$data"; then echo 'data mount'

@@ -1,7 +1,7 @@
 // Tests whether the nodes reach each other's ports. Every node listens for a moment and connects to every other node. If a program already
 // listens on a port, the test connects to that program.
 import type { Result } from '../../lib/host/processes/exec.ts';
-import { readScriptOutput } from '../inventory/script-output.ts';
+import { parseScriptOutput } from '../inventory/script-output.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
 
 export type TestedPort = { readonly kind: 'tcp' | 'udp'; readonly port: number; readonly of: string };
@@ -13,13 +13,13 @@ export type PortResult = {
   readonly state: 'open' | 'refused' | 'silent' | 'taken';
 };
 
-/** A network between the nodes: the address of each node in it, and the ports that must be open. */
+/** A network between the nodes: each node's address in that network, and the ports that must be open. */
 export type PortTestNetwork = {
   readonly nodes: readonly { readonly name: string; readonly address: string }[];
   readonly ports: readonly TestedPort[];
 };
 
-export function describeFirstRing({
+export function buildFirstRingTest({
   nodes,
   postgres,
 }: {
@@ -37,7 +37,7 @@ export function describeFirstRing({
 }
 
 /** Returns the port test for Corosync's second ring. The test uses port 5407, two higher than the port of the first ring. */
-export function describeSecondRing(nodes: PortTestNetwork['nodes']): PortTestNetwork {
+export function buildSecondRingTest(nodes: PortTestNetwork['nodes']): PortTestNetwork {
   return { nodes, ports: [{ kind: 'udp', port: 5407, of: 'Corosync’s second ring' }] };
 }
 
@@ -49,7 +49,7 @@ export const runPythonArgv = [
 ] as const;
 
 // Listens on all ports and connects to those of the other nodes, again and again, until all connections have worked or `seconds` have
-// passed. UDP messages carry a token, so that no other program's answer counts. A UDP port that is in use is not tested.
+// passed. UDP messages carry a random token, so that an answer from another program is ignored. A UDP port that is in use is not tested.
 const portTestProgram = `
 import os, select, socket, sys, time
 deadline = time.monotonic() + seconds
@@ -147,11 +147,11 @@ seconds = ${seconds}
 ${portTestProgram}`;
 }
 
-/** Reads the output of the port test of one node. */
-export function readPortResults(ring: PortTestNetwork, result: Result): readonly PortResult[] {
+/** Parses the output of the port test of one node. */
+export function parsePortResults(ring: PortTestNetwork, result: Result): readonly PortResult[] {
   const ports = new Map(ring.ports.map((port) => [`${port.kind} ${port.port}`, port]));
   const names = new Map(ring.nodes.map(({ address, name }) => [address, name]));
-  return readScriptOutput(result)
+  return parseScriptOutput(result)
     .all('port')
     .flatMap((line) => {
       const [address = '', kind = '', number = '', state = ''] = line.split(' ');

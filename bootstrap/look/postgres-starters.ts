@@ -11,7 +11,7 @@ export type PostgresStarter = {
 };
 
 // Lists the PostgreSQL clusters of Debian's packages, with start mode and data directory. The program runs as the service user, who owns
-// their files.
+// the configuration files of these clusters.
 const listClustersProgram = `for conf in /etc/postgresql/*/*/start.conf; do
   [ -f "$conf" ] || continue
   folder=\${conf%/start.conf}
@@ -22,7 +22,8 @@ done`;
 /** Shell variables that `starterScript` needs, besides `user` and the functions of owner-script.ts. */
 export const starterVariables = { listing: listClustersProgram } as const;
 
-// Prints systemd units that start PostgreSQL at boot or run it now, Debian's clusters, and lines of cron and rc.local.
+// Prints systemd units that start PostgreSQL at boot or run it now, Debian's clusters, and the lines of cron and rc.local that start
+// PostgreSQL.
 export const starterScript = `
 wanted=$(ls -d /etc/systemd/system/*.target.wants/*.service /etc/systemd/system/*.target.requires/*.service \\
   /run/systemd/system/*.target.wants/*.service /run/systemd/generator*/*.target.wants/*.service 2>/dev/null | sed 's#.*/##' | sort -u | head -n 500)
@@ -41,12 +42,12 @@ const starterProgramPattern = /^(postgres|postmaster|pg_ctl|pg_ctlcluster|patron
 /** Matches options such as `-U postgres`, in which `postgres` is the name of a user or of a database, not of the program. */
 const nameOptionPattern = /\s(?:--(?:user|username|database|dbname)|-[uUd])\s+postgres(?=\s|$)/g;
 
-/** Reads what `starterScript` has printed. */
-export function readStarters(answer: ScriptOutput): readonly PostgresStarter[] {
-  const clusters = answer.all('cluster').map(readDebianCluster);
+/** Parses the output of `starterScript`. */
+export function parseStarters(answer: ScriptOutput): readonly PostgresStarter[] {
+  const clusters = answer.all('cluster').map(parseDebianCluster);
   const units = (decodeBase64(answer.one('starters')) ?? '')
     .split(/\n\n+/)
-    .flatMap((text) => readUnitStarter(text, clusters));
+    .flatMap((text) => parseUnitStarter(text, clusters));
   const auto = clusters.filter(({ start }) => start === 'auto');
   return [
     ...[...new Map(units.map((one) => [one.what, one])).values()],
@@ -60,14 +61,17 @@ export function readStarters(answer: ScriptOutput): readonly PostgresStarter[] {
 
 type DebianCluster = { readonly name: string; readonly start: string; readonly data: string };
 
-/** Reads a line about one of Debian's PostgreSQL clusters, such as 15/main. The default directory is /var/lib/postgresql/15/main. */
-function readDebianCluster(line: string): DebianCluster {
+/**
+ * Parses a line about one of Debian's PostgreSQL clusters, such as 15/main. The default data directory of that cluster is
+ * /var/lib/postgresql/15/main.
+ */
+function parseDebianCluster(line: string): DebianCluster {
   const [name = '', start = '', ...place] = line.split(' ');
   const data = place.join(' ').trim();
   return { name, start, data: data === '' ? `/var/lib/postgresql/${name}` : data };
 }
 
-function readUnitStarter(text: string, clusters: readonly DebianCluster[]): readonly PostgresStarter[] {
+function parseUnitStarter(text: string, clusters: readonly DebianCluster[]): readonly PostgresStarter[] {
   const value = (key: string) => new RegExp(`^${key}=(.*)$`, 'm').exec(text)?.[1] ?? '';
   const command = /argv\[\]=(.*?) ; ignore_errors/.exec(value('ExecStart'))?.[1] ?? value('ExecStart');
   const words = command
@@ -90,8 +94,8 @@ function findDataOption(command: string): string | undefined {
 const removeTrailingSlash = (path: string): string => path.replace(/\/+$/, '');
 
 /**
- * Returns the starters that use this data directory. A starter that names no data directory is included, because it might use this
- * directory.
+ * Returns the units and files that start PostgreSQL on this data directory. A unit or file that names no data directory is included,
+ * because it might use this directory.
  */
 export function selectStartersForData(starters: readonly PostgresStarter[], data: string): readonly PostgresStarter[] {
   return starters.filter(

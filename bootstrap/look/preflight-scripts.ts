@@ -10,19 +10,19 @@ import type { SurveyResult } from '../preflight/findings/hosts.ts';
 import { findLastLine, findConnectionError, type Hosts } from '../hosts/connections.ts';
 import {
   runPythonArgv,
-  describeFirstRing,
+  buildFirstRingTest,
   formatPortTest,
-  readPortResults,
-  describeSecondRing,
+  parsePortResults,
+  buildSecondRingTest,
   type PortTestNetwork,
 } from './port-test.ts';
 import type { PreflightInput } from '../preflight/preflight.ts';
-import { formatProbeScript, readProbe, type HostProbe } from './probe.ts';
+import { formatProbeScript, parseProbeOutput, type HostProbe } from './probe.ts';
 import type { SettingChecksByHost } from '../preflight/findings/settings/settings.ts';
-import { readSchedulingDelay, schedulingDelayProgram } from './scheduling-delay.ts';
-import { readSettingCheck, formatSettingTest } from './setting-test.ts';
+import { parseSchedulingDelay, schedulingDelayProgram } from './scheduling-delay.ts';
+import { parseSettingCheck, formatSettingTest } from './setting-test.ts';
 import type { Node, RegionSpec } from '../region-file/schema.ts';
-import { listRequiredPrograms, readSurvey, formatSurveyScript } from '../inventory/survey.ts';
+import { listRequiredPrograms, parseSurvey, formatSurveyScript } from '../inventory/survey.ts';
 
 type HostNames = readonly string[];
 const listNames = (nodes: readonly Node[]): HostNames => nodes.map(({ name }) => name);
@@ -41,7 +41,7 @@ export async function surveyNodes(spec: RegionSpec, hosts: Hosts): Promise<Recor
   return onEachNode(listNames(spec.nodes), async (name) => {
     const result = await runScript(hosts, name, script);
     try {
-      return readSurvey(result);
+      return parseSurvey(result);
     } catch (error) {
       if (!(error instanceof OperationalError)) throw error;
       // ssh works, but the user cannot become root: sudo asks for a password or refuses.
@@ -53,7 +53,7 @@ export async function surveyNodes(spec: RegionSpec, hosts: Hosts): Promise<Recor
 
 export function probeNodes(context: RegionContext, hosts: Hosts, names: HostNames): Promise<Record<string, HostProbe>> {
   const script = formatProbeScript(context);
-  return onEachNode(names, async (name) => readProbe(await runScript(hosts, name, script)));
+  return onEachNode(names, async (name) => parseProbeOutput(await runScript(hosts, name, script)));
 }
 
 /** Tests on each node whether the installed PostgreSQL accepts `postgres.settings`. */
@@ -64,11 +64,11 @@ export async function testSettings(
 ): Promise<SettingChecksByHost> {
   if (Object.keys(context.spec.postgres.settings).length === 0) return {};
   const script = formatSettingTest(context);
-  return onEachNode(names, async (name) => readSettingCheck(await runScript(hosts, name, script)));
+  return onEachNode(names, async (name) => parseSettingCheck(await runScript(hosts, name, script)));
 }
 
-/** Returns how far each node's clock is ahead of the local one. */
-export function readClocks(hosts: Hosts, names: HostNames): Promise<Record<string, ClockOffset>> {
+/** Returns how far each node's clock is ahead of this host's clock. */
+export function measureClockOffsets(hosts: Hosts, names: HostNames): Promise<Record<string, ClockOffset>> {
   const now = () => timeOfDayMs() / 1000;
   return onEachNode(names, async (name) => {
     const asked = now();
@@ -80,11 +80,11 @@ export function readClocks(hosts: Hosts, names: HostNames): Promise<Record<strin
 /** Returns for each node the longest time that a test process waited for a CPU, in milliseconds. */
 export function measureSchedulingDelays(hosts: Hosts, names: HostNames): Promise<Record<string, number>> {
   return onEachNode(names, async (name) =>
-    readSchedulingDelay(await hosts.run(name, { argv: runPythonArgv, input: schedulingDelayProgram })),
+    parseSchedulingDelay(await hosts.run(name, { argv: runPythonArgv, input: schedulingDelayProgram })),
   );
 }
 
-/** Time limit of the port test, in seconds. The nodes must start their parts of the test within this time. */
+/** Time limit of the port test, in seconds. The test runs on all nodes at once, so every node must start listening within this time. */
 const portTestSeconds = 8;
 
 export function testPorts(
@@ -94,8 +94,8 @@ export function testPorts(
 ): Promise<PreflightInput['ports']> {
   const second = listSecondRing(spec).filter(({ name }) => listNames(nodes).includes(name));
   const rings = [
-    describeFirstRing({ ...spec, nodes: [...nodes] }),
-    ...(second.length === 0 ? [] : [describeSecondRing(second)]),
+    buildFirstRingTest({ ...spec, nodes: [...nodes] }),
+    ...(second.length === 0 ? [] : [buildSecondRingTest(second)]),
   ];
   const token = randomBytes(12).toString('hex');
   return onEachNode(listNames(nodes), async (name) => {
@@ -111,7 +111,7 @@ type PortCheckOptions = { readonly ring: PortTestNetwork; readonly token: string
 async function checkRingPorts(hosts: Hosts, name: string, { ring, ...how }: PortCheckOptions) {
   const result = await hosts.run(name, { argv: runPythonArgv, input: formatPortTest(ring, name, how) });
   try {
-    return readPortResults(ring, result);
+    return parsePortResults(ring, result);
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
     return { untried: findLastLine(result.stderr) ?? error.message };

@@ -3,18 +3,18 @@
 import type { Result } from '../../lib/host/processes/exec.ts';
 import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
 import { formatAssignments, quoted } from '../../lib/host/processes/shell.ts';
-import { decodeBase64, readScriptOutput, type ScriptOutput } from '../inventory/script-output.ts';
+import { decodeBase64, parseScriptOutput, type ScriptOutput } from '../inventory/script-output.ts';
 import { listVirtualIps } from '../inventory/virtual-ips.ts';
 import type { RegionContext } from '../context.ts';
 import { listFenceDevices, type FenceDevice } from '../inventory/fence-devices.ts';
 import { serviceUser } from '../files/data-directory.ts';
 import { tarFunctions, tarVariables } from '../files/source-tar.ts';
 import { upgradableProgram, type UpgradeSource } from '../files/source-upgrade.ts';
-import { readStarters, starterScript, starterVariables, type PostgresStarter } from './postgres-starters.ts';
-import { automaticUpdatesScript, readAutomaticUpdates, type AutomaticUpdates } from './automatic-updates.ts';
+import { parseStarters, starterScript, starterVariables, type PostgresStarter } from './postgres-starters.ts';
+import { automaticUpdatesScript, parseAutomaticUpdates, type AutomaticUpdates } from './automatic-updates.ts';
 
 export type HostProbe = AutomaticUpdates & {
-  /** Virtual IPs at which another host answers already. */
+  /** Virtual IPs that are in use already: a host answers ping or ARP at the address. */
   readonly vipsUsed: readonly string[];
   /** Virtual IPs that are in a network of this host. */
   readonly vipsOnLink: readonly string[];
@@ -146,7 +146,10 @@ export function formatProbeScript({ spec, layout, passwords }: RegionContext): s
   );
 }
 
-/** Returns a call of the script's function `fence`, which queries one fence device. A function's arguments appear in no process list. */
+/**
+ * Returns a call of the script's function `fence`, which queries one fence device. The password can be an argument, because the arguments
+ * of a shell function appear in no process list.
+ */
 function formatFenceCall({ name, agent, options, machines }: FenceDevice, password: string | undefined): string {
   const all = { ...options, ...(password === undefined ? {} : { password }) };
   const lines = Object.entries(all).map(([option, value]) => `${option}=${value}\n`);
@@ -185,37 +188,37 @@ export function formatConnectionString({
   return `host=${address} port=${port} user=${user} connect_timeout=10`;
 }
 
-/** Reads the output of the probe script. */
-export function readProbe(result: Result): HostProbe {
-  const answer = readScriptOutput(result);
+/** Parses the output of the probe script. */
+export function parseProbeOutput(result: Result): HostProbe {
+  const answer = parseScriptOutput(result);
   return {
     vipsUsed: [...new Set(answer.all('used'))],
     vipsOnLink: answer.all('link'),
     portUsed: answer.one('port') === 'used',
-    space: readDiskSpace(answer),
+    space: parseDiskSpace(answer),
     source: answer.one('source'),
     fencing: Object.fromEntries([
-      ...answer.all('machines').map(readMachines),
-      ...answer.all('failed').map(readDeviceError),
+      ...answer.all('machines').map(parseMachineList),
+      ...answer.all('failed').map(parseDeviceError),
     ]),
     quorumClosed: answer.all('closed'),
-    starters: readStarters(answer),
-    ...readAutomaticUpdates(answer),
+    starters: parseStarters(answer),
+    ...parseAutomaticUpdates(answer),
   };
 }
 
-function readMachines(line: string): [string, DeviceAnswer] {
+function parseMachineList(line: string): [string, DeviceAnswer] {
   const [device = '', list] = line.split(' ');
   const names = (decodeBase64(list) ?? '').split('\n').map((one) => one.split(',')[0]?.trim() ?? '');
   return [device, { machines: names.filter((name) => name !== '') }];
 }
 
-function readDeviceError(line: string): [string, DeviceAnswer] {
+function parseDeviceError(line: string): [string, DeviceAnswer] {
   const [device = '', words] = line.split(' ');
   return [device, { failed: decodeBase64(words)?.trim() ?? 'no error message' }];
 }
 
-function readDiskSpace(answer: ScriptOutput): DiskSpace {
+function parseDiskSpace(answer: ScriptOutput): DiskSpace {
   const [free = '', kind = '', access = '', ...at] = (answer.one('room') ?? '').split(' ');
   return { free: Number(free), kind, readOnly: access === 'ro', at: at.join(' ') };
 }

@@ -1,5 +1,5 @@
-// Measures how long a process on a node waits for a CPU. If Corosync waits too long, the token times out.
-import { readScriptOutput } from '../inventory/script-output.ts';
+// Measures how long a process on a node waits for a CPU. If Corosync waits too long for a CPU, its token times out.
+import { parseScriptOutput } from '../inventory/script-output.ts';
 import type { Result } from '../../lib/host/processes/exec.ts';
 
 const measuredSeconds = 5;
@@ -21,6 +21,6 @@ print('end')
 `;
 
 /** Returns the longest delay in milliseconds. Throws OperationalError if the program failed or its output is incomplete. */
-export function readSchedulingDelay(result: Result): number {
-  return Number(readScriptOutput(result).one('delay'));
+export function parseSchedulingDelay(result: Result): number {
+  return Number(parseScriptOutput(result).one('delay'));
 }

@@ -5,7 +5,7 @@ import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
 import { formatAssignments, quoted } from '../../lib/host/processes/shell.ts';
 import type { RegionContext } from '../context.ts';
 import { serviceUser } from '../files/data-directory.ts';
-import { decodeBase64, readScriptOutput } from '../inventory/script-output.ts';
+import { decodeBase64, parseScriptOutput } from '../inventory/script-output.ts';
 
 export type SettingCheck = {
   /** The settings that PostgreSQL refuses, each with its error message. */
@@ -43,8 +43,8 @@ for library in $libraries; do
 done
 `;
 
-// Tests log_directory. A reload accepts a directory that does not exist, but the next start fails. PostgreSQL itself creates the last
-// component of the path.
+// Tests log_directory. A reload of PostgreSQL accepts a directory that does not exist, but the next start fails. PostgreSQL itself creates
+// the last component of the path.
 const tryLogDirectoryProgram = `
 case $log_directory in /*)
   folder=$log_directory
@@ -54,7 +54,8 @@ case $log_directory in /*)
 esac
 `;
 
-// Tests the TLS files, because a reload accepts a missing file. A relative path starts at the data directory, which may not exist yet.
+// Tests the TLS files, because a reload of PostgreSQL accepts the path of a missing file. A relative path starts at the data directory,
+// which may not exist yet.
 const tryTlsFilesProgram = `
 printf '%s\\n' "$tls_files" | while read -r name file; do
   case $file in '') continue ;; /*) ;; *) [ -d "$data" ] || continue; file=$data/$file ;; esac
@@ -99,8 +100,8 @@ function listLibraries(settings: Readonly<Record<string, string>>): readonly str
     .filter((one) => /^[\w./-]+$/.test(one));
 }
 
-export function readSettingCheck(result: Result): SettingCheck {
-  const answer = readScriptOutput(result);
+export function parseSettingCheck(result: Result): SettingCheck {
+  const answer = parseScriptOutput(result);
   return {
     refused: answer.all('refused').map((line) => {
       const [name = '', error] = line.split(' ');

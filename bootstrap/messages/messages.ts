@@ -470,12 +470,12 @@ export function formatMessage(message: Message): { says: string; todo: string } 
   return { says: 'host' in message ? `${message.host}: ${text}` : text, todo: remedy };
 }
 
-/** Whether an administrator may accept the message with this code: it is a warning of the preflight. */
+/** Whether the code is that of a preflight warning. An administrator can accept only such messages (--accept). */
 export function isAcceptable(code: string): boolean {
   return code in preflightWarnings;
 }
 
-/** Whether a note is about a difference between the region file and the region. `cfha bootstrap --check` prints only such notes. */
+/** Whether a note is about a difference between the region file and the region. `cfha bootstrap --check` prints no other notes. */
 export function isDriftNote({ code }: Message): boolean {
   return ['ACCESS_FOREIGN', 'KEY_RENAMED', 'TIMEOUT_LONGER', 'TIMEOUT_TIGHT', 'SETTINGS_BY_HAND'].includes(code);
 }

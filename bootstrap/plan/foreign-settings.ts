@@ -1,5 +1,5 @@
 // Classifies the settings that an administrator has written into PostgreSQL's configuration files, or with ALTER SYSTEM.
-import { readConfigText } from '../../lib/postgres/settings/config-text.ts';
+import { parseConfigText } from '../../lib/postgres/settings/config-text.ts';
 import type { RegionContext } from '../context.ts';
 import { formatServerSettings } from '../files/server-settings.ts';
 import type { HostFacts, SettingLine } from '../look/facts.ts';
@@ -27,21 +27,21 @@ const isWrittenByInitdb = ({ file, name, value }: SettingLine): boolean =>
   file.endsWith('/postgresql.conf') && name in initdbSettings && (initdbSettings[name] ?? value) === value;
 
 type ForeignSettings = {
-  /** Lines that PostgreSQL cannot read. */
+  /** Configuration lines that PostgreSQL refuses. */
   readonly refused: readonly SettingLine[];
-  /** Lines in effect that contradict the region file, each with the region's value. */
+  /** Lines in effect that contradict the region file, each with the value that the region file requires. */
   readonly conflicts: readonly (SettingLine & { readonly wanted: string })[];
   /** Lines in effect for settings that the region file does not determine. */
   readonly others: readonly SettingLine[];
 };
 
-/** Lines of cfha.conf are left out, because bootstrap replaces this file. */
+/** Returns the configuration lines outside cfha.conf. The lines of cfha.conf do not matter, because bootstrap replaces that file. */
 const listForeignLines = ({ settingLines = [] }: HostFacts) =>
   settingLines.filter(({ file }) => !file.endsWith('/cfha.conf'));
 
 export function classifyForeignSettings({ spec, layout }: RegionContext, host: HostFacts): ForeignSettings {
   const lines = listForeignLines(host);
-  const written = new Map(readConfigText(formatServerSettings(spec, layout)).map(({ name, value }) => [name, value]));
+  const written = new Map(parseConfigText(formatServerSettings(spec, layout)).map(({ name, value }) => [name, value]));
   // Before an adoption there is no cfha.conf. PostgreSQL will read cfha.conf after all other files, except postgresql.auto.conf.
   const overridesCfhaConf = ({ file, last }: SettingLine) =>
     host.data.state === 'ours' ? last : file.endsWith('.auto.conf');
@@ -71,8 +71,8 @@ const isDeterminedByRegionFile = (name: string): boolean =>
   name in determinedSettings || /^ssl(_cert_file|_key_file)?$/.test(name);
 
 /**
- * Returns the lines that --remove-foreign removes; none without that option. A setting that `postgres.settings` cannot replace stays, such
- * as `hba_file`, unless it contradicts the region file.
+ * Returns the lines that --remove-foreign removes; none without that option. A setting that is not allowed in `postgres.settings`, such as
+ * `hba_file`, is removed only if it contradicts the region file.
  */
 export function listRemovedSettings(context: RegionContext, host: HostFacts): readonly SettingLine[] {
   if (context.removeForeign !== true) return [];

@@ -1,4 +1,4 @@
-// A goal: one state of the region that bootstrap reaches and recognises, such as "the archive is mounted".
+// A goal is a desired state of the region that bootstrap can check and establish, such as "the archive is mounted".
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import type { Facts } from '../look/facts.ts';
 
@@ -12,25 +12,24 @@ export type Command = {
   readonly input?: string;
   /** Path of a file on the host that runs cfha. The command gets the file as standard input. */
   readonly inputFile?: string;
-  /** A command on another node, whose output is the standard input. That output is never printed or logged. */
+  /** A command on another node, whose output becomes the standard input of this command. That output is never printed or logged. */
   readonly inputFrom?: Pick<Command, 'on' | 'run'>;
 };
 
 export type Goal<F = Facts> = {
   readonly id: string;
-  /** The state as a sentence: 'Corosync cluster "dc1" exists on db1, db2'. */
+  /** The desired state, as it is printed: 'Corosync cluster "dc1" exists on db1, db2'. */
   readonly title: string;
-  /**
-   * Returns what is missing, one sentence for each problem; an empty list if the goal holds.
-   */
+  /** Returns one message for each thing that the nodes lack for this goal; an empty list if the goal is reached. */
   readonly lacks: (facts: F) => readonly string[];
   readonly commands: (facts: F) => readonly Command[];
   /**
-   * Returns the services that the commands restart. If there are any, the commands run only with --restart.
+   * Returns the resources or servers that the commands restart. If the list is not empty, the commands run only with --restart or
+   * --switchover.
    */
   readonly restarts?: (facts: F) => readonly string[];
   /** Returns the effects of the commands on database clients. Bootstrap prints the effects before the first command runs. */
   readonly effects?: (facts: F) => readonly string[];
-  /** How many seconds bootstrap waits for the goal to hold after the commands have ended; default 0. */
+  /** How many seconds bootstrap waits for the goal to be reached after the commands have ended; default 0. */
   readonly withinSeconds?: number;
 };

@@ -84,11 +84,11 @@ function selectStartingPointGoals({ adoption, replaced }: RegionContext): Starti
     membership: [cluster.buildNodesAuthenticatedGoal, cluster.buildClusterCreatedGoal],
     configured: [configuration.buildResourcesConfiguredGoal],
   };
-  // Adopted servers have their data, so no goal may create or copy an instance.
+  // Adopted servers have their data already, so no goal may create or copy an instance.
   if (adoption !== undefined) return { ...goals, instance: [], copies: [] };
   if (replaced === undefined) return goals;
-  // The region serves clients, so no goal may start or stop a server. The fence device must be configured for the new machine before that
-  // machine joins the cluster.
+  // During a replacement the region serves clients, so no goal may start or stop a server. The fence device must be configured for the new
+  // machine before that machine joins the cluster.
   return {
     instance: [],
     copies: [(context) => buildReplacementClonedGoal(context, replaced)],

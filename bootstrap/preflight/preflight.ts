@@ -21,7 +21,7 @@ import type { PortResult } from '../look/port-test.ts';
 import type { HostProbe } from '../look/probe.ts';
 import type { Message } from '../messages/messages.ts';
 import { selectStartersForData } from '../look/postgres-starters.ts';
-import { findSourcePlace } from '../region-file/schema.ts';
+import { findSourceLocation } from '../region-file/schema.ts';
 import { listAutomaticInstallations, listAutomaticRestarts, type AutomaticUpdates } from '../look/automatic-updates.ts';
 
 export type PreflightInput = {
@@ -93,7 +93,7 @@ function listAutomaticUpdateFindings(
 
 /** Returns SOURCE_UNUSABLE if the first node cannot use `postgres.source`. */
 function listSourceFindings({ spec, layout }: RegionContext, host: string, because: string | undefined): Message[] {
-  const what = findSourcePlace(spec.postgres.source ?? {});
+  const what = findSourceLocation(spec.postgres.source ?? {});
   if (because === undefined || what === undefined || host !== layout.first.name) return [];
   return [{ code: 'SOURCE_UNUSABLE', host, what, because }];
 }

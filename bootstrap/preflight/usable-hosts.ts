@@ -36,7 +36,7 @@ export function buildContextFromSurveys(
   { executable, ...given }: SurveyedRegionInput,
   usable: UsableHosts,
 ): RegionContext | Message {
-  const installed = findInstalledSoftware({ ...given.spec, nodes: listSurvivorsFirst(given) }, usable);
+  const installed = findLayoutAndDialect({ ...given.spec, nodes: listNodesWithReplacedLast(given) }, usable);
   if ('code' in installed) return installed;
   return buildRegionContext({ ...given, ...installed, executable: executable ?? { path: '', bytes: 0, sha256: '' } });
 }
@@ -45,12 +45,15 @@ export function buildContextFromSurveys(
  * Returns the nodes with the replaced node last. Bootstrap runs cluster-wide commands on the first node, and a new machine is not yet a
  * cluster member.
  */
-export function listSurvivorsFirst({ spec, replaced }: Pick<RegionContext, 'spec' | 'replaced'>): RegionSpec['nodes'] {
+export function listNodesWithReplacedLast({
+  spec,
+  replaced,
+}: Pick<RegionContext, 'spec' | 'replaced'>): RegionSpec['nodes'] {
   return spec.nodes.toSorted((a, b) => Number(a.name === replaced) - Number(b.name === replaced));
 }
 
-/** Returns PostgreSQL's directories and the syntax of pcs on the hosts, or the message NO_SERVER. */
-export function findInstalledSoftware(
+/** Returns PostgreSQL's directories and the syntax of pcs, or the message NO_SERVER if the hosts have no common version of PostgreSQL. */
+export function findLayoutAndDialect(
   spec: RegionSpec,
   usable: UsableHosts,
 ): Pick<RegionContext, 'layout' | 'dialect'> | Message {

@@ -11,10 +11,10 @@ export function addApplicationKeys(file: unknown): unknown {
 
 /**
  * Settings from the ManageIQ appliance's 01_miq_overrides.conf (https://github.com/ManageIQ/manageiq-appliance). docs/bootstrap.md lists
- * the settings that a region leaves out.
+ * the appliance's settings that cfha does not use.
  */
 const manageiqSettings = {
-  // Each worker process of each appliance has its own sessions.
+  // Each worker process of each ManageIQ appliance has its own database sessions.
   max_connections: 1000,
   tcp_keepalives_idle: 3,
   deadlock_timeout: '5s',
@@ -22,7 +22,7 @@ const manageiqSettings = {
   wal_level: 'logical',
   max_worker_processes: 10,
   wal_buffers: '16MB',
-  // The tables of the queue and of the metrics change all the time.
+  // ManageIQ's queue and metrics tables change all the time.
   autovacuum_naptime: '5min',
   autovacuum_vacuum_scale_factor: 0.05,
   autovacuum_vacuum_threshold: 500,
@@ -33,7 +33,8 @@ const manageiqSettings = {
 } as const;
 
 /**
- * Lets the owner create databases and connect to the database `postgres`: ManageIQ's set-up drops and creates its database that way.
+ * Adds ManageIQ's settings, and lets the database owner create databases and connect to the database `postgres`. ManageIQ's set-up needs
+ * both rights to drop and create its database.
  * https://github.com/ManageIQ/manageiq/blob/master/lib/tasks/evm_dba.rake
  */
 export function addManageiqKeys(postgres: UntypedMapping): UntypedMapping {
@@ -51,12 +52,18 @@ export function addManageiqKeys(postgres: UntypedMapping): UntypedMapping {
   };
 }
 
-/** Adds keys that a mapping of the region file lacks. A value of another type stays, so that the schema reports it. */
+/**
+ * Adds the keys of `defaults` that a mapping of the region file lacks. A value that is not a mapping is returned unchanged, so that the
+ * schema reports it.
+ */
 function addDefaults(mapping: unknown, defaults: UntypedMapping): unknown {
   return mapping === undefined || toMapping(mapping) === mapping ? { ...defaults, ...toMapping(mapping) } : mapping;
 }
 
-/** Returns a list of the region file after `change` is applied. A value of another type stays, so that the schema reports it. */
+/**
+ * Returns a list of the region file after `change` is applied. A value that is not a list is returned unchanged, so that the schema reports
+ * it.
+ */
 function mapOptionalList(list: unknown, change: (list: readonly unknown[]) => unknown): unknown {
   return list === undefined || Array.isArray(list) ? change(toList(list)) : list;
 }

@@ -56,8 +56,8 @@ export function findConsistencyProblems(file: unknown): Problem[] {
 }
 
 /**
- * Returns a problem for each repeated name or address. Names are compared without case, as in Pacemaker. Different spellings of an IPv6
- * address are equal.
+ * Returns a problem for each repeated name or address. Names are compared case-insensitively, as in Pacemaker. Different spellings of one
+ * IPv6 address count as a repetition.
  */
 function findRepeatedNodeProblems(nodes: readonly NamedNode[], key: 'name' | 'address'): Problem[] {
   const isSame = { name: isSameNode, address: isSameAddress }[key];
@@ -128,7 +128,7 @@ function findBackupProblems(top: UntypedMapping): Problem[] {
   return checks.flatMap(([holds, problem]) => (holds ? problem : []));
 }
 
-/** Checks the names of the replication slots that the agent derives from the node names. PostgreSQL permits 63 characters. */
+/** Checks the names of the replication slots that the agent derives from the node names. A slot name can have at most 63 characters. */
 function findSlotNameProblems(top: UntypedMapping, nodes: readonly NamedNode[]): Problem[] {
   const postgres = toMapping(top['postgres']);
   const isSynchronised = toMapping(postgres['replication'])['logical_slots'] === 'synchronised';

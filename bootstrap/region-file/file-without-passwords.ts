@@ -7,7 +7,7 @@ import { parseRegionFile, type RegionFile } from './region-file.ts';
 
 const noSecrets = { fromEnvironment: () => 'not used', ask: () => 'not used' };
 
-/** Returns the region file; undefined if it has problems, which are printed. */
+/** Returns the parsed region file. If the file is unreadable or invalid, prints its problems and returns undefined. */
 export function readFileWithoutPasswords(file: string, output: Output): Omit<RegionFile, 'passwords'> | undefined {
   const text = readSmallFile(resolve(file));
   if ('problem' in text) {

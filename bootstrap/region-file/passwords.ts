@@ -1,4 +1,5 @@
-// Reads the passwords of a region file from files, environment variables and the terminal, and checks that its ssh key files are readable.
+// Reads the passwords of a region file from files, environment variables and the terminal, and checks that the ssh and TLS files that it
+// names are readable.
 import { resolveConfiguredPath, readPrivateFile, readSmallFile } from '../../lib/host/files/transfer.ts';
 import type { SecretInput } from '../../lib/host/secret-input.ts';
 import { formatKeyPath, findValueAt, type Problem } from '../../lib/config-file/yaml-file.ts';
@@ -27,7 +28,7 @@ export type Passwords = {
   readonly poolers: string;
 };
 
-/** Returns all passwords of the region file that are not empty. */
+/** Returns all non-empty passwords of the region file. */
 export function listPasswords({ fencing, roles, ...others }: Passwords): string[] {
   return [...Object.values(fencing), ...Object.values(roles), ...Object.values(others)].filter((one) => one !== '');
 }
@@ -45,14 +46,14 @@ function listCertificatePaths(file: unknown): readonly KeyPath[] {
   );
 }
 
-/** Returns the name of each fence device, with the path of its password in the region file. */
+/** Returns the name of each fence device, with the key path of its password in the region file. */
 function listDevicePasswords(file: unknown): readonly (readonly [name: string, path: KeyPath])[] {
   const devices = findValueAt(file, ['fencing', 'devices']);
   if (!Array.isArray(devices)) return [[singleDeviceName, singleDevicePasswordPath]];
   return devices.map((_, i) => [String(findValueAt(file, ['fencing', 'devices', i, 'name'])), devicePasswordPath(i)]);
 }
 
-/** Returns the name of each role in `postgres.roles`, with the path of its password in the region file. */
+/** Returns the name of each role in `postgres.roles`, with the key path of its password in the region file. */
 function listRolePasswordKeys(file: unknown): readonly (readonly [name: string, path: KeyPath])[] {
   const roles = findValueAt(file, ['postgres', 'roles']);
   return (Array.isArray(roles) ? roles : []).map((_, i) => [
@@ -63,7 +64,7 @@ function listRolePasswordKeys(file: unknown): readonly (readonly [name: string, 
 
 export type SecretsResult = {
   readonly problems: readonly Problem[];
-  /** Asks for the passwords that are to be typed, and returns all passwords. Call `passwords` only if `problems` is empty. */
+  /** Prompts for the passwords that have `prompt: true`, and returns all passwords. Call `passwords` only if `problems` is empty. */
   readonly passwords: () => Passwords | { readonly problem: Problem };
 };
 

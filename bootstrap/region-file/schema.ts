@@ -231,8 +231,8 @@ export const regionFileSchema = mapping({
 
 const sizeUnits = { MB: 2 ** 20, GB: 2 ** 30, TB: 2 ** 40 } as const;
 
-/** Returns a size from the region file, such as 100GB, in bytes. 1 MB is 1024 kB, as in PostgreSQL. */
-export function readSize(size: string): number {
+/** Converts a size from the region file, such as 100GB, to bytes. 1 MB is 1024 kB, as in PostgreSQL. */
+export function parseSize(size: string): number {
   return Number.parseInt(size, 10) * sizeUnits[size.slice(-2) as keyof typeof sizeUnits];
 }
 
@@ -250,11 +250,11 @@ export function listAgentParameters({ agent: { parameters }, postgres }: RegionS
 type DatabaseSource = NonNullable<RegionSpec['postgres']['source']>;
 
 /** Returns the file, directory or address of `postgres.source`; undefined for `in_place`. */
-export function findSourcePlace({ tar, dump_file: file, upgrade, clone, dump }: DatabaseSource): string | undefined {
+export function findSourceLocation({ tar, dump_file: file, upgrade, clone, dump }: DatabaseSource): string | undefined {
   return tar ?? file ?? upgrade?.data ?? (clone ?? dump)?.address;
 }
 
-/** Whether PostgreSQL accepts only encrypted connections over the network. */
+/** Whether the region file enables TLS, with `tls` or with `nodes[].tls`. */
 export function usesTls({ tls, nodes }: RegionSpec): boolean {
   return tls !== undefined || nodes.some((node) => node.tls !== undefined);
 }
@@ -267,7 +267,9 @@ export function listNamedHosts({
   return quorum === undefined ? nodes : [...nodes, { name: quorum.host, address: quorum.address }];
 }
 
-/** Returns the host names in `postgres.access`. A domain, which begins with a dot, has no address of its own. */
+/**
+ * Returns the host names in `postgres.access`. A domain, which begins with a dot, is left out, because it does not resolve to an address.
+ */
 export function listClientNames({ postgres }: RegionSpec): readonly string[] {
   return postgres.access.flatMap(({ address = 'all' }) =>
     isNamedAddress(address) && !address.startsWith('.') ? [address] : [],

@@ -11,11 +11,11 @@ export const secretPaths = {
   quorum: ['quorum', 'password'],
 } as const satisfies Record<string, KeyPath>;
 
-/** Path of the fence device's password if the region file has only one device. */
+/** Key path of the fence device's password if the region file has only one device. */
 export const singleDevicePasswordPath: KeyPath = ['fencing', 'password'];
 
-/** Returns the path of a role's password. `index`: the role's place in `postgres.roles`. */
+/** Returns the key path of a role's password. `index`: the role's position in `postgres.roles`. */
 export const rolePasswordPath = (index: number): KeyPath => ['postgres', 'roles', index, 'password'];
 
-/** Returns the path of a fence device's password. `index`: the device's place in `fencing.devices`. */
+/** Returns the key path of a fence device's password. `index`: the device's position in `fencing.devices`. */
 export const devicePasswordPath = (index: number): KeyPath => ['fencing', 'devices', index, 'password'];

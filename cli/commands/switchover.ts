@@ -56,10 +56,14 @@ export function addSwitchoverCommand(program: Argv, { terminal, environment, exi
       }
       const { findShutdownBlockers } = await import('../../operate/switchover/blocker-query.ts');
       const { calculateConstraintExpiry, performRegionCommand } = await import('../../operate/command-run.ts');
-      const { exchangeRoles } = await import('../../operate/switchover/switchover.ts');
+      const { createSwitchoverCommand } = await import('../../operate/switchover/switchover.ts');
       const blockers = force === true ? undefined : await findShutdownBlockers(options.resource);
       exitWith(
-        await performRegionCommand(exchangeRoles(to, calculateConstraintExpiry(), blockers), options, terminal()),
+        await performRegionCommand(
+          createSwitchoverCommand(to, calculateConstraintExpiry(), blockers),
+          options,
+          terminal(),
+        ),
       );
     },
   );

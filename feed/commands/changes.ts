@@ -4,7 +4,7 @@ import { askToContinue, runReportingErrors, type Terminal } from '../../lib/host
 import { getSubscriptionName, type FeedFile } from '../file/feed-file.ts';
 import { readFeedFacts, type FeedFacts } from '../look/feed-facts.ts';
 import { readStreams } from '../look/stream-facts.ts';
-import { planDropWithoutSlot, planRemoval, planEnabledState } from '../rules/steps/change-steps.ts';
+import { planDropWithoutSlot, planRemoval, planEnableOrDisable } from '../rules/steps/change-steps.ts';
 import { findSubscription } from '../rules/facts.ts';
 import type { Step } from '../rules/steps/init-steps.ts';
 import { findSchemaDifferences } from '../rules/schema-differences.ts';
@@ -26,7 +26,7 @@ export function feedPauseCommand(options: ChangeOptions, terminal: Terminal): Pr
   return runChange(options, terminal, async (file) => {
     const streams = await readStreams(file);
     for (const feed of streams.map(judgeStream)) terminal.err(`region ${feed.region}: ${formatRetention(feed)}\n`);
-    return planEnabledStates(file, await readFeedFacts(file, []), false);
+    return planEnableOrDisableAll(file, await readFeedFacts(file, []), false);
   });
 }
 
@@ -41,7 +41,7 @@ export function feedResumeCommand(options: ChangeOptions, terminal: Terminal): P
     );
     if (fatal.length > 0)
       return { refused: `${fatal.join('\n')}\nBring both databases to the same version of the application first` };
-    return planEnabledStates(file, facts, true);
+    return planEnableOrDisableAll(file, facts, true);
   });
 }
 
@@ -67,13 +67,13 @@ export function feedRemoveCommand(options: RemoveOptions, terminal: Terminal): P
   });
 }
 
-function planEnabledStates(file: FeedFile, { global }: FeedFacts, enabled: boolean): readonly Step[] {
+function planEnableOrDisableAll(file: FeedFile, { global }: FeedFacts, enabled: boolean): readonly Step[] {
   return file.spec.regions.flatMap((region) => {
     const name = getSubscriptionName(region);
     const subscription = findSubscription(global, name);
     if (subscription === undefined)
       throw new OperationalError(`the global database has no subscription ${name}: run cfha feed init`);
-    return planEnabledState(region.number, subscription, enabled);
+    return planEnableOrDisable(region.number, subscription, enabled);
   });
 }
 

@@ -1,6 +1,6 @@
 // cfha feed apply-ddl: runs DDL in each region, then in the global database. A region commits the DDL only after the global database has
-// received all rows with the old table definition. After its own DDL, the global database could not apply such rows. Rows with the new
-// definition wait in the region's WAL.
+// received all rows with the old table definition. Once the DDL has run in the global database, rows with the old definition could not be
+// applied there. Rows with the new definition wait in the region's WAL.
 import { readSmallFile } from '../../lib/host/files/transfer.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { askToContinue, runReportingErrors, type Terminal } from '../../lib/host/terminal.ts';
@@ -70,10 +70,10 @@ async function applyDdlToAllDatabases(
       report('changed', { on: 'region', region: region.number }, `region ${region.number} is changed`);
     }
     await executeStatements(buildGlobalLogin(file), sql, async (session) => {
-      if (computesValues(sql)) await markFeedsIncomplete(session, file);
+      if (mayComputeColumnValues(sql)) await markFeedsIncomplete(session, file);
       await session.query('commit');
     });
-    if (computesValues(sql))
+    if (mayComputeColumnValues(sql))
       err('USING or DEFAULT may have produced different values in the global database. Run cfha feed repair\n');
     isFinished = true;
     report('changed', { on: 'global' }, 'the global database is changed; a new table needs cfha feed add-table');
@@ -85,10 +85,10 @@ async function applyDdlToAllDatabases(
 }
 
 /**
- * Whether the DDL may compute column values (USING, DEFAULT). Each database computes such values itself. The global database also does so
- * for rows that a region has already converted.
+ * Whether the DDL may compute column values (USING, DEFAULT). Each database computes such values itself. The global database computes them
+ * again even for rows that a region has already converted.
  */
-const computesValues = (sql: string): boolean => /\b(using|default)\b/i.test(sql);
+const mayComputeColumnValues = (sql: string): boolean => /\b(using|default)\b/i.test(sql);
 
 async function markFeedsIncomplete(global: Session, { spec }: FeedFile): Promise<void> {
   const cause = `apply-ddl at ${new Date(timeOfDayMs()).toISOString()}`;
@@ -136,7 +136,7 @@ const changedRowsSql = `select exists (select from pg_stat_xact_user_tables
  where n_tup_ins + n_tup_upd + n_tup_del > 0 and relid in (select srrelid from pg_subscription_rel)) as changed`;
 
 // A superuser switches to the role that owns the database, so that new tables belong to the application.
-// EXECUTE raises an error if the statements contain COMMIT.
+// EXECUTE raises an error if the statements contain COMMIT, so they cannot end the transaction.
 const executionSql = `do $do$ declare statements text := current_setting('cfha.ddl'); begin
  perform set_config('role', pg_get_userbyid(datdba), true) from pg_database where datname = current_database() and current_setting('is_superuser') = 'on';
  set local lock_timeout = '10s';

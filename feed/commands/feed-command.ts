@@ -13,7 +13,10 @@ export type FeedOptions = {
   readonly json: boolean;
 };
 
-/** Returns the feed file with only the chosen regions. Prints all problems and returns undefined if there are any. */
+/**
+ * Reads the feed file, and returns it with only the selected regions. If the file or the selection has problems, prints them and returns
+ * undefined.
+ */
 export function openFeedFile(
   { file, regions }: Pick<FeedOptions, 'file' | 'regions'>,
   { err }: Output,
@@ -38,7 +41,7 @@ const stepTimeoutMs = 3_600_000;
 
 export type CommandIo = Pick<Terminal, 'err' | 'stopping'> & { readonly report: ReturnType<typeof createReporter> };
 
-/** Prints the steps before they are performed. Prints the text `nothing` if there are no steps. */
+/** Prints the steps before they are performed. If there are no steps, prints the text in the parameter `nothing`. */
 export function printPlan(steps: readonly Step[], nothing: string, { report }: CommandIo): void {
   steps.forEach(({ on, region, summary }, n) => report('plan', { on, region, summary }, `${n + 1}. ${summary}`));
   if (steps.length === 0) report('plan', { steps: 0 }, nothing);

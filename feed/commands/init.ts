@@ -25,7 +25,7 @@ export type InitOptions = FeedOptions & {
   readonly updateTables: boolean;
 };
 
-/** Returns the exit code. 0: the feed streams, or the plan is possible; 1: failed; 2: refused, nothing was changed; 130: interrupted. */
+/** Returns the exit code. 0: the feed streams, or --plan found no error; 1: failed; 2: refused, nothing was changed; 130: interrupted. */
 export async function feedInitCommand(options: InitOptions, terminal: Terminal): Promise<number> {
   const file = openFeedFile(options, terminal);
   if (file === undefined) return 2;

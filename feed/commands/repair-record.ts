@@ -1,6 +1,6 @@
-// Updates the `FeedRecord` before and after a repair. A repair copies rows from the region's primary, and the region's standbys may
-// still lack those rows. So the feed counts as incomplete until the slot has confirmed a later WAL message. The commit of that message
-// waits for the standbys.
+// Updates the `FeedRecord` before and after a repair. A repair copies rows from the region's primary, and the region's standbys may still
+// lack those rows. So the feed counts as incomplete until the subscription has confirmed a WAL message that cfha writes after the repair.
+// The commit of that message waits for the region's standbys.
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { waitForConfirmation, type ComparedFeed } from '../look/comparison.ts';
 import { readGlobalFacts } from '../look/global-facts.ts';

@@ -32,7 +32,7 @@ function createRepairAttempt(file: FeedFile, options: VerifyOptions, io: Command
       deletionRefusal = undefined;
       return 0;
     }
-    expectNoObstacle(
+    throwOnRepairObstacle(
       region,
       deletionRefusal ??
         findRepairObstacle(buildContinuityFacts(stream.subscriber, stream.publisher), stream.subscriber.isEnabled),
@@ -47,8 +47,8 @@ function createRepairAttempt(file: FeedFile, options: VerifyOptions, io: Command
   };
 }
 
-/** Throws `OperationalError` if there is an obstacle. */
-function expectNoObstacle(region: number, obstacle: string | undefined): void {
+/** Throws `OperationalError` if `obstacle` names a reason against an automatic repair. */
+function throwOnRepairObstacle(region: number, obstacle: string | undefined): void {
   if (obstacle !== undefined)
     throw new OperationalError(
       `region ${region} is not repaired automatically, because ${obstacle}. Check the region, then run cfha feed repair --region ${region}`,

@@ -25,7 +25,7 @@ async function planSkips(file: FeedFile, io: CommandIo): Promise<Plan> {
     const candidate = candidates.find(({ number }) => number === region.number);
     const subscription = candidate && findSubscription(global, candidate.name);
     if (subscription === undefined) return { refused: `region ${region.number} has no feed: run cfha feed init` };
-    // Only a superuser or a role with the REPLICATION attribute is allowed to read a slot.
+    // Only a superuser or a role with the REPLICATION attribute is allowed to read changes from a slot.
     const user = candidate?.facts.may.createLogin === true ? region.user : file.spec.login.user;
     const login = { ...buildRegionLogin(file, region), user };
     const transaction = await findStoppingTransaction(file, login, subscription);

@@ -1,4 +1,5 @@
-// cfha feed add-table and drop-table: add one table to running feeds, or remove one. Other differences from the feed file stay unchanged.
+// cfha feed add-table and drop-table: add one table to running feeds, or remove one. Other differences between the publications and the
+// feed file are not corrected.
 import { runReportingErrors, type Terminal } from '../../lib/host/terminal.ts';
 import type { FeedFile } from '../file/feed-file.ts';
 import { readAdditionCandidate, readFeedFacts, type FeedFacts } from '../look/feed-facts.ts';

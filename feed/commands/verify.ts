@@ -5,7 +5,13 @@ import { monotonicMs } from '../../lib/host/clock.ts';
 import { askToContinue, runReportingErrors, type Terminal } from '../../lib/host/terminal.ts';
 import type { FeedFile } from '../file/feed-file.ts';
 import type { RegionSpec } from '../file/schema.ts';
-import { compareTable, comparisonSettingsSql, lockRepair, replaceRows, type ComparedFeed } from '../look/comparison.ts';
+import {
+  compareTable,
+  comparisonSettingsSql,
+  takeRepairLock,
+  replaceRows,
+  type ComparedFeed,
+} from '../look/comparison.ts';
 import { withSession } from '../look/connections.ts';
 import {
   buildGlobalLogin,
@@ -20,7 +26,7 @@ import { findFeedGap, isPromotedSince, type FeedGap } from '../rules/continuity.
 import { listComparableTables } from '../rules/comparison.ts';
 import { findSubscription, findUnsubscribedTable } from '../rules/facts.ts';
 import { formatNames, type CandidateRegion } from '../rules/findings.ts';
-import { findWrongSource } from '../rules/region-identity.ts';
+import { describeWrongSource } from '../rules/region-identity.ts';
 import { getSlotName, planSlotCreation, planSlotRemoval } from '../rules/steps/slot-renewal.ts';
 import { createReporter, openFeedFile, performSteps, type FeedOptions, type CommandIo } from './feed-command.ts';
 import { beginRepair, endRepair } from './repair-record.ts';
@@ -69,7 +75,7 @@ export async function feedVerifyCommand(options: VerifyOptions, terminal: Termin
 /** Compares or repairs the regions of the file, and returns the exit code. Throws `OperationalError` if a server fails. */
 export async function compareFeeds(file: FeedFile, options: VerifyOptions, io: CommandIo): Promise<number> {
   return withSession(buildGlobalLogin(file), async (holder) => {
-    for (const { number } of options.repair ? file.spec.regions : []) await lockRepair(holder, number);
+    for (const { number } of options.repair ? file.spec.regions : []) await takeRepairLock(holder, number);
     const facts = await readFeedFacts(file, []);
     const [problem] = Object.values(facts.readErrors);
     if (problem !== undefined) throw new OperationalError(problem);
@@ -126,9 +132,9 @@ async function compareRegion(comparison: Comparison, region: RegionSpec): Promis
   const { file, facts, io } = comparison;
   const candidate = facts.candidates.find(({ number }) => number === region.number);
   if (candidate === undefined || io.stopping()) return;
-  expectPublishedTables(candidate, facts);
+  requirePublishedTables(candidate, facts);
   const renewsSlot = needsNewSlot(candidate, comparison);
-  expectOwnRegion(candidate, renewsSlot);
+  requireFeedSource(candidate, renewsSlot);
   const limits = { timeoutMs: queryTimeoutMs, maxBytes: maxRowBytes };
   await withSession({ ...buildRegionLogin(file, region), ...limits }, (source) =>
     withSession({ ...buildGlobalLogin(file), ...limits }, async (global) => {
@@ -144,7 +150,7 @@ async function compareRegion(comparison: Comparison, region: RegionSpec): Promis
 async function repairTables(feed: ComparedFeed, candidate: CandidateRegion, comparison: Comparison): Promise<void> {
   const record = await beginRepair(feed, candidate);
   await compareTables(feed, candidate, comparison).catch(async (error: unknown) => {
-    // The repair stopped before it deleted too many rows, and has lost no change. So the former record is restored.
+    // The repair stopped before it deleted too many rows, and has lost no change. So the `FeedRecord` from before the repair is restored.
     if (error instanceof DeletionLimitError) await endRepair(feed, candidate, { record, isWhole: false });
     throw error;
   });
@@ -157,11 +163,11 @@ const repairsAllTables = ({ repair, plan = false, tables }: VerifyOptions): bool
 
 /**
  * Throws `OperationalError` unless the server in the feed file is the feed's source. A running feed proves its source by confirming a WAL
- * message from that server. Without a slot, the only proof is that the subscription has the same address.
+ * message from that server. Without a slot, the only proof is that the subscription connects to the address in the feed file.
  */
-function expectOwnRegion(candidate: CandidateRegion, renewsSlot: boolean): void {
+function requireFeedSource(candidate: CandidateRegion, renewsSlot: boolean): void {
   const { number, name, links } = candidate;
-  const wrong = findWrongSource(candidate);
+  const wrong = describeWrongSource(candidate);
   if (wrong !== undefined) throw new OperationalError(`region ${number}: ${wrong}`);
   if (renewsSlot && links.wanted.address !== links.present.address)
     throw new OperationalError(
@@ -173,7 +179,7 @@ function expectOwnRegion(candidate: CandidateRegion, renewsSlot: boolean): void 
  * Throws `OperationalError` if the publication is missing, or a published table is not subscribed. A region that is being restored has no
  * publication yet, and its tables are empty.
  */
-function expectPublishedTables({ number, name, publication, facts }: CandidateRegion, { global }: FeedFacts): void {
+function requirePublishedTables({ number, name, publication, facts }: CandidateRegion, { global }: FeedFacts): void {
   if (facts.publication === undefined)
     throw new OperationalError(
       `region ${number} has no publication ${publication}. Finish restoring the region, or run cfha feed init`,
@@ -204,7 +210,7 @@ function needsNewSlot(candidate: CandidateRegion, { facts, options }: Comparison
       `region ${number}: ${gap.reason}. Compare all tables: cfha feed repair --region ${number}`,
     );
   }
-  // A slot that has survived a promotion may be behind its subscriber, or lack the slot of a table's copy.
+  // After a promotion, a surviving slot may be behind its subscriber, and the slot for a table's initial copy may be missing.
   if (subscription?.isEnabled === true)
     return repairsAllTables(options) && isPromotedSince(subscription.record, region);
   throw new OperationalError(`the feed of region ${number} is paused. Run cfha feed resume --region ${number} first`);
@@ -237,7 +243,7 @@ async function renewSlot(feed: ComparedFeed, candidate: CandidateRegion, compari
 const countRows = (tables: readonly { readonly ids: readonly string[] }[]): number =>
   tables.reduce((sum, { ids }) => sum + ids.length, 0);
 
-/** Prints the rows that `renewSlot` would delete. Other differences can be found only while the feed runs. */
+/** Prints the rows that `renewSlot` would delete. Missing and changed rows can be found only while the feed runs. */
 async function printSlotRenewalPlan(
   feed: ComparedFeed,
   candidate: CandidateRegion,

@@ -1,4 +1,4 @@
-// Reads the rows of a region and of the global database for a comparison, block by block.
+// Reads the rows of a region and of the global database for a comparison, in blocks of consecutive IDs. Also replaces rows that differ.
 import * as z from 'zod';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
@@ -18,7 +18,7 @@ import {
 } from '../rules/comparison.ts';
 import type { Table } from '../rules/facts.ts';
 import { formatIdCondition, isIdOfRegion } from '../rules/region-ids.ts';
-import { optional, readFactsRow } from './table-facts.ts';
+import { optional, parseFactsRow } from './table-facts.ts';
 
 /**
  * Session settings for a comparison. Equal values get the same text on all servers, and each query uses one process. A row security policy
@@ -30,8 +30,11 @@ export const comparisonSettingsSql =
 /** The first of the two keys of a repair's advisory lock: "cfha" in ASCII. The second key is the region's number. */
 const repairLockKey = 0x63_66_68_61;
 
-/** Takes the repair lock of a region until the session ends. Throws `OperationalError` if another session holds the lock. */
-export async function lockRepair(global: Session, region: number): Promise<void> {
+/**
+ * Takes the advisory lock that allows only one repair of a region, and holds it until the session ends. Throws `OperationalError` if
+ * another session holds the lock.
+ */
+export async function takeRepairLock(global: Session, region: number): Promise<void> {
   // If this host loses its power, the server ends the session and frees the lock within a minute.
   await global.query('set tcp_keepalives_idle = 20; set tcp_keepalives_interval = 5; set tcp_keepalives_count = 6');
   const [row] = await global.query('select pg_try_advisory_lock($1, $2) as locked', [repairLockKey, region]);
@@ -50,14 +53,14 @@ const partsSchema = z.record(
   }),
 );
 
-/** Reads the row filters and column lists of a publication, which PostgreSQL has from 15 on. */
+/** Reads the row filters and column lists of a publication, which exist since PostgreSQL 15. */
 export async function readPublishedParts(
   region: Session,
   publication: string,
 ): Promise<Readonly<Record<string, PublishedPart>>> {
   const sql = `select coalesce(json_object_agg(tablename, json_build_object('filter', to_jsonb(t)->>'rowfilter', 'columns', to_jsonb(t)->'attnames')), '{}')::text as facts
  from pg_publication_tables t where pubname = $1 and schemaname = 'public'`;
-  return readFactsRow(await region.query(sql, [publication]), partsSchema);
+  return parseFactsRow(await region.query(sql, [publication]), partsSchema);
 }
 
 export type ComparedFeed = {
@@ -102,8 +105,8 @@ export async function compareTable(feed: ComparedFeed, table: Table, filter = 't
   const conditions = { region: filter, global: formatIdCondition(feed.number) };
   // A block may differ only because changes are still being replicated. `compareBlock` reads such a block again, and finds no difference.
   const [region, global] = await Promise.all([
-    feed.region.query(formatBlocksSql(table, conditions.region)).then(readBlocks),
-    feed.global.query(formatBlocksSql(table, conditions.global)).then(readBlocks),
+    feed.region.query(formatBlocksSql(table, conditions.region)).then(parseBlockChecksums),
+    feed.global.query(formatBlocksSql(table, conditions.global)).then(parseBlockChecksums),
   ]);
   const differences: Difference[] = [];
   const open: string[] = [];
@@ -119,16 +122,16 @@ export async function compareTable(feed: ComparedFeed, table: Table, filter = 't
 
 /**
  * Returns the IDs of rows that only the global database has. The subscription must be disabled or missing. The region is read after the
- * global database, so a row that the region lacks was either lost or deleted there.
+ * global database, so a row that the region lacks was either lost or deleted in the region.
  */
 export async function findExtraRows(feed: ComparedFeed, table: Table, filter = 'true'): Promise<readonly string[]> {
   const inGlobal = formatIdCondition(feed.number);
-  const global = readBlocks(await feed.global.query(formatIdBlocksSql(table, inGlobal)));
-  const region = readBlocks(await feed.region.query(formatIdBlocksSql(table, filter)));
+  const global = parseBlockChecksums(await feed.global.query(formatIdBlocksSql(table, inGlobal)));
+  const region = parseBlockChecksums(await feed.region.query(formatIdBlocksSql(table, filter)));
   const extra: string[] = [];
   for (const block of listDifferentBlocks(region, global)) {
-    const there = readRows(await feed.global.query(formatRowsSql(table, inGlobal, block)));
-    const here = readRows(await feed.region.query(formatRowsSql(table, filter, block)));
+    const there = parseRowChecksums(await feed.global.query(formatRowsSql(table, inGlobal, block)));
+    const here = parseRowChecksums(await feed.region.query(formatRowsSql(table, filter, block)));
     extra.push(...[...there.keys()].filter((id) => !here.has(id)));
   }
   return extra;
@@ -140,7 +143,7 @@ export async function findExtraRows(feed: ComparedFeed, table: Table, filter = '
  */
 export async function replaceRows(feed: ComparedFeed, table: Table, choice: RowSelection): Promise<number> {
   const { ids } = choice;
-  const own = ids.filter((id) => isIdOfRegion(readBigInt(id), feed.number));
+  const own = ids.filter((id) => isIdOfRegion(parseBigInt(id), feed.number));
   for (let at = 0; at < own.length; at += maxBatchRows)
     await replaceInBatches(feed, table, { ...choice, ids: own.slice(at, at + maxBatchRows) });
   return ids.length - own.length;
@@ -226,7 +229,7 @@ type Block = { readonly block: bigint; readonly conditions: { readonly region: s
  */
 async function compareBlock(feed: ComparedFeed, table: Table, { block, conditions }: Block) {
   const read = async (side: 'region' | 'global'): Promise<Rows> =>
-    readRows(await feed[side].query(formatRowsSql(table, conditions[side], block)));
+    parseRowChecksums(await feed[side].query(formatRowsSql(table, conditions[side], block)));
   const confirmed = new Map<string, Difference>();
   let open: readonly string[] | undefined;
   let earlier: readonly Difference[] = [];
@@ -248,16 +251,16 @@ async function compareBlock(feed: ComparedFeed, table: Table, { block, condition
   }
 }
 
-function readBlocks(rows: readonly Row[]): Blocks {
-  return new Map(rows.map((row) => [readBigInt(row['block']), String(row['checksum'])]));
+function parseBlockChecksums(rows: readonly Row[]): Blocks {
+  return new Map(rows.map((row) => [parseBigInt(row['block']), String(row['checksum'])]));
 }
 
-function readBigInt(value: unknown): bigint {
+function parseBigInt(value: unknown): bigint {
   if (typeof value === 'string' && /^-?\d{1,19}$/.test(value)) return BigInt(value);
   throw new OperationalError('the server’s answer is invalid: a row ID or a block number is not an integer');
 }
 
-function readRows(rows: readonly Row[]): Rows {
+function parseRowChecksums(rows: readonly Row[]): Rows {
   return new Map(
     rows.map((row) => [String(row['id']), { checksum: String(row['checksum']), version: String(row['version']) }]),
   );

@@ -24,7 +24,7 @@ export type Login = {
   readonly maxBytes?: number;
 };
 
-/** Returns a role’s password at a server; undefined if the password file has none. */
+/** Returns a role’s password for a server; undefined if the password file has none. */
 export function findServerPassword(
   passwords: string,
   { host, port, database }: ServerSpec,

@@ -13,12 +13,12 @@ export const lineageSql = `'system', (select system_identifier::text from pg_con
 export const lineageShape = { system: z.string().regex(/^-?\d{1,20}$/), timeline: z.int() };
 
 /**
- * Selects whether standbys keep a copy of the slot `s` up to date, through the slot synchronisation of PostgreSQL 17 or through
- * pg_failover_slots.
+ * Selects whether the standbys have a synchronised copy of the slot with the SQL alias `s`, through the slot synchronisation of PostgreSQL
+ * 17 or through pg_failover_slots.
  */
 export const isSlotOnStandbysSql = `(coalesce(to_jsonb(s)->>'failover' = 'true' and current_setting('sync_replication_slots', true) = 'on', false)
  or exists (select from pg_settings where name = 'shared_preload_libraries' and setting like '%pg_failover_slots%'))`;
 
-/** Selects the comment on the subscription `s`, for `recordSchema`. */
+/** Selects the SQL comment on the subscription with the alias `s`. `recordSchema` parses that comment. */
 export const recordSql = `obj_description(s.oid, 'pg_subscription')`;
 export const recordSchema = z.string().nullable().transform(parseFeedRecord);

@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import type { Session } from '../../lib/postgres/client/session.ts';
 import type { CopyFacts } from '../rules/copy-progress.ts';
-import { readFactsRow } from './table-facts.ts';
+import { parseFactsRow } from './table-facts.ts';
 
 // pg_stat_progress_copy exists since PostgreSQL 14. pg_stat_subscription_stats, which counts the errors of a copy, exists since 15.
 const copySql = (version: number): string => `select json_build_object(
@@ -24,5 +24,5 @@ const copySchema = z.object({
 });
 
 export async function readCopyFacts(session: Session, subscription: string, version: number): Promise<CopyFacts> {
-  return readFactsRow(await session.query(copySql(version), [subscription]), copySchema);
+  return parseFactsRow(await session.query(copySql(version), [subscription]), copySchema);
 }

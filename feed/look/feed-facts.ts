@@ -1,4 +1,4 @@
-// Reads everything that decides whether a feed can be created, from the global database and all regions at the same time.
+// Reads the facts that cfha needs to check whether a feed can be created, from the global database and from all regions.
 import { randomInt } from 'node:crypto';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Session } from '../../lib/postgres/client/session.ts';
@@ -8,7 +8,7 @@ import { getRowFilters, getSubscriptionName, listExcludedTables, type FeedFile }
 import type { RegionSpec } from '../file/schema.ts';
 import type { GlobalFacts, MergeFacts, RegionFacts } from '../rules/facts.ts';
 import type { CandidateRegion } from '../rules/findings.ts';
-import { failoverOptions, type Secrets } from '../rules/steps/init-steps.ts';
+import { failoverDetectionOptions, type Secrets } from '../rules/steps/init-steps.ts';
 import { findTableChanges, hasNumericId, selectTables } from '../rules/publication.ts';
 import { parseConnectionTarget } from '../rules/region-identity.ts';
 import { formatIdCondition } from '../rules/region-ids.ts';
@@ -51,9 +51,9 @@ export function buildSubscriptionConninfo(
     ...{ host, port: String(port), dbname, user },
     ...(passfile === undefined ? { password } : { passfile }),
     ...(ca === undefined ? {} : { sslmode: 'verify-full', sslrootcert: ca }),
-    // libpq has require_auth from 16 on. md5 stays possible, because the role may be one that ManageIQ has created.
+    // libpq has require_auth since PostgreSQL 16. md5 stays allowed, because ManageIQ may have created the role.
     ...(version >= 160_000 ? addRequireAuth({}, 'md5') : {}),
-    ...failoverOptions,
+    ...failoverDetectionOptions,
   });
 }
 
@@ -72,7 +72,7 @@ export async function readFeedFacts(file: FeedFile, replaced: readonly number[])
     const candidates: CandidateRegion[] = [];
     for (const { region, read } of regions)
       if ('facts' in read)
-        candidates.push(await readCandidate({ file, region, session, global, replaced }, read.facts));
+        candidates.push(await readCandidateRegion({ file, region, session, global, replaced }, read.facts));
     const readErrors = regions.flatMap(({ region, read }) =>
       'failure' in read ? [[region.number, read.failure]] : [],
     );
@@ -81,8 +81,9 @@ export async function readFeedFacts(file: FeedFile, replaced: readonly number[])
 }
 
 /**
- * Reads the facts of one region. `lockKey`: the key of an advisory lock that cfha holds in the global database. If the region has that lock
- * too, both are the same database. The system identifier cannot show this, because a clone has the same identifier.
+ * Reads the facts of one region. `lockKey`: the key of an advisory lock that cfha holds in the global database. If that lock is also held
+ * in the region, the region and the global database are the same database. The system identifier cannot show this, because a clone has the
+ * same identifier.
  */
 async function readRegion(
   file: FeedFile,
@@ -117,7 +118,7 @@ type CandidateSources = {
   readonly replaced: readonly number[];
 };
 
-async function readCandidate(sources: CandidateSources, facts: RegionFacts): Promise<CandidateRegion> {
+async function readCandidateRegion(sources: CandidateSources, facts: RegionFacts): Promise<CandidateRegion> {
   const { file, region, global, replaced } = sources;
   const { spec, passwords } = file;
   const name = getSubscriptionName(region);
@@ -157,7 +158,9 @@ async function readOccupiedTables(
   };
 }
 
-/** Returns a region that already has a feed, with `tables` and `merge` limited to the tables that the publication lacks. */
+/**
+ * Returns a copy of `region`, which must already have a feed, with `tables` and `merge` limited to the tables that the publication lacks.
+ */
 export async function readAdditionCandidate(
   file: FeedFile,
   { global }: FeedFacts,

@@ -5,7 +5,7 @@ import type { Session } from '../../lib/postgres/client/session.ts';
 import { quoteIdentifier, quoteLiteral } from '../../lib/postgres/sql/quoting.ts';
 import { disableStatementLoggingSql } from '../../lib/postgres/sql/secret-statements.ts';
 import type { GlobalFacts } from '../rules/facts.ts';
-import { optional, readFactsRow, tableSchema, tablesSql } from './table-facts.ts';
+import { optional, parseFactsRow, tableSchema, tablesSql } from './table-facts.ts';
 import { recordSchema, recordSql, timelineSql } from './continuity-facts.ts';
 
 /** Selects whether keepalive options must be appended to the connection string. False for a URI, to which options cannot be appended. */
@@ -69,7 +69,7 @@ const globalSchema = z.object({
 });
 
 export async function readGlobalFacts(session: Session): Promise<GlobalFacts> {
-  return readFactsRow(await session.query(globalSql), globalSchema);
+  return parseFactsRow(await session.query(globalSql), globalSchema);
 }
 
 /** Returns the tables that have at least one row that meets the SQL `condition`. */

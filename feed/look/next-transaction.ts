@@ -2,7 +2,7 @@
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Session } from '../../lib/postgres/client/session.ts';
 import { quoteIdentifier } from '../../lib/postgres/sql/quoting.ts';
-import { readRowChanges, type RowChange } from '../rules/transaction.ts';
+import { parseRowChanges, type RowChange } from '../rules/transaction.ts';
 import { formatLsn, parseLsn } from '../../lib/postgres/wal/lsn.ts';
 
 export type Transaction = {
@@ -55,12 +55,12 @@ export async function readNextTransaction(
     const size = Number(end['size']);
     if (end['is_next'] !== true || size === 0) continue;
     const messages = rows.map(({ kind, content }) => ({ kind: String(kind), content: String(content) }));
-    return { end: readEndLsn(end['lsn']), size, changes: readRowChanges(messages) };
+    return { end: parseEndLsn(end['lsn']), size, changes: parseRowChanges(messages) };
   }
 }
 
 /** Returns the value as an LSN, which is safe to embed in SQL for the global database. Throws `OperationalError` if the value is no LSN. */
-function readEndLsn(value: unknown): string {
+function parseEndLsn(value: unknown): string {
   const lsn = parseLsn(String(value));
   if (lsn === undefined) throw new OperationalError('the region has sent a transaction with an invalid end LSN');
   return formatLsn(lsn);

@@ -6,10 +6,10 @@ import { quoteIdentifier, quoteLiteral } from '../../lib/postgres/sql/quoting.ts
 import type { IdRange, RegionFacts, Table } from '../rules/facts.ts';
 import { creationComment } from '../rules/steps/init-steps.ts';
 import { formatPublicationSql, hasNumericId, selectTables } from '../rules/publication.ts';
-import { optional, readFactsRow, tableSchema, tablesSql } from './table-facts.ts';
+import { optional, parseFactsRow, tableSchema, tablesSql } from './table-facts.ts';
 import { isSlotOnStandbysSql, lineageShape, lineageSql } from './continuity-facts.ts';
 
-// $1: the publication, $2: the role of the global server, $3: the SQL comment on objects that cfha has created.
+// $1: the publication, $2: the role with which the global server logs in, $3: the SQL comment on objects that cfha has created.
 // Before PostgreSQL 16 only a superuser can create a role with REPLICATION. With every version, only a superuser can keep the role's
 // password verifier out of the server's log. So `createLogin` always requires a superuser.
 const regionSql = `select json_build_object(${lineageSql},
@@ -51,7 +51,7 @@ export type RegionQueryOptions = {
 
 export async function readRegionFacts(session: Session, options: RegionQueryOptions): Promise<RegionFacts> {
   const { publication, login, excluded, filters } = options;
-  const facts = readFactsRow(await session.query(regionSql, [publication, login, creationComment]), regionSchema);
+  const facts = parseFactsRow(await session.query(regionSql, [publication, login, creationComment]), regionSchema);
   const selected = selectTables(facts, excluded);
   const withId = selected.filter(hasNumericId).map(({ name }) => name);
   const mayTry = facts.publication === undefined && facts.may.publish && selected.every(({ isOwned }) => isOwned);
@@ -72,7 +72,7 @@ async function readIdRanges(session: Session, tables: readonly string[]): Promis
       `select ${quoteLiteral(name)} as name, min(id) as least, max(id) as greatest from public.${quoteIdentifier(name)}`,
   );
   const sql = `select json_object_agg(name, json_build_array(least, greatest))::text as facts from (${rows.join(' union all ')}) ids`;
-  const ranges = readFactsRow(await session.query(sql), idsSchema);
+  const ranges = parseFactsRow(await session.query(sql), idsSchema);
   return Object.fromEntries(
     Object.entries(ranges).map(([name, [least, greatest]]) => [
       name,
@@ -84,7 +84,7 @@ async function readIdRanges(session: Session, tables: readonly string[]): Promis
 /**
  * Tests the row filters: creates the publication and rolls it back. Returns PostgreSQL's error; undefined if the filters are valid. A
  * filter on a column outside the replica identity would make the application’s own changes fail. EXPLAIN of an UPDATE detects such a
- * filter. A real UPDATE, even of no rows, would run the table owner’s triggers with the rights of this role.
+ * filter. A real UPDATE, even of no rows, would run the table owner’s triggers with the rights of the role with which cfha logs in.
  */
 async function tryRowFilters(
   session: Session,

@@ -9,11 +9,11 @@ import { findSchemaDifferences } from '../rules/schema-differences.ts';
 import type { StopCause } from '../rules/stream.ts';
 import { withSession, type Login } from './connections.ts';
 import { readAppliedPosition } from './next-transaction.ts';
-import { readFactsRow, tableSchema, tablesSql } from './table-facts.ts';
+import { parseFactsRow, tableSchema, tablesSql } from './table-facts.ts';
 
 type StoppedFeed = { readonly subscription: string; readonly publication: string; readonly region: Login };
 
-/** Returns undefined if no cause is found. `global`: the session of a superuser. */
+/** Returns why a feed is stopped; undefined if no cause is found. `global`: a superuser's session in the global database. */
 export async function findStopCause(global: Session, feed: StoppedFeed): Promise<StopCause | undefined> {
   const login = await findLoginFailure(global, feed.subscription);
   if (login !== undefined) return { state: 'stopped', reason: login };
@@ -33,8 +33,8 @@ async function findLoginFailure(session: Session, name: string): Promise<string 
     // The DO block below does not catch a statement timeout. PostgreSQL would log that error's context, which contains the password.
     await session.query(disableStatementLoggingSql);
     await session.query("select set_config('cfha.subscription', $1, true)", [name]);
-    // The context of an error inside EXECUTE contains the statement, and would be logged. So the block raises only the error's message
-    // again.
+    // The context of an error inside EXECUTE contains the statement, and would be logged. So the DO block catches the error, and raises a
+    // new error with only the message.
     await session.query(`do $do$ begin execute (select format('create subscription cfha_feed_trial connection %L publication %I '
  'with (slot_name = none, create_slot = false, enabled = false, copy_data = false)', subconninfo, subpublications[1])
  from pg_subscription where subname = current_setting('cfha.subscription') and subdbid = (select oid from pg_database where datname = current_database()));
@@ -48,7 +48,7 @@ async function findLoginFailure(session: Session, name: string): Promise<string 
 }
 
 const readTables = async (session: Session) =>
-  readFactsRow(await session.query(`select ${tablesSql}::text as facts`), z.array(tableSchema));
+  parseFactsRow(await session.query(`select ${tablesSql}::text as facts`), z.array(tableSchema));
 
 async function readPublishedTables(region: Session, publication: string) {
   const rows = await region.query('select tablename::text from pg_publication_tables where pubname = $1', [
@@ -68,17 +68,17 @@ async function findFatalDifference(global: Session, { region, publication }: Sto
   }
 }
 
-const logEndBytes = 262_144;
+const logTailBytes = 262_144;
 
 // The last bytes of the log may start inside a multibyte character, so the query returns them as base64.
 // Without logging_collector the query returns no row.
-const logEndSql = `select 'pg_' || s.oid as origin,
- encode(pg_read_binary_file(file, greatest((pg_stat_file(file, true)).size - ${logEndBytes}, 0), ${logEndBytes}, true), 'base64') as log
+const logTailSql = `select 'pg_' || s.oid as origin,
+ encode(pg_read_binary_file(file, greatest((pg_stat_file(file, true)).size - ${logTailBytes}, 0), ${logTailBytes}, true), 'base64') as log
  from pg_subscription s, pg_current_logfile('stderr') file
  where file is not null and subname = $1 and subdbid = (select oid from pg_database where datname = current_database())`;
 
 async function readPendingError(global: Session, subscription: string): Promise<string | undefined> {
-  const [{ log, origin } = {}] = await global.query(logEndSql, [subscription]);
+  const [{ log, origin } = {}] = await global.query(logTailSql, [subscription]);
   if (typeof log !== 'string') return undefined;
   const applied = await readAppliedPosition(global, subscription);
   return findPendingError(Buffer.from(log, 'base64').toString(), { origin: String(origin), applied });

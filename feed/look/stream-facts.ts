@@ -7,7 +7,7 @@ import type { RegionSpec } from '../file/schema.ts';
 import type { PublisherFacts, StandbyFacts, StreamFacts, SubscriberFacts } from '../rules/stream.ts';
 import { withSession } from './connections.ts';
 import { buildGlobalLogin, buildRegionLogin } from './feed-facts.ts';
-import { optional, readFactsRow } from './table-facts.ts';
+import { optional, parseFactsRow } from './table-facts.ts';
 import {
   isSlotOnStandbysSql,
   lineageShape,
@@ -36,11 +36,11 @@ const subscriberSchema = z.object({
   statistics: z.record(z.string(), z.unknown()).nullable(),
 });
 
-/** Returns undefined if the subscription does not exist. */
+/** Reads the state of a subscription. Returns undefined if the subscription does not exist. */
 async function readSubscriber(session: Session, name: string, version: number): Promise<SubscriberFacts | undefined> {
   const rows = await session.query(subscriberSql(version), [name]);
   if (rows.length === 0) return undefined;
-  const { statistics, ...facts } = readFactsRow(rows, subscriberSchema);
+  const { statistics, ...facts } = parseFactsRow(rows, subscriberSchema);
   const counts = Object.entries(statistics ?? {}).flatMap(([key, value]) =>
     typeof value === 'number' ? [[key, value] as const] : [],
   );
@@ -118,7 +118,7 @@ async function readPublisher(file: FeedFile, region: RegionSpec, slot: string): 
     const login = { ...buildRegionLogin(file, region), timeoutMs: 5000 };
     const facts = await withSession(login, async (session) => {
       const [row] = await session.query("select current_setting('server_version_num')::int as version");
-      return readFactsRow(
+      return parseFactsRow(
         await session.query(publisherSql(Number(row?.['version'])), [slot, file.spec.publication]),
         publisherSchema,
       );
@@ -145,7 +145,7 @@ async function readStandby(
   const login = { ...buildRegionLogin(file, region), server, label: standby.name, timeoutMs: 5000 };
   try {
     const rows = await withSession(login, (session) => session.query(standbySql, [slot]));
-    return { ...standby, ...readFactsRow(rows, standbySchema) };
+    return { ...standby, ...parseFactsRow(rows, standbySchema) };
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
     return { ...standby, readError: error.message };
@@ -153,8 +153,8 @@ async function readStandby(
 }
 
 /**
- * Returns true if the subscription is enabled but does not receive. A worker alone proves nothing, because PostgreSQL restarts a failed
- * worker repeatedly.
+ * Returns true if the subscription is enabled and has a slot, but receives no changes. A running apply worker alone proves nothing, because
+ * PostgreSQL restarts a failed worker repeatedly.
  */
 function isStopped(subscriber: SubscriberFacts | undefined, publisher: StreamFacts['publisher']): boolean {
   if (subscriber?.isEnabled !== true || 'readError' in publisher || publisher.slot === undefined) return false;

@@ -4,12 +4,12 @@ import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { parseJson } from '../../lib/json.ts';
 import type { Row } from '../../lib/postgres/client/session.ts';
 
-/** Returns a schema that converts SQL null to undefined. */
+/** Returns a zod schema that converts SQL null to undefined. */
 export const optional = <T extends z.ZodType>(type: T) => type.nullable().transform((value) => value ?? undefined);
 
 /**
- * Selects a JSON array of tables. Partitions are omitted, because their partitioned table stands for them. Unlogged tables are omitted,
- * because PostgreSQL never replicates them.
+ * Selects a JSON array of tables. Partitions are omitted, because their partitioned table is listed. Unlogged tables are omitted, because
+ * PostgreSQL never replicates them.
  */
 export const tablesSql = `(select coalesce(json_agg(json_build_object(
  'name', c.relname, 'isParent', c.relkind = 'r' and c.relhassubclass, 'isOwned', pg_has_role(c.relowner, 'USAGE'), 'bytes', pg_table_size(c.oid),
@@ -33,7 +33,7 @@ export const tableSchema = z.object({
 });
 
 /** Returns the JSON value in the column `facts`. Throws `OperationalError` if the value does not match `schema`. */
-export function readFactsRow<T>(rows: readonly Row[], schema: z.ZodType<T>): T {
+export function parseFactsRow<T>(rows: readonly Row[], schema: z.ZodType<T>): T {
   const value = rows[0]?.['facts'];
   const result = schema.safeParse(parseJson(typeof value === 'string' ? value : undefined));
   if (result.success) return result.data;

@@ -16,7 +16,7 @@ const sampleSchema = z.object({
 
 export type BacklogSample = z.infer<typeof sampleSchema>;
 
-/** This limit holds one week of samples for two regions, at one sample per minute. */
+/** The number of samples that a page stores: one week for two regions, at one sample per minute. */
 const maxSamples = 20_160;
 
 /** Returns `earlier` with one new sample for each feed. Drops the oldest samples if there are more than `maxSamples`. */

@@ -21,7 +21,7 @@ export type Difference = {
   readonly kind: 'missing in the global database' | 'not in the region' | 'different';
 };
 
-/** Returns the tables that can be compared, with the columns that both sides have. */
+/** Returns the tables that can be compared, with the columns that both the region and the global database have. */
 export function listComparableTables(region: readonly Table[], global: readonly Table[]): readonly Table[] {
   const others = new Map(global.map((table) => [table.name, table]));
   return region.filter(hasNumericId).flatMap((table) => {
@@ -55,8 +55,8 @@ export function formatIdBlocksSql(table: Table, condition: string): string {
 }
 
 /**
- * Returns the query for `id`, `checksum` and `version` of the rows in one block. `block` may come from the other server, so its type is a
- * number: a text would allow SQL injection.
+ * Returns the query for `id`, `checksum` and `version` of the rows in one block. `block` may come from another server's answer, so its type
+ * is `bigint`: a string would allow SQL injection.
  */
 export function formatRowsSql(table: Table, condition: string, block: bigint): string {
   return `select id::text, (${formatChecksum(table)})::text as checksum, xmin::text as version

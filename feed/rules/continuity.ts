@@ -30,7 +30,7 @@ export function formatRecordSql(subscription: string, record: FeedRecord): strin
   return `comment on subscription ${quoteIdentifier(subscription)} is ${quoteLiteral(recordPrefix + JSON.stringify(record))}`;
 }
 
-/** Returns the record of a feed that is complete now. */
+/** Returns the `FeedRecord` for a feed whose rows are all in the global database now. */
 export function createFeedRecord(
   region: Lineage,
   global: Readonly<{ timeline: number; standbys: string }>,
@@ -42,7 +42,7 @@ export function createFeedRecord(
 export type ContinuityFacts = {
   readonly record: FeedRecord | undefined;
   readonly region: Lineage;
-  /** `isCarried`: standbys keep copies of the slot up to date, so the slot stays valid after a promotion. */
+  /** `isCarried`: the standbys have synchronised copies of the slot, so the slot stays valid after a promotion. */
   readonly slot: { readonly walStatus: string; readonly isCarried: boolean } | undefined;
   readonly globalTimeline: number;
 };

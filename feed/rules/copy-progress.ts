@@ -19,7 +19,10 @@ export type CopyProgress = {
   readonly errors: number;
 };
 
-/** The states in which a table's rows are copied. In `f` and `s`, the table still catches up with the changes made during the copy. */
+/**
+ * The states of pg_subscription_rel in which the copy of a table's rows has finished. In `f` and `s`, the table still catches up with the
+ * changes made during the copy.
+ */
 const copiedStates: readonly (TableState | undefined)[] = ['f', 's', 'r'];
 
 export function computeCopyProgress(tables: readonly Table[], facts: CopyFacts): CopyProgress {
@@ -41,7 +44,7 @@ export function computeCopyProgress(tables: readonly Table[], facts: CopyFacts):
 
 const sumNumbers = (all: readonly number[]): number => all.reduce((sum, one) => sum + one, 0);
 
-/** Returns the progress of several regions together. */
+/** Returns the sum of the copy progress of several regions. */
 export function sumCopyProgress(all: readonly CopyProgress[]): CopyProgress {
   const sum = (key: keyof CopyProgress): number => sumNumbers(all.map((one) => one[key]));
   return {

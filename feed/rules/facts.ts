@@ -21,7 +21,7 @@ export type Slot = {
   readonly isActive: boolean;
   /** `lost`: the server has removed WAL that the subscriber needs. */
   readonly walStatus: string;
-  /** True if standbys keep copies of the slot up to date. */
+  /** True if the standbys have synchronised copies of the slot. */
   readonly isCarried: boolean;
 };
 
@@ -109,12 +109,12 @@ export function findUnsubscribedTable(
 /** The target of the global server's connection to a region, as text, and whether the connection verifies the region's certificate. */
 export type Link = { readonly address: string; readonly isVerified: boolean };
 
-/** The facts of the global database that decide whether one region can be added. */
+/** The facts of the global database that show whether a region's feed can be created. */
 export type MergeFacts = {
   /** The global tables that already have rows with IDs of this region. */
   readonly occupied: readonly string[];
   /** The global tables that have rows but no numeric column `id`. The region of those rows is unknown. */
   readonly unclear: readonly string[];
-  /** Why the global server cannot log in at the region; undefined if it can, or if the role is still missing. */
+  /** Why the global server cannot log in at the region; undefined if the login succeeds or was not tested. */
   readonly loginFailure: string | undefined;
 };

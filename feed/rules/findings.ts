@@ -9,7 +9,7 @@ import {
   type Subscription,
   type Table,
 } from './facts.ts';
-import { withoutTruncate, type TableChanges } from './publication.ts';
+import { publishWithoutTruncateOption, type TableChanges } from './publication.ts';
 import { findRegionOfId } from './region-ids.ts';
 import { findSchemaDifferences } from './schema-differences.ts';
 
@@ -67,8 +67,8 @@ export type CandidateRegion = {
   readonly facts: RegionFacts;
   readonly merge: MergeFacts;
   /**
-   * `wanted`: the connection that the feed file describes. `present`: that of the subscription; equal to `wanted` if there is no
-   * subscription.
+   * `wanted`: the connection that the feed file describes. `present`: the connection that the subscription uses; equal to `wanted` if there
+   * is no subscription.
    */
   readonly links: { readonly wanted: Link; readonly present: Link };
   /** The tables that are replicated to the global database. */
@@ -77,10 +77,10 @@ export type CandidateRegion = {
   readonly changes: TableChanges;
 };
 
-type Judgement = readonly [code: FindingCode, problem: string, remedy: string];
+type FeedProblem = readonly [code: FindingCode, problem: string, remedy: string];
 
 /** Returns a list with the given problem if `holds` is false; otherwise an empty list. */
-const unless = (holds: boolean, ...judgement: Judgement): readonly Judgement[] => (holds ? [] : [judgement]);
+const unless = (holds: boolean, ...problem: FeedProblem): readonly FeedProblem[] => (holds ? [] : [problem]);
 
 export function formatFinding({ level, code, where, problem, remedy }: Finding): string {
   return `${level} ${code}: ${where}: ${problem}\n  To do: ${remedy}`;
@@ -134,11 +134,11 @@ export function findAdditionProblems(region: CandidateRegion, global: GlobalFact
   ];
 } // prettier-ignore
 
-type TableJudgements = { readonly errors: readonly Judgement[]; readonly warnings: readonly Judgement[] };
+type TableProblems = { readonly errors: readonly FeedProblem[]; readonly warnings: readonly FeedProblem[] };
 
-function judgeTables(region: CandidateRegion, global: GlobalFacts): TableJudgements {
+function judgeTables(region: CandidateRegion, global: GlobalFacts): TableProblems {
   const differences = findSchemaDifferences(region.tables, global.tables);
-  const judgeDifferences = (isFatal: boolean): readonly Judgement[] =>
+  const judgeDifferences = (isFatal: boolean): readonly FeedProblem[] =>
     differences
       .filter((one) => one.isFatal === isFatal)
       .map(({ table, text }) => [
@@ -148,15 +148,15 @@ function judgeTables(region: CandidateRegion, global: GlobalFacts): TableJudgeme
       ]);
   return {
     errors: [...findTableProblems(region), ...judgeDifferences(true)],
-    warnings: [...judgeDifferences(false), ...findUniqueIndexes(region, global)],
+    warnings: [...judgeDifferences(false), ...findUniqueIndexRisks(region, global)],
   };
 }
 
 function toFinding(level: Finding['level'], where: string) {
-  return ([code, problem, remedy]: Judgement): Finding => ({ level, code, where, problem, remedy });
+  return ([code, problem, remedy]: FeedProblem): Finding => ({ level, code, where, problem, remedy });
 }
 
-function findServerProblems(facts: RegionFacts): readonly Judgement[] {
+function findServerProblems(facts: RegionFacts): readonly FeedProblem[] {
   return [
     ...unless(!facts.inRecovery, 'NOT_PRIMARY', 'the server is a standby', 'use the virtual IP of the region as host'),
     ...unless(facts.version >= 130000, 'VERSION', 'PostgreSQL is older than 13', 'upgrade PostgreSQL'),
@@ -165,7 +165,7 @@ function findServerProblems(facts: RegionFacts): readonly Judgement[] {
 }
 
 /** Returns the problems that prevent creating the subscription and its slot. */
-function findObstaclesToCreation(region: CandidateRegion): readonly Judgement[] {
+function findObstaclesToCreation(region: CandidateRegion): readonly FeedProblem[] {
   const { facts, merge, name, login } = region;
   return [
     ...unless(facts.freeSlots > 1 && facts.freeSenders > 1, 'SLOTS', `the subscription and its initial copy need two replication slots and two WAL senders; ${facts.freeSlots} and ${facts.freeSenders} are free`, 'raise max_replication_slots and max_wal_senders, and restart the servers of the region'),
@@ -178,7 +178,7 @@ function findObstaclesToCreation(region: CandidateRegion): readonly Judgement[] 
 }
 
 /** Returns the problems that prevent the initial copy of the tables. */
-function findCopyProblems({ merge, mayReplace, number }: CandidateRegion): readonly Judgement[] {
+function findCopyProblems({ merge, mayReplace, number }: CandidateRegion): readonly FeedProblem[] {
   return [
     ...unless(merge.occupied.length === 0 || mayReplace, 'OCCUPIED', `the global database already has rows of the region in ${formatNames(merge.occupied)}`, `add --replace-region ${number} to delete these rows from the global database and copy them again`),
     ...unless(merge.unclear.length === 0, 'OCCUPIED', `the global database has rows in ${formatNames(merge.unclear)}; without a numeric column id, the region of these rows is unknown`, 'exclude these tables, or delete their rows in the global database'),
@@ -186,7 +186,7 @@ function findCopyProblems({ merge, mayReplace, number }: CandidateRegion): reado
 }
 
 /** Returns the privileges that cfha's role lacks to create the publication, or to grant the global server access to the tables. */
-function findPublicationProblems({ facts, tables, login, user }: CandidateRegion): readonly Judgement[] {
+function findPublicationProblems({ facts, tables, login, user }: CandidateRegion): readonly FeedProblem[] {
   const foreign = tables.filter(({ isOwned }) => !isOwned).map(({ name }) => name);
   if (facts.publication !== undefined && login === user) return [];
   const remedy = 'in the feed file, set the region’s user to the owner of the database and its tables';
@@ -196,7 +196,7 @@ function findPublicationProblems({ facts, tables, login, user }: CandidateRegion
   ]; // prettier-ignore
 }
 
-function findLoginProblems({ facts, login, hasPassword }: CandidateRegion): readonly Judgement[] {
+function findLoginProblems({ facts, login, hasPassword }: CandidateRegion): readonly FeedProblem[] {
   const byHand = `as a superuser: create role "${login}" login replication password '…'; in a region file: postgres.roles`;
   return [
     ...unless(facts.login !== undefined || facts.may.createLogin, 'LOGIN', `the role ${login} does not exist, and cfha needs a superuser to create it`, byHand),
@@ -209,7 +209,7 @@ function findLoginProblems({ facts, login, hasPassword }: CandidateRegion): read
  * Returns the problems of an existing subscription's slot. A new slot would start at a later LSN, and rows would be missing without any
  * error.
  */
-function findSlotProblems({ facts, name, number }: CandidateRegion, existing: Subscription): readonly Judgement[] {
+function findSlotProblems({ facts, name, number }: CandidateRegion, existing: Subscription): readonly FeedProblem[] {
   const slot = facts.slots.find((one) => one.name === existing.slot);
   const again = `create the slot again and compare all rows: cfha feed repair --region ${number}`;
   return [
@@ -219,13 +219,13 @@ function findSlotProblems({ facts, name, number }: CandidateRegion, existing: Su
 }
 
 /** Returns a problem if the subscription is disabled, for example after an interrupted command. */
-function findPausedProblem({ name, number }: CandidateRegion, { isEnabled }: Subscription): readonly Judgement[] {
+function findPausedProblem({ name, number }: CandidateRegion, { isEnabled }: Subscription): readonly FeedProblem[] {
   return [
     ...unless(isEnabled, 'PAUSED', `the subscription ${name} is disabled: the global database gets no changes, and the region retains its WAL`, `enable it: cfha feed resume --region ${number}`),
   ]; // prettier-ignore
 } // prettier-ignore
 
-function findTableProblems({ facts, tables, number, filters, publication }: CandidateRegion): readonly Judgement[] {
+function findTableProblems({ facts, tables, number, filters, publication }: CandidateRegion): readonly FeedProblem[] {
   const names = (all: readonly Table[]) => formatNames(all.map(({ name }) => name));
   const anonymous = tables.filter(({ hasIdentity }) => !hasIdentity);
   const strays = Object.entries(facts.ids).filter(([, range]) => !isRangeInRegion(range, number));
@@ -245,23 +245,23 @@ function isRangeInRegion(range: IdRange, region: number): boolean {
 function findRisks(
   { facts, publication, number, changes: { added, removed } }: CandidateRegion,
   global: GlobalFacts,
-): readonly Judgement[] {
+): readonly FeedProblem[] {
   return [
     ...unless(facts.walLimitBytes !== undefined, 'WAL_LIMIT', 'max_slot_wal_keep_size has no limit: while the global database is unreachable, WAL can fill the disk of the region', 'set max_slot_wal_keep_size, for example to 4GB'),
     ...unless(Math.min(facts.version, global.version) >= 170000, 'FAILOVER', 'without PostgreSQL 17 on both sides, a failover of the region stops the feed, because no standby has the slot; only the extension pg_failover_slots prevents that', `after each failover: cfha feed repair --region ${number}`),
-    ...unless(facts.publication?.truncates !== true, 'TRUNCATE', `the publication ${publication} sends TRUNCATE, which removes the rows of all regions from a global table`, `in the region: alter publication ${publication} set (${withoutTruncate})`),
+    ...unless(facts.publication?.truncates !== true, 'TRUNCATE', `the publication ${publication} sends TRUNCATE, which removes the rows of all regions from a global table`, `in the region: alter publication ${publication} set (${publishWithoutTruncateOption})`),
     ...unless(added.length + removed.length === 0, 'TABLES', `the publication ${publication} differs from the feed file: it lacks ${added.length} tables, and has ${removed.length} that the file excludes`, 'correct exclude_tables, or change the publication: cfha feed init --update-tables'),
   ]; // prettier-ignore
 }
 
-function findConnectionRisks({ name, links: { wanted, present } }: CandidateRegion): readonly Judgement[] {
+function findConnectionRisks({ name, links: { wanted, present } }: CandidateRegion): readonly FeedProblem[] {
   return [
     ...unless(wanted.address === present.address, 'ADDRESS', `${name} connects to ${present.address}, but the feed file has ${wanted.address}: cfha feed repair will refuse to create a new slot`, `use the virtual IP in both; in the global database: alter subscription ${name} connection '…'`),
     ...unless(present.isVerified, 'TLS', 'the global server does not verify the certificate of the region, and may receive the rows in clear text', 'set the region’s key ca before the feed is created; for an existing subscription, add sslmode=verify-full and sslrootcert to its connection'),
   ]; // prettier-ignore
 }
 
-function findUniqueIndexes({ tables }: CandidateRegion, global: GlobalFacts): readonly Judgement[] {
+function findUniqueIndexRisks({ tables }: CandidateRegion, global: GlobalFacts): readonly FeedProblem[] {
   const unique = tables.filter(({ name }) => (global.uniqueWithoutId[name] ?? []).length > 0);
   const names = unique.map(({ name }) => `${name} (${global.uniqueWithoutId[name]?.join(', ')})`);
   return unless(unique.length === 0, 'UNIQUE', `the feed stops if two regions have the same value in these unique indexes without id: ${formatNames(names)}`, 'make sure that the values differ, or drop these indexes in the global database');

@@ -26,7 +26,7 @@ export function formatPublishedTable(name: string, filters: Readonly<Record<stri
 }
 
 /** A published TRUNCATE would remove the rows of all regions from the global table. */
-export const withoutTruncate = "publish = 'insert, update, delete'";
+export const publishWithoutTruncateOption = "publish = 'insert, update, delete'";
 
 export function formatPublicationSql(
   publication: string,
@@ -34,7 +34,7 @@ export function formatPublicationSql(
   filters: Readonly<Record<string, string>>,
 ): string {
   const list = tables.map((name) => formatPublishedTable(name, filters)).join(', ');
-  return `create publication ${quoteIdentifier(publication)} for table ${list} with (${withoutTruncate})`;
+  return `create publication ${quoteIdentifier(publication)} for table ${list} with (${publishWithoutTruncateOption})`;
 }
 
 export type TableChanges = { readonly added: readonly Table[]; readonly removed: readonly string[] };

@@ -1,5 +1,5 @@
 // Checks that a server is the right source for a comparison. A repair deletes the rows that its source lacks, so a wrong address in the
-// feed file would empty the global database.
+// feed file would delete the region's rows in the global database.
 import { parseConninfo, type Conninfo } from '../../lib/postgres/client/conninfo.ts';
 import type { Link } from './facts.ts';
 import type { CandidateRegion } from './findings.ts';
@@ -10,12 +10,12 @@ import { findRegionOfId } from './region-ids.ts';
  * unknown.
  */
 export function parseConnectionTarget(conninfo: string): Link {
-  const pairs: Conninfo = { host: 'an unknown host', port: '5432', dbname: 'unknown', ...readPairs(conninfo) };
+  const pairs: Conninfo = { host: 'an unknown host', port: '5432', dbname: 'unknown', ...parseConninfoOrUri(conninfo) };
   const { host, hostaddr = host, port, dbname, sslmode = '' } = pairs;
   return { address: `${hostaddr} port ${port}, database ${dbname}`, isVerified: sslmode.startsWith('verify-') };
 }
 
-function readPairs(conninfo: string): Conninfo {
+function parseConninfoOrUri(conninfo: string): Conninfo {
   const [, location] = /^postgres(?:ql)?:\/\/(?:[^@/]*@)?(.*)/s.exec(conninfo) ?? [];
   try {
     if (location === undefined) return parseConninfo(conninfo);
@@ -28,7 +28,7 @@ function readPairs(conninfo: string): Conninfo {
 }
 
 /** Returns why the server cannot be the primary of this region, with the remedy; undefined if no check fails. */
-export function findWrongSource({ number, facts }: CandidateRegion): string | undefined {
+export function describeWrongSource({ number, facts }: CandidateRegion): string | undefined {
   if (facts.inRecovery) return 'the server is a standby. Use the virtual IP of the region as host';
   const ranges = Object.values(facts.ids).flatMap((range) => (range === undefined ? [] : [range.map(findRegionOfId)]));
   const hasOwnRows = ranges.some(([least = 0, greatest = 0]) => least <= number && number <= greatest);

@@ -8,7 +8,10 @@ export type SchemaDifference = {
   readonly text: string;
 };
 
-/** Returns the differences. Columns are compared by name, as PostgreSQL does when it applies a row, so the column order does not matter. */
+/**
+ * Returns the differences between the table definitions. Columns are compared by name, as PostgreSQL does when it applies a row, so the
+ * column order does not matter.
+ */
 export function findSchemaDifferences(region: readonly Table[], global: readonly Table[]): readonly SchemaDifference[] {
   const others = new Map(global.map((table) => [table.name, table]));
   return region.flatMap((table) => {

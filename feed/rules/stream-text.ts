@@ -52,7 +52,7 @@ function formatDuration(seconds: number): string {
   return seconds < 172_800 ? `${Math.floor(seconds / 3600)} h` : `${Math.floor(seconds / 86_400)} days`;
 }
 
-/** Positions in the WAL of a region, in bytes. */
+/** The region's WAL write position, and the position that the global database has confirmed, in bytes. */
 export type Sample = { readonly written: number; readonly confirmed: number };
 
 /**

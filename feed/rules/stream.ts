@@ -29,7 +29,7 @@ export type SubscriberFacts = {
 /** `schema`: a global table's definition does not match the region's. `conflict`: applying a change fails. `stopped`: any other cause. */
 export type StopCause = { readonly state: 'stopped' | 'schema' | 'conflict'; readonly reason: string };
 
-/** The slot on the primary of the region. */
+/** The state of the region's primary: its slot, its published tables and its standbys. */
 export type PublisherFacts = Lineage & {
   readonly version: number;
   /** False if cfha's role lacks the privilege to see the standbys and the lag. The role then needs `pg_monitor`. */
@@ -40,7 +40,7 @@ export type PublisherFacts = Lineage & {
   /** True if the region has a slot for the initial copy of a table. */
   readonly hasCopySlot: boolean;
   readonly walLimitBytes: number | undefined;
-  /** The average rate of WAL since the statistics were reset; undefined before PostgreSQL 14. */
+  /** The average rate at which the region has written WAL since the statistics were reset; undefined before PostgreSQL 14. */
   readonly walBytesPerSecond: number | undefined;
   readonly standbys: readonly StandbyFacts[];
 };
@@ -50,8 +50,8 @@ export type PublisherSlot = {
   readonly walStatus: string;
   readonly isCarried: boolean;
   /**
-   * The number of transactions in the backlog. This is an upper bound, because PostgreSQL advances a slot's catalog_xmin only every 15
-   * seconds.
+   * The number of transactions in the backlog. The number is an upper bound, because PostgreSQL advances a slot's catalog_xmin only every
+   * 15 seconds.
    */
   readonly backlogTransactions: number | undefined;
   /** The region's current WAL write position, as a number of bytes. */
@@ -98,7 +98,7 @@ export type RegionFeed = {
   readonly backlogTransactions: number | undefined;
   readonly retainedBytes: number | undefined;
   readonly walLimitBytes: number | undefined;
-  /** Seconds until the slot would be lost if the global database stopped receiving, at the average rate of WAL. */
+  /** Seconds until the slot would be lost if the global database stopped receiving, at the region's average WAL write rate. */
   readonly secondsToLimit: number | undefined;
   readonly failover: Readiness;
   readonly errors: number | undefined;
@@ -153,7 +153,7 @@ function judgePublisher(publisher: PublisherFacts): PublisherStatus {
     ...(slot && measureBacklog(slot)),
     walLimitBytes,
     secondsToLimit: estimateSecondsToLimit(publisher),
-    failover: judgeReadiness(publisher),
+    failover: judgeFailoverReadiness(publisher),
   };
 }
 
@@ -185,15 +185,15 @@ function judgeState({ region, subscription, subscriber, publisher }: StreamFacts
     todo: `compare all rows: cfha feed repair --region ${region}`,
   };
   if (repair?.state === 'lost') return repair;
-  return findStop(region, subscriber, publisher) ?? repair ?? judgeTables(subscriber, publisher);
+  return findStopVerdict(region, subscriber, publisher) ?? repair ?? judgeTables(subscriber, publisher);
 }
 
 const findGap = (subscriber: SubscriberFacts, publisher: PublisherFacts): FeedGap | undefined =>
   findLostCopySlot(subscriber, publisher) ?? findFeedGap(buildContinuityFacts(subscriber, publisher));
 
 /**
- * Returns a gap if a promotion has lost the slot of a table's initial copy. A table in the state `f` catches up through a separate slot.
- * Without that slot, the table's worker fails at every retry.
+ * Returns the state `lost` if the slot of a table's initial copy was lost in a promotion. A table in the state `f` catches up through a
+ * separate slot. Without that slot, the table's worker fails at every retry.
  */
 function findLostCopySlot(
   { tables, errors = 1, record }: SubscriberFacts,
@@ -210,7 +210,7 @@ export function buildContinuityFacts({ record, timeline }: SubscriberFacts, regi
   return { record, region, slot: region.slot, globalTimeline: timeline };
 }
 
-function findStop(region: number, subscriber: SubscriberFacts, { slot }: PublisherFacts): Verdict | undefined {
+function findStopVerdict(region: number, subscriber: SubscriberFacts, { slot }: PublisherFacts): Verdict | undefined {
   if (!subscriber.isEnabled)
     return { state: 'paused', reason: 'the subscription is disabled', todo: `cfha feed resume --region ${region}` };
   if (subscriber.hasWorker && slot?.isActive === true) return undefined;
@@ -242,7 +242,7 @@ function estimateSecondsToLimit({ slot, walBytesPerSecond: rate = 0 }: Publisher
 }
 
 /** A feed is ready for a failover if each standby of the region has a usable copy of the slot. */
-function judgeReadiness({ mayMonitor, standbys, slot }: PublisherFacts): Readiness {
+function judgeFailoverReadiness({ mayMonitor, standbys, slot }: PublisherFacts): Readiness {
   if (slot === undefined) return { isReady: false, reason: 'the primary has no slot' };
   if (!mayMonitor)
     return {
@@ -270,7 +270,8 @@ function findSlotObstacle({ readError, slot, hasCarrier }: StandbyFacts): string
 }
 
 /**
- * Returns the exit code of `cfha feed status`. 0: healthy; 3: all feeds stream, but a failover would stop one; 4: a feed does not stream.
+ * Returns the exit code of `cfha feed status`. 0: healthy; 3: all feeds stream or copy, but a failover would stop a feed; 4: a feed neither
+ * streams nor copies.
  */
 export function selectExitCode(feeds: readonly RegionFeed[]): 0 | 3 | 4 {
   if (feeds.some(({ state }) => state !== 'streaming' && state !== 'copying')) return 4;

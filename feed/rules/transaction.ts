@@ -17,8 +17,8 @@ type Relation = { readonly name: string; readonly columns: readonly string[] };
 
 const rowKinds = { I: 'insert', U: 'update', D: 'delete' } as const;
 
-/** Returns the row changes in the messages, in order. Messages about types and origins are ignored. */
-export function readRowChanges(messages: readonly Message[]): readonly RowChange[] {
+/** Returns the row changes in the messages, in order. Messages about data types and replication origins are ignored. */
+export function parseRowChanges(messages: readonly Message[]): readonly RowChange[] {
   const relations = new Map<number, Relation>();
   return messages.flatMap(({ kind, content }): readonly RowChange[] => {
     const reader = new MessageReader(content);

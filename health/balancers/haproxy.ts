@@ -1,7 +1,10 @@
 // The configuration of HAProxy for the clients of a region. https://docs.haproxy.org/2.6/configuration.html
 import type { LoadBalancerRegion } from './region.ts';
 
-/** Returns the whole haproxy.cfg. The file has one listener for writers, one for readers, and one for ManageIQ's web appliances, if any. */
+/**
+ * Returns the whole haproxy.cfg. The file has one listener for writers, one for readers, and one for ManageIQ's web interface if the region
+ * has appliances.
+ */
 export function formatHaproxyConfiguration(region: LoadBalancerRegion): string {
   const { name, appliances, port } = region;
   const ui = appliances.map((address, n) => `  server ui${n + 1} ${formatHost(address)}:443 check`);
@@ -27,8 +30,12 @@ ${formatServers(region, '/read-only?lag=16MB')}
 ${ui.length === 0 ? '' : formatUserInterface(name, ui)}`;
 }
 
-const verified = ' check-ssl verify required ca-file /etc/haproxy/cfha-ca.pem';
-const checkOptions = { none: '', server: verified, both: `${verified} crt /etc/haproxy/cfha-client.pem` } as const;
+const tlsCheckOptions = ' check-ssl verify required ca-file /etc/haproxy/cfha-ca.pem';
+const checkOptions = {
+  none: '',
+  server: tlsCheckOptions,
+  both: `${tlsCheckOptions} crt /etc/haproxy/cfha-client.pem`,
+} as const;
 
 function formatServers({ nodes, port, healthPort, healthTls = 'none' }: LoadBalancerRegion, path: string): string {
   return [

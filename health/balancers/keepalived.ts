@@ -1,5 +1,5 @@
 // Generates the keepalived configuration for two HAProxy hosts. The hosts share an IP address, which moves to a host whose HAProxy runs.
-// keepalived.conf(5).
+// See keepalived.conf(5).
 
 export type SharedAddress = {
   readonly region: string;
@@ -42,7 +42,10 @@ vrrp_instance ${region} {
 `;
 }
 
-/** Returns a VRRP router ID from 1 to 255. The ID is derived from the last part of the address, so that it differs within a network. */
+/**
+ * Returns a VRRP router ID from 1 to 255. The ID is derived from the last part of the address, so that two shared addresses in one network
+ * usually get different IDs.
+ */
 function findRouterId(address: string): number {
   const [host = ''] = address.split('/');
   const last = host.includes(':') ? parseInt(host.split(':').at(-1) ?? '', 16) : Number(host.split('.').at(-1));

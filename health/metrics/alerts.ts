@@ -4,7 +4,7 @@ import { statusProblems, warningLimits, type ProblemCode, type Warning } from '.
 import { maxJobAgeSeconds } from '../../meta/job-results.ts';
 
 export type AlertDeclaration = {
-  /** `critical`: clients cannot write, or data may be lost now. `warning`: one more failure would make the state critical. */
+  /** `critical`: clients cannot write, or data may be lost now. `warning`: any other problem. */
   readonly severity: 'critical' | 'warning';
   /** The condition in PromQL. */
   readonly when: string;
@@ -92,7 +92,7 @@ const serverAlerts: Readonly<Record<string, AlertDeclaration>> = {
   },
   CfhaFeedStopped: {
     code: 'FEED_STOPPED',
-    // A subscriber that rejects a change reconnects repeatedly and stays connected only briefly. So the rule uses the minimum over 20 s.
+    // A subscriber that rejects a change reconnects repeatedly and stays connected only briefly. So the alert uses the minimum over 20 s.
     ...{ severity: 'warning', seconds: 60, when: 'min_over_time(cfha_feed_connected[20s]) == 0' },
     ...{ says: 'no subscriber reads a logical slot of the primary', drill: 'cfha feed pause' },
   },
@@ -133,8 +133,8 @@ const serverAlerts: Readonly<Record<string, AlertDeclaration>> = {
 };
 
 /**
- * For each problem of `cfha status`: how many seconds it must last before its alert fires, and how to trigger it. Problems caused by
- * planned work have the longest delay. Problems that a failover resolves have a delay that is longer than a failover.
+ * For each problem of `cfha status`: how many seconds the problem must last before its alert fires, and how to cause it in a test. Problems
+ * caused by planned work have the longest delay. Problems that a failover resolves have a delay that is longer than a failover.
  */
 const problemAlertSettings: Readonly<Record<ProblemCode, readonly [seconds: number, drill: string]>> = {
   CHANGE_UNDER_WAY: [300, 'set a fence delay of ten minutes, then cut the power of the primary'],

@@ -2,7 +2,10 @@
 import * as z from 'zod';
 import { keyDescriptions } from './values.ts';
 
-/** Returns the JSON Schema of a file, with the description of each key. The JSON Schema lacks the rules that involve several keys. */
+/**
+ * Returns the JSON Schema of a file, with the description of each key. The JSON Schema lacks the validation rules that involve several
+ * keys.
+ */
 export function convertToJsonSchema(schema: z.ZodType, title: string): Readonly<Record<string, unknown>> {
   const made = z.toJSONSchema(schema, {
     io: 'input',

@@ -23,7 +23,7 @@ function listInnerKeys(type: z.ZodType, path: string): readonly FileKey[] {
   });
 }
 
-/** Returns the Zod type that `optional` and `default` wrap. */
+/** Returns the Zod type without its wrappers `optional`, `default` and `prefault`. */
 function unwrapType(type: z.ZodType): z.ZodType {
   const wraps =
     type instanceof z.ZodOptional || type instanceof z.ZodDefault || type instanceof z.ZodPrefault ? type : undefined;

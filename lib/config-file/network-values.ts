@@ -24,7 +24,7 @@ export const anyAddress = 'an IPv4 or IPv6 address';
 /** An IPv4 address, for files that do not support IPv6. */
 export const ipv4Address = text('an IPv4 address', new RegExp(`^${ipv4}$`));
 
-/** An address of one host, in its short form. */
+/** The IP address of one host. An IPv6 address is normalised to its short form (RFC 5952). */
 export const address = checkedText(anyAddress, new RegExp(`^(${ipv4}|${notLinkLocal}${ipv6})$`), {
   findFault: findAddressFault,
   print: normalizeAddress,

@@ -8,7 +8,7 @@ export type KeyDescription = { readonly is?: string; readonly must?: string; rea
 
 export const keyDescriptions = z.registry<KeyDescription>();
 
-/** Adds the description of one key to its type. `without`: describes what applies if the key is missing. */
+/** Returns the Zod type of a key, with the key's description. `is`: the key's meaning. `without`: what applies if the key is missing. */
 export function key<T extends z.ZodType>(type: T, is: string, without = 'required'): T {
   // Several keys may use one type, so the description is added to a copy.
   const copy = type.clone();
@@ -21,14 +21,16 @@ function registerExpectedValue<T extends z.ZodType>(type: T, must: string): T {
   return type;
 }
 
-/** A text that matches a pattern, which the JSON Schema also contains. */
+/**
+ * Returns the Zod type of a text that must match `pattern`. `must` describes the permitted values. The JSON Schema includes the pattern.
+ */
 export function text(must: string, pattern: RegExp) {
   return registerExpectedValue(z.string({ error: must }).regex(pattern, { error: must }), must);
 }
 
 /**
- * A text whose error message depends on what is wrong. `findFault` describes what was expected, or returns undefined for a valid text.
- * `print` normalises a valid text for the rest of the program.
+ * Returns the Zod type of a text whose error message depends on what is wrong with the value. `findFault` describes what was expected, or
+ * returns undefined for a valid text. `print` normalises a valid text for the rest of the program.
  */
 export function checkedText(
   must: string,
@@ -56,7 +58,7 @@ export const flag = registerExpectedValue(z.literal(true, { error: 'true' }), 't
 
 export const trueOrFalse = registerExpectedValue(z.boolean({ error: 'true or false' }), 'true or false');
 
-/** A mapping that permits only these keys. */
+/** Returns the Zod type of a YAML mapping that permits only the keys of `shape`. */
 export function mapping<S extends z.ZodRawShape>(shape: S) {
   const keys = Object.keys(shape);
   const must = `a mapping with the keys ${keys.join(', ')}`;
@@ -88,7 +90,7 @@ export function valueList<T extends z.ZodType>(type: T, must: string, [min, max]
   );
 }
 
-/** One text or a list of texts. The parsed value is always a list. */
+/** Returns the Zod type of a value that is one text or a list of texts. The parsed value is always a list. */
 export function textOrList(must: string, pattern: RegExp) {
   const one = text(must, pattern);
   return registerExpectedValue(

@@ -21,8 +21,8 @@ type FilePosition = NonNullable<Problem['at']>;
 type KeyPath = readonly (string | number)[];
 
 /**
- * Returns the parsed value, and a function that adds positions to problems and sorts them by position. Returns the problems instead if the
- * text is not valid YAML.
+ * Returns the parsed value, and the function `placed`, which adds line and column to problems and sorts them. If the text is not valid
+ * YAML, returns only its syntax errors.
  */
 export function parseYaml(
   text: string,
@@ -74,7 +74,7 @@ function findOffsetInMapping(node: YAMLMap, path: KeyPath): number | undefined {
   return undefined;
 }
 
-/** Splits a path such as `postgres.clients[0]` into steps. */
+/** Splits a path such as `postgres.clients[0]` into its keys and list indexes. */
 function parseKeyPath(text: string): KeyPath {
   if (text === 'the file') return [];
   return [...text.matchAll(/\[(\d+)\]|([^.[\]]+)/g)].map(([, index, key]) => key ?? Number(index));
@@ -116,7 +116,8 @@ export function formatKeyPath(path: readonly PropertyKey[]): string {
     .join('');
 }
 
-// Values of such keys are not shown, because an administrator may have written a password instead of a file name.
+// Error messages do not show the values of keys that match this pattern, because an administrator may have written a password instead of a
+// file name.
 const secretKeyPattern = /pass(word|wd|phrase)?$|secret|token/i;
 
 function describeGivenValue(value: unknown, path: readonly PropertyKey[] = []): string {

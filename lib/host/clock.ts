@@ -1,4 +1,5 @@
-// Reads the two clocks of the system. Durations and time limits use the monotonic clock, which neither an administrator nor NTP can change.
+// Reads the monotonic clock and the time of day. Durations and time limits use the monotonic clock, which neither an administrator nor NTP
+// can change.
 
 /** Returns the milliseconds since a fixed time during this boot, the same for all processes (CLOCK_MONOTONIC). */
 export function monotonicMs(): number {

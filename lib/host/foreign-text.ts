@@ -1,6 +1,6 @@
 // Cleans text that comes from outside: from servers, programs, files, hosts and requests. Control characters could change a terminal, and a
 // line feed could forge a log entry. https://www.unicode.org/reports/tr36/, https://cwe.mitre.org/data/definitions/117.html
-// Text is cleaned on input (output of programs, errors of sessions, logs of servers) and again on output (terminal, log, exit reason,
+// Text is cleaned on input (output of programs, errors of sessions, logs of servers) and again on output (terminal, log, exit reason, node
 // attribute).
 
 /** Matches invisible characters: control characters (C0, DEL, C1), direction marks, unpaired surrogates and separators. */
@@ -18,7 +18,7 @@ export function cleanLine(text: string, longest = maxLineLength): string {
   return begin.length > longest ? begin.slice(0, longest - 1).replace(invisibleCharacter, ' ') + truncationMark : begin;
 }
 
-/** Returns the text with its line breaks and tabs. A carriage return ends a line, other invisible characters become question marks. */
+/** Cleans a text, but keeps its line breaks and tabs. A carriage return becomes a line feed; other invisible characters become `?`. */
 export function cleanLines(text: string): string {
   return text.replaceAll(/\r\n?/g, '\n').replaceAll(invisibleInLines, '?');
 }

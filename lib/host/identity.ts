@@ -16,14 +16,17 @@ export function findPasswdEntry(text: string, name: string): User | undefined {
     : { name, uid, gid, home: fields[5] ?? '/' };
 }
 
-/** Returns a user of the operating system. The function reads /etc/passwd, which needs no process, and then uses the name service. */
+/**
+ * Returns a user of the operating system. The function first reads /etc/passwd, which needs no child process. For a user that is not listed
+ * there, the function runs getent(1).
+ */
 export async function findUser(name: string, exec: Exec): Promise<User | undefined> {
   if (name === '' || /[:\n]/.test(name)) return undefined;
   const local = findPasswdEntry(readFileSync('/etc/passwd', 'utf8'), name);
   return local ?? findPasswdEntry((await exec({ argv: ['getent', 'passwd', name], timeoutMs: 5000 })).stdout, name);
 }
 
-/** Returns the ids of a user's groups, from /etc/group. These groups are enough to evaluate the mode of a directory. */
+/** Returns the ids of a user's groups, from /etc/group. The user's primary group comes first. */
 export function listGroups(user: User): readonly number[] {
   const lines = readFileSync('/etc/group', 'utf8')
     .split('\n')

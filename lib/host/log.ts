@@ -1,4 +1,5 @@
-// Writes the log file of cfha. winston is loaded at the first entry. Secrets must be registered before they can occur in an entry.
+// Writes the log file of cfha. The package winston is loaded only when a log file is opened. Only the secrets that are passed to
+// `openLogFile` are masked.
 import { mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { cleanLine, cleanLines } from './foreign-text.ts';
@@ -13,17 +14,20 @@ export const discardingLog: Log = { write: () => undefined, close: () => Promise
 
 /**
  * The source of a regular expression that matches the name of a setting with a secret, such as `passwd` and `AWS_SECRET_ACCESS_KEY`.
- * Settings that name a file or a method do not match, because their values must stay visible. Each repetition has a limit, so that no input
- * makes the match slow.
+ * Settings that name a file or an authentication method do not match, because their values must stay visible. Each quantifier has an upper
+ * limit, so that no input makes the match slow.
  */
-export const secretName = String.raw`[\w.-]{0,40}(?:passw|pass\b|passphrase|secret|token|credential|community|(?:api|access|private)[_-]?key)[\w-]{0,40}(?![\w-])(?<!file|script|path|_auth|_encryption|_method)`;
+export const secretNamePattern = String.raw`[\w.-]{0,40}(?:passw|pass\b|passphrase|secret|token|credential|community|(?:api|access|private)[_-]?key)[\w-]{0,40}(?![\w-])(?<!file|script|path|_auth|_encryption|_method)`;
 
-export const isSecretName = (name: string): boolean => new RegExp(`${secretName}$`, 'i').test(name);
+export const isSecretName = (name: string): boolean => new RegExp(`${secretNamePattern}$`, 'i').test(name);
 
 /** Returns the value of a setting, with `(not shown)` instead of a secret. */
 export function hidePassword(name: string, value: string): string {
   if (isSecretName(name)) return '(not shown)';
-  return value.replace(new RegExp(String.raw`(${secretName})\s*=\s*('(\\[^]|[^'\\])*'|\S+)`, 'gi'), '$1=(not shown)');
+  return value.replace(
+    new RegExp(String.raw`(${secretNamePattern})\s*=\s*('(\\[^]|[^'\\])*'|\S+)`, 'gi'),
+    '$1=(not shown)',
+  );
 }
 
 /** The length of the shortest secret that is masked. A shorter secret would also match parts of ordinary words. */
@@ -78,8 +82,8 @@ function createMasker(secrets: readonly string[]): (value: unknown) => unknown {
 }
 
 /**
- * Opens a log that appends JSON lines to a file. If the file cannot be written, the log discards the entries, because cfha works without a
- * log.
+ * Opens a log that appends JSON lines to a file. If the file cannot be written, the log discards the entries, because a missing log must
+ * not stop cfha.
  */
 export async function openLogFile(path: string, secrets: readonly string[]): Promise<Log> {
   try {
@@ -96,7 +100,7 @@ export async function openLogFile(path: string, secrets: readonly string[]): Pro
       format.timestamp(),
       format.printf((info) => JSON.stringify(copy(info))),
     ),
-    // eslint-disable-next-line @typescript-eslint/no-unsafe-class-instance-assignment -- winston types its own transports so
+    // eslint-disable-next-line @typescript-eslint/no-unsafe-class-instance-assignment -- the rule objects to winston's own types
     transports: [file],
   });
   logger.on('error', () => undefined);

@@ -19,7 +19,7 @@ const enterScreen = `${escape}?1049h${escape}?25l`;
 const quitKeys = ['q', 'Q', '\u0003', '\u0004'];
 const leaveScreen = `${escape}?25h${escape}?1049l`;
 
-/** Returns undefined unless input and output are a terminal. The end of the process closes the screen, too. */
+/** Switches to the alternate screen; undefined unless input and output are a terminal. The screen closes when the process exits. */
 export function openScreen(): Screen | undefined {
   const { stdin, stdout } = process;
   if (!stdin.isTTY || !stdout.isTTY) return undefined;

@@ -4,7 +4,7 @@ import { closeSync, openSync, readSync, writeSync } from 'node:fs';
 
 export type SecretInput = {
   readonly fromEnvironment: (name: string) => string | undefined;
-  /** Prompts for a secret at the terminal without an echo; undefined without a terminal, and after Ctrl-C. */
+  /** Prompts for a secret at the terminal, with echo off. Returns undefined without a terminal, and after Ctrl-C. */
   readonly ask: (question: string) => string | undefined;
 };
 

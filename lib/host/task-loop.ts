@@ -1,9 +1,9 @@
-// Repeats the task of a service.
+// Repeats the periodic task of a long-running cfha process.
 import { setTimeout as sleep } from 'node:timers/promises';
 
 /**
- * Runs a task until the signal is aborted. A repeated error is logged once. The loop continues after an error, because a full disk must not
- * prevent the event that reports the full disk.
+ * Runs a task again and again until the signal is aborted. A repeated error is logged once. The loop continues after an error, because a
+ * full disk must not prevent the task from reporting the full disk.
  */
 export async function repeatTask(
   task: () => Promise<void>,

@@ -86,7 +86,9 @@ export async function askToContinue(yes: boolean, { ask, err }: Terminal, what: 
   return consent;
 }
 
-/** Runs a command. If `work` throws `OperationalError`, prints the error in one line and returns exit code 1. */
+/**
+ * Runs a command of cfha and returns its exit code. If `work` throws `OperationalError`, prints the error in one line and returns 1.
+ */
 export async function runReportingErrors({ err }: Pick<Output, 'err'>, work: () => Promise<number>): Promise<number> {
   try {
     return await work();
@@ -109,7 +111,7 @@ function findInvokingUser(): string {
 /** Asks a question and returns the typed line. After Ctrl-D, returns an empty line. */
 function askForLine(text: string): Promise<string> {
   const lines = createInterface({ input: process.stdin, output: process.stderr });
-  // At a question, readline receives Ctrl-C instead of the process.
+  // During a prompt, Ctrl-C reaches readline and sends no SIGINT to the process.
   lines.on('SIGINT', () => {
     process.stderr.write('\n');
     process.exit(130);

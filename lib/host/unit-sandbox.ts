@@ -1,6 +1,6 @@
 // Builds the sandbox of cfha's systemd units: directives that restrict what a service may do.
-// https://www.freedesktop.org/software/systemd/man/latest/systemd.exec.html PostgreSQL is never started inside a sandbox: a service calls
-// `systemctl start` for that.
+// https://www.freedesktop.org/software/systemd/man/latest/systemd.exec.html
+// PostgreSQL is never started inside a sandbox: a service starts it with `systemctl start`.
 
 const commonDirectives = [
   'NoNewPrivileges=yes',
@@ -18,7 +18,7 @@ const commonDirectives = [
   'RestrictSUIDSGID=yes',
   'LockPersonality=yes',
   'SystemCallArchitectures=native',
-  // A forbidden call must fail and not kill the process: for most calls Node.js has an alternative.
+  // A forbidden system call must return an error and not kill the process, because Node.js has a fallback for most calls.
   'SystemCallErrorNumber=EPERM',
   'SystemCallFilter=@system-service',
   'UMask=0077',
@@ -32,17 +32,17 @@ export type ServiceAccess = Readonly<{
   /** True if the service reads files that an administrator may have put into /root. */
   readsHome?: boolean;
   /**
-   * True if the service connects to no PostgreSQL server on this host. Such a service then needs neither the host's /tmp nor other
-   * processes.
+   * True if the service connects to no PostgreSQL server on this host. Such a service gets a private /tmp, and cannot see the processes of
+   * other users.
    */
-  isAlone?: boolean;
+  isIsolated?: boolean;
 }>;
 
 /** Returns the directives for a service without privileges. The service sees the host's /tmp, because PostgreSQL's socket may be there. */
 export function buildUnprivilegedSandbox({
   writes = [],
   readsHome = false,
-  isAlone = false,
+  isIsolated = false,
 }: ServiceAccess = {}): string {
   return joinLines([
     'CapabilityBoundingSet=',
@@ -50,7 +50,7 @@ export function buildUnprivilegedSandbox({
     'PrivateMounts=yes',
     ...writes.map((directory) => `ReadWritePaths=-${directory}`),
     `ProtectHome=${readsHome ? 'read-only' : 'yes'}`,
-    ...(isAlone ? ['PrivateTmp=yes', 'ProtectProc=invisible', 'ProcSubset=pid'] : []),
+    ...(isIsolated ? ['PrivateTmp=yes', 'ProtectProc=invisible', 'ProcSubset=pid'] : []),
     ...commonDirectives,
     'SystemCallFilter=~@privileged @resources',
     // chown is permitted, because without capabilities root can only set the owner that a file has already.
@@ -65,7 +65,7 @@ export function buildUnprivilegedSandbox({
 export function buildReaderSandbox(runtimeDirectory: string): string {
   return joinLines([
     'CapabilityBoundingSet=CAP_SETUID CAP_SETGID CAP_DAC_OVERRIDE CAP_CHOWN CAP_FOWNER CAP_KILL CAP_SYS_PTRACE',
-    // The value is not `strict`, because tmpdir is a parameter in the CIB.
+    // ProtectSystem is not `strict`, because the service writes to the agent's tmpdir, whose path is known only from the CIB.
     'ProtectSystem=full',
     `RuntimeDirectory=${runtimeDirectory}`,
     `StateDirectory=${runtimeDirectory}`,
@@ -89,19 +89,19 @@ export function buildWatcherSandbox(runtimeDirectory: string): string {
   ]);
 }
 
-/** Returns the directives for a job, which reads the cluster as root and then becomes PostgreSQL's user. */
+/** Returns the directives for a periodic job, such as a backup. The job reads the cluster as root and then becomes PostgreSQL's user. */
 export function buildJobSandbox(): string {
   return joinLines([
     'CapabilityBoundingSet=CAP_SETUID CAP_SETGID CAP_DAC_OVERRIDE',
-    // The value is not `strict`, because pgBackRest and Barman write to directories that only their own configuration files name.
+    // ProtectSystem is not `strict`, because pgBackRest and Barman write to directories that only their own configuration files name.
     'ProtectSystem=full',
     ...commonDirectives,
   ]);
 }
 
 /**
- * The capabilities of the services that run a site. Such a service may change to another user, access that user's files, signal processes
- * and change the packet filter.
+ * The Linux capabilities of the systemd services that manage a site of a pair. Such a service may change to another user, access that
+ * user's files, signal processes and change the packet filter.
  */
 const siteCapabilities = [
   ...['CAP_SETUID', 'CAP_SETGID', 'CAP_CHOWN', 'CAP_DAC_OVERRIDE', 'CAP_FOWNER'],
@@ -112,7 +112,7 @@ const siteCapabilities = [
 export function buildAdministrativeSandbox(): string {
   return joinLines([
     `CapabilityBoundingSet=${siteCapabilities.join(' ')}`,
-    // The value is not `full`, because `systemctl enable` writes to /etc if a service has a System V script too.
+    // ProtectSystem is not `full`, because `systemctl enable` writes to /etc if a service has a System V script too.
     'ProtectSystem=yes',
     'ProtectHome=read-only',
     ...commonDirectives,

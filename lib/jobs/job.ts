@@ -1,5 +1,5 @@
-// Starts a periodic job. Root takes the lock and reads the cluster; then the process changes permanently to the service user. So a job
-// reads backups, pages and WAL with no more rights than PostgreSQL has. docs/decisions/0027.
+// Starts a periodic job, such as a backup. Root takes the job's lock and reads the CIB; then the process changes permanently to the service
+// user. So a job reads backups, pages and WAL with no more rights than PostgreSQL has. docs/decisions/0027.
 import { buildJobAttributeName, formatJobResult, readJobResult, type JobName } from '../../meta/job-results.ts';
 import { timeOfDayMs } from '../host/clock.ts';
 import { takeFileLock } from '../host/files/file-lock.ts';
@@ -11,7 +11,7 @@ import { waitForStopSignal } from '../host/processes/signals.ts';
 import { createSpawnExec } from '../host/processes/spawn.ts';
 import type { Output } from '../host/terminal.ts';
 import { readLocalName } from '../pacemaker/attributes.ts';
-import { findNode, readRegionView, type NodeView, type View } from '../pacemaker/cib/region-view.ts';
+import { findNode, parseRegionView, type NodeView, type View } from '../pacemaker/cib/region-view.ts';
 import { queryCibArgv } from '../pacemaker/cib/state.ts';
 import { jobSettingsFile, readJobSettings, type JobSettings } from './settings.ts';
 
@@ -23,11 +23,11 @@ export type Job = {
   readonly cluster: { readonly view: View; readonly node: NodeView } | undefined;
   /** Aborted by Ctrl-C and SIGTERM. */
   readonly signal: AbortSignal;
-  /** Prints a step of long work, on standard error. */
+  /** Prints a progress message on standard error. */
   readonly progress: (line: string) => void;
   /** Prints a result: the text, or with --json the object in one line. */
   readonly print: (text: string, object: object) => void;
-  /** Stores a result in the cluster, for `cfha status`. `problem`: undefined after a success. */
+  /** Stores the job's result in a node attribute, for `cfha status`. `problem`: undefined after a success. */
   readonly publish: (job: JobName, problem: string | undefined) => void;
 };
 
@@ -85,7 +85,7 @@ async function openJob(call: JobCall, { out, err }: Output, signal: AbortSignal)
   return { job, end };
 }
 
-/** The lock is released when the process exits. */
+/** Takes the job's lock, which is released when the process exits. Throws if another process holds the lock. */
 async function takeJobLock({ name, lock }: JobCall): Promise<void> {
   if (lock === undefined) return;
   const taken = await takeFileLock(`/run/cfha-jobs/${lock}.lock`, `cfha ${name}`);
@@ -100,7 +100,7 @@ async function readCluster({ resource }: JobSettings): Promise<Job['cluster']> {
   const exec = createSpawnExec();
   const cib = await exec({ argv: queryCibArgv, timeoutMs: 10_000 });
   if (cib.code !== 0) return undefined;
-  const view = readRegionView(cib, resource, timeOfDayMs());
+  const view = parseRegionView(cib, resource, timeOfDayMs());
   const node = findNode(view, await readLocalName(exec));
   return node && { view, node };
 }

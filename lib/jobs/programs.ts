@@ -1,10 +1,10 @@
-// Runs the programs of a job.
+// Runs external programs, such as pg_basebackup, for a periodic job.
 import { basename, join } from 'node:path';
 import { monotonicMs } from '../host/clock.ts';
 import { OperationalError, type Argv, type Result } from '../host/processes/exec.ts';
 import { runTiedToProcess } from '../host/processes/spawn.ts';
 import { formatSize } from '../host/size-text.ts';
-import { readProgress } from '../postgres/data/base-backup.ts';
+import { parseCopyProgress } from '../postgres/data/base-backup.ts';
 import type { Job } from './job.ts';
 import { cleanOutputEnd } from '../host/foreign-text.ts';
 
@@ -15,14 +15,17 @@ const progressIntervalMs = 10_000;
 /** Returns the path of a program of PostgreSQL. */
 export const locateProgram = ({ settings }: Job, name: string): string => join(settings.programs, name);
 
-/** Returns the result of a program. Throws if the program is missing or killed, so that no caller reports that as damaged data. */
+/**
+ * Returns the result of a program. Throws if the program is missing, killed or timed out, so that no caller mistakes such a failure for
+ * damaged data.
+ */
 export async function tryProgram({ signal, home, progress }: Job, argv: Argv): Promise<Result> {
   let printedMs = monotonicMs();
-  // Progress lines are left out. The result has only the end of standard error, so hours of progress would displace an early warning.
+  // Progress lines are left out. The result keeps only the end of standard error, so hours of progress would displace an early warning.
   let messages = '';
   const onErrorOutput = (text: string): void => {
     messages += text.replaceAll(/^ *\d+\/\d+ kB \(.*\s?/gm, '');
-    const bytes = readProgress(text);
+    const bytes = parseCopyProgress(text);
     if (bytes === undefined || monotonicMs() - printedMs < progressIntervalMs) return;
     printedMs = monotonicMs();
     progress(`  ${formatSize(bytes.done)} of ${formatSize(bytes.total)}`);
@@ -41,7 +44,7 @@ const failuresByExitCode: Readonly<Record<number, string>> = {
   127: 'this program is missing. Install its package',
 };
 
-/** Returns the standard output of a program. Throws `OperationalError` with its last lines if the program fails. */
+/** Returns the standard output of a program. If the program fails, throws `OperationalError` with the last lines of its output. */
 export async function runProgram(job: Job, argv: Argv): Promise<string> {
   const result = await tryProgram(job, argv);
   if (result.code !== 0) throw new OperationalError(`${basename(argv[0])} failed: ${formatLastOutputLines(result)}`);

@@ -5,7 +5,7 @@ import { OperationalError } from '../host/processes/exec.ts';
 import { describeSessionFailure } from '../postgres/client/failure.ts';
 import { readText } from '../postgres/client/row.ts';
 import { openSession, type ConnectionTarget, type Row, type Session } from '../postgres/client/session.ts';
-import { readPidFile } from '../postgres/server/pidfile.ts';
+import { parsePidFile } from '../postgres/server/pidfile.ts';
 import { readServerStatus, serverStatusSql, type ServerStatus } from '../postgres/server/queries.ts';
 
 /** `data`: the data directory of the server. */
@@ -13,7 +13,7 @@ export type JobSessionOptions = { readonly data: string } & Partial<
   Pick<ConnectionTarget, 'database' | 'application' | 'timeoutMs' | 'settings'>
 >;
 
-const readServerPidFile = (data: string) => readPidFile(readFileText(`${data}/postmaster.pid`) ?? '');
+const readServerPidFile = (data: string) => parsePidFile(readFileText(`${data}/postmaster.pid`) ?? '');
 
 /** Returns true if postmaster.pid shows a server that accepts connections. */
 export const isServerReady = (data: string): boolean => readServerPidFile(data)?.status === 'ready';
@@ -58,7 +58,10 @@ export async function queryServerStatus(data: string): Promise<ServerStatus | un
   }
 }
 
-/** Returns the names of all databases but templates. A datconnlimit of -2 marks a database whose removal was interrupted. */
+/**
+ * Returns the names of the databases that accept connections and are not templates. A datconnlimit of -2 marks a database whose removal was
+ * interrupted.
+ */
 export async function listDatabases(data: string): Promise<readonly string[]> {
   const sql =
     'select datname from pg_database where datallowconn and not datistemplate and datconnlimit <> -2 order by 1';

@@ -83,7 +83,7 @@ const jobSettingsSchema = z.object({
   standbys: integer(0, 10),
   /** The ID of the PostgreSQL resource; undefined on a host without Pacemaker. */
   resource: z.string().optional(),
-  /** The archive of `cfha wal`. */
+  /** The WAL archive that `cfha wal` manages. */
   archive: z.object({ directory: absolutePath, keepDays: integer(1, 3650) }).optional(),
   backup: backupSchema.optional(),
   maintenance: maintenanceSchema.optional(),

@@ -1,5 +1,5 @@
 // Builds the commands that write node attributes. Each write starts a process, so only changed values are written. crm_attribute(8). Each
-// option and its value are one argument, because Pacemaker 2.1 reads the value of `--update -INFINITY` as options.
+// option is joined to its value with `=`, because Pacemaker 2.1 would read the `-INFINITY` in `--update -INFINITY` as options.
 import type { AttributeLifetime } from '../../meta/attributes.ts';
 import { cleanLine } from '../host/foreign-text.ts';
 import type { Argv, Exec } from '../host/processes/exec.ts';

@@ -11,7 +11,7 @@ export type ClusterLogLine = {
 /** The present time of a node, and its time zone: a name such as `Europe/Berlin`, and the present offset from UTC in minutes. */
 export type NodeClock = { readonly nowMs: number; readonly zone: string; readonly offsetMinutes: number };
 
-/** `Dec 24 13:00:14.602 db2 pacemaker-fenced    [65] (finalize_op) 	notice: text`. Fractions of a second depend on libqb's version. */
+/** `Dec 24 13:00:14.602 db2 pacemaker-fenced    [65] (finalize_op) 	notice: text`. Only some versions of libqb print the milliseconds. */
 const linePattern =
   /^([A-Z][a-z]{2}) +(\d{1,2}) (\d\d):(\d\d):(\d\d)(?:\.(\d{3})\d*)? \S+ (?:pacemaker-)?(\w+) *\[\d+\] (?:\(\w+\) *)?\s*\w+: (.*)$/;
 
@@ -23,7 +23,7 @@ const dayMs = 86_400_000;
  * Parses the lines of pacemaker.log, and skips lines in another format. A line has no year, so the function takes the latest year that puts
  * the line at most one day in the future.
  */
-export function readClusterLog(text: string, clock: NodeClock): readonly ClusterLogLine[] {
+export function parseClusterLog(text: string, clock: NodeClock): readonly ClusterLogLine[] {
   const offsetAt = createOffsetReader(clock);
   const latestMs = clock.nowMs + dayMs;
   const nextYear = new Date(clock.nowMs).getUTCFullYear() + 1;
@@ -58,11 +58,11 @@ function createZoneFormat(timeZone: string): Intl.DateTimeFormat | undefined {
   try {
     return new Intl.DateTimeFormat('en', { timeZone, timeZoneName: 'longOffset' });
   } catch {
-    return undefined; // a zone that this host does not have
+    return undefined; // this host does not recognise the time zone
   }
 }
 
-/** Reads `GMT+01:00`, or `GMT` alone. */
+/** Returns the zone's offset from UTC at a time, in minutes. `format` prints the offset as `GMT+01:00`, or as `GMT` alone. */
 function readOffset(format: Intl.DateTimeFormat, ms: number): number {
   const name = format.formatToParts(ms).find(({ type }) => type === 'timeZoneName')?.value ?? '';
   const [, sign = '+', hours = '0', minutes = '0'] = /([+-])(\d\d):(\d\d)/.exec(name) ?? [];

@@ -3,7 +3,7 @@
 export type CorosyncConf = {
   readonly name: string;
   readonly nodes: readonly { readonly name: string; readonly address: string; readonly second?: string }[];
-  /** True if one of two nodes has quorum when the other is lost. */
+  /** The option two_node: true if one of two nodes keeps quorum when the other is lost. */
   readonly twoNode: boolean;
   /** True if a node that starts has no quorum until it has seen all others. The default is the value of two_node. */
   readonly waitForAll: boolean;
@@ -17,7 +17,7 @@ export type CorosyncConf = {
 type Section = { readonly name: string; readonly values: Record<string, string>; readonly inner: Section[] };
 
 /** Returns the content of a corosync.conf. */
-export function readCorosyncConf(text: string): CorosyncConf {
+export function parseCorosyncConf(text: string): CorosyncConf {
   const root = parseSections(text);
   const totem = findSection(root, ['totem'])?.values ?? {};
   return {
@@ -32,7 +32,7 @@ export function readCorosyncConf(text: string): CorosyncConf {
 
 /**
  * Returns two_node and wait_for_all. votequorum(5): "enabling two_node: 1 automatically enables wait_for_all". An explicit `wait_for_all:
- * 0` overrides that.
+ * 0` overrides that default.
  */
 function readQuorumOptions(quorum: Section | undefined) {
   const { two_node: twoNode, wait_for_all: waitForAll = twoNode } = quorum?.values ?? {};

@@ -1,11 +1,12 @@
-// Reads Corosync's links to the other nodes. A link is reported as disconnected within about a second, before the token is lost.
+// Reads Corosync's links to the other nodes. A link is reported as disconnected within about a second, before Corosync's token timeout
+// expires.
 import type { Argv, Result } from '../host/processes/exec.ts';
 
-/** Prints the state of each link; root only. corosync-cfgtool(8) */
+/** The command that prints the state of each Corosync link. Only root may run the command. corosync-cfgtool(8) */
 export const corosyncLinksArgv: Argv = ['corosync-cfgtool', '-s'];
 
 /** Returns the Corosync ids of the nodes to which no link is connected; empty if the output cannot be read. */
-export function readUnreachableNodes({ code, stdout }: Pick<Result, 'code' | 'stdout'>): readonly string[] {
+export function parseUnreachableNodes({ code, stdout }: Pick<Result, 'code' | 'stdout'>): readonly string[] {
   if (code !== 0) return [];
   const links = [...stdout.matchAll(/^\s*nodeid:?\s*(\d+):\s*(.*)$/gm)].map(([, id = '', state = '']) => ({
     id,

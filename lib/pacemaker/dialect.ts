@@ -5,7 +5,7 @@
 //   pcs 0.11 (Debian 12, EL 9), 0.12 (Debian 13, EL 10): the roles are Promoted and Unpromoted.
 //   Pacemaker 3.0.2: the properties stonith-… are called fencing-…; it reads both names.
 import type { Values } from './cib/element.ts';
-import { findClusterOption, readRole, renamedOptions } from './cib/values.ts';
+import { findClusterOption, parseRole, renamedOptions } from './cib/values.ts';
 
 export type Dialect = {
   /** Returns the name of a role in this release of pcs. */
@@ -20,7 +20,7 @@ export type Dialect = {
 
 type ProgramVersions = Readonly<Record<string, string | undefined>>;
 
-/** Returns the names and commands for these versions. An unknown version counts as the latest tested one. */
+/** Returns the role names, property names and pcs arguments for these versions. Missing versions default to pcs 0.11 and Pacemaker 2.1. */
 export function selectDialect({ pcs = '0.11', pacemaker = '2.1' }: ProgramVersions): Dialect {
   const former = isEarlierVersion(pcs, [0, 11]);
   const renamed = !isEarlierVersion(pacemaker, [3, 0, 2]);
@@ -34,7 +34,7 @@ export function selectDialect({ pcs = '0.11', pacemaker = '2.1' }: ProgramVersio
 
 const formerRoles: Values = { Promoted: 'Master', Unpromoted: 'Slave' };
 
-/** Replaces former names of roles in the attributes of constraints and operations by the present ones. */
+/** Replaces the role names Master and Slave by Promoted and Unpromoted, in the attributes of a constraint or an operation. */
 export function normalizeRoleNames(attributes: Values): Values {
   return Object.fromEntries(
     Object.entries(attributes).map(([name, value]) => [name, name.endsWith('role') ? normalizeRoleName(value) : value]),
@@ -42,10 +42,13 @@ export function normalizeRoleNames(attributes: Values): Values {
 }
 
 function normalizeRoleName(role: string): string {
-  return readRole(role) ?? role;
+  return parseRole(role) ?? role;
 }
 
-/** Returns the cluster properties by their former names, stonith-…. If both names are set, the value is the one that Pacemaker uses. */
+/**
+ * Returns the cluster properties by their former names, stonith-…. If a property is set under both names, the value of fencing-… counts, as
+ * in Pacemaker.
+ */
 export function normalizePropertyNames(properties: Values): Values {
   const former = Object.entries(renamedOptions).filter(([name, now]) => name in properties || now in properties);
   const others = Object.entries(properties).filter(([name]) => !Object.values(renamedOptions).includes(name));
@@ -66,5 +69,5 @@ function isEarlierVersion(version: string, than: readonly number[]): boolean {
 
 /** Returns true if a role in a CIB of any release is the promoted role. */
 export function isPromotedRole(role: string | undefined): boolean {
-  return readRole(role) === 'Promoted';
+  return parseRole(role) === 'Promoted';
 }

@@ -9,7 +9,7 @@ const maxReadBytes = 4 * 1024 * 1024;
  * Returns the time and message of a resource's last failure in the text of a log; undefined if there is none. pacemaker-execd writes
  * `RESOURCE_ACTION_INTERVAL[PID] error output [ LINE ]` since 2.1, `RESOURCE_ACTION_INTERVAL:PID:stderr [ LINE ]` before.
  */
-export function readLastFailure(log: string, resource: string): string | undefined {
+export function parseLastFailure(log: string, resource: string): string | undefined {
   const own = log.split('\n').filter((line) => line.includes(` ${resource}_`));
   const failures = own.flatMap((line) => {
     const [, action, text] = failurePattern.exec(line) ?? [];
@@ -25,9 +25,9 @@ const failurePattern =
   / (\S+_[a-z-]+)_\d+(?:\[\d+\] error output|:\d+:stderr) \[ (?:ERROR: |ocf-exit-reason:)(\[[A-Z_]+\] (?!.*… cfha explain \]).*) \]$/;
 
 /** Returns a resource's last failure from the end of a log file; undefined if there is none, or if the file cannot be read. */
-export function findLastFailure(resource: string, file: string): string | undefined {
+export function readLastLoggedFailure(resource: string, file: string): string | undefined {
   const text = readTail(file);
-  return text === undefined ? undefined : readLastFailure(text, resource);
+  return text === undefined ? undefined : parseLastFailure(text, resource);
 }
 
 function readTail(file: string): string | undefined {

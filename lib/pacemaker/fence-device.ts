@@ -6,7 +6,10 @@ import { isSameNode, findValueForNode } from './node-name.ts';
 
 type Device = Pick<Primitive, 'attributes'>;
 
-/** The result of asking the fence devices for the power status of each node. `atMs`: the time in ms since 1970. */
+/**
+ * The result of querying the fence devices for the power status of each node. `atMs`: the time in ms since 1970. `longestMs`: the duration
+ * of the slowest query.
+ */
 export type FenceProof = {
   readonly atMs: number;
   readonly longestMs: number;

@@ -3,7 +3,10 @@ import type { Argv, Result } from '../host/processes/exec.ts';
 import { scanXml } from './cib/xml-parser.ts';
 import { descendants, type Values } from './cib/element.ts';
 
-/** Without `--verbose`, Pacemaker 2.1 prints a few entries only, and these may be old. stonith_admin(8) */
+/**
+ * The command that prints the fencing history. Without `--verbose`, Pacemaker 2.1 prints only a few, possibly old, entries.
+ * stonith_admin(8)
+ */
 export const fenceHistoryArgv: Argv = ['stonith_admin', '--history=*', '--verbose', '--output-as=xml'];
 
 export type FenceEvent = {
@@ -11,7 +14,7 @@ export type FenceEvent = {
   readonly action: string;
   readonly target: string;
   readonly status: 'success' | 'failed' | 'pending';
-  /** The time of the end in ms since 1970; undefined while the fencing is under way. */
+  /** When the fencing ended, in ms since 1970; undefined while the fencing is under way. */
   readonly endedMs: number | undefined;
   /** The program that requested the fencing, such as `pacemaker-controld.812`, and its node. */
   readonly client: string;
@@ -19,7 +22,7 @@ export type FenceEvent = {
 };
 
 /** Returns all recorded fencings, the oldest first and those under way last; empty if the output cannot be read. */
-export function readFenceHistory({ code, stdout }: Pick<Result, 'code' | 'stdout'>): readonly FenceEvent[] {
+export function parseFenceHistory({ code, stdout }: Pick<Result, 'code' | 'stdout'>): readonly FenceEvent[] {
   if (code !== 0) return [];
   const time = ({ endedMs }: FenceEvent) => endedMs ?? Infinity;
   return parseFenceEvents(stdout)

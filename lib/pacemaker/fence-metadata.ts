@@ -8,18 +8,18 @@ export type FenceOption = {
   readonly required: boolean;
   /** True if this is the former name of another option. */
   readonly deprecated: boolean;
-  /** The former name of this option. */
+  /** The former name of this option; undefined if it has none. */
   readonly obsoletes: string | undefined;
   /** The type of its value: `string`, `boolean`, `integer`, `second` or `select`. */
   readonly type: string;
-  /** The permitted values of a `select`. */
+  /** The permitted values if `type` is `select`. */
   readonly choices: readonly string[];
 };
 
 export type FenceMetadata = { readonly options: readonly FenceOption[] };
 
 /** Returns the options in the output of `AGENT -o metadata`; none if it is not well-formed XML. */
-export function readFenceMetadata(xml: string): FenceMetadata {
+export function parseFenceMetadata(xml: string): FenceMetadata {
   try {
     const parameters = descendants(scanXmlWithText(xml), 'parameter');
     return { options: parameters.map(readFenceOption).filter(({ name }) => name !== '') };

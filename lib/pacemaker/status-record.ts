@@ -12,7 +12,7 @@ export const fenceProofFile = `${statusRecordDirectory}/fence-proof.json`;
 /** This file exists while events cannot be delivered to their receiver. */
 export const deliveryFailureFile = `${statusRecordDirectory}/events-wait`;
 
-/** The directory for the recorder's data that must survive a reboot: the history, and events that are not delivered yet. */
+/** The directory for the recorder's data that must survive a reboot: the history of the region, and events that are not delivered yet. */
 export const statusStateDirectory = '/var/lib/cfha-status';
 
 /** The file that configures where events are sent. `cfha bootstrap` writes the file from the key `monitoring`; only root may read it. */
@@ -44,7 +44,7 @@ export type RegionRecord = {
   readonly lossBytes: number | null;
   /** What prevents clients from writing, and why a failover would fail or lose data. */
   readonly problems: readonly Problem[];
-  /** The most urgent command; null if no action is needed. */
+  /** The command that an administrator should run first; null if no action is needed. */
   readonly todo: string | null;
   readonly quorate: boolean;
   readonly maintenance: boolean;
@@ -65,7 +65,7 @@ export type RegionRecord = {
   readonly fenceProof: FenceProof | null;
   /** For each backup job: the time of its last success in seconds since 1970, and whether its last run has failed. */
   readonly backups?: readonly { readonly job: string; readonly succeeded_at: number; readonly failed: boolean }[];
-  /** The object of `cfha status --json`. */
+  /** The object that `cfha status --json` prints. */
   readonly status: unknown;
 };
 
@@ -93,7 +93,7 @@ export function selectRegion(record: StatusRecord | undefined): RegionRecord | u
   return record !== undefined && 'region' in record ? record.region : undefined;
 }
 
-/** The size limit of the file. The record of three nodes has 4 kB, and 1 kB for each event. */
+/** The size limit of the file. A record takes about 4 kB for three nodes, plus 1 kB for each event. */
 const maxBytes = 256 * 1024;
 
 /** The age limit of a record. An older record shows that the cluster or the recorder hangs. */
@@ -104,7 +104,10 @@ export function formatStatusRecord(record: StatusRecord): string {
   return `${JSON.stringify({ format: statusRecordFormat, ...record })}\n`;
 }
 
-/** Returns the record of this host; undefined if nothing on this host writes one. */
+/**
+ * Returns the status record of this host; undefined if the file is missing. For an unreadable or outdated record, the result has a
+ * `problem`.
+ */
 export function readStatusRecord(nowMs: number, file = statusRecordFile): StatusRecord | undefined {
   const read = readBoundedText(file, maxBytes);
   if ('missing' in read) return undefined;

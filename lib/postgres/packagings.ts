@@ -7,14 +7,14 @@ export type Packaging = {
   /** The home directory of the user postgres. */
   readonly home: string;
   readonly data: string;
-  /** The unit that starts PostgreSQL at boot, and the name of the service that starts only this instance. */
+  /** `unit`: the systemd unit that starts PostgreSQL at boot. `service`: the systemd service that starts only this instance. */
   readonly unit: string;
   readonly service: string;
   /** The package with pg_waldump and the extensions. The server package does not always depend on this package. */
   readonly contrib: string;
 };
 
-/** Each function takes a major version, or `*` for a pattern of the shell. */
+/** Each function takes a major version, or `*` to get the paths as shell globs. */
 // prettier-ignore
 const packagings = {
   debian:    (v: string): Packaging => ({ programs: `/usr/lib/postgresql/${v}/bin`, home: '/var/lib/postgresql', data: `/var/lib/postgresql/${v}/main`, unit: 'postgresql.service',      service: `postgresql@${v}-main`, contrib: `postgresql-${v}` }),
@@ -36,7 +36,7 @@ export function listPackagings(version: number | string): readonly Packaging[] {
   return Object.values(packagings).map((describe) => describe(String(version)));
 }
 
-/** Returns the packagings of all supported versions, the newest first, and then the one without a version in its paths. */
+/** Returns the packagings of all supported versions, the newest first, and then the AppStream packaging, whose paths have no version. */
 export function listSupportedPackagings(): readonly Packaging[] {
   const { from, to } = supportedVersions;
   const versions = Array.from({ length: to - from + 1 }, (_, n) => String(to - n));

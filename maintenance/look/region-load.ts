@@ -1,4 +1,4 @@
-// Measures the load of the region on the primary. The governor decides from these values whether a task is allowed to run.
+// Measures the region's load by querying the primary. The governor decides from these values whether a task is allowed to run.
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { queryServer } from '../../lib/jobs/server.ts';
 import { readStatusRecord } from '../../lib/pacemaker/status-record.ts';
@@ -8,7 +8,8 @@ import type { RegionLoad } from '../rules/governor.ts';
 
 const blocksSql = `exists (select from pg_stat_activity where case when wait_event = 'relation' and backend_type = 'client backend' then $1 = any (pg_blocking_pids(pid)) end)`;
 
-// The query counts only standbys. A standby reports a replay LSN, unlike pg_receivewal, and uses no database, unlike a subscriber.
+// The query counts standbys, and no other replication clients. A standby reports a replay LSN, unlike pg_receivewal, and is connected to no
+// database, unlike a subscriber.
 const loadSql = `select count(*) filter (where r.state = 'streaming')::int as standbys,
  greatest(max(pg_current_wal_lsn() - replay_lsn), 0)::float8 as lag,
  (select count(*) from pg_ls_archive_statusdir() where name like '%.ready')::int as archive,

@@ -1,11 +1,12 @@
-// Measures tables and indexes from the catalogs and the statistics. No query reads a relation itself, and none needs an extension.
+// Estimates the bloat of tables and indexes from the system catalogs and PostgreSQL's statistics. No query reads a relation itself, and
+// none needs an extension.
 import * as z from 'zod';
 import { listDatabases, queryServer, withSession } from '../../lib/jobs/server.ts';
 import { readRebuiltIndexSizes } from '../index-records.ts';
 import type { AgedObject } from '../rules/advice.ts';
 import type { IndexFacts, RelationFacts, TableFacts } from '../rules/tasks.ts';
 
-// Tables with an ACCESS EXCLUSIVE lock, as during a migration, are omitted: pg_relation_size() would wait for that lock.
+// Tables with an ACCESS EXCLUSIVE lock, as during a schema migration, are omitted: pg_relation_size() would wait for that lock.
 const userTablesSql = `pg_class t join pg_namespace n on n.oid = t.relnamespace and t.relkind in ('r', 'm') and t.relpersistence <> 't'
  and t.oid >= 16384 and nspname <> 'cfha_jobs'
  and t.oid <> all (array(select relation from pg_locks where locktype = 'relation' and mode = 'AccessExclusiveLock'))`;
@@ -13,8 +14,8 @@ const userTablesSql = `pg_class t join pg_namespace n on n.oid = t.relnamespace 
 const selectOption = (name: string): string =>
   `(select option_value from pg_options_to_table(t.reloptions) where option_name = '${name}')`;
 
-// The statistics start at zero after a failover, and reltuples is as old as the last VACUUM. Using the larger row count avoids
-// overstating the bloat.
+// The statistics start at zero after a failover, and reltuples was last updated by VACUUM or ANALYZE. Using the larger of the two row
+// counts avoids overstating the bloat.
 const tableRows = 'greatest(t.reltuples, pg_stat_get_live_tuples(t.oid))';
 
 const tablesSql = `select nspname as schema, relname as name, t.oid, coalesce(pg_relation_size(t.oid), 0)::float8 as bytes,
@@ -39,14 +40,18 @@ const tablesSchema = z.array(z.object({ ...relation, deadRows: z.number(), share
 const indexesSchema = z.array(z.object({ ...relation, table: z.string(), estimate: z.number() }));
 
 export async function measureRelations(data: string): Promise<RelationFacts> {
-  const findFreshSize = await readRebuiltIndexSizes(data);
+  const findRebuiltBytesPerRow = await readRebuiltIndexSizes(data);
   const facts = { tables: [] as TableFacts[], indexes: [] as IndexFacts[] };
   for (const database of await listDatabases(data))
     await withSession({ data, database, settings: { lock_timeout: '1s' } }, async ({ query }) => {
       for (const { share, ...table } of tablesSchema.parse(await query(tablesSql)))
         facts.tables.push({ ...table, database, autovacuumShare: share ?? Infinity });
       for (const { estimate, ...index } of indexesSchema.parse(await query(indexesSql)))
-        facts.indexes.push({ ...index, database, freshBytesPerRow: findFreshSize({ ...index, database }) ?? estimate });
+        facts.indexes.push({
+          ...index,
+          database,
+          freshBytesPerRow: findRebuiltBytesPerRow({ ...index, database }) ?? estimate,
+        });
     });
   return facts;
 }

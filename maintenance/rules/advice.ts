@@ -2,7 +2,7 @@
 // cfha runs none of these commands, because they abort the work of others or change a schema.
 import { quoted } from '../../lib/host/processes/shell.ts';
 import { quoteLiteral } from '../../lib/postgres/sql/quoting.ts';
-import { isListed, quoteRelation, type TableFacts } from './tasks.ts';
+import { matchesTablePatterns, quoteRelation, type TableFacts } from './tasks.ts';
 
 /**
  * An object whose age can hinder VACUUM. `name`: the database's name, the backend's PID, the prepared transaction's GID, or the slot's
@@ -19,8 +19,8 @@ export type AgedObject = {
 export type Advice = { readonly code: string; readonly says: string; readonly todo: string };
 
 /**
- * The ages above which advice is given. PostgreSQL refuses writes at an age of two billion transactions, and autovacuum usually freezes at
- * 200 million.
+ * The ages above which advice is given. PostgreSQL refuses writes at an age of two billion transactions, and autovacuum usually freezes
+ * rows at an age of 200 million.
  */
 const maxAges = { database: 500_000_000, slot: 10_000_000, transaction: 3600, prepared: 600 } as const;
 const consequence = 'so VACUUM cannot remove newer dead rows';
@@ -30,7 +30,9 @@ export function listAdvice(
   tables: readonly TableFacts[],
   patterns: readonly string[],
 ): readonly Advice[] {
-  const slow = tables.filter(({ name, autovacuumShare }) => isListed(name, patterns) && autovacuumShare > 0.05);
+  const slow = tables.filter(
+    ({ name, autovacuumShare }) => matchesTablePatterns(name, patterns) && autovacuumShare > 0.05,
+  );
   return [
     ...aged.filter(({ kind, age }) => age > maxAges[kind]).map(createAgeAdvice),
     ...slow.map((table) => ({

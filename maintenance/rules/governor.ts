@@ -14,11 +14,14 @@ export type RegionLoad = {
   readonly safeBytes: number | undefined;
   /** The durations of the last test commits, the newest last. */
   readonly commitsMs: readonly number[];
-  /** True if another session waits for a lock of the task. Clients would queue behind that session. */
+  /** True if another session waits for a lock that the task holds or has requested. Clients would queue behind that session. */
   readonly blocksSession: boolean;
 };
 
-/** A task stops at this share of `max_lag_mb`. The margin covers the WAL that the task writes between two checks. */
+/**
+ * A task stops when a standby's lag exceeds this fraction of `max_lag_mb`. The margin covers the WAL that the task writes between two
+ * checks.
+ */
 const lagShare = 0.5;
 
 export const blockedSessionObstacle = 'another session waits for a lock on the table';

@@ -29,7 +29,10 @@ export type Task = Relation & {
   readonly why: string;
 };
 
-/** A relation gets a task if both its bloat ratio and its wasted bytes reach these limits. `listed`: the tables in `maintenance.tables`. */
+/**
+ * A relation gets a task if both its bloat ratio and its wasted bytes reach these limits. `listed` applies to the tables in
+ * `maintenance.tables` and their indexes.
+ */
 const limits = {
   listed: { indexRatio: 1.25, deadShare: 0.1, wastedBytes: 128 * 1024 },
   other: { indexRatio: 2, deadShare: 0.4, wastedBytes: 16 * 1024 ** 2 },
@@ -38,7 +41,7 @@ const limits = {
 /** The size of an empty B-tree: the metapage and the root page. */
 export const emptyIndexBytes = 2 * 8192;
 
-export function isListed(table: string, patterns: readonly string[]): boolean {
+export function matchesTablePatterns(table: string, patterns: readonly string[]): boolean {
   return patterns.some((pattern) => new RegExp(`^${pattern.replaceAll(/\*+/g, '.*')}$`).test(table));
 }
 
@@ -46,7 +49,7 @@ export type RelationFacts = { readonly tables: readonly TableFacts[]; readonly i
 
 /** Returns the tasks, smallest relation first. So a small, busy table such as a job queue does not wait for hours behind a large table. */
 export function planTasks({ tables, indexes }: RelationFacts, patterns: readonly string[]): readonly Task[] {
-  const selectLimits = (table: string) => limits[isListed(table, patterns) ? 'listed' : 'other'];
+  const selectLimits = (table: string) => limits[matchesTablePatterns(table, patterns) ? 'listed' : 'other'];
   const vacuums = tables.flatMap(({ deadRows, autovacuumShare: _, ...table }): Task[] => {
     const [share, limit] = [deadRows / Math.max(1, table.rows + deadRows), selectLimits(table.name)];
     const wastedBytes = Math.round(share * table.bytes);
@@ -68,8 +71,8 @@ export const quoteRelation = ({ schema, name }: Pick<Relation, 'schema' | 'name'
   `${quoteIdentifier(schema)}.${quoteIdentifier(name)}`;
 
 /**
- * Returns the task's statement, which blocks no reader or writer. `truncate false` is needed because shortening the file would block
- * clients, also on the standbys.
+ * Returns the task's statement, which blocks no reader or writer. `truncate false` is needed because VACUUM's truncation of the table would
+ * block clients, even on the standbys.
  */
 export function formatTaskSql(task: Task): string {
   return `${task.action === 'reindex' ? 'reindex index concurrently' : 'vacuum (analyze, truncate false)'} ${quoteRelation(task)}`;

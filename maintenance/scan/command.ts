@@ -10,7 +10,10 @@ import { scanPageHeaders } from './page-headers.ts';
 import { scanPages, type ScanResult } from './pages.ts';
 import { scanWal } from './wal.ts';
 
-/** Returns 3 if data are damaged, otherwise 0. `isScheduled`: true if the timer started the scan, which then runs only on a standby. */
+/**
+ * Returns exit code 3 if data are damaged, otherwise 0. `isScheduled`: true if the timer started the scan, which then runs only on a
+ * standby.
+ */
 export async function scanServer(job: Job, isScheduled: boolean): Promise<0 | 3> {
   if (isScheduled && (await queryServerStatus(job.settings.data))?.inRecovery !== true) return 0;
   await lowerPriority(job, getOwnPid());
@@ -30,10 +33,13 @@ export async function scanServer(job: Job, isScheduled: boolean): Promise<0 | 3>
   return code;
 }
 
-/** Runs all scans. Throws if a scan fails before any damage is found, because an incomplete scan must not clear an earlier finding. */
+/**
+ * Runs all scans. Throws if a scan fails before any damage is found, because an incomplete scan must not clear the damage that an earlier
+ * scan has reported.
+ */
 async function runScans(job: Job): Promise<ScanResult> {
   const { data, scan = scanSchema.parse({}) } = job.settings;
-  // The WAL is scanned first, because the scan of the pages causes a restartpoint.
+  // The WAL is scanned first, because the scan of the pages causes a restartpoint, after which less WAL would be checked.
   const steps = [
     ['the WAL', () => scanWal(job)] as const,
     ['all pages', () => scanPages(job, scan.rate_mb)] as const,

@@ -1,4 +1,5 @@
-// Tests the order of each B-tree with amcheck. Checksums do not detect an index that was sorted with another version of a collation.
+// Tests the key order of each B-tree index with amcheck. Checksums do not detect an index that was sorted with another version of a
+// collation.
 import { describeError, type Job } from '../../lib/jobs/job.ts';
 import { lowerPriority, maxProgramHours } from '../../lib/jobs/programs.ts';
 import { queryServer, withSession } from '../../lib/jobs/server.ts';

@@ -22,7 +22,7 @@ const walEndSql = `select (case when pg_is_in_recovery() then greatest(pg_last_w
 const queryWalEnd = async (data: string): Promise<Lsn> =>
   BigInt(readText(requireRow((await queryServer(data, walEndSql))[0]), 'bytes'));
 
-/** Returns true if a page is empty, or has a header that this server may have written. */
+/** Returns true if a page is incomplete, is all zeros, or is initialised and has an LSN up to `walEnd`. */
 export function hasPlausibleHeader(page: Buffer, walEnd: Lsn): boolean {
   if (page.length < pageBytes) return true; // the server is extending the file
   const isNew = page.readUInt16LE(14) === 0;
@@ -38,7 +38,7 @@ export async function scanPageHeaders(job: Job, rateMb: number): Promise<ScanRes
   for (const file of files.filter((one) => relationFilePattern.test(one)))
     for await (const { page, from } of readPages(job, join(data, file), rateMb)) {
       if (hasPlausibleHeader(page, walEnd)) continue;
-      // PostgreSQL may have written the page while it was read, or after `walEnd` was queried. So read both again.
+      // PostgreSQL may have written the page while it was read, or after `walEnd` was queried. So read the page and the end of WAL again.
       const again = readByteRange(join(data, file), { from, to: from + pageBytes }) ?? Buffer.alloc(0);
       walEnd = await queryWalEnd(data);
       if (hasPlausibleHeader(again, walEnd)) continue;

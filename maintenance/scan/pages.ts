@@ -1,4 +1,5 @@
-// Compares every page of a running server with its checksum. pg_checksums needs a stopped server, so a base backup is taken and discarded.
+// Compares every page of a running server with its checksum. pg_checksums needs a stopped server, so pg_basebackup verifies the checksums,
+// and its backup is discarded.
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Job } from '../../lib/jobs/job.ts';
 import { locateProgram, formatLastOutputLines, tryProgram } from '../../lib/jobs/programs.ts';
@@ -7,7 +8,7 @@ import { readText, requireRow } from '../../lib/postgres/client/row.ts';
 import { discardedBackupLabel } from '../../lib/postgres/data/base-backup.ts';
 
 /**
- * `damage`: one sentence for each damaged object. `skipped`: one sentence for each test that could not run, with the reason or the remedy.
+ * `damage`: one message for each damaged object. `skipped`: one message for each test that could not run, with the reason or the remedy.
  */
 export type ScanResult = {
   readonly damage: readonly string[];
@@ -55,7 +56,7 @@ export async function scanPages(job: Job, rateMb: number): Promise<ScanResult> {
   return { damage: await describeDamagedFiles(data, files), skipped: [] };
 }
 
-/** Returns a sentence for each damaged file, up to `maxNamedFiles`. The paths in `files` are relative to the data directory. */
+/** Returns a message for each damaged file, up to `maxNamedFiles`. The paths in `files` are relative to the data directory. */
 export async function describeDamagedFiles(data: string, files: readonly string[]): Promise<readonly string[]> {
   const damage: string[] = [];
   for (const file of files.slice(0, maxNamedFiles))

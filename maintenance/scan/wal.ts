@@ -1,4 +1,4 @@
-// Checks that the WAL that this server would replay after a crash is readable.
+// Checks with pg_waldump that the WAL needed for crash recovery is readable.
 import { readText } from '../../lib/host/files/disk.ts';
 import type { Job } from '../../lib/jobs/job.ts';
 import { locateProgram, formatLastOutputLines, tryProgram } from '../../lib/jobs/programs.ts';
@@ -12,7 +12,7 @@ import type { ScanResult } from './pages.ts';
 const rangeSql = `select redo_lsn::text as start, bytes_per_wal_segment as segment,
  case when pg_is_in_recovery() then pg_last_wal_replay_lsn() else pg_current_wal_flush_lsn() end::text as end from pg_control_checkpoint(), pg_control_init()`;
 
-/** A checkpoint may remove a segment while it is read, so damage counts only if a second reading finds it too. */
+/** A checkpoint may remove a segment while it is read, so damage counts only if a second scan also finds damage. */
 export async function scanWal(job: Job): Promise<ScanResult> {
   return { damage: (await findWalDamage(job)).length === 0 ? [] : await findWalDamage(job), skipped: [] };
 }

@@ -1,4 +1,5 @@
-// cfha check: a plugin for Nagios, Icinga and similar monitoring systems. The plugin checks one service or all services.
+// cfha check: a plugin for Nagios, Icinga and similar monitoring systems. The plugin runs one of its checks, such as `lag`, or all of them.
+// Nagios calls each check a service.
 import { findClosestWord } from '../../lib/host/did-you-mean.ts';
 import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
 import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
@@ -9,7 +10,7 @@ import { queryLocalServer } from '../local-query.ts';
 import { collectStatusFacts } from '../status.ts';
 import { judgeRegion } from '../status/region-status.ts';
 import { checkExitCodes, findWorstState, formatAllResults, formatCheckResult, judgeMeasurement } from './result.ts';
-import { readServerFigures, serverFiguresSql, type ServerFigures } from './server-figures.ts';
+import { parseServerFigures, serverFiguresSql, type ServerFigures } from './server-figures.ts';
 import { services, type Service, type ServiceFacts, type ServiceName } from './services.ts';
 import { parseThreshold, type Limits } from './threshold.ts';
 
@@ -34,7 +35,10 @@ export function listServicesCommand({ out }: Pick<Output, 'out'>): 0 {
   return 0;
 }
 
-/** Returns the exit code of the Monitoring Plugins. 0: ok; 1: warning; 2: critical; 3: unknown, also for an invalid call. */
+/**
+ * Returns an exit code as the Monitoring Plugins guidelines define it. 0: ok; 1: warning; 2: critical; 3: unknown, also for an invalid
+ * call.
+ */
 export async function checkCommand(options: CheckOptions, { out }: Pick<Output, 'out'>): Promise<CheckExitCode> {
   const problem = findOptionProblem(options);
   const unknown = (because: string): 3 => {
@@ -88,7 +92,7 @@ async function collectServiceFacts(resource: string | undefined, exec: Exec): Pr
 
 async function queryServerFigures(view: View, exec: Exec): Promise<ServerFigures | undefined> {
   try {
-    return readServerFigures(await queryLocalServer(serverFiguresSql, view, exec));
+    return parseServerFigures(await queryLocalServer(serverFiguresSql, view, exec));
   } catch (error) {
     if (error instanceof OperationalError) return undefined;
     throw error;

@@ -1,4 +1,4 @@
-// Judges a measurement by the thresholds, and prints it as the Monitoring Plugins do. Pure.
+// Compares a measurement with its thresholds, and formats the result in the output format of the Monitoring Plugins. Pure.
 import type { Measurement } from './services.ts';
 import { formatFigure, isExceeded, type Limits } from './threshold.ts';
 
@@ -13,7 +13,7 @@ export type CheckResult = {
   readonly figures: readonly string[];
 };
 
-/** Compares the first figure of a measurement with the thresholds. The thresholds can make the state worse, never better. */
+/** Compares the first value of a measurement with the thresholds. The thresholds can make the state worse, never better. */
 export function judgeMeasurement(name: string, { state, says, figures }: Measurement, limits: Limits): CheckResult {
   const [first] = figures;
   const exceeded =
@@ -46,7 +46,7 @@ export function formatCheckResult({ name, state, says, figures }: CheckResult): 
   return `${name.toUpperCase()} ${state.toUpperCase()} - ${says.replaceAll(/[|\n]/g, ' ')}${data}\n`;
 }
 
-/** Returns a summary line with the worst state and all figures, followed by one line for each service. */
+/** Returns a summary line with the worst state and all performance data, followed by one line for each service. */
 export function formatAllResults(results: readonly CheckResult[]): string {
   const state = findWorstState(results.map((result) => result.state));
   const bad = results.filter((result) => result.state !== 'ok').map(({ name }) => name);

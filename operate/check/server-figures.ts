@@ -1,4 +1,4 @@
-// Queries the figures of the local PostgreSQL server that only `cfha check` needs.
+// Queries the connection and archiver statistics of the local PostgreSQL server. Only `cfha check` needs these values.
 import type { Row } from '../../lib/postgres/client/session.ts';
 
 export type ServerFigures = {
@@ -20,8 +20,8 @@ export const serverFiguresSql = `select
  (select count(*)::int from pg_ls_archive_statusdir() where name like '%.ready') as waiting,
  (select coalesce(last_failed_time > coalesce(last_archived_time, '-infinity'), false) from pg_stat_archiver) as fails`;
 
-/** Reads a row of `serverFiguresSql`; undefined if a column is missing or has the wrong type. */
-export function readServerFigures(row: Row | undefined): ServerFigures | undefined {
+/** Parses a row of `serverFiguresSql`; undefined if a column is missing or has the wrong type. */
+export function parseServerFigures(row: Row | undefined): ServerFigures | undefined {
   const {
     connections,
     max_connections: maxConnections,

@@ -1,4 +1,5 @@
-// Declares the services of `cfha check`. Each service has a measurement, default thresholds and the privileges that it needs. Pure.
+// Declares the checks of `cfha check`, which Nagios calls services. Each service has a measurement, default thresholds and the privileges
+// that it needs. Pure.
 import { isSynchronousStatus } from '../../meta/attributes.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { findPrimaryNode, getAttribute, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
@@ -19,7 +20,7 @@ export type ServiceFacts = {
 export type Measurement = {
   readonly state: 'ok' | 'warning' | 'critical' | 'unknown';
   readonly says: string;
-  /** The figure that is compared with the thresholds comes first. */
+  /** The performance data. Only the first value is compared with the thresholds. */
   readonly figures: readonly Figure[];
 };
 
@@ -29,8 +30,8 @@ export type Service = {
   readonly warning?: string;
   readonly critical?: string;
   /**
-   * The user who can run the check of this service. Members of `haclient` may read the state of the cluster, and only root may query the
-   * server.
+   * The user who can run the check of this service. Members of `haclient` can read the state of the cluster, but only root can query
+   * PostgreSQL.
    */
   readonly rights: 'root' | 'root, or a member of the group haclient';
   readonly measure: (facts: ServiceFacts) => Measurement;
@@ -182,8 +183,8 @@ function measureLag({ view, facts }: ServiceFacts): Measurement {
 }
 
 /**
- * Judges the standbys whose lag is missing. The primary reports a lag for each standby that streams, so there a missing lag is critical. On
- * another node, the cause may only be an unanswered query.
+ * Returns the check state for standbys without a measured lag. The primary reports a lag for each standby that streams, so on the primary a
+ * missing lag is critical. On another node the state is unknown, because the cause might be merely an unanswered query.
  */
 function judgeMissingLags(
   standbys: readonly NodeView[],

@@ -1,11 +1,11 @@
-// Thresholds and performance data in the form of the Monitoring Plugins. https://www.monitoring-plugins.org/doc/guidelines.html
+// Thresholds and performance data in the format of the Monitoring Plugins. https://www.monitoring-plugins.org/doc/guidelines.html
 
 /** A range of good values. If `inside` is true, the range contains the bad values instead. */
 export type Threshold = {
   readonly from: number;
   readonly to: number;
   readonly inside: boolean;
-  /** The range with plain numbers, for performance data. */
+  /** The range as text without units, as it is printed in the performance data. */
   readonly text: string;
 };
 
@@ -47,7 +47,7 @@ export function isExceeded(threshold: Threshold | undefined, value: number): boo
   return within === threshold.inside;
 }
 
-/** One figure for the graphs of a monitoring system. `unit`: B, s, % or none. */
+/** One value of the performance data, from which a monitoring system draws graphs. `unit`: B, s, % or none. */
 export type Figure = { readonly name: string; readonly value: number; readonly unit: '' | 'B' | 's' | '%' };
 export type Limits = { readonly warning: Threshold | undefined; readonly critical: Threshold | undefined };
 

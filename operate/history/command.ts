@@ -6,11 +6,11 @@ import type { Output } from '../../lib/host/terminal.ts';
 import { buildRegionView } from '../../lib/pacemaker/cib/region-view.ts';
 import { parseCib } from '../../lib/pacemaker/cib/sections.ts';
 import { findHistoryEntries, type HistoryEntry } from './entries.ts';
-import { buildHistoryScript, readNodeRecords, type NodeRecords } from './node-script.ts';
+import { buildHistoryScript, parseNodeRecords, type NodeRecords } from './node-script.ts';
 import { formatHistory, formatHistoryJson } from './report.ts';
-import { readLoggedEvents, type RegionResources } from './signs.ts';
+import { parseLoggedEvents, type RegionResources } from './signs.ts';
 
-/** The nodes whose records are read. */
+/** The nodes whose logs are read, and the function that runs a command on a node. */
 export type HistoryHosts = {
   readonly names: readonly string[];
   readonly run: (node: string, command: Command) => Promise<Result>;
@@ -19,7 +19,7 @@ export type HistoryHosts = {
 export type HistoryOptions = {
   readonly resource: string | undefined;
   readonly sinceMs: number;
-  /** True for the last event only. */
+  /** True if only the last event is printed. */
   readonly last: boolean;
   readonly json: boolean;
 };
@@ -28,7 +28,10 @@ export type HistoryOptions = {
 const commandTimeoutMs = 10_000;
 const logReadTimeoutMs = 60_000;
 
-/** Returns the exit code. 0: printed; 1: no node could be read. A node that does not answer causes only a message. */
+/**
+ * Returns the exit code. 0: printed; 1: no node could be read. If only some nodes cannot be read, a message names them and the exit code is
+ * 0.
+ */
 export async function historyCommand(
   options: HistoryOptions,
   hosts: HistoryHosts,
@@ -50,13 +53,13 @@ export async function historyCommand(
 
 export type RegionHistory = {
   readonly entries: readonly HistoryEntry[];
-  /** The nodes whose records could not be read, and why. */
+  /** The nodes whose logs could not be read, and why. */
   readonly missing: readonly { readonly node: string; readonly problem: string }[];
   /** The CIB file of the first node that has such a file; undefined if no node has one. */
   readonly cib: string | undefined;
 };
 
-/** Reads the records of all nodes. Throws `OperationalError` if the nodes that answer have no configuration of Pacemaker. */
+/** Builds the history from the logs of all nodes. Throws `OperationalError` if nodes answer, but none of them has a CIB file. */
 export async function readRegionHistory(
   options: Pick<HistoryOptions, 'resource' | 'sinceMs'>,
   hosts: HistoryHosts,
@@ -66,7 +69,7 @@ export async function readRegionHistory(
   const found = answers.filter((answer) => 'records' in answer);
   if (found.length === 0) return { entries: [], missing, cib: undefined };
   const entries = findEntries(found, options).filter(({ atMs }) => atMs >= options.sinceMs);
-  return { entries, missing, cib: findConfiguration(found) };
+  return { entries, missing, cib: findCibText(found) };
 }
 
 type NodeWithRecords = {
@@ -90,7 +93,7 @@ async function fetchNodeRecords(
   const offsetMs = Number(clock.stdout) * 1000 - (askedMs + timeOfDayMs()) / 2;
   const script = buildHistoryScript(Math.floor(sinceMs / 1000));
   const result = await run(node, { argv: ['sh', '-s'], input: script, timeoutMs: logReadTimeoutMs });
-  const records = result.code === 0 ? readNodeRecords(result.stdout) : undefined;
+  const records = result.code === 0 ? parseNodeRecords(result.stdout) : undefined;
   if (records === undefined || Number.isNaN(offsetMs)) return { node, problem: describeProgramExit(result) };
   return { node, records, offsetMs };
 }
@@ -106,17 +109,17 @@ function findEntries(
   const fencings = nodes.flatMap(({ records, offsetMs }) =>
     records.fencings.map((event) => ({ ...event, atMs: event.atMs - offsetMs })),
   );
-  return findHistoryEntries(readLoggedEvents(lines, resources, fencings));
+  return findHistoryEntries(parseLoggedEvents(lines, resources, fencings));
 }
 
-/** Reads the names of the resources from the first node that has the configuration of the cluster. */
+/** Returns the resource IDs of PostgreSQL and of the virtual IP, from the first node that has a CIB file. */
 function findResources(nodes: readonly NodeWithRecords[], wanted: string | undefined): RegionResources {
-  const cib = findConfiguration(nodes);
+  const cib = findCibText(nodes);
   if (cib === undefined) throw new OperationalError('no node has a Pacemaker configuration (cib.xml)');
   const { resource, vip } = buildRegionView(parseCib(cib), wanted);
   return { resource, vip: vip?.id };
 }
 
-function findConfiguration(nodes: readonly NodeWithRecords[]): string | undefined {
+function findCibText(nodes: readonly NodeWithRecords[]): string | undefined {
   return nodes.map(({ records }) => records.cib).find((text) => text !== '');
 }

@@ -1,4 +1,5 @@
-// Builds the history of a region from its logged events: failovers, switchovers, fencings, rejoins and refusals. Pure.
+// Builds the history of a region from its logged events: failovers, switchovers, fencings, rejoins, and the agent's refusals to start or
+// promote. Pure.
 import { reasons } from '../../agent/reasons.ts';
 import { sameHistoryPrefix } from '../../agent/rules/rejoin/divergence.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
@@ -11,28 +12,28 @@ export type PhaseName =
 /** `tookMs`: the time since the previous phase; 0 for the first phase. */
 export type Phase = { readonly phase: PhaseName; readonly atMs: number; readonly tookMs: number };
 
-/** The WAL that was lost. `bytes`: undefined if it is unknown. */
+/** The WAL that a failover or a switchover has lost. `bytes`: undefined if it is unknown. */
 export type Loss = { readonly bytes: number | undefined; readonly says: string };
 
 export type HistoryEntry = {
   /** `restart`: the same node was promoted again. `start`: the logs have no earlier primary. */
   readonly kind: 'failover' | 'switchover' | 'restart' | 'start' | 'fencing' | 'rejoin' | 'refusal';
   readonly atMs: number;
-  /** The promoted, fenced, rejoining or refusing node. */
+  /** The node that was promoted, was fenced or has rejoined, or whose agent has refused an action. */
   readonly node: string;
   /** The primary before a failover or a switchover. */
   readonly from?: string | undefined;
   readonly cause: string;
   /** The code of the agent's message, for a rejoin or a refusal. */
   readonly code?: string | undefined;
-  /** `Pacemaker`, or an administrator, such as `anna on db1`. */
+  /** Who started the event: `Pacemaker`, `the agent`, a fencing client, or an administrator, such as `anna on db1`. */
   readonly by: string;
   readonly phases: readonly Phase[];
   readonly loss?: Loss | undefined;
 };
 
 const automaticInitiator = 'Pacemaker';
-/** The longest time between an administrator's consent and its effect. */
+/** The longest time from an administrator's confirmation of a plan to the role change that the plan causes. */
 const maxRequestAgeMs = 600_000;
 /** The longest time between Corosync's first report of an unreachable node and the new membership without that node. */
 const maxMembershipDelayMs = 30_000;
@@ -54,7 +55,7 @@ export function findHistoryEntries(events: readonly LoggedEvent[]): readonly His
 
 type Promotion = { readonly node: string; readonly atMs: number };
 type EventsAroundPromotion = {
-  /** The node that was promoted before; undefined if the logs do not reach that far. */
+  /** The previous primary; undefined if the logs do not reach back that far. */
   readonly from: string | undefined;
   /** `during`: the logged events since the previous promotion. `later`: the logged events until the next promotion. */
   readonly during: readonly LoggedEvent[];
@@ -62,8 +63,8 @@ type EventsAroundPromotion = {
 };
 
 /**
- * Returns the primary before a promotion, and the events of that primary's time. A node's logs lack the promotions that happened while the
- * node was offline. When the node returns, it logs which node is the primary.
+ * Returns the primary before a promotion, and the events that were logged while that node was the primary. A node's logs lack the
+ * promotions that happened while the node was offline. When the node returns, it logs which node is the primary.
  */
 function findFormerPrimary(
   from: string | undefined,
@@ -89,19 +90,19 @@ function buildPromotionEntry(promotion: Promotion, around: EventsAroundPromotion
   }
   const phases = measurePhases([
     ...findFirstPhases(around, trigger),
-    ...findPrimaryPhases(around, trigger),
+    ...findFormerPrimaryPhases(around, trigger),
     ['promoted', atMs],
     ['address', address],
   ]);
   const { beganMs, isPlanned, cause } = trigger;
-  const by = findLaterInitiator(around.during, beganMs) ?? trigger.by;
+  const by = findManualFailoverInitiator(around.during, beganMs) ?? trigger.by;
   const common = { atMs: beganMs, node, from: around.from, cause, by, phases };
   if (isSameNode(around.from, node)) return { kind: 'restart', ...common };
   return { kind: isPlanned ? 'switchover' : 'failover', ...common, loss: findLoss(node, around.from, around) };
 }
 
 /** Returns the administrator who ran `cfha failover` after the previous primary had lost its role; undefined if there is none. */
-function findLaterInitiator(during: readonly LoggedEvent[], endMs: number): string | undefined {
+function findManualFailoverInitiator(during: readonly LoggedEvent[], endMs: number): string | undefined {
   const request = findConfirmedPlan(during, undefined);
   return request !== undefined && request.beganMs > endMs ? request.by : undefined;
 }
@@ -111,10 +112,10 @@ type KnownPhase = readonly [phase: PhaseName, atMs: number | undefined];
 /** The cluster detects a frozen primary within this time. If the last commit is older, the database was only idle. */
 const maxDetectionMs = 180_000;
 
-/** Returns the phases that start the time in which clients cannot write. In a planned change, clients still write after the request. */
+/** Returns the first phases of the write outage. In a planned role change, clients still write after the administrator's request. */
 function findFirstPhases({ during }: EventsAroundPromotion, { beganMs, isPlanned }: Trigger): readonly KnownPhase[] {
   const [writtenMs, stoppingMs] = [findLastEventMs(during, 'last write'), findLastEventMs(during, 'stopping')];
-  // Without a request, the first logged event of a planned change is the end of the primary's demotion.
+  // Without an administrator's request, the first logged event of a planned role change is the end of the primary's demotion.
   if (isPlanned && beganMs - stoppingMs < maxRequestAgeMs)
     return [writtenMs >= Math.min(beganMs, stoppingMs) ? ['last write', writtenMs] : ['stopping', stoppingMs]];
   if (writtenMs >= beganMs) return [['last write', writtenMs]];
@@ -130,7 +131,7 @@ const findLastEventMs = (events: readonly LoggedEvent[], wanted: LoggedEvent['ki
   events.findLast(({ kind }) => kind === wanted)?.atMs ?? -Infinity;
 
 /** Returns when the former primary left the membership, was fenced and was demoted. */
-function findPrimaryPhases({ from, during }: EventsAroundPromotion, { beganMs }: Trigger): readonly KnownPhase[] {
+function findFormerPrimaryPhases({ from, during }: EventsAroundPromotion, { beganMs }: Trigger): readonly KnownPhase[] {
   const own = during.filter((event) => event.atMs >= beganMs && 'node' in event && isSameNode(event.node, from ?? ''));
   const timeOf = (kind: LoggedEvent['kind']) =>
     own.find((event) => event.kind === kind && !('ok' in event && !event.ok))?.atMs;
@@ -157,8 +158,8 @@ function findTrigger({ from = '', during }: EventsAroundPromotion): Trigger | un
 }
 
 /**
- * Returns the last promotion plan that an administrator confirmed shortly before the promotion. Returns undefined if there is none, or if
- * the confirmation came after the previous primary had lost its role.
+ * Returns the last plan that names a new primary and that an administrator confirmed shortly before the promotion. Returns undefined if
+ * there is none, or if the confirmation came after the previous primary had lost its role.
  */
 function findConfirmedPlan(during: readonly LoggedEvent[], end: LoggedEvent | undefined): Trigger | undefined {
   const lastMs = during.at(-1)?.atMs ?? 0;
@@ -183,7 +184,8 @@ const roleLossKinds: readonly LoggedEvent['kind'][] = [
  * standby finds the same primary again, and has later commits of that primary.
  */
 function removeFalseNodeLosses(events: readonly LoggedEvent[]): readonly LoggedEvent[] {
-  // If only Corosync's network is cut, commits arrive until the fencing.
+  // If only Corosync's network is cut, the standby receives commits until the fencing. So only a much later commit proves that the primary
+  // survived.
   const aliveMs = Math.max(
     findLastEventMs(events, 'found primary'),
     findLastEventMs(events, 'last write') - 2 * maxMembershipDelayMs,
@@ -232,8 +234,8 @@ function measurePhases(found: readonly (readonly [PhaseName, number | undefined]
 }
 
 /**
- * Returns what the promotion lost. The best evidence is the comparison of the former primary's WAL when it rejoins. Until that rejoin, the
- * result comes from the message that the new primary logged at its promotion.
+ * Returns how much WAL the promotion lost. The best evidence comes from the former primary's rejoin, which compares its WAL with the new
+ * primary's. Until that rejoin, the result comes from the message that the new primary logged at its promotion.
  */
 function findLoss(
   node: string,
@@ -252,12 +254,12 @@ function listMessages(events: readonly LoggedEvent[], node: string): readonly Me
 }
 
 /**
- * The start of an UNLOCKED message that proves that no WAL was lost. The agent also removes the lock while there is no primary. In that
- * case no WAL was compared, and the message starts with another text.
+ * An UNLOCKED message that starts with this text proves that no WAL was lost. The agent also removes PGSQL.lock while there is no primary.
+ * In that case no WAL was compared, and the message starts with another text.
  */
 const losslessUnlockPrefix = reasons.UNLOCKED({ evidence: sameHistoryPrefix });
 
-/** Returns undefined if the message is not the result of a comparison. */
+/** Returns the loss that the former primary found by comparing its WAL with the new primary's; undefined for any other message. */
 function describeComparedLoss({ code, text }: Message, from: string): Loss | undefined {
   if (code === 'UNLOCKED' && text.startsWith(losslessUnlockPrefix))
     return { bytes: 0, says: `none: the new primary has all WAL of ${from}` };
@@ -293,7 +295,10 @@ function findFencings(events: readonly LoggedEvent[], changes: readonly HistoryE
 
 type Fencing = Extract<LoggedEvent, { readonly kind: 'fenced' }>;
 
-/** Returns true if a failed fencing only repeats the previous one. Pacemaker repeats a failed fencing indefinitely. */
+/**
+ * Returns true if a failed fencing is a retry of the previous failed fencing of the same node. Pacemaker repeats a failed fencing
+ * indefinitely.
+ */
 function isRetry({ ok, node, atMs }: Fencing, before: Fencing | undefined): boolean {
   return !ok && before?.ok === false && isSameNode(before.node, node) && atMs - before.atMs < repetitionWindowMs;
 }
@@ -317,13 +322,16 @@ const refusalCodes = [
 /** The codes of the agent's messages that appear in the history. */
 export const historyCodes = [...rejoinCodes, ...refusalCodes, 'PROMOTING'];
 
-/** Returns a key that is the same for all repetitions of a message. A clone or a rewind for another reason is another event. */
+/**
+ * Returns a key that is the same for all repetitions of a message. For a clone or a rewind the key includes the text, so that each reason
+ * gets its own history entry.
+ */
 export const buildMessageKey = ({ node, code, text }: Message): string =>
   [node.toLowerCase(), code, ...(['CLONING', 'REWINDING'].includes(code) ? [text] : [])].join(' ');
 
 /**
- * A message that the agent repeats within this time belongs to the same event. The event is over once any node is promoted, or once the
- * message's node streams.
+ * A message that the agent repeats within this time belongs to the same history entry. The message starts a new entry after any promotion,
+ * or after the node that logged it has streamed.
  */
 const repetitionWindowMs = 600_000;
 

@@ -2,25 +2,25 @@
 import * as z from 'zod';
 import { parseJson } from '../../lib/json.ts';
 import { statusStateDirectory } from '../../lib/pacemaker/status-record.ts';
-import { readFenceHistory } from '../../lib/pacemaker/fence-history.ts';
-import { readClusterLog, type ClusterLogLine } from '../../lib/pacemaker/cluster-log.ts';
+import { parseFenceHistory } from '../../lib/pacemaker/fence-history.ts';
+import { parseClusterLog, type ClusterLogLine } from '../../lib/pacemaker/cluster-log.ts';
 import { loggedEventPatterns, type LoggedEvent } from './signs.ts';
 
 /** The file in which the recorder saves log lines for a year, because the logs are rotated sooner. */
 export const savedLinesFile = `${statusStateDirectory}/history.json`;
 
-/** What one node has recorded. The times are those of its own clock. */
+/** The CIB, the log lines and the fencing history of one node. All times come from that node's clock. */
 export type NodeRecords = {
-  /** The configuration of the cluster, as the node has it on its disk. */
+  /** The content of the node's cib.xml. */
   readonly cib: string;
   readonly lines: readonly ClusterLogLine[];
   readonly fencings: readonly Extract<LoggedEvent, { readonly kind: 'fenced' }>[];
 };
 
 /**
- * Returns the script. The script needs root and changes nothing. `sinceSeconds`: the earliest time to read, in seconds since 1970. The
- * oldest log comes first, so that `tail` keeps the latest lines. The script reads only root's lines from the journal, because every user
- * can write a line with the identifier `cfha`.
+ * Returns the shell script that prints a node's logs. The script needs root and changes nothing. `sinceSeconds`: the earliest time to read,
+ * in seconds since 1970. The oldest log comes first, so that `tail` keeps the latest lines. The script reads only root's lines from the
+ * journal, because every user can write a line with the identifier `cfha`.
  */
 export function buildHistoryScript(sinceSeconds: number): string {
   const words = loggedEventPatterns.join('|').replaceAll("'", `'"'"'`);
@@ -49,8 +49,8 @@ echo @end
 `;
 }
 
-/** Returns the records of a node; undefined if the output is not complete. */
-export function readNodeRecords(output: string): NodeRecords | undefined {
+/** Parses the output of the script from `buildHistoryScript`; undefined if the output is not complete. */
+export function parseNodeRecords(output: string): NodeRecords | undefined {
   const sections =
     /^@clock (\d+\.\d+) ([+-])(\d\d)(\d\d) (\S+)\n@cib\n([^]*?)\n@fencing\n([^]*?)@log\n([^]*?)@journal\n([^]*?)(?:@saved\n(.*\n)?)?@end\n$/.exec(
       output,
@@ -62,8 +62,8 @@ export function readNodeRecords(output: string): NodeRecords | undefined {
   const clock = { nowMs: Number(seconds) * 1000, zone, offsetMinutes };
   return {
     cib,
-    lines: removeRepeatedLines([...readSavedLines(saved), ...readClusterLog(log, clock), ...readJournal(journal)]),
-    fencings: readFenceHistory({ code: 0, stdout: fencing }).flatMap(({ target, status, endedMs, client, origin }) =>
+    lines: removeRepeatedLines([...parseSavedLines(saved), ...parseClusterLog(log, clock), ...parseJournal(journal)]),
+    fencings: parseFenceHistory({ code: 0, stdout: fencing }).flatMap(({ target, status, endedMs, client, origin }) =>
       endedMs === undefined
         ? []
         : [{ kind: 'fenced', node: target, by: origin, client, ok: status === 'success', atMs: endedMs }],
@@ -71,8 +71,8 @@ export function readNodeRecords(output: string): NodeRecords | undefined {
   };
 }
 
-/** Reads `1798117209.198099 db2 corosync[44]:   [KNET  ] text`. */
-function readJournal(text: string): readonly ClusterLogLine[] {
+/** Parses journal lines such as `1798117209.198099 db2 corosync[44]:   [KNET  ] text`. */
+function parseJournal(text: string): readonly ClusterLogLine[] {
   return text.split('\n').flatMap((line) => {
     const [, seconds, program = '', message] = /^(\d+\.\d+) \S+ ([\w-]+)(?:\[\d+\])?: +(.*)$/.exec(line) ?? [];
     return message === undefined ? [] : [{ atMs: Number(seconds) * 1000, program, text: message }];
@@ -81,7 +81,7 @@ function readJournal(text: string): readonly ClusterLogLine[] {
 
 const linesSchema = z.array(z.object({ atMs: z.number().min(0).max(8e15), program: z.string(), text: z.string() }));
 
-const readSavedLines = (text: string | undefined): readonly ClusterLogLine[] =>
+const parseSavedLines = (text: string | undefined): readonly ClusterLogLine[] =>
   linesSchema.safeParse(parseJson(text)).data ?? [];
 
 export function removeRepeatedLines(lines: readonly ClusterLogLine[]): readonly ClusterLogLine[] {

@@ -6,17 +6,17 @@ import { attributes, type PromotionScore } from '../../meta/attributes.ts';
 export type LoggedEvent = { readonly atMs: number } & (
   | { readonly kind: 'promoted' | 'demoted' | 'lost' | 'shut down' | 'in standby' | 'address'; readonly node: string }
   /**
-   * Other nodes log these events about a node. `found primary`: the node is the primary when they join. `stopping`: the node is about to
-   * stop PostgreSQL. `resigned`: the node has stopped PostgreSQL.
+   * Other nodes log these events about a node. `found primary`: the node is already the primary when another node joins the cluster.
+   * `stopping`: the node is about to stop PostgreSQL. `resigned`: the node has stopped PostgreSQL.
    */
   | { readonly kind: 'found primary' | 'stopping' | 'resigned'; readonly node: string }
   /** The primary has recorded that the standby on the node streams. */
   | { readonly kind: 'streaming'; readonly node: string }
   /** The last commit of the former primary that the promoted node has replayed. */
   | { readonly kind: 'last write' }
-  /** An operation of PostgreSQL has failed on the node. Only that node logs the reason. */
+  /** A Pacemaker operation of the PostgreSQL resource has failed on the node. Only that node logs the reason. */
   | { readonly kind: 'failed'; readonly node: string; readonly operation: string; readonly because?: string }
-  /** Corosync does not reach another node. */
+  /** Corosync has logged that it cannot reach another node. */
   | { readonly kind: 'silence' }
   /** Pacemaker has decided to fence the node. */
   | { readonly kind: 'fencing'; readonly node: string; readonly because: string }
@@ -40,17 +40,17 @@ type EventLine = ClusterLogLine & {
   /** The node that wrote the line. */
   readonly node: string;
 };
-type EventReader = (found: readonly string[], line: EventLine, resources: RegionResources) => LoggedEvent | undefined;
+type EventParser = (found: readonly string[], line: EventLine, resources: RegionResources) => LoggedEvent | undefined;
 
 /** The agent of the primary withdraws its promotion score just before it stops the server. */
 const scoreWithdrawal: `${PromotionScore} -> ${PromotionScore}` = '1000 -> -INFINITY';
 
 /**
- * Pairs of a pattern and the function that reads its match. Each pattern contains a fixed text, so that grep can select the lines on
- * the nodes (`loggedEventPatterns`).
+ * Pairs of a pattern and the function that converts its match into an event. Each pattern contains a fixed text, so that grep can select
+ * the lines on the nodes (`loggedEventPatterns`).
  */
-const eventReaders: readonly (readonly [RegExp, EventReader])[] = [
-  [/^Result of (\w+) operation for (\S+) on (\S+): (.*)$/, readResult],
+const eventParsers: readonly (readonly [RegExp, EventParser])[] = [
+  [/^Result of (\w+) operation for (\S+) on (\S+): (.*)$/, parseOperationResult],
   [/^Node (\S+) state is now lost/, ([node = ''], { atMs }) => ({ kind: 'lost', node, atMs })],
   [
     /^Actions: Fence \(\w+\) (\S+) '(.*)'/,
@@ -67,7 +67,7 @@ const eventReaders: readonly (readonly [RegExp, EventReader])[] = [
       atMs,
     }),
   ],
-  // Every node logs this change of a node attribute, so that the promotions of a node without power are known, too.
+  // Every node logs this change of a node attribute, so a promotion is found even if the promoted node is now powered off.
   [
     /^Setting (\S+)-status\[(\S+)\](?: in \S+)?: HS:\w+ -> PRI\b/,
     ([name, node = ''], { atMs }, { resource }) => (name === resource ? { kind: 'promoted', node, atMs } : undefined),
@@ -116,14 +116,14 @@ const eventReaders: readonly (readonly [RegExp, EventReader])[] = [
 /** Returns true if a line of a plan names the next primary. The plans of `cfha switchover`, `failover` and `standby` have such a line. */
 export const isPromotionPlan = (line: string): boolean => /^\S+ (is promoted|becomes the primary)/.test(line);
 
-/** Returns the line by which the recorder saves the time of the last commit before a promotion. */
+/** Returns an artificial log line in which the recorder saves the time of the last commit before a promotion. */
 export const createLastWriteLine = (atMs: number): ClusterLogLine => ({
   atMs,
   program: 'cfha',
   text: 'last commit of the former primary',
 });
 
-/** Returns the line by which the recorder saves which node is the primary. */
+/** Returns an artificial log line in which the recorder saves which node is the primary. */
 export const createPrimaryLine = (node: string, atMs: number): ClusterLogLine => ({
   atMs,
   program: 'cfha',
@@ -151,7 +151,7 @@ export const loggedEventPatterns = [
  */
 const harmlessResults: readonly string[] = ['ok', 'cancelled', 'promoted', 'master', 'pending'];
 
-function readResult(
+function parseOperationResult(
   found: readonly string[],
   { atMs }: EventLine,
   { resource, vip }: RegionResources,
@@ -159,13 +159,13 @@ function readResult(
   const [operation = '', name, node = '', result = ''] = found;
   const isOk = /^ok\b/i.test(result);
   if (name === vip) return operation === 'start' && isOk ? { kind: 'address', node, atMs } : undefined;
-  return name === resource ? readServerResult({ operation, node, result, atMs }) : undefined;
+  return name === resource ? parsePostgresResult({ operation, node, result, atMs }) : undefined;
 }
 
 type OperationResult = Readonly<Record<'operation' | 'node' | 'result', string>> & { readonly atMs: number };
 
-/** Reads `ok | CIB update 7`, or `error (reason) | CIB update 7`. */
-function readServerResult({ operation, node, result, atMs }: OperationResult): LoggedEvent | undefined {
+/** Parses an operation result such as `ok | CIB update 7` or `error (reason) | CIB update 7`. */
+function parsePostgresResult({ operation, node, result, atMs }: OperationResult): LoggedEvent | undefined {
   const [code = '', because] = /^(.*?)(?: \((.*)\))?(?: \| .*)?$/.exec(result)?.slice(1) ?? [];
   if (!harmlessResults.includes(code.toLowerCase()))
     return { kind: 'failed', node, operation, because: because ?? code, atMs };
@@ -178,15 +178,15 @@ function readServerResult({ operation, node, result, atMs }: OperationResult): L
  * Returns the events in the log lines together with `others`, in order of time. An event that several nodes have logged at the same time is
  * returned once.
  */
-export function readLoggedEvents(
+export function parseLoggedEvents(
   lines: readonly EventLine[],
   resources: RegionResources,
   others: readonly LoggedEvent[] = [],
 ): readonly LoggedEvent[] {
   const read = lines.flatMap((line) => {
-    for (const [pattern, readMatch] of eventReaders) {
+    for (const [pattern, parseMatch] of eventParsers) {
       const found = pattern.exec(line.text);
-      if (found !== null) return readMatch(found.slice(1), line, resources) ?? [];
+      if (found !== null) return parseMatch(found.slice(1), line, resources) ?? [];
     }
     return [];
   });
@@ -200,8 +200,8 @@ export function readLoggedEvents(
 }
 
 /**
- * Returns true if an earlier event is the same event. If a node has resigned between two promotions, both promotions count, however close
- * they are.
+ * Returns true if `event` duplicates an event in `earlier`. If a node has left the primary's role between two of its promotions, both
+ * promotions count, however close they are.
  */
 function isRepetition(event: LoggedEvent, earlier: readonly LoggedEvent[]): boolean {
   const isResignation = (other: LoggedEvent): boolean =>
@@ -210,7 +210,7 @@ function isRepetition(event: LoggedEvent, earlier: readonly LoggedEvent[]): bool
 }
 
 const sameEventWindowMs = 1500;
-/** The agent records the promotion before Pacemaker logs the end of the operation. */
+/** Two log lines within this time count as one promotion. The agent records a promotion before Pacemaker logs the end of the operation. */
 const samePromotionWindowMs = 20_000;
 
 function isSameEvent(a: LoggedEvent, b: LoggedEvent): boolean {

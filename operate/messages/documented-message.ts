@@ -21,7 +21,7 @@ export function fillPlaceholders<T>(text: (details: never) => T): T {
   return text(namedDetails as never);
 }
 
-/** Returns the HTML that makes a code the anchor of its line in a page. */
+/** Returns a message code with an HTML anchor, so that a link can point to the code's line in a documentation page. */
 export function formatAnchor(code: string): string {
   return `<a id="${code}"></a>\`${code}\``;
 }
@@ -30,7 +30,7 @@ type CodeOptions = { readonly json: boolean; readonly messages: readonly Documen
 
 /**
  * Prints every message with this code. Returns the exit code: 0, or 2 for a misspelt code. Returns undefined if the word is not a code: the
- * word might be the ID of a resource. Codes have capital letters only.
+ * word might be the ID of a resource. Codes consist of capital letters and underscores.
  */
 export function explainCode(word: string, { json, messages }: CodeOptions, { out, err }: Output): number | undefined {
   const code = word.replace(/^\[(.*)\]$/, '$1');

@@ -14,13 +14,13 @@ import { OperationalError, type Argv, type Exec } from '../../lib/host/processes
 import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
 import { queryCibArgv } from '../../lib/pacemaker/cib/state.ts';
 import { queryLocalServer } from '../local-query.ts';
-import { primaryTimelineSql, readPrimaryTimeline, findStalePromotions } from '../status/timeline-records.ts';
-import { readRegionView } from '../../lib/pacemaker/cib/region-view.ts';
+import { primaryTimelineSql, parsePrimaryTimeline, findStalePromotions } from '../status/timeline-records.ts';
+import { parseRegionView } from '../../lib/pacemaker/cib/region-view.ts';
 import { pushCibArgv } from '../../lib/pacemaker/pcs.ts';
 import {
   deletePropertyArgv,
   buildCibPairPaths,
-  readResourceState,
+  parseResourceState,
   refreshResourceArgv,
   setAgentArgv,
   setPropertyArgv,
@@ -75,7 +75,7 @@ export async function migrateCommand(options: MigrateOptions, terminal: Interrup
   }
 }
 
-/** Replaces the resource agent. Ctrl-C restores the old one. */
+/** Replaces the resource agent. Ctrl-C restores the old agent. */
 async function replaceAgent(
   { resource, configuration }: MigrateOptions,
   target: TargetAgent,
@@ -105,7 +105,10 @@ async function replaceAgent(
   }
 }
 
-/** Prints nothing if the cluster does not answer: `--plan` works without a cluster. */
+/**
+ * Prints how the new agent will behave differently. Prints nothing if the cluster does not answer, so that `--plan` works without a
+ * cluster.
+ */
 async function printPlanNotes(resource: string, err: Output['err']): Promise<void> {
   try {
     err(describeNewBehaviour(await readRunningAgent(resource, createSpawnExec()), resource));
@@ -118,10 +121,10 @@ async function printPlanNotes(resource: string, err: Output['err']): Promise<voi
 async function printStalePromotions(resource: string, err: Output['err']): Promise<void> {
   const exec = createSpawnExec();
   try {
-    const view = readRegionView(await exec({ argv: queryCibArgv, timeoutMs: 10_000 }), resource, timeOfDayMs());
+    const view = parseRegionView(await exec({ argv: queryCibArgv, timeoutMs: 10_000 }), resource, timeOfDayMs());
     for (const { says, todo } of findStalePromotions(
       view,
-      readPrimaryTimeline(await queryLocalServer(primaryTimelineSql, view, exec)),
+      parsePrimaryTimeline(await queryLocalServer(primaryTimelineSql, view, exec)),
     ))
       err(
         `note: ${says}: the agent would stop the primary (ROGUE_PRIMARY). If that record is obsolete, first run: ${todo}\n`,
@@ -150,8 +153,8 @@ function printStep(step: MigrationStep, out: Output['out']): void {
 type LimitsReached = { readonly isStopping: boolean; readonly isLate: boolean };
 
 /**
- * Refuses the next step after the time limit or after Ctrl-C, which starts the rollback to the old agent. If the rollback also exceeds the
- * time limit, the migration ends.
+ * Replaces the next step by a refusal after Ctrl-C, or if a wait exceeds the time limit. The refusal starts the rollback to the old agent.
+ * If the rollback also exceeds the time limit, the migration ends.
  */
 function applyLimits(
   next: MigrationStep,
@@ -209,7 +212,7 @@ async function readRunningAgent(resource: string, exec: Exec): Promise<ResourceS
     throw new OperationalError(
       'the cluster does not answer. Run cfha as root on a node where Pacemaker runs (systemctl status pacemaker)',
     );
-  const running = readResourceState(cib.stdout, resource, timeOfDayMs());
+  const running = parseResourceState(cib.stdout, resource, timeOfDayMs());
   if (running.agent === undefined)
     throw new OperationalError(`the cluster has no resource "${resource}" (pcs resource status lists them)`);
   return running;

@@ -4,8 +4,8 @@ import type { ResourceState } from '../../lib/pacemaker/cib/migration.ts';
 import { parameterTypes } from '../../meta/parameter-types.ts';
 
 /**
- * Returns the text that is printed before cfpgsql replaces the pgsql agent. The text is empty if the resource will behave as before, or has
- * another agent.
+ * Returns the text that is printed before cfpgsql replaces the pgsql agent. The text is empty if the resource will behave as before, or if
+ * its present agent is not the pgsql agent.
  */
 export function describeNewBehaviour({ agent, parameters }: ResourceState, resource: string): string {
   if (agent?.type !== 'pgsql') return '';
@@ -21,7 +21,7 @@ function describeMissingTimelines(resource: string): string {
   return `note: restart_on_promote=true stays set, so a promotion starts no new timeline. After a partition with writes on both sides, the LSN of the divergence is then unknown. To change it: pcs resource update ${resource} restart_on_promote=false\n`;
 }
 
-/** docs/decisions/0006-going-alone.md has the reason for the new behaviour. */
+/** Returns the note that commits wait longer for a lost standby than with the pgsql agent. See docs/decisions/0006-going-alone.md. */
 function describeWaitingCommits(resource: string): string {
   return formatBox('rep_mode=sync: commits wait longer for a lost standby', [
     'When the only synchronous standby is lost, pgsql continues without it at the next monitor.',

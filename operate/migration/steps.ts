@@ -1,5 +1,5 @@
 // The steps of `cfha migrate`. In maintenance mode, the new agent probes PostgreSQL on all nodes. If the new agent finds the same roles as
-// the old agent, maintenance mode ends. If the roles differ, the old agent is restored first.
+// the old agent, maintenance mode ends. If the roles differ, the old agent is restored before maintenance mode ends.
 import type { AgentName, ResourceState } from '../../lib/pacemaker/cib/migration.ts';
 import { parametersUnknownToPgsql } from '../../meta/parameters.ts';
 
@@ -27,7 +27,7 @@ export type MigrationProgress = {
   readonly done: readonly MigrationStep[];
   readonly before: MonitorExitCodes;
   readonly rollback?: string;
-  /** Whether the parameters change together with the agent. */
+  /** True if the migration also replaces the resource's parameters. */
   readonly replacesParameters?: boolean;
 };
 
@@ -85,8 +85,8 @@ function findMigrationObstacle(running: ResourceState, progress: MigrationProgre
 }
 
 /**
- * Returns the parameters that are set on the resource and that the target agent lacks. The list is empty if the parameters change together
- * with the agent.
+ * Returns the parameters that are set on the resource and that the target agent lacks. The list is empty if the migration also replaces the
+ * parameters.
  */
 function listUnsupportedParameters(
   { parameters }: ResourceState,
@@ -155,8 +155,8 @@ function nextStepAfterAgentChange(
 }
 
 /**
- * Finishes the migration after maintenance mode. If another administrator has ended that mode, Pacemaker itself runs the new agent, or
- * restarts PostgreSQL with the new agent. The migration then ends when the agent reports a primary and its standbys.
+ * Returns the next step after maintenance mode has ended. If another administrator has ended that mode, Pacemaker itself runs the new
+ * agent, or restarts PostgreSQL with the new agent. The migration then ends when the agent reports a primary and its standbys.
  */
 function finishOutsideMaintenance(
   running: ResourceState,
@@ -187,7 +187,10 @@ function decideAfterProbes(
   };
 }
 
-/** Probes the primary last: while Pacemaker has a record of a primary, no standby starts an election. */
+/**
+ * Returns the step that probes the next node. The primary comes last: while Pacemaker has a record of a primary, no standby starts an
+ * election.
+ */
 function probeNextNode(open: readonly string[], running: ResourceState, { done }: MigrationProgress): MigrationStep {
   const node = open.find((name) => running.probes[name]?.code !== 8) ?? open[0] ?? '';
   const since = done.slice(done.findLastIndex(({ do: move }) => move === 'set agent') + 1);
@@ -196,7 +199,7 @@ function probeNextNode(open: readonly string[], running: ResourceState, { done }
     : { do: 'refresh', node };
 }
 
-/** Returns how to end maintenance mode after an administrator or a killed `cfha migrate` has already replaced the agent. */
+/** Returns advice on ending maintenance mode. The agent has already been replaced, by an administrator or by a killed `cfha migrate`. */
 function describeUnfinishedMigration(running: ResourceState, { resource, target }: MigrationProgress): string {
   const already = `${resource} has the agent ${formatAgentName(agentNames[target])} already, and the cluster is in maintenance mode`;
   const wrong = describeUnhealthyRegion(listMonitorExitCodes(running));
@@ -206,7 +209,8 @@ function describeUnfinishedMigration(running: ResourceState, { resource, target 
 }
 
 /**
- * Returns the nodes whose role the new agent reports differently; undefined if there are none. `before` may lack nodes after a killed run.
+ * Describes the nodes whose role the new agent reports differently from the old agent; undefined if there are none. After a killed run,
+ * `before` might be incomplete. In that case the function only checks for one primary and its standbys.
  */
 function describeRoleChanges(roles: MonitorExitCodes, before: MonitorExitCodes): string | undefined {
   const known = isRegionHealthy(before);

@@ -1,5 +1,6 @@
-// Combines the answers from all endpoints of a region, or of a pair of sites, into one status. In an answer, the cluster's record can be
-// five seconds old, while the state of PostgreSQL is current. So the state of PostgreSQL can make the status worse, but never better. Pure.
+// Combines the answers from all endpoints of a region, or of a pair of sites, into one status. In an answer, Pacemaker's state can be five
+// seconds old, while PostgreSQL's state is current. The function `combineStatus` lets PostgreSQL's state add problems, but never remove
+// any. Pure.
 import * as z from 'zod';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { problemSchema, statusSchema, type ReportedProblem, type StatusObject } from './status-object.ts';
@@ -11,7 +12,7 @@ export const nodeStatusSchema = z.object({
     role: z.enum(['primary', 'standby']).nullable(),
     /** Why the server does not answer. */
     failure: z.string().nullable(),
-    /** True for a primary that has just written, and whose gate is open. */
+    /** True for a primary whose recent test write has succeeded, and whose site's gate admits clients. */
     writable: z.boolean(),
     /** Null unless the server is a standby that streams. */
     lag_bytes: z.number().nullable(),
@@ -24,7 +25,7 @@ export const nodeStatusSchema = z.object({
 export type NodeStatus = z.infer<typeof nodeStatusSchema>;
 export type FailedEndpoint = { readonly host: string; readonly problem: string };
 
-/** `answers` has at least one element. */
+/** Returns one status for the answers of all endpoints. `answers` must have at least one element. */
 export function combineStatus(answers: readonly NodeStatus[], silent: readonly FailedEndpoint[]): StatusObject {
   const writers = answers.filter(({ server }) => server.writable);
   const primaries = answers.filter(({ server }) => server.role === 'primary');
@@ -49,10 +50,15 @@ export function combineStatus(answers: readonly NodeStatus[], silent: readonly F
     ...answers.flatMap(({ server, region }) => [...server.warnings, ...(region?.warnings ?? [])]),
   ]);
   const status = { ...base, ...outage, problems, warnings, failover_ready: problems.length === 0 };
-  return { ...status, ...judgeStatus(status) };
+  return { ...status, ...selectCodeAndAdvice(status) };
 }
 
-function judgeStatus({ writable, problems, warnings, todo }: StatusObject): Pick<StatusObject, 'code' | 'todo'> {
+function selectCodeAndAdvice({
+  writable,
+  problems,
+  warnings,
+  todo,
+}: StatusObject): Pick<StatusObject, 'code' | 'todo'> {
   const all = [...problems, ...warnings];
   return { code: writable ? (all.length === 0 ? 0 : 3) : 4, todo: all.find((one) => one.todo !== '')?.todo ?? todo };
 }

@@ -1,5 +1,5 @@
 // Lets `cfha status` query regions and pairs of sites at their endpoints, without ssh and without root. The hosts come from --host or from
-// a fleet file.
+// a fleet file, which lists the hosts of several regions.
 import { dirname } from 'node:path';
 import { filePath, mapping, text, valueList, valueMap } from '../../lib/config-file/values.ts';
 import { convertIssueToProblems, formatProblem, parseYaml } from '../../lib/config-file/yaml-file.ts';
@@ -23,7 +23,7 @@ const fleetSchema = mapping({
   tls: mapping({ ca: filePath, cert: filePath.optional(), key: filePath.optional() }).optional(),
 });
 
-/** Returns the regions of a fleet file. Throws `OperationalError` with its problems. */
+/** Returns the regions of a fleet file. Throws `OperationalError` if the file is unreadable or invalid. */
 export function readFleetFile(file: string): readonly RemoteRegion[] {
   const parsed = parseYaml(readFile(file));
   if ('problems' in parsed) throw new OperationalError(`${file}: ${parsed.problems.map(formatProblem).join('\n')}`);
@@ -76,7 +76,10 @@ function buildStatusUrl(endpoint: string, defaultScheme: string): URL {
 
 /** An endpoint answers within 0.7 s, even if PostgreSQL hangs. */
 const answerTimeoutMs = 950;
-/** The shorter limit for the connection detects a host without power sooner. The longest intercontinental round trip takes about 0.35 s. */
+/**
+ * The time limit for connecting. The limit is below `answerTimeoutMs`, so that a powered-off host is detected sooner. The longest
+ * intercontinental round trip takes about 0.35 s.
+ */
 const connectMs = 500;
 
 async function queryEndpoint(

@@ -59,8 +59,8 @@ export function findBackupWarnings({ nodes }: View, now: Date): readonly Warning
 }
 
 /**
- * Returns an entry for each backup job that has run or is late. The entry has the last success in seconds since 1970, and whether the last
- * run failed.
+ * Returns an entry for each backup job that has run or is late. The entry has the time of the last success in seconds since 1970, and
+ * whether the last run failed.
  */
 export function listBackupResults({ nodes }: View, now: Date) {
   return backupJobs.flatMap(({ job, maxAge }) => {
@@ -70,7 +70,7 @@ export function listBackupResults({ nodes }: View, now: Date) {
   });
 }
 
-/** Returns the line `Backups:` of the status; none in a region without backups. */
+/** Returns the line `Backups:` of the status; an empty list in a region without backups. */
 export function describeBackups({ nodes }: View): readonly string[] {
   const [backup, proof] = (['backup', 'proof'] as const).map((job) => findNewestJobResult(nodes, job)?.succeededAt);
   const formatSuccess = (seconds = 0): string => (seconds === 0 ? 'never' : formatLocalTime(seconds * 1000));

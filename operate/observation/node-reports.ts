@@ -1,5 +1,5 @@
 // Some problems are visible only on one node, such as a failing archive on the primary. The recorder of that node publishes the codes of
-// these problems in a node attribute. So `cfha status` on the other nodes does not report a healthy region. Pure.
+// these problems in a node attribute. Without that attribute, `cfha status` on the other nodes would report a healthy region. Pure.
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import { writeAttributeArgv } from '../../lib/pacemaker/attributes.ts';
 import { findNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
@@ -13,7 +13,7 @@ const listCodes = ({ notWritable, problems, warnings }: RegionStatus): readonly 
   ...new Set([notWritable ?? [], [...problems, ...warnings].map(({ code }) => code)].flat()),
 ];
 
-/** Returns the command that publishes the codes of a node; without codes, the command deletes the attribute. */
+/** Returns the command that publishes a node's problem codes in its node attribute; without codes, the command deletes the attribute. */
 export function publishReportArgv(node: string, codes = ''): Argv {
   return writeAttributeArgv({
     node,
@@ -24,8 +24,8 @@ export function publishReportArgv(node: string, codes = ''): Argv {
 }
 
 /**
- * Returns the command that updates the report of this node; undefined if the report is current. Also returns undefined during a failover,
- * because a write to the CIB would delay the failover.
+ * Returns the command that updates this node's published problem codes; undefined if they are current. Also returns undefined during a
+ * failover, because a write to the CIB would delay the failover.
  */
 export function planReportUpdate(view: View, facts: FactsOutsideCib, node: string): Argv | undefined {
   const status = judgeRegion(view, facts);
@@ -40,7 +40,7 @@ export function planReportUpdate(view: View, facts: FactsOutsideCib, node: strin
   return codes === (own.attributes[reportAttribute] ?? '') ? undefined : publishReportArgv(node, codes);
 }
 
-/** Returns the facts with a warning for each other node that reports a code which this node does not find. */
+/** Adds a warning to `facts` for each other online node that has published a problem which this node has not detected itself. */
 export function addNodeReports(view: View, facts: FactsOutsideCib, ownNode: string): FactsOutsideCib {
   const known = listCodes(judgeRegion(view, facts));
   const reports = view.nodes.flatMap(({ name: node, online, attributes }): Warning | [] => {

@@ -6,7 +6,7 @@ import { healthStateSql, readHealthState, type HealthState } from '../../lib/pos
 import { findServerWarnings } from '../../lib/postgres/server/warnings.ts';
 import type { Warning } from '../../meta/status-problems.ts';
 import { queryInContext } from '../local-query.ts';
-import { localReplicationSql, readLocalReplication, type LocalReplication } from '../status/local-server.ts';
+import { localReplicationSql, parseLocalReplication, type LocalReplication } from '../status/local-server.ts';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 
 export type OwnServer = {
@@ -14,12 +14,14 @@ export type OwnServer = {
   readonly local: LocalReplication | undefined;
   readonly state: HealthState | undefined;
   readonly warnings: readonly Warning[];
-  /** The settings of the region file that another file overrides; undefined if the role may not read the files. */
+  /**
+   * The settings of the region file that another file overrides; undefined if the database role is not allowed to read pg_file_settings.
+   */
   readonly drift: readonly string[] | undefined;
   readonly isHung: boolean;
 };
 
-/** Limits the warnings, because the server can report any number of slots and standbys. */
+/** The maximum number of warnings. A limit is needed because the server can report any number of slots and standbys. */
 const maxWarnings = 20;
 
 // The query ignores the agent's own files, which override settings on purpose. Only a superuser can run this query, so it is the last
@@ -32,14 +34,14 @@ const driftSql = `with lines as materialized (select lower(name) as name, settin
 export async function readOwnServer(context: ActionContext): Promise<OwnServer> {
   const { node, parameters } = context.call;
   const statements = [localReplicationSql, healthStateSql, ...(parameters.monitor_user === '' ? [driftSql] : [])];
-  // The query must report the server's own default_transaction_read_only. The exception is a monitoring role, which might be read-only on
-  // purpose.
+  // The session does not override default_transaction_read_only, so that the query reports the server's value. With `monitor_user` the
+  // session sets it to off, because that role might be read-only on purpose.
   const settings = parameters.monitor_user === '' ? { default_transaction_read_only: undefined } : {};
   const answers = await queryInContext(context, statements, settings);
-  const state = readAnswer(answers[1], readHealthState);
-  const drift = readAnswer(answers[2], (row) => String(row?.['names']).split(' ').filter(Boolean));
+  const state = parseFirstRow(answers[1], readHealthState);
+  const drift = parseFirstRow(answers[2], (row) => String(row?.['names']).split(' ').filter(Boolean));
   return {
-    ...{ local: readAnswer(answers[0], readLocalReplication), state, drift },
+    ...{ local: parseFirstRow(answers[0], parseLocalReplication), state, drift },
     warnings: [
       ...(state === undefined ? [] : findServerWarnings(state, node)),
       ...findDriftWarnings(node, drift),
@@ -48,8 +50,8 @@ export async function readOwnServer(context: ActionContext): Promise<OwnServer> 
   };
 }
 
-/** Returns undefined for a failure, and for a row with unexpected columns. */
-function readAnswer<T>(answer: QueryResult | undefined, read: (row: Row | undefined) => T): T | undefined {
+/** Parses the first row of a query result. Returns undefined for a failed query, and for a row with unexpected columns. */
+function parseFirstRow<T>(answer: QueryResult | undefined, read: (row: Row | undefined) => T): T | undefined {
   try {
     return answer !== undefined && 'rows' in answer ? read(answer.rows[0]) : undefined;
   } catch (error) {

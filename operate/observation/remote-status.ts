@@ -30,7 +30,7 @@ export type RemoteAnswer = Report | { readonly code: 1; readonly problem: string
 
 /**
  * Prints the whole status of one region, or one line for each region if there are several. Returns the worst exit code of all. 0: healthy;
- * 1: no node of a region answers; 3: writable, but a failover would fail or lose data; 4: not writable.
+ * 1: no node of a region answers; 3: writable, but there is a warning, or a failover would fail or lose data; 4: not writable.
  */
 export async function remoteStatusCommand(
   regions: readonly RemoteRegion[],
@@ -50,7 +50,10 @@ export async function remoteStatusCommand(
   return findWorstCode(codes);
 }
 
-/** An unreachable region (1) might be down, so it is worse than a writable region with a problem (3). */
+/**
+ * Returns the worst exit code. An unreachable region (code 1) might be down, so it ranks worse than a writable region with a problem (code
+ * 3).
+ */
 export function findWorstCode(codes: readonly number[]): number {
   return [4, 1, 3].find((code) => codes.includes(code)) ?? 0;
 }
@@ -60,8 +63,9 @@ export function createSshRegion(nodes: SshNodes): RemoteRegion {
 }
 
 /**
- * How long to wait for the other nodes after the first report, in ms, by the exit code of that report. Only the primary reports the
- * warnings about its archive and its slots. In a healthy region all nodes run, so each node gets the full time limit.
+ * How long to wait for the other nodes after the first report, in ms. The key is the exit code of that report. The wait is needed because
+ * only the primary reports the warnings about its archive and its slots. In a healthy region all nodes run, so each node gets the full time
+ * limit.
  */
 const extraWaitMsByExitCode: Readonly<Record<number, number>> = { 0: answerTimeoutMs, 3: 700, 4: 0 };
 

@@ -2,20 +2,20 @@
 // only at the next monitor, or when Corosync's token is lost.
 import type { Exec } from '../../lib/host/processes/exec.ts';
 import { probeServer } from '../../lib/postgres/server/ssl-probe.ts';
-import { corosyncLinksArgv, readUnreachableNodes } from '../../lib/pacemaker/corosync-links.ts';
+import { corosyncLinksArgv, parseUnreachableNodes } from '../../lib/pacemaker/corosync-links.ts';
 import { findPrimaryNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
 
 /** The time after which a node or a server counts as unresponsive, in ms. With this limit, `cfha status` answers within two seconds. */
 export const answerLimitMs = 1500;
 
-/** Returns why a node does not answer, by the node's name; empty if all answer, or in maintenance mode. */
+/** Returns a map from the name of each unresponsive node to the reason; empty if all answer, or in maintenance mode. */
 export async function findUnresponsiveNodes(view: View, exec: Exec): Promise<Readonly<Record<string, string>>> {
   if (view.maintenance) return {};
   const [links, primary] = await Promise.all([
     exec({ argv: corosyncLinksArgv, timeoutMs: answerLimitMs }),
     probePrimary(view),
   ]);
-  const unreachable = readUnreachableNodes(links);
+  const unreachable = parseUnreachableNodes(links);
   const nodes = view.nodes.filter(({ online, corosyncId = '' }) => online && unreachable.includes(corosyncId));
   return { ...primary, ...Object.fromEntries(nodes.map(({ name }) => [name, 'the node is not reachable'])) };
 }

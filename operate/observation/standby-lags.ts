@@ -10,7 +10,7 @@ import { answerLimitMs } from './silent-nodes.ts';
 
 /**
  * Returns the lag of each standby that could be measured. `context`: the result of `createMonitorContext`. The primary also reports
- * subscribers, pg_receivewal and base backups. An entry counts as a standby only if it has a node's name and a lag.
+ * subscribers, pg_receivewal and base backups. So a row of pg_stat_replication counts as a standby only if it has a node's name and a lag.
  */
 export async function measureStandbyLags(
   view: View,

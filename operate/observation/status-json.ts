@@ -1,10 +1,10 @@
-// The JSON object of `cfha status --json`: figures and codes for programs, and sentences for an administrator.
+// The JSON object of `cfha status --json`: numbers and codes for programs, and messages for an administrator.
 import { findPrimaryNode, getAttribute, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { selectExitCode, type FactsOutsideCib, type RegionStatus } from '../status/region-status.ts';
 import { listBackupResults } from './job-findings.ts';
 
-/** Returns the object as text. The keys are documented in docs/day-two.md, and must stay stable. A missing value is `null`. */
+/** Returns the status as JSON text. The keys are documented in docs/day-two.md, and must stay stable. A missing value is `null`. */
 export function formatStatusJson(view: View, facts: FactsOutsideCib, status: RegionStatus): string {
   const { change, problems, warnings, notWritable, rejoins, todo } = status;
   const object = {

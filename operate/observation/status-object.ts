@@ -1,4 +1,5 @@
-// The object of `cfha status --json`, as another host has sent it. Keys that this version does not read are passed on.
+// The schema of the output of `cfha status --json`, as received from another host. Keys that this version of cfha does not use are
+// preserved.
 import * as z from 'zod';
 import { parseJson } from '../../lib/json.ts';
 
@@ -34,7 +35,7 @@ export function parseStatusJson(json: string): StatusObject | undefined {
   return statusSchema.safeParse(parseJson(json)).data;
 }
 
-/** Returns a word or two for the exit code of a report. */
+/** Returns a short label for the exit code of a report, such as `healthy` or `NOT WRITABLE`. */
 export function describeVerdict({ code, problems }: Readonly<{ code: number; problems?: unknown }>): string {
   if (code !== 3) return code === 0 ? 'healthy' : 'NOT WRITABLE';
   return Array.isArray(problems) && problems.length === 0 ? 'warning' : 'no safe failover';

@@ -13,8 +13,8 @@ import { repeatTask } from '../../lib/host/task-loop.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import { readLocalName } from '../../lib/pacemaker/attributes.ts';
 import { buildRegionView, findPrimaryNode } from '../../lib/pacemaker/cib/region-view.ts';
-import { readCibadminOutput, type Cib } from '../../lib/pacemaker/cib/sections.ts';
-import { readCorosyncConf } from '../../lib/pacemaker/corosync-conf.ts';
+import { parseCibadminOutput, type Cib } from '../../lib/pacemaker/cib/sections.ts';
+import { parseCorosyncConf } from '../../lib/pacemaker/corosync-conf.ts';
 import {
   formatStatusRecord,
   statusRecordDirectory,
@@ -35,11 +35,16 @@ import { buildRegionRecord } from './region-record.ts';
 import { readTimelineEnds, readOwnHistory, retentionMs, type HistorySource } from './saved-history.ts';
 import { judgeRegion } from '../status/region-status.ts';
 
-/** The pause between two runs of a task. Most values in the record come from the agent's monitor, which runs every three seconds. */
+/**
+ * The interval between two runs of a task. Most values in the status record come from the agent's monitor, which runs every three seconds.
+ */
 const intervalMs = 5000;
-/** The shorter pause while clients cannot write, because the status changes faster during a failover. */
+/**
+ * The interval between two status updates while clients cannot write. The interval is shorter than `intervalMs`, because the status changes
+ * faster during a failover.
+ */
 const changeIntervalMs = 1000;
-/** The time limit for a write of the report. The next run repeats a failed write. */
+/** The time limit for publishing this node's problem codes in its node attribute. The next run repeats a failed write. */
 const reportTimeoutMs = 2000;
 const hourMs = 3_600_000;
 const maxRecordedEvents = 50;
@@ -48,18 +53,21 @@ type Observation = HistorySource & {
   readonly cib: Cib;
   readonly region: RegionRecord;
   readonly warnings: readonly Warning[];
-  /** The command that updates this node's report to the other nodes; undefined if the report is current. */
+  /** The command that publishes this node's problem codes to the other nodes; undefined if the published codes are current. */
   readonly report: Argv | undefined;
 };
 
 /** The state that the tasks of the recorder share. */
-type Findings = {
+type RecorderState = {
   present: Observation | { readonly problem: string };
   entries: readonly HistoryEntry[];
   timelines: readonly TimelineEnd[];
 };
 
-/** Runs until a signal ends the process. Exit code 0: ended by a signal; 1: not run as root, or the directory of the record is missing. */
+/**
+ * Runs until a signal ends the process. Exit code 0: ended by a signal; 1: not run as root, or the directory of the status record is
+ * missing.
+ */
 export async function recordStatusCommand(resource: string | undefined, { out, err }: Output): Promise<0 | 1> {
   if (getOwnIdentity().uid !== 0 || !isDirectory(statusRecordDirectory)) {
     err(`cfha status: cannot write ${statusRecordFile}; run as root: cfha serve --install\n`);
@@ -67,14 +75,14 @@ export async function recordStatusCommand(resource: string | undefined, { out, e
   }
   out(`cfha status: writing the status of the region to ${statusRecordFile} every ${intervalMs / 1000} s\n`);
   const exec = createSpawnExec();
-  const findings: Findings = { present: { problem: 'not read yet' }, entries: [], timelines: [] };
+  const recorderState: RecorderState = { present: { problem: 'not read yet' }, entries: [], timelines: [] };
   const outbox = openOutbox(exec, out);
   const recordStatus = async (): Promise<void> => {
     const at = monotonicMs();
-    findings.present = await observeRegion(resource, exec);
-    writeRecord(findings, at);
-    outbox.collect(listEventFacts(findings), readCorosync()?.name ?? '');
-    const argv = 'report' in findings.present ? findings.present.report : undefined;
+    recorderState.present = await observeRegion(resource, exec);
+    writeRecord(recorderState, at);
+    outbox.collect(listEventFacts(recorderState), readCorosync()?.name ?? '');
+    const argv = 'report' in recorderState.present ? recorderState.present.report : undefined;
     if (argv !== undefined) await exec({ argv, timeoutMs: reportTimeoutMs });
   };
   const stopped = new AbortController();
@@ -85,26 +93,26 @@ export async function recordStatusCommand(resource: string | undefined, { out, e
     });
   await Promise.all([
     repeat(recordStatus, () =>
-      'region' in findings.present && !findings.present.region.writable ? changeIntervalMs : intervalMs,
+      'region' in recorderState.present && !recorderState.present.region.writable ? changeIntervalMs : intervalMs,
     ),
-    ...[createHistoryTask(findings, exec), createFenceTask(findings, exec, err), outbox.deliver].map((task) =>
+    ...[createHistoryTask(recorderState, exec), createFenceTask(recorderState, exec, err), outbox.deliver].map((task) =>
       repeat(task),
     ),
     waitForStopSignal().then(() => stopped.abort()),
   ]);
-  if ('node' in findings.present)
-    await exec({ argv: publishReportArgv(findings.present.node), timeoutMs: reportTimeoutMs });
+  if ('node' in recorderState.present)
+    await exec({ argv: publishReportArgv(recorderState.present.node), timeoutMs: reportTimeoutMs });
   return 0;
 }
 
 function readCorosync() {
   const text = readText('/etc/corosync/corosync.conf');
-  return text === undefined ? undefined : readCorosyncConf(text);
+  return text === undefined ? undefined : parseCorosyncConf(text);
 }
 
-async function observeRegion(resource: string | undefined, exec: Exec): Promise<Findings['present']> {
+async function observeRegion(resource: string | undefined, exec: Exec): Promise<RecorderState['present']> {
   try {
-    const cib = readCibadminOutput(await queryCib(exec));
+    const cib = parseCibadminOutput(await queryCib(exec));
     const view = buildRegionView(cib, resource, timeOfDayMs());
     const [facts, node] = await Promise.all([collectStatusFacts(view, exec), readLocalName(exec)]);
     const region = buildRegionRecord(view, facts, { node, corosync: readCorosync() });
@@ -116,13 +124,13 @@ async function observeRegion(resource: string | undefined, exec: Exec): Promise<
   }
 }
 
-function writeRecord({ present, entries, timelines }: Findings, at: number): void {
+function writeRecord({ present, entries, timelines }: RecorderState, at: number): void {
   const events = entries.slice(-maxRecordedEvents).map(buildEntryJson);
   const record = { at, events, timelines, ...('region' in present ? { region: present.region } : present) };
   replaceFile(statusRecordFile, formatStatusRecord(record), { uid: 0, gid: 0, mode: 0o644 });
 }
 
-function listEventFacts({ present, entries }: Findings): EventFacts {
+function listEventFacts({ present, entries }: RecorderState): EventFacts {
   const common = { entries, nowMs: timeOfDayMs() };
   if ('problem' in present) {
     const node = hostname();
@@ -149,10 +157,10 @@ function listEventFacts({ present, entries }: Findings): EventFacts {
  * Returns the task that reads the logs. The task runs each hour, after each change of the nodes' state, and shortly afterwards for lines
  * that were logged late.
  */
-function createHistoryTask(findings: Findings, exec: Exec): () => Promise<void> {
+function createHistoryTask(recorderState: RecorderState, exec: Exec): () => Promise<void> {
   let last = { state: '', readMs: timeOfDayMs() - retentionMs, dueMs: 0 };
   return async () => {
-    const { present } = findings;
+    const { present } = recorderState;
     if ('problem' in present) return;
     const state = JSON.stringify([
       present.region.nodes,
@@ -163,11 +171,11 @@ function createHistoryTask(findings: Findings, exec: Exec): () => Promise<void> 
     if (state === last.state && monotonicMs() < last.dueMs) return;
     const readMs = timeOfDayMs();
     const { entries, save } = await readOwnHistory(present, last.readMs - hourMs, exec);
-    findings.entries = entries;
+    recorderState.entries = entries;
     last = { ...last, state, dueMs: monotonicMs() + (state === last.state ? hourMs : 4 * intervalMs) };
     save();
     last.readMs = readMs;
-    findings.timelines = (await readTimelineEnds(present, exec)) ?? findings.timelines;
+    recorderState.timelines = (await readTimelineEnds(present, exec)) ?? recorderState.timelines;
   };
 }
 
@@ -175,19 +183,19 @@ function createHistoryTask(findings: Findings, exec: Exec): () => Promise<void> 
  * Returns the task that tests fencing. The test waits while a node is absent or clients cannot write, because a real fencing might need the
  * device.
  */
-function createFenceTask(findings: Findings, exec: Exec, log: Output['err']): () => Promise<void> {
-  const findStableObservation = ({ present }: Findings): Observation | undefined =>
+function createFenceTask(recorderState: RecorderState, exec: Exec, log: Output['err']): () => Promise<void> {
+  const findStableObservation = ({ present }: RecorderState): Observation | undefined =>
     'region' in present && present.region.writable && present.view.nodes.every(({ online }) => online)
       ? present
       : undefined;
-  const prove = createFenceProver({ exec, log, mayQuery: () => findStableObservation(findings) !== undefined });
+  const prove = createFenceProver({ exec, log, mayQuery: () => findStableObservation(recorderState) !== undefined });
   return async () => {
-    const quiet = findStableObservation(findings);
-    if (quiet !== undefined)
+    const observation = findStableObservation(recorderState);
+    if (observation !== undefined)
       await prove(
         listPowerQueries(
-          quiet.cib,
-          quiet.view.nodes.map(({ name }) => name),
+          observation.cib,
+          observation.view.nodes.map(({ name }) => name),
         ),
       );
   };

@@ -30,12 +30,12 @@ export type PresentProblem = {
 type TrackedProblem = PresentProblem & {
   readonly sinceMs: number;
   readonly isSent: boolean;
-  /** The time at which a problem disappeared after its event was sent. */
+  /** The time at which the problem disappeared; set only if the problem's event has been sent. */
   readonly goneMs?: number | undefined;
 };
 
 export type EventMemory = {
-  /** The first start of the recorder: earlier entries of the history are not sent. */
+  /** The time at which the recorder first started on this node. Earlier entries of the history are not sent. */
   readonly sinceMs: number;
   readonly sent: readonly string[];
   readonly problems: Readonly<Record<string, TrackedProblem>>;
@@ -55,10 +55,10 @@ export type EventFacts = {
 const debounceMs = 30_000;
 const maxEntryAgeMs = 7 * 86_400_000;
 
-/** Warnings that every node finds. */
+/** The codes of the warnings that every node can detect. */
 const regionWarnings = ['STANDBY_LAGGING', 'BACKUP_OLD', 'BACKUP_DAMAGED', 'RESTORE_UNPROVEN'];
 
-/** The codes of the problems that only one node can detect. */
+/** The codes of the problems that only the affected node can detect. */
 const localCodes = [
   ...Object.keys(statusWarnings).filter((code) => !regionWarnings.includes(code)),
   'CERTIFICATE_EXPIRES',
@@ -68,14 +68,14 @@ const localCodes = [
   'SLOTS_UNUSED',
 ];
 
-/** Returns the new events in their order, and the memory for the next call. */
+/** Returns the new events in their order, and the state to pass as `memory` in the next call. */
 export function findEvents(
   memory: EventMemory,
   facts: EventFacts,
 ): { readonly events: readonly RegionEvent[]; readonly memory: EventMemory } {
   const sinceMs = Math.max(memory.sinceMs, facts.nowMs - maxEntryAgeMs);
   const due = facts.entries
-    .filter((entry) => (entry.phases.at(-1) ?? entry).atMs >= sinceMs && isOwnEntry(entry, facts))
+    .filter((entry) => (entry.phases.at(-1) ?? entry).atMs >= sinceMs && isReadyToSendHere(entry, facts))
     .map(createHistoryEvent);
   const present = new Map(
     facts.problems
@@ -105,10 +105,10 @@ export function findEvents(
 }
 
 /**
- * True if this node sends the entry, and no later line of the log will change the entry. A fencing might still become a phase of a
- * failover.
+ * True if this node is responsible for sending the history entry, and no later log line will change the entry. A fencing is held back for a
+ * minute, because it might turn out to be a phase of a failover.
  */
-function isOwnEntry({ kind, node, cause, phases, atMs }: HistoryEntry, facts: EventFacts): boolean {
+function isReadyToSendHere({ kind, node, cause, phases, atMs }: HistoryEntry, facts: EventFacts): boolean {
   const last = phases.at(-1);
   if (kind === 'fencing')
     return cause.toLowerCase().endsWith(`(by ${facts.node.toLowerCase()})`) && facts.nowMs - atMs > 2 * debounceMs;
@@ -146,7 +146,7 @@ function trackPresentProblem(found: TrackedProblem, { node, nowMs, reporter = ''
 
 function trackAbsentProblem(problem: TrackedProblem, { nowMs, reporter, isServerSilent }: EventFacts): Tracking {
   if (!problem.isSent) return {};
-  // While the cluster or PostgreSQL does not answer, a missing problem is only hidden, and does not count as solved.
+  // While the cluster or PostgreSQL does not answer, a problem might exist without being detected. So the problem does not count as solved.
   if (reporter === undefined || (isServerSilent === true && localCodes.includes(problem.code))) return { problem };
   const { goneMs = nowMs } = problem;
   return nowMs - goneMs < debounceMs

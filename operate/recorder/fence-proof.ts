@@ -2,7 +2,7 @@
 // off. Pacemaker's own monitor of a device runs on one node only, and does not test the plug names.
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
-import { maskSecrets, secretName } from '../../lib/host/log.ts';
+import { maskSecrets, secretNamePattern } from '../../lib/host/log.ts';
 import type { Exec } from '../../lib/host/processes/exec.ts';
 import { runInOwnUnitArgv } from '../../lib/host/processes/systemd.ts';
 import { descendants } from '../../lib/pacemaker/cib/element.ts';
@@ -12,11 +12,14 @@ import { fenceProofFile } from '../../lib/pacemaker/status-record.ts';
 import { readJsonFile, writeJsonIfChanged } from './saved-files.ts';
 
 const dayMs = 86_400_000;
-/** The pauses after one, two and more failed tests. Frequent logins with a wrong password would lock the account of the device. */
+/**
+ * The delays before the next test after one, two, and three or more failed tests in a row. Frequent logins with a wrong password would lock
+ * the account of the device.
+ */
 const retryDelaysMs = [20_000, 600_000, 3_600_000];
 const limitSeconds = 60;
 
-/** Returns the last result of this node since its boot; undefined if there is none. */
+/** Returns the result of this node's last fence device test since the boot; undefined if there is none. */
 export function readFenceProof(): FenceProof | undefined {
   return readJsonFile(fenceProofFile) as FenceProof | undefined;
 }
@@ -24,8 +27,8 @@ export function readFenceProof(): FenceProof | undefined {
 export type PowerQuery = { readonly device: Primitive; readonly node: string; readonly plug: string };
 
 /**
- * Returns a query for each node and each of its devices. A device is left out if its agent reports no power state, or if cibsecret hides
- * one of its parameters.
+ * Returns a power state query for each node and each of its fence devices. A device is left out if its agent reports no power state, or if
+ * cibsecret hides one of its parameters.
  */
 export function listPowerQueries({ resources }: Cib, nodes: readonly string[]): readonly PowerQuery[] {
   return (resources === undefined ? [] : descendants(resources, 'primitive'))
@@ -46,8 +49,8 @@ export function listPowerQueries({ resources }: Cib, nodes: readonly string[]): 
 type FenceTestContext = { readonly exec: Exec; readonly log: (line: string) => void; readonly mayQuery: () => boolean };
 
 /**
- * Returns a function that runs the test if it is due: at the start, daily, and after a change of the queries. A failure is saved only if
- * the next test fails, too.
+ * Returns a function that runs the test if it is due: at the recorder's start, daily, and after a change of the nodes or fence devices. A
+ * failure is saved only if the next test fails, too.
  */
 export function createFenceProver(context: FenceTestContext): (queries: readonly PowerQuery[]) => Promise<void> {
   let last = { queries: '', dueMs: 0, failed: 0 };
@@ -63,8 +66,8 @@ export function createFenceProver(context: FenceTestContext): (queries: readonly
 }
 
 /**
- * Runs the queries one after the other, until one fails: some devices allow only one session. Returns undefined if a real fencing might
- * need the devices.
+ * Runs the power state queries until one fails. The queries run one after the other, because some devices allow only one session. Returns
+ * undefined if a real fencing might need the devices.
  */
 export async function proveFencing(
   queries: readonly PowerQuery[],
@@ -79,7 +82,7 @@ export async function proveFencing(
     if (power === 'on') continue;
     const { device, node, plug } = query;
     const says = `the fence device ${device.id} does not report ${node} (${plug}) as on`;
-    // The endpoint publishes the result, so only the journal gets the output of the fence agent.
+    // The HTTP endpoint exposes the test result to the network. So the fence agent's output goes only to the journal.
     log(`cfha status: ${says}: ${problem}\n`);
     return { atMs: timeOfDayMs(), longestMs, failures: [{ node, says }] };
   }
@@ -100,7 +103,7 @@ export async function queryPower(
   if (code === 0) return { power: 'on' };
   if (code === 2) return { power: 'off' };
   const secrets = Object.entries(device.attributes).flatMap(([name, value]) =>
-    new RegExp(secretName, 'i').test(name) ? [value] : [],
+    new RegExp(secretNamePattern, 'i').test(name) ? [value] : [],
   );
   return {
     problem: failure ?? cleanLine(maskSecrets(stderr.trim().split('\n').at(-1) ?? '', secrets) || 'no answer', 200),

@@ -1,5 +1,5 @@
-// Delivers events to the command or the URL of the region file: at least once, and in their order. An event stays in a file until its
-// receiver has accepted it, so it survives a fencing of this node.
+// Delivers events to the command or the URL in `monitoring.events` of the region file: at least once, and in their order. An event stays in
+// a file until its receiver has accepted it, so it survives a fencing of this node.
 import { describeProgramExit } from '../../agent/act/outcome.ts';
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { deleteFile, readText } from '../../lib/host/files/disk.ts';
@@ -16,11 +16,11 @@ const outboxFile = `${statusStateDirectory}/events.json`;
 /** Beyond this number the oldest waiting events are dropped. The journal still has all events. */
 const maxWaitingEvents = 1000;
 const limitSeconds = 30;
-/** The pause doubles after each failed delivery, from the first value up to the second. */
-const [firstPauseMs, longestPauseMs] = [5000, 600_000];
+/** The retry delay starts at `firstRetryDelayMs`, and doubles after each failed delivery up to `maxRetryDelayMs`. */
+const [firstRetryDelayMs, maxRetryDelayMs] = [5000, 600_000];
 
 type Receiver = { readonly command?: string; readonly url?: string; readonly ca?: string };
-type Saved = { readonly memory: EventMemory; readonly waiting: readonly RegionEvent[] };
+type SavedOutbox = { readonly memory: EventMemory; readonly waiting: readonly RegionEvent[] };
 
 export type Outbox = {
   /** Finds, logs and saves the new events. `region`: the name of the region. */
@@ -30,9 +30,9 @@ export type Outbox = {
 };
 
 export function openOutbox(exec: Exec, log: (line: string) => void): Outbox {
-  const first: Saved = { memory: { sinceMs: timeOfDayMs(), sent: [], problems: {} }, waiting: [] };
-  let saved = { ...first, ...(readJsonFile(outboxFile) as Partial<Saved> | undefined) };
-  const retry = { atMs: 0, pauseMs: firstPauseMs };
+  const first: SavedOutbox = { memory: { sinceMs: timeOfDayMs(), sent: [], problems: {} }, waiting: [] };
+  let saved = { ...first, ...(readJsonFile(outboxFile) as Partial<SavedOutbox> | undefined) };
+  const retry = { atMs: 0, delayMs: firstRetryDelayMs };
   const sendWaiting = async (): Promise<void> => {
     for (const event of saved.waiting) {
       const { events: receiver = {} } = (readJsonFile(monitoringFile) ?? {}) as { events?: Receiver };
@@ -57,11 +57,11 @@ export function openOutbox(exec: Exec, log: (line: string) => void): Outbox {
       if (monotonicMs() < retry.atMs) return;
       try {
         await sendWaiting();
-        retry.pauseMs = firstPauseMs;
+        retry.delayMs = firstRetryDelayMs;
         deleteFile(deliveryFailureFile);
       } catch (error) {
-        retry.atMs = monotonicMs() + retry.pauseMs;
-        retry.pauseMs = Math.min(2 * retry.pauseMs, longestPauseMs);
+        retry.atMs = monotonicMs() + retry.delayMs;
+        retry.delayMs = Math.min(2 * retry.delayMs, maxRetryDelayMs);
         writeJsonIfChanged(deliveryFailureFile, true, 0o644);
         throw error;
       }

@@ -1,4 +1,4 @@
-// Builds the record of the region that the health endpoint reads. Pure.
+// Builds the region's status record, which the health endpoint reads. Pure.
 import type { CorosyncConf } from '../../lib/pacemaker/corosync-conf.ts';
 import type { NodeRecord, RegionRecord } from '../../lib/pacemaker/status-record.ts';
 import { findValueForNode } from '../../lib/pacemaker/node-name.ts';
@@ -17,7 +17,10 @@ import { formatStatusJson } from '../observation/status-json.ts';
 import { parseJson } from '../../lib/json.ts';
 import { listBackupResults } from '../observation/job-findings.ts';
 
-/** The inputs of the record other than the status. `node`: the name of this node. `corosync`: undefined if corosync.conf cannot be read. */
+/**
+ * The inputs of the status record that come from this host. `node`: the name of this node. `corosync`: undefined if corosync.conf cannot be
+ * read.
+ */
 type RecordSource = { readonly node: string; readonly corosync: CorosyncConf | undefined };
 
 export function buildRegionRecord(view: View, facts: FactsOutsideCib, { node, corosync }: RecordSource): RegionRecord {

@@ -1,4 +1,4 @@
-// Saves the log lines that `cfha history` needs for a year, and builds the history from the logs of this node.
+// Keeps the log lines that `cfha history` needs, for one year. Also builds the history from the logs of this node.
 import { describeProgramExit } from '../../agent/act/outcome.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
@@ -10,15 +10,15 @@ import type { TimelineEnd } from '../../lib/pacemaker/status-record.ts';
 import type { HealthState } from '../../lib/postgres/server/health-state.ts';
 import { buildHistoryName, parseHistoryFile } from '../../lib/postgres/wal/timeline-history.ts';
 import { findHistoryEntries, historyCodes, buildMessageKey, type HistoryEntry } from '../history/entries.ts';
-import { buildHistoryScript, readNodeRecords, removeRepeatedLines, savedLinesFile } from '../history/node-script.ts';
-import { createLastWriteLine, createPrimaryLine, readLoggedEvents, type RegionResources } from '../history/signs.ts';
+import { buildHistoryScript, parseNodeRecords, removeRepeatedLines, savedLinesFile } from '../history/node-script.ts';
+import { createLastWriteLine, createPrimaryLine, parseLoggedEvents, type RegionResources } from '../history/signs.ts';
 import { queryLocalServer } from '../local-query.ts';
 import { writeJsonIfChanged } from './saved-files.ts';
 
 export const retentionMs = 366 * 86_400_000;
-/** A failover causes about twenty lines. */
+/** The maximum number of saved log lines. A failover causes about twenty lines. */
 const maxLines = 20_000;
-/** Each monitor repeats a refusal. One saved line per interval is enough to show that the refusal continues. */
+/** The agent logs a refusal again at each monitor. One saved line in this interval is enough to show that the refusal continues. */
 const repetitionWindowMs = 300_000;
 
 export type HistorySource = { readonly view: View; readonly node: string; readonly state: HealthState | undefined };
@@ -33,16 +33,16 @@ export async function readOwnHistory(source: HistorySource, sinceMs: number, exe
     input: buildHistoryScript(Math.floor(sinceMs / 1000)),
     timeoutMs: 300_000,
   });
-  const records = readNodeRecords(result.stdout);
+  const records = parseNodeRecords(result.stdout);
   if (records === undefined) throw new OperationalError(`the logs cannot be read: ${describeProgramExit(result)}`);
   const resources = { resource: view.resource, vip: view.vip?.id };
   const lines = selectHistoryLines([...records.lines, ...findLastWrite(source)], resources, timeOfDayMs());
-  const events = readLoggedEvents(
+  const events = parseLoggedEvents(
     lines.map((line) => ({ ...line, node })),
     resources,
   );
-  // The promotion of the present primary might be older than the logs. The history entry of the next failover needs the name of this
-  // primary.
+  // The promotion of the present primary might be older than the logs. In that case a line with the primary's name is saved, because the
+  // history entry of the next failover needs that name.
   const primary = events.some(({ kind }) => kind === 'promoted' || kind === 'found primary')
     ? undefined
     : findPrimaryNode(view);
@@ -56,7 +56,7 @@ function findLastWrite({ state }: HistorySource): readonly ClusterLogLine[] {
   return time === undefined ? [] : [createLastWriteLine(Date.parse(time))];
 }
 
-/** Returns the lines of the last year that the history reads, in order of time. */
+/** Returns the log lines of the last year that the history needs, in order of time. */
 export function selectHistoryLines(
   lines: readonly ClusterLogLine[],
   resources: RegionResources,
@@ -64,7 +64,7 @@ export function selectHistoryLines(
 ): readonly ClusterLogLine[] {
   const lastMs = new Map<string, number>();
   const isNeeded = (line: ClusterLogLine): boolean => {
-    const [event] = readLoggedEvents([{ ...line, node: '' }], resources);
+    const [event] = parseLoggedEvents([{ ...line, node: '' }], resources);
     if (event === undefined) return false;
     if (event.kind === 'promoted' || event.kind === 'streaming') lastMs.clear();
     if (event.kind !== 'message') return true;

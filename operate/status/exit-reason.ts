@@ -1,4 +1,4 @@
-// Reads the code and the text of a failed operation's exit reason. Pacemaker stores only the first 127 bytes of an exit reason.
+// Parses the code and the text of a failed operation's exit reason. Pacemaker stores only the first 127 bytes of an exit reason.
 import { reasons } from '../../agent/reasons.ts';
 
 type ReasonCode = keyof typeof reasons;
@@ -12,22 +12,22 @@ function findCode(name: string | undefined): ReasonCode | undefined {
 }
 
 /**
- * Returns the code that begins with these letters, if there is only one. Agents up to version 0.1 put the code last, where Pacemaker may
- * cut it off.
+ * Returns the code that begins with these letters, if exactly one code does. Versions of cfpgsql up to 0.1 put the code last, where
+ * Pacemaker may cut it off.
  */
 function findCodeByPrefix(letters: string): ReasonCode | undefined {
   const [only, ...more] = Object.keys(reasons).filter((code): code is ReasonCode => code.startsWith(letters));
   return more.length === 0 ? only : undefined;
 }
 
-/** Reads `[CODE] text`, and `text [CODE]` of agents up to version 0.1. */
-export function readExitReason(text: string): ExitReason {
+/** Parses `[CODE] text`, and the format `text [CODE]` of cfpgsql up to version 0.1. */
+export function parseExitReason(text: string): ExitReason {
   const [, first, after = ''] = /^\[([A-Z_]+)\] ([^]*)$/.exec(text) ?? [];
   if (first !== undefined) return { code: findCode(first), words: markTruncation(after, text) };
-  return readFormerFormat(text) ?? { code: undefined, words: markTruncation(text, text) };
+  return parseFormerFormat(text) ?? { code: undefined, words: markTruncation(text, text) };
 }
 
-function readFormerFormat(text: string): ExitReason | undefined {
+function parseFormerFormat(text: string): ExitReason | undefined {
   const [, words, last, whole] = /^([^]*?) \[([A-Z_]+)(\]?)$/.exec(text) ?? [];
   if (words === undefined || last === undefined) return undefined;
   return { code: whole === ']' ? findCode(last) : findCodeByPrefix(last), words };

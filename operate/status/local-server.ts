@@ -12,11 +12,11 @@ export type StandbyLag = {
   readonly seconds: number | undefined;
 };
 
-/** Replication slots. `limit`: the running value of max_slot_wal_keep_size; undefined before PostgreSQL 13, which lacks it. */
+/** The server's replication slots. `limit`: the active value of max_slot_wal_keep_size; undefined before PostgreSQL 13, which lacks it. */
 type SlotFacts = {
   readonly count: number;
   readonly limit: string | undefined;
-  /** Logical slots that no client reads and no primary synchronises. */
+  /** Logical slots that no client reads, and that are not synchronised from a primary. */
   readonly strays: readonly string[];
 };
 
@@ -34,11 +34,11 @@ type ReplicationRole =
 
 export type LocalReplication = ReplicationRole & {
   readonly slots: SlotFacts;
-  /** When the server's TLS certificate expires; undefined without TLS, or if the role may not read the file. */
+  /** When the server's TLS certificate expires; undefined without TLS, or if the database role is not allowed to read the file. */
   readonly certificateExpiry?: Date | undefined;
 };
 
-// Works with PostgreSQL 12 and later. The CASE is for a standby from which other standbys stream.
+// The query works with PostgreSQL 12 and later. The CASE is for a standby from which other standbys stream.
 export const localReplicationSql = `select pg_is_in_recovery() as standby,
  coalesce((select json_agg(json_build_array(application_name, state,
    pg_wal_lsn_diff(case when pg_is_in_recovery() then pg_last_wal_receive_lsn() else pg_current_wal_lsn() end, flush_lsn),
@@ -54,21 +54,21 @@ export const localReplicationSql = `select pg_is_in_recovery() as standby,
    where name = 'ssl_cert_file' and current_setting('ssl') = 'on'
      and has_function_privilege('pg_read_file(text, bigint, bigint, boolean)', 'execute')) as certificate`;
 
-/** Reads a row of `localReplicationSql`. Throws `OperationalError` if the row has unexpected values. */
-export function readLocalReplication(row: Row | undefined): LocalReplication {
+/** Parses a row of `localReplicationSql`. Throws `OperationalError` if the row has unexpected values. */
+export function parseLocalReplication(row: Row | undefined): LocalReplication {
   const { slots, strays, slot_limit: limit, certificate } = row ?? {};
   return {
-    ...readReplicationRole(row),
+    ...parseReplicationRole(row),
     slots: {
       count: parseNumber(slots) ?? 0,
       limit: typeof limit === 'string' ? limit : undefined,
       strays: typeof strays === 'string' ? parseList(strays).map(String) : [],
     },
-    certificateExpiry: typeof certificate === 'string' ? readExpiryDate(certificate) : undefined,
+    certificateExpiry: typeof certificate === 'string' ? parseExpiryDate(certificate) : undefined,
   };
 }
 
-function readExpiryDate(pem: string): Date | undefined {
+function parseExpiryDate(pem: string): Date | undefined {
   try {
     return new X509Certificate(pem).validToDate;
   } catch {
@@ -76,16 +76,16 @@ function readExpiryDate(pem: string): Date | undefined {
   }
 }
 
-function readReplicationRole(row: Row | undefined): ReplicationRole {
+function parseReplicationRole(row: Row | undefined): ReplicationRole {
   const { standby, senders, behind, silent, waits } = row ?? {};
   if (standby === true)
     return { role: 'standby', behindBytes: parseNumber(behind), silentSeconds: parseNumber(silent) };
   if (standby !== false || typeof senders !== 'string')
     throw new OperationalError('the server returned an unexpected row');
-  return { role: 'primary', standbys: parseList(senders).map(readStandbyLag), waiting: readCommitWait(waits) };
+  return { role: 'primary', standbys: parseList(senders).map(parseStandbyLag), waiting: parseCommitWait(waits) };
 }
 
-function readCommitWait(text: unknown): CommitWait | undefined {
+function parseCommitWait(text: unknown): CommitWait | undefined {
   const [count, seconds] = typeof text === 'string' ? parseList(text).map(parseNumber) : [];
   return count === undefined || seconds === undefined ? undefined : { count, seconds };
 }
@@ -100,7 +100,7 @@ function parseList(text: string): readonly unknown[] {
   throw new OperationalError('the server returned no list of standbys');
 }
 
-function readStandbyLag(entry: unknown): StandbyLag {
+function parseStandbyLag(entry: unknown): StandbyLag {
   const [node, state, bytes, seconds] = Array.isArray(entry) ? (entry as unknown[]) : [];
   if (typeof node !== 'string') throw new OperationalError('a standby has no name');
   return {

@@ -1,4 +1,5 @@
-// Finds the failover, switchover or restart that is under way, and its present step. An administrator then only has to wait.
+// Finds the failover, switchover or restart that is under way, and its present step. During such a change, an administrator only has to
+// wait.
 import type { FenceEvent } from '../../lib/pacemaker/fence-history.ts';
 import { isSameNode, findValueForNode } from '../../lib/pacemaker/node-name.ts';
 import { findPrimaryNode, getAttribute, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
@@ -27,7 +28,10 @@ const maxReactionMs = 30_000;
 export function findOngoingChange(view: View, facts: ChangeFacts): OngoingChange | undefined {
   if (view.maintenance || !view.quorate) return undefined;
   return (
-    findFencing(view, facts) ?? findRoleChange(view) ?? findFreshFailure(view, facts) ?? findReturningNode(view, facts)
+    findFencing(view, facts) ??
+    findRoleChange(view) ??
+    findPrimaryTransition(view, facts) ??
+    findReturningNode(view, facts)
   );
 }
 
@@ -67,10 +71,10 @@ function describeDemotion({ name }: NodeView): OngoingChange {
 }
 
 /**
- * Finds a primary that has just failed or stopped answering, or that awaits its first monitor. Pacemaker detects a failure through a
- * monitor or through Corosync.
+ * Returns a change if the primary has just failed or stopped answering, or awaits its first monitor after the promotion. Pacemaker detects
+ * a failure through a monitor or through Corosync.
  */
-function findFreshFailure(view: View, { silent, now }: ChangeFacts): OngoingChange | undefined {
+function findPrimaryTransition(view: View, { silent, now }: ChangeFacts): OngoingChange | undefined {
   const primary = findPrimaryNode(view);
   if (primary === undefined || view.nodes.length < 2) return undefined;
   const { name, failing, failedAt = 0 } = primary;

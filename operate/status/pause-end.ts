@@ -13,7 +13,9 @@ export type ServerStates = Readonly<Record<string, ServerState>>;
 
 type PacemakerReaction = { readonly lines: readonly string[]; readonly wait: string };
 
-/** Returns what Pacemaker does when the pause ends. Refuses if it would stop a server that an administrator has promoted. */
+/**
+ * Returns what Pacemaker does when the pause ends. Returns a refusal if Pacemaker would stop a server that an administrator has promoted.
+ */
 export function predictReaction(
   view: View,
   servers: ServerStates,
@@ -51,7 +53,10 @@ export function predictReaction(
   };
 }
 
-/** Returns why clients cannot write although Pacemaker records a primary: in maintenance mode Pacemaker does not update its records. */
+/**
+ * Returns why clients cannot write although the CIB shows a primary; undefined if that primary runs, or if the CIB shows none. In
+ * maintenance mode Pacemaker does not update the roles in the CIB.
+ */
 export function describeLostPrimary(view: View, servers: ServerStates): string | undefined {
   const name = getNodeName(findPrimaryNode(view));
   const state = servers[name];

@@ -1,4 +1,4 @@
-// Texts about a pause and about a scheduled switchover.
+// Formats the messages about a pause (maintenance mode with an end time) and about a scheduled switchover.
 import type { View } from '../../lib/pacemaker/cib/region-view.ts';
 
 /** True if an administrator has set maintenance mode without `cfha pause`, so that the mode has no end time. */
@@ -6,31 +6,31 @@ export function isManualMaintenance({ maintenance, pause }: Pick<View, 'maintena
   return maintenance && pause === undefined;
 }
 
-type Agents = Pick<View, 'resource' | 'formerAgent'>;
+type MigratedResource = Pick<View, 'resource' | 'formerAgent'>;
 
 /**
  * Returns the command that ends maintenance mode without a restart of PostgreSQL. After an interrupted `cfha migrate`, that command
  * finishes the migration.
  */
-export function endMaintenanceCommand({ resource, formerAgent }: Agents): string {
+export function formatEndMaintenanceCommand({ resource, formerAgent }: MigratedResource): string {
   if (formerAgent === undefined) return 'pcs property set maintenance-mode=false';
   return `cfha migrate ${resource}${formerAgent === 'pgsql' ? '' : ' --back'} --yes`;
 }
 
-/** Returns why maintenance mode forbids a command, and what ends that mode; undefined outside maintenance mode. */
+/** Returns why maintenance mode forbids a command, and the command that ends that mode; undefined outside maintenance mode. */
 export function findMaintenanceObjection(
-  view: Agents & Pick<View, 'maintenance' | 'pause'>,
+  view: MigratedResource & Pick<View, 'maintenance' | 'pause'>,
 ): { says: string; todo: string } | undefined {
   if (!view.maintenance) return undefined;
   return view.pause === undefined
     ? {
         says: `the cluster is in maintenance mode${view.formerAgent === undefined ? '' : ', and a change of the agent is unfinished'}`,
-        todo: endMaintenanceCommand(view),
+        todo: formatEndMaintenanceCommand(view),
       }
     : { says: `the region is paused until ${formatLocalTime(view.pause.until)}`, todo: 'cfha resume' };
 }
 
-/** Returns a time in the time zone of this host: `2026-12-18 19:30:00 UTC`. */
+/** Formats a time in the time zone of this host, such as `2026-12-18 19:30:00 UTC`. */
 export function formatLocalTime(time: number): string {
   const date = new Date(time);
   const two = (value: number) => String(value).padStart(2, '0');

@@ -10,7 +10,7 @@ import { getAttribute, type NodeView, type View } from '../../lib/pacemaker/cib/
 /** The end of a node's WAL. `timeline`: 8 hexadecimal digits. */
 type PublishedLsn = { readonly position: bigint; readonly timeline: string | undefined };
 
-/** Returns the highest LSN that the node has published: as a standby without a primary, or as a primary that was demoted. */
+/** Returns the highest LSN in the node's attributes. A node publishes its LSN as a standby without a primary, and as a demoted primary. */
 export function readPublishedLsn(view: View, node: NodeView): PublishedLsn | undefined {
   const [received, handedOver] = [
     parsePublishedLsn(getAttribute(view, node, 'xlogLoc')),
@@ -42,7 +42,7 @@ export function isRecordedEligible(view: View, node: NodeView | undefined): bool
   return isEligibleRecord(getAttribute(view, node, 'dataStatus'), { parameters: readAgentParameters(view) });
 }
 
-/** Returns a sentence for each other node that has WAL, or might have WAL, that this node lacks. */
+/** Returns a message for each other node that has or might have WAL that `node` lacks. */
 export function listPossibleLosses(view: View, node: NodeView): readonly string[] {
   const own = readPublishedLsn(view, node);
   return view.nodes.filter((other) => other !== node).flatMap((other) => findLossAgainst(view, other, { node, own }));
@@ -51,7 +51,7 @@ export function listPossibleLosses(view: View, node: NodeView): readonly string[
 type PromotionTarget = { readonly node: NodeView; readonly own: PublishedLsn | undefined };
 
 function findLossAgainst(view: View, other: NodeView, { node, own }: PromotionTarget): readonly string[] {
-  // According to their records, the last primary continued with this node and without the other node.
+  // According to the node attributes, `node` has every acknowledged commit and `other` is out of date.
   if (isRecordedEligible(view, node) && !isRecordedEligible(view, other)) return [];
   if (!other.online) return [`${other.name} is offline, and its WAL is unknown`];
   const [ours, theirs] = [node, other].map((one) => parsePublishedHistory(getAttribute(view, one, 'lineage')));
@@ -68,7 +68,7 @@ function describeLossByLsn(view: View, other: NodeView, { node, own }: Promotion
   return describeMissingWal(other, theirs, own);
 }
 
-/** Returns the WAL that only the other node has, from the timeline histories of both. */
+/** Describes the WAL that only the node `name` has, by comparing its timeline history with that of the node to promote. */
 function describeLossByHistory(name: string, theirs: TimelineHistory, own: TimelineHistory): readonly string[] {
   const found = compareTimelineHistories(theirs, own);
   const after = (from: bigint) => [`${(theirs.end - from).toString()} bytes of ${name} after ${formatLsn(from)}`];
@@ -81,7 +81,7 @@ function describeUnknownWal(view: View, { name, attributes }: NodeView): string 
   return `PostgreSQL does not run on ${name}, which has published no LSN${attributes[`${view.resource}-data-status`] === 'LATEST' ? ': it was the last primary' : ''}`;
 }
 
-/** Returns the WAL that only the other node has. LSNs are comparable only on the same timeline. */
+/** Describes the WAL that the node `name` has and the node to promote lacks. LSNs are comparable only on the same timeline. */
 function describeMissingWal({ name }: NodeView, theirs: PublishedLsn, own: PublishedLsn): readonly string[] {
   if (theirs.timeline !== undefined && own.timeline !== undefined && theirs.timeline !== own.timeline)
     return [
@@ -95,7 +95,7 @@ function formatTimeline(timeline: string): string {
   return parseInt(timeline, 16).toString();
 }
 
-/** Returns a sentence for each node that can be promoted, with the WAL that its promotion would lose. */
+/** Returns a message for each running standby, with the WAL that its promotion would lose. */
 export function listCandidateLosses(view: View): readonly string[] {
   return view.nodes
     .filter(({ online, role }) => online && role === 'Unpromoted')

@@ -15,7 +15,7 @@ export function readRecordedDivergence(view: View, node: NodeView | undefined): 
   return { bytes, timeline, from, to, isPointKnown: more !== unknownForkSuffix };
 }
 
-/** Returns the WAL that the node loses when it becomes a standby of the primary; empty if no divergence is recorded. */
+/** Describes the WAL that the node loses when it becomes a standby of the primary; empty if no divergence is recorded. */
 export function describeDivergedWal(view: View, node: NodeView | undefined): readonly string[] {
   const found = readRecordedDivergence(view, node);
   if (found === undefined) return [];

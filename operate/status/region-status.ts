@@ -21,7 +21,7 @@ import type { HealthState } from '../../lib/postgres/server/health-state.ts';
 import { describeBackups, findBackupWarnings, findDamagedNodes } from '../observation/job-findings.ts';
 import { formatNode } from '../observation/node-line.ts';
 
-/** Exit code of `cfha status`. 0: healthy; 3: writable, but a failover would fail or lose data; 4: not writable. */
+/** Exit code of `cfha status`. 0: healthy; 3: writable, but there is a warning, or a failover would fail or lose data; 4: not writable. */
 export type StatusExitCode = 0 | 3 | 4;
 
 /** The facts for `cfha status` that do not come from the CIB. A field is undefined if it could not be read. */
@@ -33,11 +33,11 @@ export type FactsOutsideCib = {
   readonly lags?: readonly StandbyLag[] | undefined;
   /** All recorded fencings, the oldest first. */
   readonly fencing: readonly FenceEvent[] | undefined;
-  /** The reason for each PostgreSQL server that does not answer, although Pacemaker lists it as running. The keys are node names. */
+  /** The nodes whose PostgreSQL does not answer, although Pacemaker lists it as running. The values are the reasons. */
   readonly silent?: Readonly<Record<string, string>> | undefined;
   /** The role of PostgreSQL on each node; read in maintenance mode only. */
   readonly servers?: ServerStates | undefined;
-  /** The slots, the archive and the warnings of the server on this node. */
+  /** The state of PostgreSQL on this node, including its replication slots and its archiver. */
   readonly state?: HealthState | undefined;
   readonly warnings?: readonly Warning[] | undefined;
   /** The settings of the region file that another file overrides on this node. */
@@ -59,7 +59,7 @@ export type RegionStatus = {
   readonly notWritable: ProblemCode | undefined;
   /** Why a failover would fail or lose data, the worst first. */
   readonly problems: readonly Problem[];
-  /** The pause and its consequences; empty if the region is not paused. */
+  /** The lines about the pause (`cfha pause`) and its consequences; empty if the region is not paused. */
   readonly pause: readonly string[];
   /** The scheduled switchover, or the result of the last scheduled switchover; undefined if there is neither. */
   readonly scheduled: string | undefined;
@@ -142,7 +142,7 @@ function describePossibleLoss(view: View, facts: FactsOutsideCib): string {
     : `${measured}, and the writes during the failure itself`;
 }
 
-/** Returns the lag of the standby that has most of the primary's WAL. */
+/** Describes the smallest lag of any standby. */
 function describeMeasuredLag({ lags = [], local }: FactsOutsideCib): string | undefined {
   const [best] = lags.toSorted((a, b) => a.bytes - b.bytes);
   if (best === undefined) return undefined;
@@ -284,8 +284,8 @@ function findManualPromotion(view: View, { servers }: FactsOutsideCib): readonly
 }
 
 /**
- * Returns a problem for each server that Pacemaker lists as running and that does not answer. The line `Writable` also reports such a
- * primary.
+ * Returns a problem for each server that Pacemaker lists as running and that does not answer. If that server is the primary, the status
+ * line `Writable` reports it too.
  */
 function findUnresponsiveServers({ silent = {} }: FactsOutsideCib): readonly Problem[] {
   return Object.entries(silent).map(([node, because]) => ({
@@ -326,7 +326,10 @@ function findFencingProblem(fencing: FactsOutsideCib['fencing']): readonly Probl
 
 const certificateWarningMs = 30 * 86_400_000;
 
-/** An expired certificate closes no open connection, but standbys that verify the certificate cannot reconnect. */
+/**
+ * True if standbys verify the primary's TLS certificate. An expired certificate closes no open connection, but standbys that verify the
+ * certificate cannot reconnect.
+ */
 const verifiesCertificates = ({ parameters }: View): boolean =>
   /sslmode=verify-(ca|full)/.test(parameters['primary_conninfo_opt'] ?? '');
 

@@ -1,8 +1,8 @@
 // Finds why a node does not run PostgreSQL or cannot be promoted, and the remedy.
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
-import { readScore, readRole, readSeconds, isTrue } from '../../lib/pacemaker/cib/values.ts';
+import { parseScore, parseRole, parseDurationSeconds, isTrue } from '../../lib/pacemaker/cib/values.ts';
 import { describeDivergedWal } from './refused-start.ts';
-import { readExitReason, type ExitReason } from './exit-reason.ts';
+import { parseExitReason, type ExitReason } from './exit-reason.ts';
 import { readPromotionObstacle } from './standby-obstacle.ts';
 import { listRejoins, formatRejoinProgress } from './rejoin-progress.ts';
 import { isRecordedEligible } from './promotion-loss.ts';
@@ -83,7 +83,7 @@ function describeStoppedNode(view: View, node: NodeView, now: Date): Problem {
       says: `not yet: PostgreSQL is being ${formatParticiple(what)} on ${name}`,
       todo: 'wait: no action is needed',
     };
-  const reason = node.reason === undefined ? undefined : readExitReason(node.reason);
+  const reason = node.reason === undefined ? undefined : parseExitReason(node.reason);
   const locked = describeLock(view, node, reason);
   if (locked !== undefined)
     return {
@@ -94,7 +94,10 @@ function describeStoppedNode(view: View, node: NodeView, now: Date): Problem {
   return node.failures > 0 ? describeFailedNode(view, node, { reason, now }) : describeStopWithoutFailure(view, node);
 }
 
-/** Returns why the agent refused to start a former primary; undefined if it did not. Pacemaker may have cut off the code. */
+/**
+ * Returns why the agent refused to start a former primary; undefined if it did not. The node attribute `evidence` is read too, because
+ * Pacemaker might have cut the code off the exit reason.
+ */
 function describeLock(view: View, node: NodeView, reason: ExitReason | undefined): string | undefined {
   const evidence = node.failures > 0 ? describeDivergence(view, node) : undefined;
   return lockedStartCodes.includes(reason?.code) ? reason?.words : evidence && (reason?.words ?? evidence);
@@ -120,11 +123,11 @@ function describeFailedNode(view: View, node: NodeView, { reason, now }: Recorde
   };
 }
 
-/** Returns when Pacemaker starts PostgreSQL on the node again; empty if the node has fewer failures than migration-threshold. */
+/** Describes when Pacemaker will start PostgreSQL on the node again; empty if the node has fewer failures than migration-threshold. */
 function describeNextStart(view: View, node: NodeView, now: Date): string {
-  const threshold = readScore(view.meta['migration-threshold']) ?? Infinity;
+  const threshold = parseScore(view.meta['migration-threshold']) ?? Infinity;
   if (node.failures < threshold) return '';
-  const seconds = readSeconds(view.meta['failure-timeout']) ?? 0;
+  const seconds = parseDurationSeconds(view.meta['failure-timeout']) ?? 0;
   if (seconds === 0 || node.failedAt === undefined)
     return '; Pacemaker does not start it there until you run cfha cleanup';
   const left = Math.round(node.failedAt + seconds - now.getTime() / 1000);
@@ -173,12 +176,12 @@ function describeRepair(name: string, reason: ExitReason | undefined): string {
   return `repair on ${name}: ${reason.words}${reason.code === undefined ? '' : ` (cfha explain ${reason.code})`}`;
 }
 
-/** Returns why PostgreSQL does not run on a node that has no failure: the cluster's configuration prevents it. */
+/** Returns why PostgreSQL does not run on a node without a recorded failure, such as a disabled resource or a location constraint. */
 function describeStopWithoutFailure(view: View, { name }: NodeView): Problem {
   const code = 'SERVER_STOPPED';
   const says = `no: PostgreSQL does not run on ${name}`;
   const ban = view.bans.find(({ node, bans }) => bans && isSameNode(node ?? '', name));
-  if (readRole(view.meta['target-role']) === 'Stopped')
+  if (parseRole(view.meta['target-role']) === 'Stopped')
     return { code, says: `${says}: the resource is disabled`, todo: `pcs resource enable ${view.clone}` };
   if (!isTrue(view.meta['is-managed'], true))
     return { code, says: `${says}: Pacemaker does not manage the resource`, todo: `pcs resource manage ${view.clone}` };
@@ -187,7 +190,7 @@ function describeStopWithoutFailure(view: View, { name }: NodeView): Problem {
     : { code, says: `${says}: the constraint ${ban.id} bans it`, todo: findBanRemedy(view, ban.id, name) };
 }
 
-/** Returns how to remove a constraint that bans a node. A constraint of `cfha` expires by itself. */
+/** Returns how to remove a constraint that bans a node. A constraint that `cfha` has created expires by itself. */
 function findBanRemedy(view: View, id: string, node: string): string {
   if (id.startsWith('cfha-')) return 'wait: cfha removes the constraint, or it expires after ten minutes';
   return id.startsWith('cli-')
@@ -195,7 +198,7 @@ function findBanRemedy(view: View, id: string, node: string): string {
     : `pcs constraint delete ${id}, if it is not needed`;
 }
 
-/** Returns what to do while there is no primary; undefined if no standby runs. */
+/** Returns what to do while there is no primary; undefined if no standby runs and no operation is pending. */
 export function findRemedyWithoutPrimary(view: View): string | undefined {
   const standbys = view.nodes.filter(({ online, role }) => online && role === 'Unpromoted');
   const awaited = view.nodes.filter((node) => node.online && node.pendingOperation !== undefined);

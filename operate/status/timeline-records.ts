@@ -1,5 +1,6 @@
-// Finds promotion records that contradict the running primary. A restored backup or a renamed node leaves such records. The agent would
-// stop the primary because of such a record (ROGUE_PRIMARY). That happens at the next probe, such as after an update or a migration.
+// Finds promotion records that contradict the running primary. A promotion record is a node attribute with a timeline and a system
+// identifier. A restored backup or a renamed node leaves such records. The agent would stop the primary because of such a record
+// (ROGUE_PRIMARY). The stop would happen at the next probe, such as after an update or `cfha migrate`.
 import { parseTimelineId } from '../../agent/rules/election/timeline-record.ts';
 import { writeAttributeArgv } from '../../lib/pacemaker/attributes.ts';
 import type { Row } from '../../lib/postgres/client/session.ts';
@@ -21,20 +22,20 @@ export type PrimaryTimeline = { readonly timeline: number; readonly system: stri
 export const primaryTimelineSql = `select ('x' || pg_catalog.substr(pg_catalog.pg_walfile_name(pg_catalog.pg_current_wal_lsn()), 1, 8))::bit(32)::int as timeline,
  system_identifier::text as system from pg_catalog.pg_control_system() where not pg_catalog.pg_is_in_recovery()`;
 
-/** Reads a row of `primaryTimelineSql`; undefined if there is none. */
-export function readPrimaryTimeline(row: Row | undefined): PrimaryTimeline | undefined {
+/** Parses a row of `primaryTimelineSql`; undefined if there is none. */
+export function parsePrimaryTimeline(row: Row | undefined): PrimaryTimeline | undefined {
   const { timeline, system } = row ?? {};
   return typeof timeline === 'number' && typeof system === 'string' ? { timeline, system } : undefined;
 }
 
 /**
  * Returns each promotion record that has a later timeline or another system identifier than the primary, with the command that deletes the
- * record. `line`: the timeline that PostgreSQL on the primary reports; by default the timeline in the primary's node attribute. The list is
- * empty if there is no primary.
+ * record. `reportedTimeline`: the timeline that PostgreSQL on the primary reports; by default the timeline in the primary's node attribute.
+ * The list is empty if there is no primary.
  */
-export function findStalePromotions(view: View, line?: PrimaryTimeline): readonly FailoverObjection[] {
+export function findStalePromotions(view: View, reportedTimeline?: PrimaryTimeline): readonly FailoverObjection[] {
   const primary = findPrimaryNode(view);
-  const own = line ?? parsePromotionRecord(getAttribute(view, primary, 'timeline'));
+  const own = reportedTimeline ?? parsePromotionRecord(getAttribute(view, primary, 'timeline'));
   if (primary === undefined || own === undefined) return [];
   return view.nodes.flatMap((node) => {
     const record = parsePromotionRecord(getAttribute(view, node, 'timeline'));

@@ -3,7 +3,7 @@
 import { isSynchronousStatus } from '../../meta/attributes.ts';
 import type { ProblemCode } from '../../meta/status-problems.ts';
 import type { HealthState } from '../../lib/postgres/server/health-state.ts';
-import { readExitReason } from './exit-reason.ts';
+import { parseExitReason } from './exit-reason.ts';
 import type { LocalReplication } from './local-server.ts';
 import { findPrimaryNode, getAttribute, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
 
@@ -31,8 +31,8 @@ export function judgeWritability(view: View, local: LocalReplication | undefined
 }
 
 /**
- * Returns undefined unless the server on this node is a primary that refuses writes. The agent's monitor does not detect this state,
- * because the monitor only reads.
+ * Returns PRIMARY_READ_ONLY if this node's server is a primary with default_transaction_read_only=on; otherwise undefined. The agent's
+ * monitor does not detect this state, because the monitor only reads.
  */
 export function findReadOnlyPrimary(state: HealthState | undefined): Writability | undefined {
   if (state?.inRecovery !== false || state.mayWrite) return undefined;
@@ -59,7 +59,7 @@ function notWritable(code: ProblemCode, says: string): Writability {
 }
 
 function describeFailure({ name, reason, pendingOperation: underWay }: NodeView): string {
-  const words = reason === undefined ? '' : `: ${readExitReason(reason).words}`;
+  const words = reason === undefined ? '' : `: ${parseExitReason(reason).words}`;
   const then = underWay === undefined ? '' : `; Pacemaker waits for the ${underWay} operation`;
   return `the primary on ${name} has failed${words}${then}`;
 }
@@ -86,11 +86,11 @@ function describeMeasuredWait({ waiting: here }: Extract<LocalReplication, { rol
 /** Returns the synchronous standbys that have left the cluster, if too few remain to acknowledge a commit. */
 function listLostSynchronousStandbys(view: View): readonly string[] {
   if (view.parameters['rep_mode'] !== 'sync') return [];
-  const voters = view.nodes.filter((node) => isSynchronousStatus(getAttribute(view, node, 'dataStatus')));
-  const lost = voters.filter(({ online }) => !online);
-  const any = Number(view.parameters['synchronous_standbys'] ?? '0') || 0;
-  const needed = any === 0 ? voters.length : Math.min(any, voters.length);
-  return voters.length - lost.length < needed ? lost.map(({ name }) => name) : [];
+  const synchronous = view.nodes.filter((node) => isSynchronousStatus(getAttribute(view, node, 'dataStatus')));
+  const lost = synchronous.filter(({ online }) => !online);
+  const quorumSize = Number(view.parameters['synchronous_standbys'] ?? '0') || 0;
+  const needed = quorumSize === 0 ? synchronous.length : Math.min(quorumSize, synchronous.length);
+  return synchronous.length - lost.length < needed ? lost.map(({ name }) => name) : [];
 }
 
 /** Formats the node attribute `NODE since SECONDS: why`, where SECONDS counts from 1970. Other text is returned unchanged. */

@@ -1,5 +1,6 @@
-// Pauses the poolers of a region during a switchover, so that their clients wait and see no error. A paused pooler is an outage. So a guard
-// unit starts before the pause. The guard waits until this process releases its lock, and then resumes the poolers.
+// Pauses the connection poolers (PgBouncer) of a region during a switchover, so that their clients wait and see no error. A pooler that
+// stays paused is an outage. So a systemd unit, the guard, starts before the pause. The guard waits until this process releases its lock,
+// and then resumes the poolers.
 import { runCheckpoint } from '../../agent/act/server.ts';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { takeFileLock } from '../../lib/host/files/file-lock.ts';
@@ -20,7 +21,7 @@ const guardUnit = 'cfha-resume-poolers.service';
 /** After this time the guard resumes the poolers, even if cfha still holds the lock. */
 const maxPauseSeconds = 100;
 
-/** The agent gives a checkpoint a third of this time. */
+/** The deadline that is passed to `runCheckpoint`, which lets the checkpoint take a third of this time. */
 const checkpointDeadlineMs = 180_000;
 
 /**
@@ -39,7 +40,8 @@ export async function checkpointBeforePause(view: View, exec: Exec, report: (lin
 }
 
 /**
- * Returns a function that pauses or resumes the poolers. The function throws `OperationalError` if a pause fails; the caller then resumes.
+ * Returns a function that pauses or resumes the poolers. The function throws `OperationalError` if a pause fails; the caller must then
+ * resume the poolers.
  */
 export function createPoolerSwitch(
   poolers: Poolers,
@@ -126,7 +128,7 @@ async function resumeDatabase(session: Session, name: string): Promise<void> {
   if (await isPaused(session, name)) await session.query(`RESUME ${quoteIdentifier(name)}`);
 }
 
-/** cfha switchover --resume-poolers. Returns 1 if a pooler might still be paused. */
+/** Runs `cfha switchover --resume-poolers`. Returns exit code 1 if a pooler might still be paused. */
 export async function resumePoolersCommand({ out, err }: Output): Promise<0 | 1> {
   const poolers = readPoolers();
   const problems =

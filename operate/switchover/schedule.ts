@@ -1,4 +1,5 @@
-// cfha switchover --at and --cancel. A systemd timer on this node begins the switchover, and a record in the CIB shows it on all nodes.
+// cfha switchover --at and --cancel. A systemd timer on this node begins the switchover, and a record in the CIB makes the schedule visible
+// on all nodes.
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import { formatExecStart } from '../../lib/host/processes/shell.ts';
 import { deleteScheduleArgv, scheduleArgv, type ScheduledSwitchover } from '../../lib/pacemaker/cib/schedule.ts';
@@ -141,8 +142,8 @@ export function findDueSchedule(
 }
 
 /**
- * `Persistent`: a node that was off at the time runs the service at its next boot. The service then cancels the switchover if it is too
- * late. See systemd.timer(5).
+ * Returns the command that installs the systemd timer and its service. With `Persistent=true`, a node that was off at the scheduled time
+ * runs the service at its next boot. The service then cancels the switchover if it is too late. See systemd.timer(5).
  */
 function createTimerArgv(resource: string, at: number, program: string): Argv {
   const argv = [program, 'switchover', '--resource', resource, '--scheduled', String(at)];

@@ -1,5 +1,5 @@
-// The switchover that systemd begins at the scheduled time. The command changes nothing in a region that is not healthy, and records the
-// reason.
+// The switchover that systemd begins at the scheduled time. If the region is not healthy, the switchover is cancelled, and the reason is
+// recorded in the CIB.
 import { setTimeout } from 'node:timers/promises';
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
@@ -14,7 +14,7 @@ import { calculateConstraintExpiry, performRegionCommand, readRegion } from '../
 import { findDueSchedule, removeTimerArgv } from './schedule.ts';
 import { readRegionStatus } from '../status.ts';
 import type { RegionStatus } from '../status/region-status.ts';
-import { exchangeRoles } from './switchover.ts';
+import { createSwitchoverCommand } from './switchover.ts';
 
 /** A switchover is cancelled if its start would be delayed by more than this time. */
 const maxStartDelayMs = 300_000;
@@ -44,7 +44,7 @@ export async function runScheduledSwitchover(
   }
 }
 
-/** Reads the region. After the boot of a node, Pacemaker answers only when it has joined the cluster. */
+/** Reads the region, and retries for up to `maxStartDelayMs`. After a boot, Pacemaker answers only when the node has joined the cluster. */
 async function waitForRegion(exec: Exec, resource: string | undefined, { stopping }: Terminal): Promise<View> {
   const end = monotonicMs() + maxStartDelayMs;
   for (;;) {
@@ -88,14 +88,14 @@ async function attemptSwitchover(
   if (timeOfDayMs() - at > maxStartDelayMs) return describeCancellation(`${node} was off at that time`);
   const obstacle = findHealthObstacle(await readRegionStatus(view, exec));
   if (obstacle !== undefined) return describeCancellation(obstacle);
-  const verb = exchangeRoles(to, calculateConstraintExpiry(), await findShutdownBlockers(view.resource));
+  const command = createSwitchoverCommand(to, calculateConstraintExpiry(), await findShutdownBlockers(view.resource));
   const options = { resource: view.resource, yes: true, json: false };
   const { last, out, err } = captureLastMessage(terminal);
-  const code = await performRegionCommand(verb, options, { ...terminal, out, err });
+  const code = await performRegionCommand(command, options, { ...terminal, out, err });
   return code === 2 ? describeCancellation(last()) : { code, result: `${code === 0 ? 'done' : 'failed'}: ${last()}` };
 }
 
-/** Prints to the terminal. `last` returns the last message as one line. */
+/** Wraps `out` and `err`, which still print to the terminal. The added function `last` returns the last printed message as one line. */
 export function captureLastMessage({ out, err }: Pick<Terminal, 'out' | 'err'>) {
   let last = '';
   const recording = (print: (text: string) => void) => (text: string) => {

@@ -3,7 +3,8 @@ import type { Row } from '../../lib/postgres/client/session.ts';
 import type { View } from '../../lib/pacemaker/cib/region-view.ts';
 import { parseJson } from '../../lib/json.ts';
 
-// Works with PostgreSQL 12 and later. The query lists a WAL receiver that has not replied for 30 s, or for 2 s if it has unwritten WAL.
+// The query works with PostgreSQL 12 and later. The query lists a WAL receiver that has not replied for 30 s, or for 2 s if it has not
+// confirmed all WAL that was sent to it.
 export const shutdownBlockersSql = `select pg_is_in_recovery() as in_recovery,
  (select count(*)::int from pg_ls_archive_statusdir() where name like '%.ready') as waiting,
  coalesce((select json_agg(json_build_array(application_name, pid, coalesce(client_addr::text, 'this node'),
@@ -21,10 +22,10 @@ export function listKnownReceivers({ nodes, parameters }: Pick<View, 'nodes' | '
 }
 
 /**
- * Returns a sentence for each cause of a delay. `known`: the result of `listKnownReceivers`. These receivers are left out, because `cfha
- * status` checks them.
+ * Returns a message for each cause that would delay the shutdown. `known`: the result of `listKnownReceivers`. These receivers are left
+ * out, because `cfha status` checks them.
  */
-export function readShutdownBlockers(row: Row | undefined, known: readonly string[]): readonly string[] {
+export function parseShutdownBlockers(row: Row | undefined, known: readonly string[]): readonly string[] {
   if (row?.['in_recovery'] !== false) return [];
   const { waiting, silent } = row;
   const list = parseJson(typeof silent === 'string' ? silent : '');

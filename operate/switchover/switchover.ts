@@ -1,5 +1,5 @@
-// cfha switchover: Pacemaker promotes the standby and demotes the primary, without data loss. A temporary constraint
-// forbids the promotion of all other nodes. The constraint expires by itself if this process is killed.
+// cfha switchover: Pacemaker demotes the primary and promotes a standby, without data loss. A temporary constraint forbids the promotion of
+// all other nodes. The constraint expires by itself if this process is killed.
 import { findMaintenanceObjection } from '../status/pause-text.ts';
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import { readPromotionObstacle } from '../status/standby-obstacle.ts';
@@ -32,7 +32,11 @@ const constraintId = 'cfha-switchover';
 const limitSeconds = { promotion: 120, cancelled: 90, standby: 60 } as const;
 
 /** `until`: when the constraint expires. `blockers`: what would delay the shutdown of the primary; undefined with --force. */
-export function exchangeRoles(to: string | undefined, until: Date, blockers?: readonly string[]): RegionCommand {
+export function createSwitchoverCommand(
+  to: string | undefined,
+  until: Date,
+  blockers?: readonly string[],
+): RegionCommand {
   return {
     plan: (view) => {
       const plan = planSwitchover(view, to);
@@ -196,7 +200,7 @@ function countFailures(node: NodeView | undefined): number {
   return node?.failures ?? 0;
 }
 
-/** True if the promotion failed, takes too long, or was interrupted. */
+/** True if the node to promote has failed or is offline, or if the switchover takes too long or was interrupted. */
 function mustCancel(view: View, { before, stopping, sinceMs }: CommandProgress, target: string): boolean {
   const node = findNode(view, target);
   const failed = countFailures(node) > countFailures(findNode(before, target));
@@ -233,8 +237,8 @@ function endWithLossReport(view: View, { old, target }: SwitchedNodes): CommandS
 }
 
 /**
- * Bans all nodes but `target` from promotion. A third node has the same WAL, and could otherwise win the election.
- * `crm_resource --ban --lifetime` of Pacemaker 2.1.5 ignores the role, and would stop PostgreSQL.
+ * Bans all nodes but `target` from promotion. A third node might have the same WAL as `target`, and could otherwise win the election. The
+ * command uses cibadmin, because `crm_resource --ban --lifetime` of Pacemaker 2.1.5 ignores the role and would stop PostgreSQL.
  */
 function createConstraintArgv(clone: string, target: string, until: Date): Argv {
   const last = `${until.toISOString().slice(0, 19).replace('T', ' ')}Z`;

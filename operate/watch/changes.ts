@@ -1,7 +1,7 @@
 // Finds what has changed between two reports of `cfha status --json`. Pure.
 import type { StatusObject } from '../observation/status-object.ts';
 
-/** Returns one sentence for each change; empty for the first report. */
+/** Returns one message for each change; empty for the first report. */
 export function describeChanges(before: StatusObject | undefined, after: StatusObject): readonly string[] {
   if (before === undefined) return [];
   const known = listProblems(before);
@@ -16,9 +16,9 @@ export function describeChanges(before: StatusObject | undefined, after: StatusO
 
 function describeWritability(before: StatusObject, after: StatusObject): readonly string[] {
   const { writable, not_writable: reason, primary } = after;
-  const turn = writable ? 'clients can write again' : `clients cannot write (${reason ?? 'unknown'})`;
+  const message = writable ? 'clients can write again' : `clients cannot write (${reason ?? 'unknown'})`;
   return [
-    ...(before.writable === writable ? [] : [turn]),
+    ...(before.writable === writable ? [] : [message]),
     ...(primary === null || before.primary === primary ? [] : [`the primary is ${primary}`]),
   ];
 }

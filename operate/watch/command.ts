@@ -36,12 +36,12 @@ export async function watchStatusCommand(sources: readonly StatusSource[], scree
     draw();
   };
   // The clock on the screen keeps running while a region does not answer.
-  const turn = (): void => {
+  const refresh = (): void => {
     draw();
     sources.forEach((source, n) => void update(source, n));
   };
-  turn();
-  const timer = setInterval(turn, intervalMs);
+  refresh();
+  const timer = setInterval(refresh, intervalMs);
   await screen.quit;
   clearInterval(timer);
   screen.close();

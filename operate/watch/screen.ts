@@ -20,18 +20,19 @@ export type ScreenSize = { readonly columns: number; readonly rows: number };
 
 const labelWidth = 12;
 
-const rankState = ({ problem, report }: WatchedRegion): number => (problem === undefined ? (report?.code ?? 0) : 3.5);
+const rankSeverity = ({ problem, report }: WatchedRegion): number =>
+  problem === undefined ? (report?.code ?? 0) : 3.5;
 
-/** Each press of the key `s` selects the next order. */
+/** Each press of the key `s` selects the next sort order. */
 const orders = [
   ['as listed', () => 0],
-  ['worst first', (a: WatchedRegion, b: WatchedRegion) => rankState(b) - rankState(a)],
+  ['worst first', (a: WatchedRegion, b: WatchedRegion) => rankSeverity(b) - rankSeverity(a)],
   ['by name', (a: WatchedRegion, b: WatchedRegion) => a.name.localeCompare(b.name)],
 ] as const;
 
 /**
- * Returns at most `rows` lines: the state, followed by the latest events. A single region is shown in full; several regions get one line
- * each.
+ * Returns at most `rows` lines: the status of the regions, followed by the latest events. A single region is shown in full; several regions
+ * get one line each.
  */
 export function formatScreen(
   regions: readonly WatchedRegion[],

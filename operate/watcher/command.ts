@@ -1,5 +1,5 @@
-// cfha watcher, the unit cfha-watcher.service: starts a failover some seconds earlier, without waiting for the next monitor or for the
-// fencing delay. See docs/tuning.md.
+// cfha watcher, the unit cfha-watcher.service: shortens a failover by some seconds, because it waits neither for the next monitor nor for
+// priority-fencing-delay. See docs/tuning.md.
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { getOwnIdentity } from '../../lib/host/identity.ts';
 import { waitForStopSignal } from '../../lib/host/processes/signals.ts';
@@ -7,12 +7,12 @@ import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
 import { repeatTask } from '../../lib/host/task-loop.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import { locateMonitorChannel, watcherDirectory } from '../../meta/watcher.ts';
-import { answerMonitors, createLauncherJudge, throttleJudge } from './monitors.ts';
+import { answerMonitors, createMonitorCheck, throttleMonitorCheck } from './monitors.ts';
 import { watchPeer } from './peer.ts';
 import { watchPostmaster } from './postmaster.ts';
 import { createRegionReader } from './region.ts';
 
-/** `reportOnly`: the watcher neither kills nor fences. */
+/** `reportOnly`: the watcher neither kills a frozen postmaster nor fences a node. */
 export type WatcherOptions = { readonly resource: string | undefined; readonly reportOnly: boolean };
 
 const retryMs = 3000;
@@ -36,7 +36,7 @@ export async function runWatcher({ resource, reportOnly }: WatcherOptions, { out
       : repeat(() =>
           answerMonitors(
             locateMonitorChannel(watcherDirectory, resource),
-            throttleJudge(createLauncherJudge(log)),
+            throttleMonitorCheck(createMonitorCheck(log)),
             context,
           ),
         ),

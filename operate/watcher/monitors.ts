@@ -1,5 +1,5 @@
-// Answers the recurring monitors of a healthy server. The launcher (meta/launcher.ts) then does not start the agent. See
-// docs/decisions/0030.
+// Answers Pacemaker's recurring monitors in place of the agent while PostgreSQL is healthy. The launcher (meta/launcher.ts) then does not
+// start the agent. See docs/decisions/0030.
 import { createInterface } from 'node:readline';
 import { buildPacemakerEnvironment } from '../../agent/context.ts';
 import { findSteadyExit, type SteadyExit } from '../../agent/steady-monitor.ts';
@@ -13,22 +13,23 @@ import { watcherReplyTimeoutSeconds, type MonitorChannel } from '../../meta/watc
 import type { WatcherContext } from './region.ts';
 
 /** Returns the result of the monitor for the launcher process with this pid; undefined if the agent must run. */
-export type MonitorJudge = (pid: number) => Promise<SteadyExit | undefined>;
+export type MonitorCheck = (pid: number) => Promise<SteadyExit | undefined>;
 
 /**
- * The agent itself runs a monitor this often. The interval limits the harm if the watcher ever judges a server differently from the agent.
+ * The watcher leaves one monitor to the agent in each such interval. The interval limits the harm if the watcher's check ever gives another
+ * result than the agent's.
  */
 const agentIntervalMs = 60_000;
 /**
- * After a check without a result, the watcher leaves all monitors to the agent for this time. During a failover, the watcher's extra check
- * would only delay each monitor.
+ * If the watcher's check gives no result in time, the watcher leaves all monitors to the agent for this time. During a failover, the
+ * watcher's extra check would only delay each monitor.
  */
-const pauseMs = 10_000;
+const agentOnlyMs = 10_000;
 
 /** Answers each request of a launcher, until the signal is aborted. Throws if the pipes cannot be created. */
 export async function answerMonitors(
   channel: MonitorChannel,
-  judge: MonitorJudge,
+  checkMonitor: MonitorCheck,
   { exec, signal }: Pick<WatcherContext, 'exec' | 'signal'>,
 ): Promise<void> {
   deleteFile(channel.program);
@@ -38,7 +39,7 @@ export async function answerMonitors(
     try {
       replaceLink(channel.program, `/proc/${getOwnPid()}/exe`);
       for await (const ticket of createInterface({ input: requests, signal }))
-        void judge(Number.parseInt(ticket)).then((exit) => {
+        void checkMonitor(Number.parseInt(ticket)).then((exit) => {
           if (replies.writable) replies.write(`${ticket} ${exit === undefined ? 'agent' : exitCodes[exit].code}\n`);
         });
     } finally {
@@ -49,8 +50,10 @@ export async function answerMonitors(
   }
 }
 
-/** Returns a judge that checks the server with the parameters of the launcher's call. A repeated error is logged once. */
-export function createLauncherJudge(log: WatcherContext['log']): MonitorJudge {
+/**
+ * Returns a function that checks PostgreSQL with the resource parameters in the launcher's environment. A repeated error is logged once.
+ */
+export function createMonitorCheck(log: WatcherContext['log']): MonitorCheck {
   let lastProblem = '';
   return (pid) => {
     const environment = readEnvironment(pid);
@@ -65,10 +68,13 @@ export function createLauncherJudge(log: WatcherContext['log']): MonitorJudge {
 }
 
 /**
- * Wraps a judge so that the agent still runs some monitors. The agent runs once a minute, while another check is in progress, and after a
- * check without a timely result.
+ * Wraps a check so that the agent still runs some monitors. The agent runs once a minute, and whenever another check is in progress. The
+ * agent also runs for `agentOnlyMs` after a check without a timely result.
  */
-export function throttleJudge(judge: MonitorJudge, readClockMs: () => number = monotonicMs): MonitorJudge {
+export function throttleMonitorCheck(
+  checkMonitor: MonitorCheck,
+  readClockMs: () => number = monotonicMs,
+): MonitorCheck {
   let [agentDueMs, resumeMs] = [0, 0];
   return async (pid) => {
     const startMs = readClockMs();
@@ -77,9 +83,9 @@ export function throttleJudge(judge: MonitorJudge, readClockMs: () => number = m
       return undefined;
     }
     resumeMs = Infinity;
-    const exit = await judge(pid);
+    const exit = await checkMonitor(pid);
     const isUseful = exit !== undefined && readClockMs() - startMs < watcherReplyTimeoutSeconds * 1000;
-    resumeMs = isUseful ? 0 : readClockMs() + pauseMs;
+    resumeMs = isUseful ? 0 : readClockMs() + agentOnlyMs;
     return exit;
   };
 }

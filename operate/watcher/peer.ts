@@ -1,34 +1,37 @@
-// Fences the primary's node without priority-fencing-delay if that node is powered off. The delay only decides between two nodes that can
-// both fence, and a node without power cannot fence. Pacemaker merges its own fencing request with the watcher's request. See
-// docs/decisions/0029.
+// Fences the primary's node without priority-fencing-delay if that node is powered off. The delay only decides which node wins when two
+// nodes try to fence each other, and a node without power cannot fence. Pacemaker merges its own fencing request with the watcher's
+// request. See docs/decisions/0029.
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { readText } from '../../lib/host/files/disk.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { followLines } from '../../lib/host/processes/long-running.ts';
-import { readCorosyncConf } from '../../lib/pacemaker/corosync-conf.ts';
-import { fenceHistoryArgv, readFenceHistory } from '../../lib/pacemaker/fence-history.ts';
+import { parseCorosyncConf } from '../../lib/pacemaker/corosync-conf.ts';
+import { fenceHistoryArgv, parseFenceHistory } from '../../lib/pacemaker/fence-history.ts';
 import { watcherName } from '../../meta/watcher.ts';
 import { queryPower } from '../recorder/fence-proof.ts';
 import { hasRecentFencing, listPowerOffProofQueries } from './power-proof.ts';
 import type { WatcherContext } from './region.ts';
-import { findDelayedFenceTarget, readLinkChange } from './rules.ts';
+import { findDelayedFenceTarget, parseLinkChange } from './rules.ts';
 
 /** If Pacemaker has fenced the node first, the node is booting already. So a fencing within this time satisfies the watcher's request. */
 const toleranceSeconds = 10;
-/** The pause after a device has not answered. Frequent logins with a wrong password would lock the account on the device. */
+/**
+ * The time without further queries after a fence device has not answered. Frequent logins with a wrong password would lock the account on
+ * the device.
+ */
 const retryMs = 600_000;
 
 /**
- * Reads Corosync's log continuously. Corosync logs an unreachable node after half of the token timeout. Such a line causes only a query of
- * the fence devices.
+ * Reads Corosync's log continuously. Corosync logs an unreachable node after half of the token timeout. Such a line is no proof of a
+ * failure: it only makes the watcher query the node's power state.
  */
 export async function watchPeer(context: WatcherContext): Promise<void> {
-  // Without --merge, journalctl selects by the id of the boot, which differs inside the sandbox of a container.
+  // Without --merge, journalctl filters by boot ID. In a container, the boot ID differs inside the unit's sandbox.
   const argv = ['journalctl', '--follow', '--merge', '--lines=0', '--output=cat', '--unit=corosync.service'] as const;
-  let last: ReturnType<typeof readLinkChange>;
+  let last: ReturnType<typeof parseLinkChange>;
   let dueMs = 0;
   for await (const line of followLines(argv, context.signal)) {
-    const change = readLinkChange(line);
+    const change = parseLinkChange(line);
     last = change ?? last;
     if (change !== 'lost' || monotonicMs() < dueMs) continue;
     dueMs = Infinity;
@@ -38,13 +41,13 @@ export async function watchPeer(context: WatcherContext): Promise<void> {
   }
 }
 
-/** Corosync also logs a lost link when it starts, before Pacemaker answers. */
+/** Ignores the error that the cluster does not answer. Corosync also logs a lost link when it starts, before Pacemaker answers. */
 function ignoreUnavailableCluster(error: unknown): undefined {
   if (!(error instanceof OperationalError)) throw error;
   return undefined;
 }
 
-/** Returns false if a device has not answered. */
+/** Fences the primary's node if its fence devices prove that it is off. Returns false if a fence device has not answered. */
 async function fenceIfOff(context: WatcherContext, isStillLost: () => boolean): Promise<boolean> {
   const { exec, log, readRegion } = context;
   const region = await readRegion().catch(ignoreUnavailableCluster);
@@ -56,7 +59,7 @@ async function fenceIfOff(context: WatcherContext, isStillLost: () => boolean): 
     exec({ argv: fenceHistoryArgv, timeoutMs: 10_000 }),
     ...queries.map((query) => queryPower(query, exec, readQueryTimeoutSeconds())),
   ]);
-  const isUnfenced = history.code === 0 && !hasRecentFencing(readFenceHistory(history), target, timeOfDayMs());
+  const isUnfenced = history.code === 0 && !hasRecentFencing(parseFenceHistory(history), target, timeOfDayMs());
   if ([isUnfenced, isStillLost(), ...powers.map(({ power }) => power === 'off')].every(Boolean))
     await requestFencing(target, context);
   else
@@ -67,11 +70,11 @@ async function fenceIfOff(context: WatcherContext, isStillLost: () => boolean): 
 }
 
 /**
- * Returns the time limit of a power query: Corosync's token timeout, and at least 3 s. A later answer saves no time. Also, some devices
- * permit only one session, and a real fencing needs that session by then.
+ * Returns the time limit of a power query: Corosync's token timeout, and at least 3 s. A later answer would not speed up the failover.
+ * Also, some devices permit only one session, and Pacemaker's fencing needs that session after the token timeout.
  */
 function readQueryTimeoutSeconds(): number {
-  const { token = 0 } = readCorosyncConf(readText('/etc/corosync/corosync.conf') ?? '');
+  const { token = 0 } = parseCorosyncConf(readText('/etc/corosync/corosync.conf') ?? '');
   return Math.ceil(Math.max(token, 3000) / 1000);
 }
 

@@ -17,7 +17,7 @@ import {
   type Process,
   type ServerIdentity,
 } from '../../lib/host/processes/processes.ts';
-import { readPidFile } from '../../lib/postgres/server/pidfile.ts';
+import { parsePidFile } from '../../lib/postgres/server/pidfile.ts';
 import { probeServer } from '../../lib/postgres/server/ssl-probe.ts';
 import { readAgentParameters } from '../status/agent-parameters.ts';
 import type { WatcherContext } from './region.ts';
@@ -30,7 +30,7 @@ const pollMs = 100;
  */
 const maxStoppedMs = 8000;
 const probeMs = 2000;
-/** The pause between two searches for a running agent. */
+/** The interval at which the watcher checks whether an action of the agent still runs. */
 const agentPollMs = 300;
 
 type WatchedServer = {
@@ -42,26 +42,27 @@ type WatchedServer = {
 };
 
 /**
- * Returns when the present postmaster has exited, and at once if no postmaster runs. Throws OperationalError if Pacemaker does not answer.
+ * Watches the present postmaster until it exits. Returns at once if no postmaster runs. Throws OperationalError if Pacemaker does not
+ * answer.
  */
 export async function watchPostmaster(context: WatcherContext, killsFrozen: boolean): Promise<void> {
-  const server = await findServer(context);
+  const server = await findRunningPostmaster(context);
   if (server === undefined) return;
   context.log(`watching the postmaster ${server.postmaster.pid}`);
-  for (let ranMs = monotonicMs(); ; await sleep(pollMs, undefined, { signal: context.signal })) {
+  for (let lastRunningMs = monotonicMs(); ; await sleep(pollMs, undefined, { signal: context.signal })) {
     const state = readProcessState(server.postmaster);
-    if (state === undefined) return reportDeath(server, context);
+    if (state === undefined) return reportDeadPostmaster(server, context);
     // Only the state T means stopped by a signal. A process that waits for a disk has the state D, and a process in a debugger has the
     // state t.
-    if (state !== 'T' || !killsFrozen) ranMs = monotonicMs();
-    else if (monotonicMs() - ranMs > maxStoppedMs) {
+    if (state !== 'T' || !killsFrozen) lastRunningMs = monotonicMs();
+    else if (monotonicMs() - lastRunningMs > maxStoppedMs) {
       await killIfFrozen(server, context);
-      ranMs = monotonicMs();
+      lastRunningMs = monotonicMs();
     }
   }
 }
 
-async function findServer({ readRegion, exec }: WatcherContext): Promise<WatchedServer | undefined> {
+async function findRunningPostmaster({ readRegion, exec }: WatcherContext): Promise<WatchedServer | undefined> {
   const { pgdata, pgctl, pgdba, pgport, master_ip: host } = readAgentParameters((await readRegion()).view);
   const user = await findUser(pgdba, exec);
   if (user === undefined) throw new OperationalError(`the user ${pgdba} does not exist`);
@@ -72,14 +73,14 @@ async function findServer({ readRegion, exec }: WatcherContext): Promise<Watched
 }
 
 function readRecordedPid({ identity, user }: Pick<WatchedServer, 'identity' | 'user'>): number | undefined {
-  return readPidFile(asServiceUser(user, () => readTextIfSmall(`${identity.data}/postmaster.pid`, 4096)) ?? '')?.pid;
+  return parsePidFile(asServiceUser(user, () => readTextIfSmall(`${identity.data}/postmaster.pid`, 4096)) ?? '')?.pid;
 }
 
 /**
- * Reports a dead postmaster to Pacemaker. Every shutdown removes postmaster.pid, so a clean stop or restart is never reported. A running
- * action of the agent detects the death itself.
+ * Reports a dead postmaster to Pacemaker. Every clean shutdown removes postmaster.pid, so a clean stop or restart is never reported. The
+ * report waits while an action of the agent runs, because that action detects the failure itself.
  */
-async function reportDeath(server: WatchedServer, context: WatcherContext): Promise<void> {
+async function reportDeadPostmaster(server: WatchedServer, context: WatcherContext): Promise<void> {
   const { exec, log, signal, readRegion } = context;
   const { pid } = server.postmaster;
   const isUnclean = (): boolean => readRecordedPid(server) === pid;

@@ -22,7 +22,10 @@ export function listPowerOffProofQueries(cib: Cib, node: string): readonly Power
 
 const recentFencingMs = 60_000;
 
-/** Returns true if a recent fencing might be the reason why the node is off. An administrator might want the node to stay off. */
+/**
+ * Returns true if a recent fencing might be the reason why the node is off. The watcher then must not reboot the node, because an
+ * administrator might want it to stay off.
+ */
 export function hasRecentFencing(events: readonly FenceEvent[], node: string, nowMs: number): boolean {
   return events.some(({ target, endedMs = nowMs }) => isSameNode(target, node) && nowMs - endedMs < recentFencingMs);
 }

@@ -4,7 +4,7 @@ import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
 import { readLocalName } from '../../lib/pacemaker/attributes.ts';
 import { descendants } from '../../lib/pacemaker/cib/element.ts';
 import { buildRegionView } from '../../lib/pacemaker/cib/region-view.ts';
-import { readCibadminOutput, readPrimitive, type Cib } from '../../lib/pacemaker/cib/sections.ts';
+import { parseCibadminOutput, readPrimitive, type Cib } from '../../lib/pacemaker/cib/sections.ts';
 import { queryCib } from '../command-run.ts';
 import type { LocalView } from './rules.ts';
 
@@ -22,7 +22,7 @@ export type WatcherContext = {
 export function createRegionReader(resource: string | undefined, exec: Exec): WatcherContext['readRegion'] {
   let node = '';
   return async () => {
-    const cib = readCibadminOutput(await queryCib(exec));
+    const cib = parseCibadminOutput(await queryCib(exec));
     const view = buildRegionView(cib, resource, timeOfDayMs());
     const primitives = descendants(cib.resources, 'primitive').map(readPrimitive);
     if (!primitives.some(({ id, agent }) => id === view.resource && agent.endsWith(':cfpgsql')))

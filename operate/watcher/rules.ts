@@ -1,7 +1,7 @@
-// Decides when the watcher acts. Pure. The watcher only shortens waits: without the watcher, a monitor or Pacemaker does the same some
-// seconds later.
+// Decides when the watcher acts. Pure. The watcher only shortens waits: without the watcher, Pacemaker detects the same failure, or fences
+// the same node, some seconds later.
 import { findNode, findPrimaryNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
-import { isTrue, readScore } from '../../lib/pacemaker/cib/values.ts';
+import { isTrue, parseScore } from '../../lib/pacemaker/cib/values.ts';
 
 /** The state of the region, and the name of this node in it. */
 export type LocalView = { readonly view: View; readonly node: string };
@@ -30,13 +30,14 @@ export function findReasonNotToAct({ view, node }: LocalView): string | undefine
  */
 export function findReasonNotToReport(local: LocalView): string | undefined {
   const failures = findNode(local.view, local.node)?.failures ?? 0;
-  const isLast = failures + 1 === readScore(local.view.meta['migration-threshold']);
+  const isLast = failures + 1 === parseScore(local.view.meta['migration-threshold']);
   return findReasonNotToAct(local) ?? (isLast ? undefined : 'migration-threshold permits a restart in place');
 }
 
 /**
  * Returns the node whose fencing would wait for priority-fencing-delay if it were lost now; undefined if there is none. With three nodes,
- * the majority fences without a delay. A node that has shut down is not the primary any more, so it stays off.
+ * the majority fences without a delay. A node that has shut down cleanly is no longer the primary, so the watcher does not power it on
+ * again.
  */
 export function findDelayedFenceTarget({ view, node }: LocalView): string | undefined {
   const target = findPrimaryNode(view)?.name;
@@ -46,7 +47,7 @@ export function findDelayedFenceTarget({ view, node }: LocalView): string | unde
 }
 
 /** Returns what a line of Corosync's log reports about the other node; undefined for all other lines. */
-export function readLinkChange(line: string): 'lost' | 'back' | undefined {
+export function parseLinkChange(line: string): 'lost' | 'back' | undefined {
   if (/\[KNET *\] host: host: \d+ has no active links/.test(line)) return 'lost';
   return /\[KNET *\] rx: host: \d+ link: \d+ is up/.test(line) ? 'back' : undefined;
 }

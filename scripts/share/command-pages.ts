@@ -6,7 +6,7 @@ import {
   formatItalic,
   formatProse,
   formatReferences,
-  installedPages,
+  installedDocsDirectory,
   joinParagraphs,
   type ManualPage,
 } from './roff.ts';
@@ -44,7 +44,7 @@ function buildCommandPage(command: Command, related: readonly Reference[]): Manu
       OPTIONS: options.map((one) => formatParameter(formatOption(one), one)).join('\n'),
       'EXIT STATUS': exitCodes.map(([code, meaning]) => formatEntry(formatBold(code), formatProse(meaning))).join('\n'),
       EXAMPLES: examples.map(({ line, comment }) => formatEntry(formatBold(line), formatProse(comment))).join('\n'),
-      'SEE ALSO': joinParagraphs([formatReferences(related), formatProse(`${installedPages}/README.md`)]),
+      'SEE ALSO': joinParagraphs([formatReferences(related), formatProse(`${installedDocsDirectory}/README.md`)]),
     },
   };
 }

@@ -27,7 +27,7 @@ type Builder = (program: Argv) => unknown;
 type Declaration = Readonly<{ words: string; summary: string; build: Builder }>;
 
 /** Returns the tree of all commands, with `cfha` as its root. Hidden commands and options are left out. */
-export function recordProgram(): Command {
+export function recordCommandTree(): Command {
   // An empty context is enough: only command handlers use it, and no handler runs here.
   const build: Builder = (program) => commands.forEach((add) => add(program, {} as CommandContext));
   return recordCommand({ words: 'cfha', summary: programSummary, build });

@@ -6,13 +6,13 @@ import { dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { buildAgentPage } from './agent-page.ts';
 import { buildCommandPages } from './command-pages.ts';
-import { recordProgram } from './commands.ts';
+import { recordCommandTree } from './commands.ts';
 import { formatBashCompletion, formatZshCompletion } from './completion.ts';
 import { buildFileFormatPage, fileFormats, formatFileSchema } from './file-formats.ts';
 import { formatManualPage, type PageFooter } from './roff.ts';
 
 function generateFiles(edition: PageFooter): readonly (readonly [path: string, content: string | Buffer])[] {
-  const program = recordProgram();
+  const program = recordCommandTree();
   const others = [buildAgentPage(), ...fileFormats.map(buildFileFormatPage)];
   const pages = [...buildCommandPages(program, others), ...others].map((page) => {
     const content = gzipSync(formatManualPage(page, edition), { level: 9 });

@@ -13,7 +13,7 @@ export type ManualPage = Readonly<{
 export type PageFooter = Readonly<{ version: string; date: string }>;
 
 /** The directory into which the package installs the pages of docs/. */
-export const installedPages = '/usr/share/doc/cfha/docs';
+export const installedDocsDirectory = '/usr/share/doc/cfha/docs';
 
 /** Escapes a text so that roff prints it unchanged. A reader can then copy commands from the page. */
 function escapeText(text: string): string {
@@ -39,9 +39,9 @@ export const formatItalic = (text: string): string => `\\fI${escapeText(text)}\\
 /** Converts a Markdown text to roff. Code spans become bold, and links to pages of docs/ become the paths of the installed files. */
 export function formatProse(text: string): string {
   return text
-    .replaceAll(/(?<![\w/])docs\/(?=[\w/-]+\.md)/g, `${installedPages}/`)
+    .replaceAll(/(?<![\w/])docs\/(?=[\w/-]+\.md)/g, `${installedDocsDirectory}/`)
     .replaceAll(/\[([^\]]+)\]\((?:([\w/-]+\.md)(?:#[\w-]+)?|#[\w-]+)\)/g, (_link, label: string, page?: string) =>
-      page === undefined ? label : `${label}: ${installedPages}/${page}`,
+      page === undefined ? label : `${label}: ${installedDocsDirectory}/${page}`,
     )
     .split('`')
     .map((part, index) => (index % 2 === 0 ? escapeText(part) : formatBold(part)))

@@ -2,7 +2,7 @@
 import { dirname } from 'node:path';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { withServiceClient, type ServiceClient } from '../../lib/postgres/client/service-file.ts';
-import { readSourceSize, sourceSizeArgv } from '../../lib/postgres/data/base-backup.ts';
+import { parseSourceSize, sourceSizeArgv } from '../../lib/postgres/data/base-backup.ts';
 import { runControlData, type ControlData } from '../../lib/postgres/data/controldata.ts';
 import { buildDataPaths, checkReplacementSpace } from '../../lib/postgres/data/data-directory.ts';
 import {
@@ -13,7 +13,7 @@ import {
   type DataReplacement,
 } from '../../lib/postgres/data/replace-data.ts';
 import { expectSuccess } from '../../lib/postgres/client/stderr.ts';
-import { findCopyObstacle } from '../../lib/postgres/data/disk-space.ts';
+import { findBaseBackupObstacle } from '../../lib/postgres/data/disk-space.ts';
 import { getOtherHost, type Site } from '../config/site.ts';
 import { writeStandbyFiles } from './standby-files.ts';
 import { buildTlsConninfo } from '../config/tls.ts';
@@ -49,7 +49,7 @@ export function withOtherSiteClient<T>(site: Site, work: (client: ServiceClient)
 /** Throws `OperationalError` if this site has too little space for a base backup, or the other site has tablespaces. */
 export async function requireCopySpace(site: Site): Promise<void> {
   const { programs, data } = site.spec.postgres;
-  const source = readSourceSize(
+  const source = parseSourceSize(
     await withOtherSiteClient(site, (other) =>
       other.run(sourceSizeArgv(`${programs}/psql`, 'database'), { timeoutMs: 20_000 }),
     ),
@@ -62,7 +62,7 @@ export function requireFreeBytes(
   data: string,
   source: { readonly bytes: number; readonly tablespaces?: readonly string[] },
 ): void {
-  const obstacle = findCopyObstacle({ ...source, ...checkReplacementSpace(data) });
+  const obstacle = findBaseBackupObstacle({ ...source, ...checkReplacementSpace(data) });
   if (obstacle !== undefined) throw new OperationalError(`${obstacle}: the data are unchanged`);
 }
 

@@ -18,7 +18,7 @@ import { planAcquisition, decideSiteSteps } from '../rules/situations.ts';
 import { calculateNextEpoch } from '../lease/majority.ts';
 import type { Site } from '../config/site.ts';
 
-/** Logs a decision and takes its steps. Returns whether the job may continue. */
+/** Logs a decision and takes its steps. Returns true if the decision has exit code 0 and at least one step, and all steps succeeded. */
 async function logAndTakeSteps({ exit, log: says, steps }: Decision, site: Site): Promise<boolean> {
   says.forEach(site.log);
   return exit === 0 && steps.length > 0 && takeSteps(steps, site);
@@ -57,7 +57,7 @@ export async function confirmStreaming(site: Site): Promise<0 | 1> {
   const { old } = buildDataPaths(site.spec.postgres.data);
   if (await waitUntil(() => isStreaming(site), 60)) {
     removeReplacedSiteData(site);
-    await recordFollowedEpoch(site);
+    await saveStreamedEpoch(site);
     site.log(['INFO', 'Streaming from the other site']);
     return 0;
   }
@@ -67,10 +67,10 @@ export async function confirmStreaming(site: Site): Promise<0 | 1> {
 }
 
 /**
- * Saves the epoch of the primary from which this standby streams, so that the standby is eligible for promotion at once. The watch would
- * save the epoch only at its next look.
+ * Saves the epoch of the primary from which this standby streams, so that the standby is eligible for promotion at once. Otherwise the
+ * epoch would be saved only at the watch's next check.
  */
-async function recordFollowedEpoch(site: Site): Promise<void> {
+async function saveStreamedEpoch(site: Site): Promise<void> {
   const facts = await lookAtSite(site);
   if (findSituation(facts) === 'standby') await takeSteps(decideSiteSteps(facts).steps, site);
 }
@@ -81,7 +81,7 @@ export async function runStandbyRelease(site: Site): Promise<0 | 1> {
   // Free space and the ssh connection to the first site are tested while clients can still write.
   if (decision.exit === 0) await requireBackupSpace(site);
   if (!(await logAndTakeSteps(decision, site))) return decision.exit;
-  // The first site gets all data, so the WAL that the slot retains is not needed. The shutdown checkpoint then removes old WAL.
+  // The first site gets all data, so the WAL that the retention slot holds is not needed. The shutdown checkpoint then removes old WAL.
   await dropRetentionSlot(site);
   site.log(['INFO', 'Shutting down and disabling database']);
   await takeStep({ do: 'start at boot', enabled: false }, site);

@@ -10,7 +10,7 @@ import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { remoteArgv, sshArgv, buildSshTarget } from '../../lib/host/processes/ssh.ts';
 import { buildDataPaths } from '../../lib/postgres/data/data-directory.ts';
 import { runProgram } from '../site/steps.ts';
-import { findTarProblem, listingArgv } from './failback-tar-check.ts';
+import { findTarProblem, listTarMembersArgv } from './failback-tar-check.ts';
 import { getBackupPath, openBackup, type FailbackBackup } from './failback-folder.ts';
 import { expectSuccess } from '../../lib/postgres/client/stderr.ts';
 import { createUnfinishedCopy, markCopyComplete } from '../../lib/postgres/data/replace-data.ts';
@@ -84,8 +84,8 @@ export async function sendBackup(site: Site, systemId: string): Promise<void> {
   }
 }
 
-/** Runs a program as PostgreSQL's user, with the received backup as standard input. */
-async function runWithBackup(site: Pick<Site, 'spec' | 'user'>, argv: Argv): Promise<Result> {
+/** Runs a program as the service user, with the received backup as standard input. */
+async function runWithBackupAsInput(site: Pick<Site, 'spec' | 'user'>, argv: Argv): Promise<Result> {
   const inputHandle = openBackup(site.spec);
   try {
     return await localExec({ argv: asUserArgv(site.user, argv), inputHandle, timeoutMs: daySeconds * 1000 });
@@ -99,18 +99,19 @@ const unpackScript = 'umask 027; exec tar -C "$1" --no-same-owner --no-same-perm
 
 /**
  * Unpacks the received backup next to the data directory. Throws `OperationalError` if the checksum or the system identifier differs from
- * the value that the second site has sent.
+ * the value that the second site has sent. Also throws if space is lacking, the tar file is unsafe, or the database was not shut down
+ * cleanly.
  */
 export async function unpackBackup(site: Site, backup: FailbackBackup): Promise<void> {
   const file = getBackupPath(site.spec);
-  await expectSentChecksum(site, backup);
+  await verifyBackupChecksum(site, backup);
   requireFreeBytes(site.spec.postgres.data, backup);
-  const listing = await runWithBackup(site, listingArgv);
+  const listing = await runWithBackupAsInput(site, listTarMembersArgv);
   expectSuccess('tar', listing);
   const problem = findTarProblem(listing.stdout, backup.bytes);
   if (problem !== undefined) throw new OperationalError(`${file} is not unpacked: it contains ${problem}`);
   const copying = createUnfinishedCopy(buildDataReplacement(site));
-  expectSuccess('tar', await runWithBackup(site, ['sh', '-euc', unpackScript, 'unpack', copying]));
+  expectSuccess('tar', await runWithBackupAsInput(site, ['sh', '-euc', unpackScript, 'unpack', copying]));
   const control = await readControlData(site, copying);
   if (control.systemId !== backup.systemId || control.state !== 'shut down')
     throw new OperationalError(
@@ -121,7 +122,7 @@ export async function unpackBackup(site: Site, backup: FailbackBackup): Promise<
   markCopyComplete(buildDataReplacement(site));
 }
 
-async function expectSentChecksum(site: Site, { sha256 }: FailbackBackup): Promise<void> {
+async function verifyBackupChecksum(site: Site, { sha256 }: FailbackBackup): Promise<void> {
   const handle = openBackup(site.spec);
   try {
     if ((await hashOpenFile(handle)) === sha256) return;

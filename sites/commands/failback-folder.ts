@@ -39,19 +39,19 @@ const rootOnly = { uid: 0, gid: 0 };
 export function readBackup(spec: FailbackSpec): FailbackBackup | undefined {
   const file = getBackupPath(spec);
   if (!exists(file) || !exists(`${file}.json`)) return undefined;
-  for (const one of [file, `${file}.json`]) expectRootOnlyFile(one);
+  for (const one of [file, `${file}.json`]) requireRootOnlyFile(one);
   return parseBackupDescription(readText(`${file}.json`) ?? '');
 }
 
 /** Opens the received backup for reading, and returns the file descriptor. */
 export function openBackup(spec: FailbackSpec): number {
   const file = getBackupPath(spec);
-  expectRootOnlyFile(file);
+  requireRootOnlyFile(file);
   return openSync(file, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
 }
 
 /** Throws `OperationalError` if a user other than root could have written the file. */
-function expectRootOnlyFile(file: string): void {
+function requireRootOnlyFile(file: string): void {
   const found = lstatSync(file);
   if (isWritableByRootOnly(file) && found.isFile() && found.uid === 0 && (found.mode & 0o022) === 0) return;
   throw new OperationalError(
@@ -64,7 +64,8 @@ export function removeBackup(spec: FailbackSpec): void {
 }
 
 /**
- * Tests whether a backup of this size fits into `failback.folder`. Throws `OperationalError` with the reason if the backup does not fit.
+ * Creates `failback.folder` if it is missing. Throws `OperationalError` if a backup of `bytes` does not fit there, or if users other than
+ * root can write there.
  */
 export function requireBackupFolder(spec: FailbackSpec, bytes: number): void {
   const { folder } = spec.failback;
@@ -125,12 +126,12 @@ export async function receiveBackup(
   replaceFile(`${file}.json`, `${JSON.stringify(about)}\n`, { ...rootOnly, mode: 0o600 });
 }
 
-async function writeAndHash(handle: number, input: AsyncIterable<Buffer>, mostBytes: number): Promise<string> {
+async function writeAndHash(handle: number, input: AsyncIterable<Buffer>, maxBytes: number): Promise<string> {
   const hash = createHash('sha256');
   let done = 0;
   for await (const chunk of input) {
-    if (done + chunk.length > mostBytes)
-      throw new OperationalError(`the backup is larger than announced: it exceeds the limit of ${mostBytes} bytes`);
+    if (done + chunk.length > maxBytes)
+      throw new OperationalError(`the backup is larger than announced: it exceeds the limit of ${maxBytes} bytes`);
     hash.update(chunk);
     for (let written = 0; written < chunk.length;)
       written += writeSync(handle, chunk, written, chunk.length - written, done + written);

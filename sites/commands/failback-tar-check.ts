@@ -3,7 +3,14 @@
 import { posix } from 'node:path';
 
 /** The command that lists the members of a tar file from standard input, one per line. Line feeds in names are escaped. */
-export const listingArgv = ['tar', '-tvzf', '-', '--numeric-owner', '--full-time', '--quoting-style=escape'] as const;
+export const listTarMembersArgv = [
+  'tar',
+  '-tvzf',
+  '-',
+  '--numeric-owner',
+  '--full-time',
+  '--quoting-style=escape',
+] as const;
 
 type TarMember = {
   readonly kind: string;
@@ -13,24 +20,24 @@ type TarMember = {
   readonly target: string | undefined;
 };
 
-/** Returns why a tar file must not be unpacked; undefined if it is safe. `mostBytes`: limit for the total size of its files. */
-export function findTarProblem(listing: string, mostBytes: number): string | undefined {
+/** Returns why a tar file must not be unpacked; undefined if it is safe. `maxBytes`: limit for the total size of its files. */
+export function findTarProblem(listing: string, maxBytes: number): string | undefined {
   const links = new Set<string>();
   let bytes = 0;
   for (const line of listing.split('\n').filter((one) => one !== '')) {
-    const member = readMember(line);
+    const member = parseTarMember(line);
     if (member === undefined) return `a member that cannot be read: ${line}`;
-    const problem = findKindProblem(member) ?? findNameProblem(member, links);
+    const problem = findTypeOrModeProblem(member) ?? findNameProblem(member, links);
     if (problem !== undefined) return `${member.name}, which ${problem}`;
     bytes += member.bytes;
-    if (bytes > mostBytes) return `more than the ${mostBytes} bytes that were announced`;
+    if (bytes > maxBytes) return `more than the ${maxBytes} bytes that were announced`;
   }
   return undefined;
 }
 
 const memberPattern = /^(\S)(\S{9})\S? +\d+\/\d+ +(\d+)(,\d+)? +\d{4}-\S+ \S+ (.+)$/;
 
-function readMember(line: string): TarMember | undefined {
+function parseTarMember(line: string): TarMember | undefined {
   const [, kind = '', mode = '', size = '', device, rest = ''] = memberPattern.exec(line) ?? [];
   return kind === ''
     ? undefined
@@ -43,7 +50,7 @@ function splitLinkTarget(found: Omit<TarMember, 'name' | 'target'>, rest: string
   return more.length > 0 ? undefined : { ...found, name, target };
 }
 
-function findKindProblem({ kind, mode }: TarMember): string | undefined {
+function findTypeOrModeProblem({ kind, mode }: TarMember): string | undefined {
   if (!['-', 'd', 'l'].includes(kind)) return 'is neither a file nor a directory nor a link';
   return /[sStT]/.test(mode) ? 'has a setuid, setgid or sticky bit' : undefined;
 }

@@ -15,7 +15,9 @@ type FailoverCommandOptions = {
   /** True when the administrator interrupts the command. */ readonly stopping: () => boolean;
 };
 
-/** Promotes this standby. Exit codes: 0 this site is the primary; 1 the voters granted no epoch; 2 refused; 130 interrupted. */
+/**
+ * Promotes this standby. Returns the exit code. 0: this site is the primary; 1: the voters granted no epoch; 2: refused; 130: interrupted.
+ */
 export async function failOverToSite(
   site: Site,
   { acceptLoss, stopping }: FailoverCommandOptions,
@@ -26,8 +28,8 @@ export async function failOverToSite(
   for (const end = monotonicMs() + epochWaitSeconds * 1000; monotonicMs() < end && !stopping(); await sleep(250)) {
     tries += 1;
     const last: { refused?: string | undefined } = {};
-    // Each attempt looks for obstacles again, because the other site may come back while this site waits for that site's lease to
-    // expire.
+    // Each attempt checks again whether a failover is allowed, because the other site may come back while this site waits for that site's
+    // lease to expire.
     const permits = (facts: Facts) => {
       const because = findFailoverObstacle(facts, options);
       last.refused = tries === 1 ? because : findPermanentObstacle(facts, options);

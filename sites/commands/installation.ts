@@ -6,7 +6,7 @@ import { isOwnAddress } from '../../lib/host/network/own-addresses.ts';
 import { createLogFile } from '../../lib/host/files/open-file.ts';
 import { runProgram } from '../site/steps.ts';
 import { createVoterRecord } from '../lease/voter-service.ts';
-import { readWitnessAddress } from '../lease/voter-keys.ts';
+import { parseWitnessAddress } from '../lease/voter-keys.ts';
 import { openFirewallPort } from '../gate/host-firewall.ts';
 import { voterFile, logFolder, findScriptName, jobsByScriptName, stateFolder } from '../paths.ts';
 import { checkPassfilePrivacy } from '../config/passfile.ts';
@@ -41,14 +41,14 @@ export async function installOnHost(options: InstallOptions): Promise<0 | 2> {
   }
   printWarnings(options, host);
   const changed = await writeHostFiles(options, host);
-  if (host === 'first') await reportDatabaseAtBoot(options);
+  if (host === 'first') await warnIfPostgresStartsAtBoot(options);
   out(changed.length === 0 ? 'Nothing to do.\n' : changed.map(({ path }) => `${path}\n`).join(''));
   return host === 'witness' ? 0 : openHostFirewall(options);
 }
 
 function printWarnings({ spec, secret, cron, out }: InstallOptions, host: HostRole): void {
   if (spec.witnesses === undefined) out(`${withoutWitnessesText}\n`);
-  if (host === 'witness' && secret !== undefined && readWitnessAddress(secret) === undefined)
+  if (host === 'witness' && secret !== undefined && parseWitnessAddress(secret) === undefined)
     out(`${sharedSecretText}\n`);
   if (cron && host === 'first') out(`${cronOnFirstSiteText}\n`);
 }
@@ -70,10 +70,10 @@ async function findProblems(options: InstallOptions, host: HostRole | undefined)
 /** Writes the host's files and enables its units. Returns the files that have changed. */
 async function writeHostFiles(options: InstallOptions, host: HostRole): Promise<readonly HostFile[]> {
   const { spec, cfha, cron, exec } = options;
-  const guarded = spec.witnesses !== undefined;
+  const hasWitnesses = spec.witnesses !== undefined;
   makeDirectory(stateFolder, { ...rootOnly, mode: 0o755 });
-  if (guarded) prepareVoter(options);
-  const wanted = { host, cfha, service: spec.postgres.service, guarded, cron };
+  if (hasWitnesses) prepareVoter(options);
+  const wanted = { host, cfha, service: spec.postgres.service, hasWitnesses, cron };
   const files = listHostFiles(wanted);
   const changed = files.filter(({ path, text }) => readText(path) !== text);
   await removeHostFiles(listObsoleteHostFiles(wanted), exec);
@@ -97,7 +97,7 @@ const cronOnFirstSiteText =
  * Prints how to disable PostgreSQL's unit, if the unit is enabled. On the first site, the job check-start decides whether PostgreSQL starts
  * at boot.
  */
-async function reportDatabaseAtBoot({ spec: { postgres }, exec, out }: InstallOptions): Promise<void> {
+async function warnIfPostgresStartsAtBoot({ spec: { postgres }, exec, out }: InstallOptions): Promise<void> {
   const { service } = postgres;
   const { stdout } = await exec({ argv: ['systemctl', 'is-enabled', `${service}.service`], timeoutMs: 20_000 });
   if (!stdout.startsWith('enabled')) return;
@@ -143,8 +143,8 @@ function listMissingPrograms(spec: InstallOptions['spec']): readonly string[] {
 }
 
 /**
- * Creates the voter's record at the first installation. If the record is missing at a later installation, only prints a warning: a voter
- * that has lost its record could grant both sites a lease.
+ * Creates the voter's record, the file with its last granted lease, at the first installation. If the record is missing at a later
+ * installation, only prints a warning: a voter that has lost its record could grant both sites a lease.
  */
 function prepareVoter({ out, spec }: InstallOptions): void {
   const mark = `${voterFile}.made`;

@@ -54,7 +54,8 @@ export async function runJob(job: Job, rest: readonly string[], found: PairHost 
 }
 
 /**
- * Takes the site's lock for a command, and waits up to `ms` for it. After a timeout, returns the name of the program that holds the lock.
+ * Takes the site's lock for a command, and waits up to `ms` milliseconds for the lock. After a timeout, returns the name of the program
+ * that holds the lock.
  */
 export async function waitForSiteLock(command: string, ms = lockWaitMs): Promise<LockResult> {
   for (const end = monotonicMs() + ms; ;) {

@@ -43,8 +43,8 @@ const checkpointWaitMs = 600_000;
 
 /** Whether pg_rewind was interrupted on this site. The data are then inconsistent, and only a base backup repairs them. */
 function isRewindInterrupted(site: Site): boolean {
-  // Earlier versions of cfha wrote the mark file next to the data directory. The service user could forge that file, but a forged mark
-  // only causes a base backup.
+  // Earlier versions of cfha wrote the file that marks a running rewind next to the data directory. The service user could forge that file,
+  // but a forged file only causes a base backup.
   return exists(rewindMarkFile) || asServiceUser(site.user, () => exists(getLegacyRewindMarkPath(site)));
 }
 
@@ -95,7 +95,7 @@ async function rewindSite(site: Site): Promise<boolean> {
     return withOtherSiteClient(site, (other) => runRewind(other, argv, limits));
   };
   const dry = await run(rewindDryRunArgv(where, 'database'));
-  const found = readRewindDryRun(dry);
+  const found = parseRewindDryRun(dry);
   if (found === undefined) {
     site.log(['WARNING', `No rewind is possible: ${dry.stderr.trim().split('\n').pop() ?? ''}`]);
     return false;
@@ -112,7 +112,7 @@ async function rewindSite(site: Site): Promise<boolean> {
   return true;
 }
 
-/** Recovers and shuts down PostgreSQL if it was not shut down cleanly, as pg_rewind requires. */
+/** Runs crash recovery on a former primary that was not shut down cleanly, because pg_rewind requires a clean shutdown. */
 async function shutDownCleanly(site: Site): Promise<void> {
   const { data } = site.spec.postgres;
   const { state } = await readControlData(site, data);
@@ -127,8 +127,8 @@ async function shutDownCleanly(site: Site): Promise<void> {
 
 export type Divergence = { readonly at: Lsn; readonly timeline: number; readonly text: string };
 
-/** Reads the output of `pg_rewind --dry-run`. Returns where the timelines diverge; undefined if no rewind is possible. */
-export function readRewindDryRun({ code, stdout, stderr }: Result): Divergence | 'not needed' | undefined {
+/** Parses the output of `pg_rewind --dry-run`. Returns where the timelines diverge; undefined if no rewind is possible. */
+export function parseRewindDryRun({ code, stdout, stderr }: Result): Divergence | 'not needed' | undefined {
   const output = `${stdout}\n${stderr}`;
   if (code !== 0) return undefined;
   if (output.includes('no rewind required')) return 'not needed';
@@ -138,7 +138,7 @@ export function readRewindDryRun({ code, stdout, stderr }: Result): Divergence |
 }
 
 /** Returns the WAL segments in a directory, except recycled files. A recycled file has the name of a future segment, but old content. */
-export function listOwnSegments(folder: string): readonly string[] {
+export function listNonRecycledSegments(folder: string): readonly string[] {
   const beginning = (name: string) => readByteRange(join(folder, name), { from: 0, to: walHeaderBytes });
   return listDirectory(folder).filter((name) => isSegmentName(name) && matchesSegmentName(name, beginning(name)));
 }
@@ -150,7 +150,9 @@ async function preserveWal(site: Site, { at, timeline, text }: Divergence): Prom
   const folder = `${buildDataPaths(data).data}.cfha-kept-${timeline}-${text.replace('/', '_')}`;
   const first = buildSegmentName(timeline, at, segmentBytes);
   if (!asServiceUser(site.user, () => exists(folder))) createUserDirectory(folder, site.user);
-  const segments = asServiceUser(site.user, () => listOwnSegments(`${data}/pg_wal`)).filter((one) => one >= first);
+  const segments = asServiceUser(site.user, () => listNonRecycledSegments(`${data}/pg_wal`)).filter(
+    (one) => one >= first,
+  );
   copySegments(segments, { from: join(data, 'pg_wal'), to: folder, user: site.user });
   const kept = asServiceUser(site.user, () => listDirectory(folder)).length;
   if (kept === 0)

@@ -23,8 +23,8 @@ export async function removeInstallation(
 ): Promise<{ gone: readonly string[]; left: readonly string[] }> {
   const { service, cfha, exec, dropSlot } = removing;
   const files = listPossibleHostFiles({ cfha, service });
-  // The watch stops first, because it would create the gate again. Then the gate must be removed at once: without lease renewals the
-  // gate would close and cut off the clients.
+  // The watch stops first, because it would recreate a removed gate. Then the gate must be removed at once: without lease renewals the gate
+  // would close and cut off the clients.
   const byCron = await removeHostFiles(
     files.filter(({ path }) => path.startsWith('/etc/cron.d/')),
     exec,

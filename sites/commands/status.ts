@@ -21,7 +21,7 @@ async function queryReplayLag(site: Site): Promise<number | undefined> {
   return typeof seconds === 'number' ? seconds : undefined;
 }
 
-/** Returns the end of WAL on this site: received by a standby, or written by a primary. */
+/** Returns the end of WAL on this site: the last received LSN on a standby, or the last written LSN on a primary. */
 function findOwnWalEnd(says: ServerStatus | undefined): bigint | undefined {
   return says?.inRecovery === true ? (says.received ?? says.replayed) : says?.written;
 }

@@ -32,7 +32,7 @@ function describeRemoteError(site: Site, command: readonly string[], { code, std
   return `${getOtherHost(site).host}: cfha sites ${command.join(' ')}: ${failure ?? (findLastLine(stderr) || `exit code ${code}`)}`;
 }
 
-async function expectOnOtherSite(site: Site, command: readonly string[], seconds = 600): Promise<string> {
+async function runOnOtherSiteOrThrow(site: Site, command: readonly string[], seconds = 600): Promise<string> {
   const result = await runOnOtherSite(site, command, seconds);
   if (result.code !== 0) throw new OperationalError(describeRemoteError(site, command, result));
   return result.stdout;
@@ -103,7 +103,7 @@ function isPrimaryUnchanged({ code, stdout, stderr }: Result): boolean {
 async function resumeOtherSite(site: Site, because: string): Promise<void> {
   const there = getOtherHost(site).host;
   try {
-    await expectOnOtherSite(site, ['take-back']);
+    await runOnOtherSiteOrThrow(site, ['take-back']);
     site.log(['ERROR', `${because}: ${there} continues as the primary`]);
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
@@ -120,7 +120,7 @@ const rejoinSeconds = 24 * 3600;
 /** Makes the former primary a standby of this newly promoted site. Returns the exit code. */
 export async function rejoinOtherSite(site: Site): Promise<0 | 1> {
   try {
-    await expectOnOtherSite(site, ['rejoin', '--yes'], rejoinSeconds);
+    await runOnOtherSiteOrThrow(site, ['rejoin', '--yes'], rejoinSeconds);
     return 0;
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
@@ -176,8 +176,8 @@ async function acquireNextEpoch(
 }
 
 /**
- * Runs on the primary during a switchover: closes the gate and stops PostgreSQL. PostgreSQL sends all its WAL to the standby before it
- * exits.
+ * Runs on the primary during a switchover: closes the gate, stops PostgreSQL, releases the lease, and prints the shutdown checkpoint's LSN.
+ * PostgreSQL sends all its WAL to the standby before it exits.
  */
 export async function handOverPrimary(site: Site, out: (text: string) => void): Promise<0 | 1> {
   const facts = await lookAtSite(site);

@@ -38,7 +38,8 @@ async function copyToArchive(from: string, name: string, archive: PairSpec['arch
   const { write } = archive;
   const to = join(write, name);
   if (exists(to)) {
-    // PostgreSQL may archive the same file again after a crash. A file with the same name and other content comes from another instance.
+    // PostgreSQL may archive the same file again after a crash. A file with the same name but different content comes from another
+    // PostgreSQL instance.
     const same = (await fingerprintFile(to)).sha256 === (await fingerprintFile(from)).sha256;
     return same
       ? undefined

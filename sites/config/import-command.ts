@@ -1,6 +1,6 @@
 // `cfha sites import`: converts the configuration of the reference architecture's scripts, and prints the result as a global.yaml.
 import { lookup } from 'node:dns/promises';
-import { formatImportedConfig, readSysconfig } from './import-sysconfig.ts';
+import { formatImportedConfig, parseSysconfig } from './import-sysconfig.ts';
 import { exists } from '../../lib/host/files/disk.ts';
 import { readSmallFile } from '../../lib/host/files/transfer.ts';
 import { findUser } from '../../lib/host/identity.ts';
@@ -17,8 +17,8 @@ async function lookUpAddress(host: string | undefined): Promise<string | undefin
 }
 
 /**
- * Returns the paths of the installed PostgreSQL version that has a data directory, else of the newest version. Each value is `?` if no
- * version is installed.
+ * Returns the bindir, data directory and systemd service of an installed PostgreSQL version. Prefers a version that has a data directory,
+ * then the newest version. Each value is `?` if no version is installed.
  */
 function findInstalledServer(): Pick<Packaging, 'programs' | 'data' | 'service'> {
   const installed = listSupportedPackagings().filter(({ programs }) => exists(`${programs}/postgres`));
@@ -37,7 +37,7 @@ export async function importCommand(file: string, { out, err }: Pick<Terminal, '
     err(`cfha: ${file} ${read.problem}\n`);
     return 2;
   }
-  const sysconfig = readSysconfig(read.text);
+  const sysconfig = parseSysconfig(read.text);
   for (const problem of sysconfig.problems) err(`${file}: ${problem}\n`);
   const { PRIMARY_HOST, STANDBY_HOST } = sysconfig.values;
   const [first, second] = await Promise.all([PRIMARY_HOST, STANDBY_HOST].map(lookUpAddress));

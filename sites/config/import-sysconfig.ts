@@ -19,12 +19,12 @@ export type Sysconfig = {
   readonly problems: readonly string[];
 };
 
-/** Reads lines of the form NAME=value. A value that only a shell can evaluate is returned as a problem. */
-export function readSysconfig(text: string): Sysconfig {
+/** Parses lines of the form NAME=value. A value that only a shell can evaluate is returned as a problem. */
+export function parseSysconfig(text: string): Sysconfig {
   const values: Partial<Record<SysconfigName, string>> = {};
   const problems: string[] = [];
   for (const [index, line] of text.split('\n').entries()) {
-    const read = /^\s*(#|$)/.test(line) ? {} : readAssignment(line);
+    const read = /^\s*(#|$)/.test(line) ? {} : parseAssignment(line);
     if ('problem' in read) problems.push(`line ${index + 1}${read.problem}`);
     else Object.assign(values, read);
   }
@@ -33,7 +33,7 @@ export function readSysconfig(text: string): Sysconfig {
   return { values, problems };
 }
 
-function readAssignment(line: string): Partial<Record<SysconfigName, string>> | { problem: string } {
+function parseAssignment(line: string): Partial<Record<SysconfigName, string>> | { problem: string } {
   const [, name = '', ...quotingForms] = assignmentPattern.exec(line) ?? [];
   const value = quotingForms.find((form) => (form as string | undefined) !== undefined);
   if (value === undefined)

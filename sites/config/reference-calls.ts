@@ -1,17 +1,17 @@
-// Finds cron jobs and boot scripts that still run the reference architecture's scripts. Those scripts promote a site without the
+// Finds cron jobs and boot scripts that still run the reference architecture's scripts. Those scripts promote a site without a vote of the
 // witnesses.
 import { listDirectory, realPath } from '../../lib/host/files/disk.ts';
 import { readSmallFile } from '../../lib/host/files/transfer.ts';
 import { jobsByScriptName } from '../paths.ts';
 
-const callerFiles = [
+const cronAndBootFiles = [
   '/etc/rc.local',
   '/etc/rc.d/rc.local',
   '/etc/crontab',
   '/var/spool/cron/root',
   '/var/spool/cron/crontabs/root',
 ];
-const callerFolders = ['/etc/cron.d', '/etc/cron.hourly', '/etc/cron.daily'];
+const cronFolders = ['/etc/cron.d', '/etc/cron.hourly', '/etc/cron.daily'];
 
 const scriptCall = new RegExp(`^[^#]*?(/[\\w./-]*/)?(${Object.keys(jobsByScriptName).join('|')})(?![\\w.-])`);
 
@@ -20,9 +20,9 @@ const scriptCall = new RegExp(`^[^#]*?(/[\\w./-]*/)?(${Object.keys(jobsByScriptN
  * `cfha` is no problem. `root`: a prefix for all paths.
  */
 export function findReferenceScriptCalls(cfha: string, root = ''): readonly string[] {
-  const inFolders = callerFolders.flatMap((folder) => listDirectory(root + folder).map((name) => `${folder}/${name}`));
+  const inFolders = cronFolders.flatMap((folder) => listDirectory(root + folder).map((name) => `${folder}/${name}`));
   // On EL, /etc/rc.local is a link to /etc/rc.d/rc.local.
-  const files = new Set([...callerFiles, ...inFolders].map((file) => realPath(root + file)));
+  const files = new Set([...cronAndBootFiles, ...inFolders].map((file) => realPath(root + file)));
   return [...files].flatMap((file) => {
     const read = readSmallFile(file);
     return ('text' in read ? read.text.split('\n') : []).flatMap((line, n) => {

@@ -23,7 +23,7 @@ export function readCaCertificate(file: string, user: User): string | undefined 
  * Returns the TLS options for the health check of the other site. In a pair without witnesses, the check accepts any certificate. In such a
  * pair, failed checks alone promote the second site, so an expired certificate would cause two primaries.
  */
-export function selectCheckTls(
+export function selectHealthCheckTls(
   { database: { ca }, witnesses }: PairSpec,
   user: User,
 ): Pick<ConnectionTarget, 'ca' | 'prefersTls'> {

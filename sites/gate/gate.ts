@@ -1,13 +1,13 @@
 // Creates, opens and closes the gate, which is the nftables rule that admits clients to PostgreSQL's port. Verifies each change.
 import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
 import {
-  closeGateRules,
+  closeGateInput,
   endConnectionsArgv,
   buildGateRuleset,
   listGateArgv,
   nftArgv,
   buildGateOpening,
-  readGate,
+  parseGateState,
   type GateRules,
   type GateState,
 } from '../../lib/host/network/nftables.ts';
@@ -24,7 +24,7 @@ export function buildGateRules(site: Pick<Site, 'spec' | 'site'>): GateRules {
 }
 
 export async function readGateState(exec: Exec, port: number): Promise<GateState> {
-  return readGate(await exec({ argv: listGateArgv, timeoutMs: nftTimeoutMs }), port);
+  return parseGateState(await exec({ argv: listGateArgv, timeoutMs: nftTimeoutMs }), port);
 }
 
 async function changeGate(
@@ -40,7 +40,10 @@ async function changeGate(
     throw new OperationalError(`the gate is ${now}, but should be ${expected} after the call of nft`);
 }
 
-/** Writes the gate's state to a file for `cfha serve`. Record an open gate after opening it, and a closed gate before closing it. */
+/**
+ * Writes the gate's state to a file for `cfha serve`. Callers must record `open` after the gate has opened, and `closed` before the gate
+ * closes.
+ */
 function writeGateRecord(gate: GateRecord): void {
   makeDirectory(dirname(gateRecordFile), { uid: 0, gid: 0, mode: 0o755 });
   replaceFile(gateRecordFile, `${JSON.stringify(gate)}\n`, { uid: 0, gid: 0, mode: 0o644 });
@@ -55,12 +58,12 @@ export async function createGate(site: Pick<Site, 'exec' | 'spec' | 'site'>): Pr
 
 export async function closeGate(site: Pick<Site, 'exec' | 'spec'>): Promise<void> {
   recordClosedGate();
-  await changeGate(site, closeGateRules, 'closed');
+  await changeGate(site, closeGateInput, 'closed');
 }
 
 /**
- * Opens the gate. With `until`, the gate closes by itself at `until.untilMs` (monotonic clock, ms). Returns false if too little time is
- * left to open the gate.
+ * Opens the gate. With `until`, the gate closes by itself at `until.untilMs` (monotonic clock, ms). Returns false if less than 50 ms are
+ * left, or if nft was too slow.
  */
 export async function openGate(
   { exec, spec }: Pick<Site, 'exec' | 'spec'>,
@@ -75,13 +78,13 @@ export async function openGate(
   const forMs = until.untilMs - until.now();
   if (forMs < 50) return false;
   await exec({ argv: nftArgv, input: buildGateOpening(port, forMs), timeoutMs: nftTimeoutMs });
-  // The kernel's timeout starts when nft runs. After a slow nft call the gate could stay open beyond the lease, so the gate is closed
-  // again.
+  // The timeout after which the kernel closes the gate starts only when nft runs. After a slow nft call the gate could stay open beyond the
+  // lease, so the gate is closed again.
   if (until.now() <= until.untilMs - forMs + forMs / 6) {
     writeGateRecord({ open: true, untilMs: until.untilMs });
     return true;
   }
-  await exec({ argv: nftArgv, input: closeGateRules, timeoutMs: nftTimeoutMs });
+  await exec({ argv: nftArgv, input: closeGateInput, timeoutMs: nftTimeoutMs });
   return false;
 }
 

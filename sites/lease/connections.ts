@@ -20,7 +20,8 @@ type OpenConnection = {
 };
 
 /**
- * Calls `handle` for each accepted connection. `handle` must call `busy` after receiving a request. `pair`: the addresses of the sites.
+ * Calls `handle` for each accepted connection. `handle` must call `busy` after receiving a request, so that the connection is no longer
+ * closed as idle. `pair`: the addresses of the sites.
  */
 export function limitConnections(
   server: Server,
@@ -45,7 +46,10 @@ export function limitConnections(
   });
 }
 
-/** Returns the idle connection that must be closed before a new one is accepted; undefined if no limit is reached. */
+/**
+ * Returns the idle connection that must be closed before a new connection is accepted. Returns `none idle` if the new connection must be
+ * refused, and undefined if no limit is reached.
+ */
 function selectConnectionToClose(
   open: readonly OpenConnection[],
   address: string,

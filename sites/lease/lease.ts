@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { askVoter } from './voter-client.ts';
-import { deriveVoterKey, readWitnessAddress } from './voter-keys.ts';
+import { deriveVoterKey, parseWitnessAddress } from './voter-keys.ts';
 import type { LeaseRequest, FalseWitnessLimit, VoterAnswer, VoterReports } from './voter.ts';
 import { getOtherHost, type Site } from '../config/site.ts';
 import {
@@ -58,7 +58,7 @@ async function askVoterAndLogProblem(
   const key = deriveVoterKey(site.secret ?? '', host);
   if (key === undefined)
     throw new OperationalError(
-      `witnesses.secret.file contains the secret of the witness ${readWitnessAddress(site.secret ?? '') ?? ''}: a site needs the secret that both sites share`,
+      `witnesses.secret.file contains the secret of the witness ${parseWitnessAddress(site.secret ?? '') ?? ''}: a site needs the secret that both sites share`,
     );
   const onProblem = (problem: string): void => {
     if (loggedProblems.get(host) === problem) return;
@@ -86,7 +86,7 @@ async function askVoters(
   const ask = (host: string) => askVoterAndLogProblem(site, { host, port: witnesses.port }, request);
   const hosts = [site.spec[site.site].address, getOtherHost(site).address, ...witnesses.hosts];
   return groupByVoter(
-    await waitForEnoughAnswers(hosts.map(ask), (answers) => enough(readVotes(groupByVoter(answers)))),
+    await waitForEnoughAnswers(hosts.map(ask), (answers) => enough(convertAnswersToVotes(groupByVoter(answers)))),
   );
 }
 
@@ -99,7 +99,7 @@ function selectFalseWitnessLimit({ spec: { witnesses } }: Site): FalseWitnessLim
   return witnesses?.lying ?? getDefaultFalseWitnessLimit(witnesses?.hosts.length ?? 0);
 }
 
-function readVotes({ own, other, witnesses }: VoterAnswers): Votes {
+function convertAnswersToVotes({ own, other, witnesses }: VoterAnswers): Votes {
   const isGranted = (answer: VoterAnswer | undefined): boolean => answer?.granted === true;
   return { own: isGranted(own), other: isGranted(other), witnesses: witnesses.map(isGranted) };
 }
@@ -108,16 +108,19 @@ function readVotes({ own, other, witnesses }: VoterAnswers): Votes {
 export async function renewLease(site: Site, epoch: number): Promise<number | undefined> {
   const askedMs = monotonicMs();
   const answers = await askVoters(site, { operation: 'renew', epoch }, isRenewalGranted);
-  if (answers === undefined || !isRenewalGranted(readVotes(answers))) return undefined;
+  if (answers === undefined || !isRenewalGranted(convertAnswersToVotes(answers))) return undefined;
   return askedMs + holderLeaseMs(leaseDurationMs(site.spec.failover));
 }
 
-/** Requests a new epoch for this site. Returns whether enough voters have granted the epoch. If too few have, cancels their grants. */
+/**
+ * Requests a new epoch for this site. Returns whether enough voters have granted the epoch. If too few voters have granted the epoch,
+ * cancels their grants.
+ */
 export async function acquireLease(site: Site, epoch: number): Promise<boolean> {
   const attempt = randomBytes(8).toString('hex');
   const enough = (votes: Votes): boolean => isAcquisitionGranted(votes, selectFalseWitnessLimit(site));
   const answers = await askVoters(site, { operation: 'acquire', epoch, attempt }, enough);
-  if (answers === undefined || enough(readVotes(answers))) return true;
+  if (answers === undefined || enough(convertAnswersToVotes(answers))) return true;
   await askVoters(site, { operation: 'cancel', epoch, attempt });
   return false;
 }
@@ -138,6 +141,7 @@ export async function releaseLease(site: Site, epoch: number): Promise<void> {
   const askedMs = monotonicMs();
   const answers = await askVoters(site, { operation: 'release', epoch });
   if (answers === undefined || [answers.own, answers.other, ...answers.witnesses].every(Boolean)) return;
-  // A slow voter may accept the release late, and so end a lease that this site renews later. Wait until no voter accepts the request.
+  // A slow voter may accept the release late, and so end a lease that this site renews later. So this site waits until the release request
+  // is too old for any voter to accept.
   await sleep(askedMs + requestLifetimeMs(leaseDurationMs(site.spec.failover)) - monotonicMs());
 }

@@ -134,8 +134,8 @@ export function leaseDurationMs({ interval, failures }: { interval: number; fail
 }
 
 /**
- * Returns how long a site waits for a voter's answer, in ms. The limit leaves a holder enough time to renew its lease with the other
- * voters.
+ * Returns how long a site waits for a voter's answer, in ms. If one voter does not answer, the lease holder still has time to renew its
+ * lease with the other voters.
  */
 export function requestTimeoutMs(leaseMs: number): number {
   return Math.min(1000, leaseMs / 6);

@@ -57,12 +57,12 @@ const recordSchema = z
   })
   .transform(({ held, holder, ...rest }) => ({ ...rest, holder, renewed: held }));
 
-/** Returns a lease request with the field names of the protocol. */
+/** Converts a lease request to the field names and operation names that are sent over the network. */
 export function toWireRequest({ operation, ...rest }: LeaseRequest): object {
   return { what: wireOperations.find((word) => operationsByWireName[word] === operation), ...rest };
 }
 
-/** Returns a voter's answer with the field names of the protocol. */
+/** Converts a voter's answer to the field names that are sent over the network. */
 export function toWireAnswer({ renewed, ...rest }: VoterAnswer): object {
   return { ...rest, held: renewed };
 }
@@ -134,7 +134,7 @@ export function formatGreeting(nonce: string): string {
 /**
  * Parses a voter's first line. Returns the voter's nonce, or why this site cannot use the voter. Protocol version 1 sent only the nonce.
  */
-export function readGreeting(line: string): { readonly nonce: string } | { readonly because: string } {
+export function parseGreeting(line: string): { readonly nonce: string } | { readonly because: string } {
   const [, version, nonce] = /^(?:cfha-pair (\d{1,3}) )?([0-9a-f]{32})$/.exec(line) ?? [];
   if (nonce === undefined) return { because: 'does not answer as a voter: another program listens on witnesses.port' };
   if (version === String(protocolVersion)) return { nonce };

@@ -5,7 +5,7 @@ import type { LeaseRequest, VoterAnswer } from './voter.ts';
 import {
   voterAnswerSchema,
   maxLineLength,
-  readGreeting,
+  parseGreeting,
   signLine,
   verifyLine,
   toWireRequest,
@@ -45,8 +45,8 @@ export function askVoter(
     const receive = (line: string): void => {
       const read: VoterLine =
         voterNonce === undefined
-          ? readGreeting(line)
-          : readVoterAnswer(line, { ...hmacInputs, direction: 'answer', nonce: `${ownNonce} ${voterNonce}` }, request);
+          ? parseGreeting(line)
+          : parseVoterAnswer(line, { ...hmacInputs, direction: 'answer', nonce: `${ownNonce} ${voterNonce}` }, request);
       if ('because' in read) onProblem?.(read.because);
       if (!('nonce' in read)) return end('answer' in read ? read.answer : undefined);
       voterNonce = read.nonce;
@@ -66,7 +66,7 @@ export function askVoter(
   });
 }
 
-function readVoterAnswer(line: string, hmacInputs: HmacInputs, request: LeaseRequest): VoterLine {
+function parseVoterAnswer(line: string, hmacInputs: HmacInputs, request: LeaseRequest): VoterLine {
   const answer = voterAnswerSchema.safeParse(verifyLine(hmacInputs, line));
   if (!answer.success)
     return { because: 'answers with an invalid signature: check witnesses.secret.file on that host and on this host' };

@@ -22,7 +22,7 @@ export function createWitnessSecret(secret: string, address: string): string {
 }
 
 /** Returns the witness's address from a witness's secret; undefined for the secret that both sites share. */
-export function readWitnessAddress(secret: string): string | undefined {
+export function parseWitnessAddress(secret: string): string | undefined {
   return witnessSecretPattern.exec(secret)?.[1];
 }
 
@@ -33,7 +33,7 @@ export function deriveVoterKey(secret: string, voter: string): Buffer | undefine
   return address === voter ? Buffer.from(key, 'hex') : undefined;
 }
 
-/** Returns the key that signs messages between a site and a voter, in one direction. */
+/** Returns the key that signs either a site's requests to a voter, or that voter's answers to the site. */
 export function deriveHmacKey(key: Buffer, direction: MessageDirection, site: SiteName): Buffer {
   return deriveKey(key, `${direction} ${site}`);
 }

@@ -5,7 +5,7 @@ import { monotonicMs } from '../../lib/host/clock.ts';
 import { readText, replaceFile } from '../../lib/host/files/disk.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { limitConnections } from './connections.ts';
-import { deriveVoterKey, readWitnessAddress } from './voter-keys.ts';
+import { deriveVoterKey, parseWitnessAddress } from './voter-keys.ts';
 import {
   answerRequest,
   emptyVoterRecord,
@@ -79,7 +79,7 @@ export function serveVoter(options: VoterOptions, record: VoterRecord): Promise<
   if (key === undefined)
     return Promise.reject(
       new OperationalError(
-        `the secret belongs to the witness ${readWitnessAddress(secret) ?? ''}, and this voter is ${address}: run cfha sites witness-secret ${address} on a site, and put the output into witnesses.secret.file here`,
+        `the secret belongs to the witness ${parseWitnessAddress(secret) ?? ''}, and this voter is ${address}: run cfha sites witness-secret ${address} on a site, and put the output into witnesses.secret.file here`,
       ),
     );
   const voter = restartVoter(record, monotonicMs());

@@ -60,7 +60,8 @@ export type VoterReports = {
 export type FalseWitnessLimit = 0 | 1;
 
 /**
- * A voter refuses an epoch that exceeds its recorded epoch by more than this gap. Honest sites request the highest known epoch plus one.
+ * A voter refuses an epoch that exceeds its recorded epoch by more than this number. A site that works correctly requests the highest known
+ * epoch plus one.
  */
 const maxEpochGap = 1_000_000;
 

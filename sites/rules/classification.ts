@@ -1,8 +1,8 @@
-// Finds the situation of a site from its facts. situations.ts decides the steps for each situation.
+// Classifies a site's facts as one named state, a `Situation`. situations.ts decides the steps for each situation.
 import type { SiteName } from '../config/site-name.ts';
 import type { Facts } from './facts.ts';
 import type { VoterReports } from '../lease/voter.ts';
-import { hasOtherSiteLaterEpoch, hasOtherSiteLaterTimeline } from './step-down.ts';
+import { isSupersededByOtherSite, isOtherPrimaryPromotedLater } from './step-down.ts';
 import { findAgreedEpoch, isEpochGranted, calculateEpochWaitMs } from '../lease/majority.ts';
 
 export type Situation =
@@ -41,9 +41,9 @@ export function findSituation(facts: Facts): Situation {
 
 function findPrimarySituation(facts: Facts): Situation {
   const { reports, state } = facts;
-  if (hasOtherSiteLaterTimeline(facts)) return 'later timeline there';
+  if (isOtherPrimaryPromotedLater(facts)) return 'later timeline there';
   if (reports === undefined) return 'primary without witnesses';
-  if (hasOtherSiteLaterEpoch(facts)) return 'later epoch there';
+  if (isSupersededByOtherSite(facts)) return 'later epoch there';
   // The voters have granted the epoch, and the site runs as the primary already, but it has not saved the epoch yet.
   if (state.requested > state.epoch && isRequestedEpochGranted(facts, reports)) return 'epoch granted';
   return state.epoch === 0 && isFirstEpochFree(facts, reports) ? 'first epoch' : 'primary';
@@ -73,7 +73,8 @@ function isRequestedEpochGranted({ site, state }: Facts, reports: VoterReports):
 }
 
 /**
- * If the other site's lease expires within this time (ms), this site waits and is then promoted. Otherwise this site checks again later.
+ * If the other site's lease expires within this time (ms), this site waits and is then promoted. If the lease lasts longer, this site
+ * decides again at its next check.
  */
 const maxLeaseWaitMs = 1500;
 

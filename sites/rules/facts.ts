@@ -1,4 +1,4 @@
-// The types for the facts from which a site decides, and for the steps that a site can take. Facts and steps are plain data.
+// The types for the facts that a site collects, and for the steps that a site can take. Facts and steps are plain data.
 import type { SiteName } from '../config/site-name.ts';
 import type { VoterReports } from '../lease/voter.ts';
 

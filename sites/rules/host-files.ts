@@ -11,7 +11,7 @@ export type HostFileOptions = {
   readonly cfha: string;
   /** Name of PostgreSQL's systemd service, without .service. */
   readonly service: string;
-  readonly guarded: boolean;
+  readonly hasWitnesses: boolean;
   /**
    * Whether the second site runs `check-promote` from cron instead of running the watch. The first site always runs the watch, because only
    * the watch opens that site's gate.
@@ -76,7 +76,7 @@ const createVoterUnit = ({ cfha }: HostFileOptions): HostFile =>
       what: 'A witness of the pair of sites',
       command: `${cfha} global keeper`,
       // The voter writes its record into `stateFolder`.
-      sandbox: buildUnprivilegedSandbox({ writes: [stateFolder], readsHome: true, isAlone: true }),
+      sandbox: buildUnprivilegedSandbox({ writes: [stateFolder], readsHome: true, isIsolated: true }),
     }),
   );
 
@@ -162,7 +162,7 @@ export function listPossibleHostFiles({
 }: Pick<HostFileOptions, 'cfha' | 'service'>): readonly HostFile[] {
   // A witness has no file that a site lacks, so the files of the two sites are the complete list.
   const files = (['first', 'second'] as const).flatMap((host) =>
-    listHostFiles({ host, cfha, service, guarded: true, cron: true }),
+    listHostFiles({ host, cfha, service, hasWitnesses: true, cron: true }),
   );
   return [...new Map(files.map((file) => [file.path, file])).values()];
 }
@@ -172,7 +172,7 @@ export function listHostFiles(wanted: HostFileOptions): readonly HostFile[] {
   if (wanted.host === 'witness') return [createVoterUnit(wanted), logrotateFile];
   return [
     createGateUnit(wanted),
-    ...(wanted.guarded ? [createVoterUnit(wanted)] : []),
+    ...(wanted.hasWitnesses ? [createVoterUnit(wanted)] : []),
     isPromotedByCron(wanted) ? createCronFile(wanted) : createWatchUnit(wanted),
     createBootJobUnit(wanted, wanted.host === 'first' ? 'check-start' : 'check-access'),
     ...createPruneUnits(wanted),

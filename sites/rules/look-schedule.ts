@@ -1,4 +1,4 @@
-// Decides when the watch starts its next look at both sites, and whether a failed check counts toward `failover.failures`.
+// Decides when the watch next reads the state of both sites (a "look"), and whether a failed check counts toward `failover.failures`.
 import type { Facts, Step } from './facts.ts';
 import { leaseDurationMs } from '../lease/majority.ts';
 
@@ -8,7 +8,7 @@ export type LookResult = { readonly facts: Facts; readonly steps: readonly Step[
 type FailoverTiming = { readonly interval: number; readonly failures: number };
 
 /**
- * `beganMs`: when the latest look started. `countedMs`: the start of the latest look for which `countsFailures` was true. Both are times
+ * `beganMs`: when the latest look started. `countedMs`: the start of the latest look for which `isFailureCountDue` was true. Both are times
  * of the monotonic clock, in ms.
  */
 export type LookTimes = { readonly beganMs: number; readonly countedMs: number };
@@ -17,7 +17,7 @@ export type LookTimes = { readonly beganMs: number; readonly countedMs: number }
  * Whether a failed check in this look counts toward `failover.failures`. The watch may look more often than `failover.interval`, but counts
  * only one failure per interval.
  */
-export function countsFailures({ interval }: FailoverTiming, { beganMs, countedMs }: LookTimes): boolean {
+export function isFailureCountDue({ interval }: FailoverTiming, { beganMs, countedMs }: LookTimes): boolean {
   return beganMs - countedMs >= interval * 900;
 }
 
@@ -28,10 +28,10 @@ export function countsFailures({ interval }: FailoverTiming, { beganMs, countedM
 export function calculateNextLookMs(
   failover: FailoverTiming,
   last: LookResult | undefined,
-  looks: LookTimes & { /** Whether the pair has witnesses. */ guarded: boolean },
+  looks: LookTimes & { /** Whether the pair has witnesses. */ hasWitnesses: boolean },
 ): number {
   const interval = failover.interval * 1000;
   const mayHoldLease = last?.facts.server !== 'standby' || last.steps.some((step) => step.do === 'renew lease');
-  if (looks.guarded && mayHoldLease) return looks.beganMs + Math.min(interval, leaseDurationMs(failover) / 6);
+  if (looks.hasWitnesses && mayHoldLease) return looks.beganMs + Math.min(interval, leaseDurationMs(failover) / 6);
   return (last === undefined ? looks.beganMs : looks.countedMs) + interval;
 }

@@ -9,7 +9,7 @@ import {
 } from '../wal-retention/policy.ts';
 import type { VoterReports } from '../lease/voter.ts';
 import { isOtherSiteRogue, isRogue } from './step-down.ts';
-import { hasFollowedLastPrimary } from './role-change.ts';
+import { hasStreamedFromLastPrimary } from './role-change.ts';
 import { canAcquireEpoch, isRenewalBlocked, countWitnessesNeeded } from '../lease/majority.ts';
 
 export type PairStatus = {
@@ -137,7 +137,7 @@ function isPortUnreachable({ gate }: Facts, outside: PortReachability | undefine
 function selectActionWithoutPrimary(facts: Facts): string {
   const { hosts, site } = facts;
   const there = hosts[findOtherSite(site)];
-  if (hasWitnessesForFailover(facts) && !hasFollowedLastPrimary(facts))
+  if (hasWitnessesForFailover(facts) && !hasStreamedFromLastPrimary(facts))
     return `bring ${there} back: this site has no record of streaming from ${there}, and is not promoted. If ${there} is lost, run cfha sites failover --accept-loss`;
   return site === 'second'
     ? `wait for the promotion here, or bring ${there} back`

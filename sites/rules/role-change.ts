@@ -1,7 +1,7 @@
 // Decides whether a site is allowed to rejoin, switch over or fail over. Returns the reason for a refusal.
 import { findOtherSite } from '../config/site-name.ts';
 import type { Facts } from './facts.ts';
-import { isHolder, isRogue } from './step-down.ts';
+import { holdsLastEpoch, isRogue } from './step-down.ts';
 import { isSiteEligible } from './classification.ts';
 import { findAgreedEpoch, calculateEpochWaitMs } from '../lease/majority.ts';
 
@@ -52,7 +52,7 @@ function listRejoinObstacles(facts: Facts): readonly Obstacle[] {
       `this site is the primary, and its gate is open: to exchange the roles, run cfha sites switchover on ${there}`,
     ],
     [
-      server !== 'standby' && startsAs !== 'nothing' && isHolder(facts),
+      server !== 'standby' && startsAs !== 'nothing' && holdsLastEpoch(facts),
       `this site has the last epoch, so it is the primary, and ${there} was promoted without an epoch: run cfha sites rejoin there`,
     ],
   ];
@@ -123,20 +123,23 @@ export function findPermanentObstacle(
   ]);
 }
 
-/** Returns an obstacle to a failover that may disappear by itself, such as missing witnesses; undefined if there is none. */
+/** Returns an obstacle to a failover that may disappear by itself, such as witnesses that do not answer; undefined if there is none. */
 function findTemporaryObstacle(facts: Facts, { acceptLoss }: FailoverOptions): string | undefined {
   const { hosts, site, reports } = facts;
   const [here, there] = [hosts[site], hosts[findOtherSite(site)]];
   return findFirstObstacle([
     [reports !== undefined && calculateEpochWaitMs(reports, site) === undefined, noMajorityText],
     [
-      !acceptLoss && !hasFollowedLastPrimary(facts),
+      !acceptLoss && !hasStreamedFromLastPrimary(facts),
       `${here} may lack changes: it has not streamed from the last primary, or the witnesses do not agree which site that was. Start ${there} again; if ${there} is lost permanently, use --accept-loss`,
     ],
   ]);
 }
 
-/** Whether the other site's PostgreSQL is on a later timeline. The other site was then promoted last, and has the valid data. */
+/**
+ * Whether the other site's PostgreSQL is on a later timeline. A later timeline means that the other site was promoted last, and has the
+ * valid data.
+ */
 function isOtherTimelineLater({ other, timeline }: Facts): boolean {
   return other.answers && timeline !== undefined && other.timeline > timeline;
 }
@@ -151,7 +154,7 @@ function detectMissingWal({ other, timeline }: Facts, received: bigint): 'surely
 }
 
 /** Whether this site has streamed from the last primary that the witnesses report. Always true in a pair without witnesses. */
-export function hasFollowedLastPrimary(facts: Facts): boolean {
+export function hasStreamedFromLastPrimary(facts: Facts): boolean {
   const agreed = facts.reports === undefined ? undefined : findAgreedEpoch(facts.reports);
   return facts.reports === undefined || (agreed !== undefined && isSiteEligible(facts, agreed));
 }

@@ -1,5 +1,5 @@
-// Decides the steps for each situation of a site. An interruption between two steps leaves a safe state, from which the next look
-// continues.
+// Decides which steps a site takes in each `Situation` (classification.ts). An interruption between two steps leaves a safe state, from
+// which the watch continues at its next check.
 import { findOtherSite } from '../config/site-name.ts';
 import { createDecision, type Decision, type Facts, type Step } from './facts.ts';
 import { findSituation, type Situation } from './classification.ts';
@@ -30,7 +30,10 @@ export const rulesBySituation: Readonly<Record<Situation, SituationRule>> = {
   promotion:                   promoteAtFailureLimit,
 };
 
-/** Situations that result from failed checks. The rules for these situations apply only in a look for which `countsFailures` is true. */
+/**
+ * The situations in which a standby cannot reach the other site's PostgreSQL. The watch applies their rules only once per
+ * `failover.interval`; see `isFailureCountDue`.
+ */
 const failureSituations: readonly Situation[] = [
   'failed check',
   'limit without witnesses',
@@ -119,7 +122,7 @@ function continuePromotion(facts: Facts): Decision {
 }
 
 function followPrimary(facts: Facts): Decision {
-  const epoch = findFollowedEpoch(facts);
+  const epoch = findStreamedEpoch(facts);
   const { failures, followed } = facts.state;
   const steps: Step[] = [...planGateClosing(facts)];
   if (failures > 0) steps.push({ do: 'save state', state: { failures: 0 } });
@@ -130,7 +133,7 @@ function followPrimary(facts: Facts): Decision {
 }
 
 /** Returns the other site's epoch, as the other site's voter reports it. Returns undefined unless this site streams from the other site. */
-function findFollowedEpoch({ streams, reports, site }: Facts): number | undefined {
+function findStreamedEpoch({ streams, reports, site }: Facts): number | undefined {
   const report = reports?.other;
   return streams && report?.holder === findOtherSite(site) ? report.epoch : undefined;
 }
@@ -197,8 +200,8 @@ function promoteAtFailureLimit(facts: Facts): Decision {
 }
 
 /**
- * Returns the step that waits until the other site's lease has expired. The step waits 5 % longer, because the clocks may run at different
- * speeds.
+ * Returns the step that waits until the other site's lease has expired. The step waits 5 % longer than the voters report, because the
+ * hosts' clocks may run at different speeds.
  */
 function planLeaseWait({ reports, site }: Facts): readonly Step[] {
   const waitMs = reports && calculateEpochWaitMs(reports, site);

@@ -1,5 +1,5 @@
-// Decides when a primary stops because the other site was promoted. With witnesses, the voters' reports decide. The answer of the other
-// site's PostgreSQL only confirms those reports.
+// Decides when a primary stops because the other site was promoted. In a pair with witnesses, the decision depends on the voters' reports.
+// The answer of the other site's PostgreSQL only confirms those reports.
 import { findOtherSite } from '../config/site-name.ts';
 import { createDecision, type Decision, type Facts, type Step } from './facts.ts';
 import { findAgreedEpoch, isEpochSuperseded } from '../lease/majority.ts';
@@ -14,14 +14,14 @@ function isOtherPrimary({ other, systemId }: Facts): boolean {
  * For a pair without witnesses: whether the other site is a primary that was promoted after this site. If both primaries have the same
  * timeline, the second site steps down.
  */
-export function hasOtherSiteLaterTimeline(facts: Facts): boolean {
+export function isOtherPrimaryPromotedLater(facts: Facts): boolean {
   const { other, timeline = 0, site, reports } = facts;
   if (reports !== undefined || !other.answers || !isOtherPrimary(facts)) return false;
   return other.timeline > timeline || (other.timeline === timeline && site === 'second');
 }
 
 /** Whether the other site has replaced this primary: the witnesses report a later epoch of that site, and that site runs as a primary. */
-export function hasOtherSiteLaterEpoch(facts: Facts): boolean {
+export function isSupersededByOtherSite(facts: Facts): boolean {
   const { reports, site, state } = facts;
   return reports !== undefined && isEpochSuperseded(reports, site, state.epoch) && isOtherPrimary(facts);
 }
@@ -33,14 +33,14 @@ export function isRogue({ server, reports, site, state }: Facts): boolean {
 }
 
 /** Whether this site holds the last epoch, according to a majority of the witnesses. */
-export function isHolder({ reports, site, state }: Facts): boolean {
+export function holdsLastEpoch({ reports, site, state }: Facts): boolean {
   const agreed = reports === undefined ? undefined : findAgreedEpoch(reports);
   return agreed?.holder === site && agreed.epoch === state.epoch;
 }
 
 /** Whether the other site is a rogue: its PostgreSQL is a primary, although this site holds the last epoch. */
 export function isOtherSiteRogue(facts: Facts): boolean {
-  return isHolder(facts) && isOtherPrimary(facts);
+  return holdsLastEpoch(facts) && isOtherPrimary(facts);
 }
 
 const stopPrimarySteps: readonly Step[] = [{ do: 'close gate' }, { do: 'end sessions' }, { do: 'stop server' }];

@@ -2,13 +2,14 @@
 import { readText } from '../../lib/host/files/disk.ts';
 import { isServerProcess } from '../../lib/host/processes/processes.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
-import { readPidFile, type PidFile } from '../../lib/postgres/server/pidfile.ts';
+import { parsePidFile, type PidFile } from '../../lib/postgres/server/pidfile.ts';
 import type { ConnectionTarget } from '../../lib/postgres/client/session.ts';
 import { leaseDurationMs } from '../lease/majority.ts';
 import type { Site } from '../config/site.ts';
 
 /**
- * Returns how long a site waits for an answer of PostgreSQL, in ms. The limit leaves the holder enough time to renew its lease afterwards.
+ * Returns how long a site waits for an answer of PostgreSQL, in ms. The limit leaves the lease holder enough time to renew its lease
+ * afterwards.
  */
 export function answerTimeoutMs({ failover }: Pick<Site['spec'], 'failover'>): number {
   return Math.min(5000, Math.max(800, failover.interval * 800), leaseDurationMs(failover) * 0.4);
@@ -17,7 +18,7 @@ export function answerTimeoutMs({ failover }: Pick<Site['spec'], 'failover'>): n
 /** Returns the content of postmaster.pid; undefined if no postmaster runs on this data directory. */
 export function findPostmaster({ spec, user }: Pick<Site, 'spec' | 'user'>): PidFile | undefined {
   const { data } = spec.postgres;
-  const file = readPidFile(asServiceUser(user, () => readText(`${data}/postmaster.pid`)) ?? '');
+  const file = parsePidFile(asServiceUser(user, () => readText(`${data}/postmaster.pid`)) ?? '');
   const server = { data, uid: user.uid, programs: spec.postgres.programs };
   return file !== undefined && isServerProcess(file.pid, server) ? file : undefined;
 }

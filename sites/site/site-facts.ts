@@ -1,4 +1,4 @@
-// Collects the facts from which a site decides: the state of PostgreSQL on both sites, the voters' reports, and the state of the gate.
+// Collects the facts for a site's decisions: the state of PostgreSQL on both sites, the voters' reports, and the state of the gate.
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { exists, readText } from '../../lib/host/files/disk.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
@@ -14,7 +14,7 @@ import type { Facts, OtherServer, ServerState } from '../rules/facts.ts';
 import { removeImplausibleReports } from '../lease/majority.ts';
 import { getOtherHost, type Site } from '../config/site.ts';
 import { readState } from './saved-state.ts';
-import { selectCheckTls } from '../config/tls.ts';
+import { selectHealthCheckTls } from '../config/tls.ts';
 
 type OwnServer = { readonly server: ServerState; readonly says?: ServerStatus };
 
@@ -39,14 +39,16 @@ async function queryInstance(
 ): Promise<{ says: ServerStatus } | { kind: string; message: string }> {
   const [answer] = await query(target, (rows) => (rows.length === 0 ? serverStatusSql : undefined));
   try {
-    return readQueryResult(answer);
+    return parseStatusResult(answer);
   } catch (error) {
     if (error instanceof OperationalError) return { kind: 'failed', message: error.message };
     throw error;
   }
 }
 
-function readQueryResult(answer: QueryResult | undefined): { says: ServerStatus } | { kind: string; message: string } {
+function parseStatusResult(
+  answer: QueryResult | undefined,
+): { says: ServerStatus } | { kind: string; message: string } {
   if (answer === undefined) return { kind: 'failed', message: 'no answer' };
   return 'rows' in answer ? { says: readServerStatus(answer.rows[0]) } : answer.failure;
 }
@@ -73,7 +75,7 @@ export async function lookAtOtherServer(site: Site): Promise<OtherServer> {
   const target = {
     ...{ host, port: postgres.port, user: database.user, database: database.name, password },
     passwords: database.password_auth,
-    ...selectCheckTls(site.spec, site.user),
+    ...selectHealthCheckTls(site.spec, site.user),
     ...{ as: { uid: 0, gid: 0 }, timeoutMs: answerTimeoutMs(site.spec) },
   };
   const answer = await queryInstance(target);

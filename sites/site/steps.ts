@@ -1,5 +1,5 @@
-// Takes the steps that a site's rules have decided. After a failed step the remaining steps are skipped, and the next look decides
-// again.
+// Takes the steps that a site's rules have decided. After a failed step the remaining steps are skipped, and the watch decides again at its
+// next check.
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { OperationalError, type Argv } from '../../lib/host/processes/exec.ts';
 import { asUserArgv } from '../../lib/host/identity.ts';

@@ -10,7 +10,7 @@ import { probeFromWitnesses } from '../lease/lease.ts';
 import { lookAtSite } from './site-facts.ts';
 import { lockFile } from '../paths.ts';
 import type { Facts, LogLine } from '../rules/facts.ts';
-import { countsFailures, calculateNextLookMs, type LookResult } from '../rules/look-schedule.ts';
+import { isFailureCountDue, calculateNextLookMs, type LookResult } from '../rules/look-schedule.ts';
 import { decideSiteSteps } from '../rules/situations.ts';
 import type { Site } from '../config/site.ts';
 import { readStateChangedMs, readWakeRequestedMs } from './saved-state.ts';
@@ -34,8 +34,8 @@ export async function lookOnce(site: Site, counted: boolean): Promise<LookResult
 }
 
 /**
- * The longest time for one look with its steps, in ms: PostgreSQL may take ten minutes to start. After this time, systemd restarts the
- * watch.
+ * The time limit for one iteration of the watch's loop, in ms: PostgreSQL may take ten minutes to start. After this time, systemd restarts
+ * the watch.
  */
 const maxLookMs = 700_000;
 const watchdogIntervalMs = 15_000;
@@ -63,19 +63,22 @@ async function runWatchLoop(site: Site, last: { began: number }, stopping: () =>
     const beganMs = monotonicMs();
     last.began = beganMs;
     const woken = readWakeRequestedMs();
-    const counted = countsFailures(failover, { beganMs, countedMs });
+    const counted = isFailureCountDue(failover, { beganMs, countedMs });
     const looked = await lookAndLogErrors(site, counted);
     if (looked !== undefined) wasOpen = await handleGateChange(looked.facts, { site, wasOpen });
     if (counted && looked !== undefined) countedMs = beganMs;
     retainWal();
     if (looked?.facts.gate === 'absent') continue;
-    const next = calculateNextLookMs(failover, looked, { beganMs, countedMs, guarded: witnesses !== undefined });
+    const next = calculateNextLookMs(failover, looked, { beganMs, countedMs, hasWitnesses: witnesses !== undefined });
     // A pause of at least 50 ms lets Node.js handle timers and signals.
     await sleepUntilWoken(Math.max(50, next - monotonicMs()), createWakeCondition(woken, stopping));
   }
 }
 
-/** Resets the clients' connections after the gate has closed. Returns whether the gate is open now. */
+/**
+ * Resets the clients' connections if the gate has just closed, and tests the port from the witnesses if the gate has just opened. Returns
+ * whether the gate is open now.
+ */
 async function handleGateChange(
   { gate }: Facts,
   { site, wasOpen }: { site: Site; wasOpen: boolean },
@@ -147,7 +150,7 @@ async function sleepUntilWoken(ms: number, ended: () => boolean): Promise<void> 
     await new Promise((resolve) => setTimeout(resolve, Math.min(100, left)));
 }
 
-/** Returns a log function that skips repeated lines and lines of the level DEBUG. */
+/** Returns a log function that skips lines of the level DEBUG, and any line that equals the previous line. */
 function skipRepeatedLines(log: (line: LogLine) => void): (line: LogLine) => void {
   let last = '';
   return (line) => {

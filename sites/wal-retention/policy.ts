@@ -1,5 +1,5 @@
 // Decides how much WAL a site retains for pg_rewind on the other site. A physical replication slot retains this WAL. No standby uses the
-// slot: the watch advances it. The standby site has such a slot too, because that site may be promoted.
+// slot: the watch advances it. The standby site has such a slot too, because that site might be promoted later.
 import {
   requireRow,
   readBoolean,
@@ -32,7 +32,7 @@ export type RetainedWal = {
   readonly inRecovery: boolean;
   /** The end of WAL on this site. */
   readonly end: Lsn;
-  /** The LSN up to which the other site has written this site's WAL to its disk; undefined if it does not stream. */
+  /** The LSN up to which the other site has flushed this site's WAL; undefined if the other site does not stream. */
   readonly flushed: Lsn | undefined;
 };
 
@@ -158,7 +158,7 @@ export function formatSlotSql(step: SlotStep): string {
 }
 
 /** Parses the result row of `retentionSql`. Throws `OperationalError` if a column is invalid. */
-export function readRetainedWal(answer: Row | undefined): RetainedWal {
+export function parseRetainedWal(answer: Row | undefined): RetainedWal {
   const row = requireRow(answer);
   return {
     inRecovery: readBoolean(row, 'in_recovery'),

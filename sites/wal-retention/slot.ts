@@ -7,7 +7,7 @@ import {
   decideSlotStep,
   createRetentionLogLine,
   retentionSql,
-  readRetainedWal,
+  parseRetainedWal,
   formatSlotSql,
   type RetainedWal,
 } from './policy.ts';
@@ -18,7 +18,7 @@ type SlotSite = Pick<Site, 'spec' | 'site' | 'user'>;
 /** Returns which WAL PostgreSQL retains for the other site; undefined if PostgreSQL does not run or is starting. */
 export async function queryRetainedWal(site: SlotSite): Promise<RetainedWal | undefined> {
   const row = await queryRow(site, retentionSql(getOtherHost(site).host));
-  return row && readRetainedWal(row);
+  return row && parseRetainedWal(row);
 }
 
 /** Creates, advances or drops the retention slot if that is needed. Returns a log line; undefined if there is nothing to report. */

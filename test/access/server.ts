@@ -6,7 +6,7 @@ import { buildRegionContext, type RegionContext } from '../../bootstrap/context.
 import { findNodeLayout } from '../../bootstrap/inventory/node-layout.ts';
 import type { Facts } from '../../bootstrap/look/facts.ts';
 import { formatLookScript } from '../../bootstrap/look/look-script.ts';
-import { readFacts } from '../../bootstrap/look/facts-reader.ts';
+import { parseHostFacts } from '../../bootstrap/look/facts-reader.ts';
 import type { Command, Goal } from '../../bootstrap/plan/goal.ts';
 import { buildAccessWrittenGoal } from '../../bootstrap/plan/goals/access.ts';
 import { buildDatabasesPresentGoal } from '../../bootstrap/plan/goals/data/databases.ts';
@@ -63,7 +63,10 @@ export async function must(argv: Argv, input?: string): Promise<string> {
 
 /** Looks at this host as cfha bootstrap does. The second node has no data yet. */
 export async function look({ spec, layout }: RegionContext): Promise<Facts> {
-  const { host } = readFacts(await run(['sh', '-s'], formatLookScript(spec, layout, { name: 'db1' })), 'postgresql');
+  const { host } = parseHostFacts(
+    await run(['sh', '-s'], formatLookScript(spec, layout, { name: 'db1' })),
+    'postgresql',
+  );
   return { hosts: { db1: host, db2: { ...host, data: { state: 'absent' }, server: { state: 'stopped' } } } };
 }
 

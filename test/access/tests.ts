@@ -4,7 +4,7 @@ import type { Case } from '../suite/case.ts';
 import { setUp } from './set-up.ts';
 import { asClient, asSuperuser, contextOf, create, drift, reach, type Server } from './server.ts';
 import { buildRegionContext } from '../../bootstrap/context.ts';
-import { formatSettingTest, readSettingCheck } from '../../bootstrap/look/setting-test.ts';
+import { formatSettingTest, parseSettingCheck } from '../../bootstrap/look/setting-test.ts';
 import { localExec } from '../../lib/host/processes/local.ts';
 import { createVerifier } from '../../lib/postgres/sql/password-verifier.ts';
 
@@ -104,7 +104,7 @@ async function givenVerifier(server: Server): Promise<void> {
 async function missingTlsFile(server: Server): Promise<void> {
   const settings = { ssl_cert_file: '/etc/passwd', ssl_key_file: '/no such/key', ssl_crl_file: '' };
   const input = formatSettingTest(contextOf(server, { settings }));
-  const { refused } = readSettingCheck(await localExec({ argv: ['sh', '-s'], input }));
+  const { refused } = parseSettingCheck(await localExec({ argv: ['sh', '-s'], input }));
   expectEqual(
     refused.map(({ name }) => name),
     ['ssl_key_file'],

@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { formatProbeScript, readProbe } from '../../bootstrap/look/probe.ts';
+import { formatProbeScript, parseProbeOutput } from '../../bootstrap/look/probe.ts';
 import type { Command } from '../../bootstrap/plan/goal.ts';
 import { buildInstanceInitialisedGoal } from '../../bootstrap/plan/goals/data/first-instance.ts';
 import { startServerArgv } from '../../bootstrap/plan/goals/data/standby-data.ts';
@@ -73,7 +73,7 @@ async function interrupt(move: Move, source: Source, { at, file }: { at: RegExp;
 /** Returns why the preflight refuses the source; undefined if it does not. */
 async function refusal({ to }: Move, source: Source): Promise<string | undefined> {
   const script = formatProbeScript(contextOf(to, { source }));
-  return readProbe(await localExec({ argv: ['sh', '-s'], input: script, timeoutMs: 300_000 })).source;
+  return parseProbeOutput(await localExec({ argv: ['sh', '-s'], input: script, timeoutMs: 300_000 })).source;
 }
 
 async function byDump(move: Move): Promise<void> {

@@ -7,8 +7,8 @@ import { findCibDifferences, listEditCommands } from '../../bootstrap/plan/cib/c
 import { buildDesiredConfiguration } from '../../bootstrap/plan/cib/desired-configuration.ts';
 import { findNodeLayout } from '../../bootstrap/inventory/node-layout.ts';
 import { regionFileSchema } from '../../bootstrap/region-file/schema.ts';
-import { readSurvey, formatSurveyScript } from '../../bootstrap/inventory/survey.ts';
-import { readConfiguration } from '../../lib/pacemaker/cib/configuration.ts';
+import { parseSurvey, formatSurveyScript } from '../../bootstrap/inventory/survey.ts';
+import { parseCibConfiguration } from '../../lib/pacemaker/cib/configuration.ts';
 import { selectDialect } from '../../lib/pacemaker/dialect.ts';
 import { createCibEditor } from '../../lib/pacemaker/pcs.ts';
 import { must, run } from '../testbed/processes.ts';
@@ -50,7 +50,7 @@ async function record(suite: Suite): Promise<void> {
   try {
     const chroot = (argv: readonly string[]) => run({ file: 'chroot', args: [root.dir, ...argv] });
     const asked = await run({ file: 'chroot', args: [root.dir, 'sh', '-c', formatSurveyScript([])] });
-    const survey = readSurvey({ ...asked, code: asked.code });
+    const survey = parseSurvey({ ...asked, code: asked.code });
     const spec = regionFileSchema.parse(recordedRegion);
     const wanted = buildDesiredConfiguration(
       spec,
@@ -59,14 +59,14 @@ async function record(suite: Suite): Promise<void> {
     const editor = createCibEditor(file, selectDialect(survey.versions));
     const commands: string[] = [];
     const mend = async (): Promise<string> => {
-      const found = readConfiguration(readFileSync(join(root.dir, file), 'utf8'));
+      const found = parseCibConfiguration(readFileSync(join(root.dir, file), 'utf8'));
       for (const argv of listEditCommands(findCibDifferences(wanted, found), editor)) {
         const { code, stdout, stderr } = await chroot(argv);
         commands.push(argv.join(' '));
         if (code !== 0) throw new Error(`${suite}: ${argv.join(' ')}: exit code ${String(code)}\n${stdout}${stderr}`);
       }
       const xml = readFileSync(join(root.dir, file), 'utf8');
-      const left = findCibDifferences(wanted, readConfiguration(xml)).flatMap(({ descriptions: says }) => says);
+      const left = findCibDifferences(wanted, parseCibConfiguration(xml)).flatMap(({ descriptions: says }) => says);
       if (left.length > 0) throw new Error(`${suite}: not mended: ${left.join('; ')}\n${xml}`);
       return xml;
     };

@@ -7,7 +7,7 @@ import { listFenceDevices } from '../../bootstrap/inventory/fence-devices.ts';
 import { listDeviceFindings } from '../../bootstrap/preflight/findings/fencing.ts';
 import { findConsistencyProblems } from '../../bootstrap/region-file/consistency.ts';
 import { regionFileSchema } from '../../bootstrap/region-file/schema.ts';
-import { readFenceMetadata, type FenceMetadata } from '../../lib/pacemaker/fence-metadata.ts';
+import { parseFenceMetadata, type FenceMetadata } from '../../lib/pacemaker/fence-metadata.ts';
 import { root } from '../packaging/packages.ts';
 import { installPackages } from '../suite/debian-packages.ts';
 import { aFile, aSurvey } from '../unit/bootstrap/pretend-hosts.ts';
@@ -17,7 +17,9 @@ const page = readFileSync(join(root, 'docs/fence-agents.md'), 'utf8');
 const examples = [...page.matchAll(/^## (.+)\n(?:(?!^## )[^])*?^```yaml\n([^`]+)```/gm)];
 
 function readMetadata(agent: string): FenceMetadata {
-  return readFenceMetadata(execFileSync(`/usr/sbin/${agent}`, ['-o', 'metadata'], { encoding: 'utf8', stdio: 'pipe' }));
+  return parseFenceMetadata(
+    execFileSync(`/usr/sbin/${agent}`, ['-o', 'metadata'], { encoding: 'utf8', stdio: 'pipe' }),
+  );
 }
 
 function judgeExample(yaml: string): readonly string[] {

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { hash } from 'node:crypto';
 import { appendFileSync, copyFileSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { readElf } from '../../scripts/elf.ts';
+import { parseElf } from '../../scripts/elf.ts';
 import { arm64Emulator } from '../../scripts/target-node.ts';
 import { cloneRepository, makePackages, root, runPackaging } from '../packaging/packages.ts';
 import { say } from '../suite/case.ts';
@@ -56,7 +56,7 @@ function checkLicences(workshop: Workshop): readonly string[] {
  * the section headers, at byte 40, depends on the size of the snapshot.
  */
 function removeSnapshot(executable: Buffer): Buffer {
-  const programHeaders = readElf(executable).word(32);
+  const programHeaders = parseElf(executable).word(32);
   if (programHeaders < executable.length * 0.8) throw new Error('the executable has another layout than expected');
   return Buffer.from(executable.subarray(0, programHeaders)).fill(0, 40, 48);
 }

@@ -8,7 +8,7 @@ import { installScripts } from '../../bootstrap/inventory/packages.ts';
 import { authorityPrograms } from '../../bootstrap/certificates/authority.ts';
 import { listGoals } from '../../bootstrap/plan/plan.ts';
 import { formatProbeScript } from '../../bootstrap/look/probe.ts';
-import { describeStorage, formatStorageScript } from '../../bootstrap/files/storage.ts';
+import { deriveNodeStorage, formatStorageScript } from '../../bootstrap/files/storage.ts';
 import { reachGoals } from '../../bootstrap/apply/goal-loop.ts';
 import { formatSurveyScript } from '../../bootstrap/inventory/survey.ts';
 import { pairSchema } from '../../sites/config/schema.ts';
@@ -46,7 +46,7 @@ const specs = [
 
 function scriptsOf(spec: (typeof specs)[number], index: number): Programs {
   const context = aContext(spec);
-  const storage = describeStorage(spec, context.layout, 'db1');
+  const storage = deriveNodeStorage(spec, context.layout, 'db1');
   return {
     [`look-${index}`]: formatLookScript(spec, context.layout, { name: 'db1' }),
     [`probe-${index}`]: formatProbeScript(context),

@@ -1,7 +1,7 @@
 // cfha report: collects what a colleague needs to examine a region, removes the secrets, and writes one archive.
 import { resolve } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { decodeBase64, readScriptOutput } from '../../bootstrap/inventory/script-output.ts';
+import { decodeBase64, parseScriptOutput } from '../../bootstrap/inventory/script-output.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { cleanLines } from '../../lib/host/foreign-text.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
@@ -12,10 +12,10 @@ import { readRegionHistory } from '../../operate/history/command.ts';
 import { collectDiagnosis } from '../diagnosis/command.ts';
 import { runScript, type ReachableHosts } from '../hosts.ts';
 import { writeNewReport } from '../report-files.ts';
-import { readCibFacts } from '../static/cib-facts.ts';
+import { parseCibFacts } from '../static/cib-facts.ts';
 import { formatFirstPage, selectLogSpans } from './contents.ts';
 import { createBundleScript } from './node-script.ts';
-import { listConfiguredSecrets, readSecretFile, redactSecrets } from './secrets.ts';
+import { listConfiguredSecrets, parseSecretFile, redactSecrets } from './secrets.ts';
 import { formatTar, type BundleFile } from './tar.ts';
 import { answersFileName, collectCommandOutputs } from './answers.ts';
 
@@ -45,7 +45,7 @@ export async function reportCommand(
   }
   const reached = { ...hosts, names: hosts.names.filter((name) => !history.missing.some(({ node }) => node === name)) };
   const script = createBundleScript(
-    readCibFacts(history.cib, resource, now.getTime()),
+    parseCibFacts(history.cib, resource, now.getTime()),
     selectLogSpans(history.entries, now.getTime()),
   );
   err('cfha: examining the region, and collecting its logs\n');
@@ -86,14 +86,14 @@ type CollectedNodeFiles = { readonly files: readonly BundleFile[]; readonly secr
 /** Returns the files collected on a node, and the secrets found there. The caller must remove these secrets from all files. */
 async function collectNodeFiles(hosts: ReachableHosts, node: string, text: string): Promise<CollectedNodeFiles> {
   try {
-    const answer = readScriptOutput(await runScript(hosts, node, { text }));
+    const answer = parseScriptOutput(await runScript(hosts, node, { text }));
     return {
       files: answer.all('file').map((line) => {
         const [name = '', content] = line.split(' ');
         if (!/^\w[\w.-]{0,30}$/.test(name)) throw new OperationalError('the node has sent an invalid file name');
         return { name: `${node}/${name}`, text: decodeBase64(content) ?? '' };
       }),
-      secrets: answer.all('secret').flatMap((content) => readSecretFile(decodeBase64(content) ?? '')),
+      secrets: answer.all('secret').flatMap((content) => parseSecretFile(decodeBase64(content) ?? '')),
     };
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;

@@ -1,5 +1,5 @@
 // Removes secrets from the texts of a report: the known secret values, and any text that looks like a secret. Pure.
-import { maskSecrets, secretName } from '../../lib/host/log.ts';
+import { maskSecrets, secretNamePattern } from '../../lib/host/log.ts';
 import { decodeEntities } from '../../lib/pacemaker/cib/xml-parser.ts';
 
 const mask = '***';
@@ -18,18 +18,18 @@ const secretPatterns: readonly (readonly [form: RegExp, rest: string])[] = [
   [/\b(authorization:\s*)(?:\w+\s+)?\S+/gi, `$1${mask}`],
   [/(\b[a-z][a-z0-9+.-]{0,30}:\/\/[^\s:/@]*:)[^\s/]+@/gi, `$1${mask}@`],
   // <nvpair name="password" value="…"/>
-  [new RegExp(`(\\bname="${secretName}"\\s+value=)"[^"]*"`, 'gi'), `$1"${mask}"`],
+  [new RegExp(`(\\bname="${secretNamePattern}"\\s+value=)"[^"]*"`, 'gi'), `$1"${mask}"`],
   // A change in Pacemaker's log: nvpair[@id='fencing-instance_attributes-password']:  @value=…
-  [new RegExp(String.raw`(\[@id='[^']{0,200}-${secretName}'\]:\s+@value=).*`, 'gi'), `$1${mask}`],
+  [new RegExp(String.raw`(\[@id='[^']{0,200}-${secretNamePattern}'\]:\s+@value=).*`, 'gi'), `$1${mask}`],
   // password = …, "password": "…", --password=…
-  [new RegExp(`(\\b(?!${corosyncToken})${secretName}["']?\\s*[=:]\\s*)${value}`, 'gi'), `$1${mask}`],
+  [new RegExp(`(\\b(?!${corosyncToken})${secretNamePattern}["']?\\s*[=:]\\s*)${value}`, 'gi'), `$1${mask}`],
   // ALTER ROLE … PASSWORD '…', E'…' or $tag$…$tag$; also ''…'' inside another SQL string
   [
     /(\bpassword\s+)(?:E?'{2,8}[^'][^\n]{0,1000}|E'(?:[^'\\]|''|\\.)*'|'(?:[^']|'')*'|(\$\w*\$)[^]{0,1000}?\2)/gi,
     `$1${mask}`,
   ],
   // --password …
-  [new RegExp(String.raw`(--${secretName}\s+)(?:'[^']*'|\S+)`, 'gi'), `$1${mask}`],
+  [new RegExp(String.raw`(--${secretNamePattern}\s+)(?:'[^']*'|\S+)`, 'gi'), `$1${mask}`],
 ];
 
 /** Returns the text without secrets. `known` lists the region's secret values, which are masked wherever they occur. */
@@ -38,7 +38,7 @@ export function redactSecrets(text: string, known: readonly string[]): string {
 }
 
 /** Returns the secrets in a password file: the password field of each line in .pgpass format, and every other line as a whole. */
-export function readSecretFile(text: string): readonly string[] {
+export function parseSecretFile(text: string): readonly string[] {
   return text
     .split('\n')
     .map((line) => line.trim())
@@ -49,8 +49,8 @@ export function readSecretFile(text: string): readonly string[] {
     });
 }
 
-/** Returns the passwords in a configuration of Pacemaker. */
+/** Returns the passwords and other secrets in the XML of a CIB. */
 export function listConfiguredSecrets(cib: string): readonly string[] {
-  const pattern = new RegExp(`\\bname="${secretName}"\\s+value="([^"]+)"`, 'gi');
+  const pattern = new RegExp(`\\bname="${secretNamePattern}"\\s+value="([^"]+)"`, 'gi');
   return [...cib.matchAll(pattern)].map(([, secret = '']) => decodeEntities(secret));
 }

@@ -4,7 +4,9 @@ export type BundleFile = { readonly name: string; readonly text: string };
 
 const blockBytes = 512;
 
-/** Returns the archive. Throws if a name is longer than 100 bytes. `time` becomes the modification time of every file. */
+/**
+ * Returns the files as a tar archive. Throws if a file name is longer than 100 bytes. `time` becomes the modification time of every file.
+ */
 export function formatTar(files: readonly BundleFile[], time: Date): Buffer {
   const blocks = files.flatMap(({ name, text }) => {
     const content = Buffer.from(text);

@@ -8,12 +8,13 @@ const probeIntervalMs = 250;
 
 /** Succeeds on a primary only, and does not wait for a standby as a commit would. */
 const probeSql = 'select txid_current()';
-/** SQLSTATEs with which a server reports that it accepts no writes: a standby, or a server that is starting. */
+/** SQLSTATEs with which a standby, or a server that is starting, reports that it accepts no writes. */
 const readOnlyErrors = /^(25006|55000|57P03)$/;
 
 /**
- * Starts to test each server for writes. The returned function ends the test and returns all answers. With `hasGates`, a server that does
- * not answer counts as not writable, because it is behind a closed gate. Without gates, no result is recorded for such a server.
+ * Starts to test each server for writes. The returned function ends the test and returns the result of every attempt. With `hasGates`, a
+ * server that does not answer counts as not writable, because it is behind a closed gate. Without `hasGates`, no result is recorded for a
+ * server that does not answer.
  */
 export function startWriteProber(
   targets: Readonly<Record<string, DatabaseTarget>>,

@@ -1,4 +1,4 @@
-// Opens the client's connection to the database of a drill.
+// Opens the database connections that the clients of a drill use.
 import { getOwnIdentity } from '../../lib/host/identity.ts';
 import type { PasswordMethod } from '../../lib/postgres/client/authentication.ts';
 import { openSession as openGuardedSession, type Session } from '../../lib/postgres/client/session.ts';
@@ -21,7 +21,7 @@ export type DatabaseTarget = Readonly<{
 const connectLimitMs = 1000;
 const queryLimitMs = 2000;
 
-/** The largest result that the client accepts: one query reads all rows of a drill. */
+/** The size limit of a query result. The limit is high because one query reads all rows of a drill. */
 const maxResultBytes = 256 * 1024 * 1024;
 
 export function openDrillSession(target: DatabaseTarget): Promise<Session> {

@@ -54,7 +54,9 @@ function createReconnectingSession(targets: WriteTargets) {
 
 type ReconnectingSession = ReturnType<typeof createReconnectingSession>;
 
-/** Creates the schema of the drills. Returns the error message if that fails; otherwise undefined. */
+/**
+ * Creates the schema `cfha_verify` and the table into which the drills write. Returns the error message if that fails; otherwise undefined.
+ */
 export async function createDrillSchema(targets: WriteTargets): Promise<string | undefined> {
   const own = createReconnectingSession(targets);
   try {
@@ -68,7 +70,7 @@ export async function createDrillSchema(targets: WriteTargets): Promise<string |
   }
 }
 
-/** Drops the schema of the drills. Returns false if no server accepted the query within a minute. */
+/** Drops the schema `cfha_verify`. Returns false if no server accepted the query within a minute. */
 export async function dropDrillSchema(targets: WriteTargets): Promise<boolean> {
   const own = createReconnectingSession(targets);
   for (const end = performance.now() + readBackLimitMs; performance.now() < end; await sleep(reconnectPauseMs)) {

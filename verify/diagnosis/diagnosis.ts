@@ -5,7 +5,7 @@ import { isFailedCheck, judgeStaticChecks } from '../static/checks.ts';
 import type { VerifyFacts } from '../static/facts.ts';
 import { diagnosisSteps, stepForOtherCodes, type DiagnosisStep } from './steps.ts';
 
-/** One reason why a step fails. `command`: the exact remedy, if `cfha status` has one. */
+/** One reason why a diagnosis step fails. `command`: the remedy that `cfha status` recommends; undefined if there is none. */
 export type DiagnosedProblem = {
   readonly code: string;
   readonly says: string;
@@ -66,7 +66,10 @@ export function diagnoseRegion(facts: DiagnosisFacts, file: string | undefined, 
   return { steps, first: worst ?? steps.find(({ command }) => command !== undefined)?.command };
 }
 
-/** Judges the region as `cfha status` does. A server that has a role but did not answer the query on its node counts as not responding. */
+/**
+ * Judges the region as `cfha status` does. A PostgreSQL server counts as not responding if Pacemaker reports it as running but it did not
+ * answer the local query.
+ */
 function judgeStatus({ cib: { view }, nodes }: VerifyFacts, now: Date): RegionStatus {
   const silent = nodes.filter(
     ({ node, server }) => server === undefined && view.nodes.some(({ name, role }) => role && isSameNode(name, node)),

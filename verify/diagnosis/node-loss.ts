@@ -11,25 +11,25 @@ export async function predictNodeLosses({ names, run }: ReachableHosts, view: Vi
         argv: ['crm_simulate', '--live-check', '--run', `--node-fail=${node}`],
         timeoutMs: 20_000,
       });
-      if (code === 0) return [{ node, says: describeReaction(stdout, view, node) }];
+      if (code === 0) return [{ node, says: describeNodeLossReaction(stdout, view, node) }];
     }
     return [];
   };
   return (await Promise.all(view.nodes.filter(({ online }) => online).map(({ name }) => predict(name)))).flat();
 }
 
-function describeReaction(output: string, view: View, lost: string): string {
+function describeNodeLossReaction(output: string, view: View, lost: string): string {
   const summary = output.split('Transition Summary:')[1] ?? '';
   const fencing = summary.includes('* Fence ') ? `${lost} is fenced` : `${lost} is NOT fenced`;
   const primary = findPrimaryNode(view)?.name ?? lost;
   if (primary !== lost) return `${fencing}; ${primary} stays the primary`;
   const promotedNode = findPromotedNode(summary, view);
   if (promotedNode !== undefined) return `${fencing}; ${promotedNode} is promoted`;
-  // With several standbys, none has a promotion score until they have held an election, so the simulation shows no promotion.
+  // With several standbys, the simulation shows no promotion: a standby gets its promotion score only after an election.
   return `${fencing}; ${view.nodes.length > 2 ? 'a promotion depends on the election of the standbys' : 'NO node is promoted'}`;
 }
 
-/** Reads lines such as `* Promote    postgresql:1   ( Unpromoted -> Promoted db2 )`. */
+/** Returns the node that the simulation promotes, from a line such as `* Promote    postgresql:1   ( Unpromoted -> Promoted db2 )`. */
 function findPromotedNode(summary: string, view: View): string | undefined {
   const promotion = summary
     .split('\n')

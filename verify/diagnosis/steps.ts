@@ -2,13 +2,16 @@
 // status` and `cfha verify` that make it fail.
 
 export type DiagnosisStep = {
-  /** The section of Appendix C. */
+  /** The section of the reference architecture's Appendix C; `-` if the appendix has no such step. */
   readonly section: string;
   /** The condition that must hold. */
   readonly says: string;
   /** Codes of `cfha verify` and `cfha status` that show that the condition does not hold. */
   readonly codes: readonly string[];
-  /** The command to suggest if `cfha status` has no exact one. NODE, CLONE and REGION are placeholders for the actual names. */
+  /**
+   * The command to suggest if `cfha status` recommends no command for the step's problems. NODE, CLONE and REGION are placeholders for the
+   * actual names.
+   */
   readonly command: string;
 };
 
@@ -112,7 +115,7 @@ export const diagnosisSteps: readonly DiagnosisStep[] = [
   },
 ];
 
-/** The last step, which collects all codes that no step of `diagnosisSteps` lists. */
+/** The last diagnosis step, which collects all problem codes that no step of `diagnosisSteps` lists. */
 export const stepForOtherCodes: Omit<DiagnosisStep, 'codes'> = {
   section: '-',
   says: 'all other checks of cfha verify hold',

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Writer } from '../client/writer.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
-import type { DrillSituation, Drill, DrillObservation, HostStates } from './drill.ts';
+import type { DrillBaseline, Drill, DrillObservation, HostStates } from './drill.ts';
 import type { PerformedStep } from './result.ts';
 import type { DrillContext, DrillSystem } from './system.ts';
 
@@ -11,22 +11,22 @@ export const pollIntervalMs = 500;
 export class DrillInterrupted extends Error {}
 export class StepFailed extends Error {}
 
-export type DrillRun<Situation extends DrillSituation, State> = {
-  readonly drill: Drill<Situation, State>;
-  readonly situation: Situation;
-  readonly system: DrillSystem<Situation, State>;
+export type DrillRun<Baseline extends DrillBaseline, State> = {
+  readonly drill: Drill<Baseline, State>;
+  readonly baseline: Baseline;
+  readonly system: DrillSystem<Baseline, State>;
   readonly writer: Writer;
-  /** The hosts' states at the start of the drill. Each step `healthy` replaces them with the current states. */
+  /** The hosts' states at the start of the drill. A step of the kind `healthy` replaces them with the current states. */
   before: HostStates<State>;
   readonly steps: PerformedStep[];
   /** The time of each failure that a step caused. */
   readonly breaksMs: number[];
-  /** True if an administrator has interrupted the drill. The failures are still undone. */
+  /** True if an administrator has interrupted the drill. cfha then still undoes the failures that the drill has caused. */
   interrupted: boolean;
   stopLoad: (() => Promise<void>) | undefined;
 };
 
-export async function observeSystem<S extends DrillSituation, State>({
+export async function observeSystem<S extends DrillBaseline, State>({
   system,
   writer,
   before,

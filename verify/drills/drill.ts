@@ -1,8 +1,8 @@
 // A drill, as data: the failure that it causes, the script that undoes it, and what must hold during and after it. player.ts runs drills on
-// a region or on a pair of sites. Both are called the system.
+// a region or on a pair of sites. In this directory, "the system" means that region or pair.
 
-/** The roles and the replication mode before a drill. `RegionSituation` and `PairSituation` have these fields and more. */
-export type DrillSituation = {
+/** The roles and the replication mode before a drill. `RegionBaseline` and `PairBaseline` have these fields and more. */
+export type DrillBaseline = {
   readonly primary: string;
   readonly standby: string;
   readonly mode: 'async' | 'sync';
@@ -14,7 +14,7 @@ export type HostStates<State> = Readonly<Record<string, State | undefined>>;
 /** One reading of all hosts and of the client while a drill runs. */
 export type DrillObservation<State> = {
   readonly states: HostStates<State>;
-  /** The hosts' states at the start of the drill. Each step `healthy` replaces them with the current states. */
+  /** The hosts' states at the start of the drill. A step of the kind `healthy` replaces them with the current states. */
   readonly before: HostStates<State>;
   /** Milliseconds since the server last acknowledged a write. */
   readonly sinceAcknowledgedMs: number;
@@ -49,7 +49,7 @@ export type DrillStep<State> =
       readonly seconds: number;
       readonly until: (observation: DrillObservation<State>) => boolean;
       /** A node that must go down. The step fails if that node still answers after 30 s and has not rebooted. */
-      readonly mustGoDown?: string;
+      readonly nodeExpectedDown?: string;
     }
   /** The condition must hold in every observation for `seconds`. */
   | {
@@ -66,19 +66,17 @@ export type DrillStep<State> =
 /** A script that undoes a failure. The script must succeed when it runs twice, and when there was no failure. */
 export type UndoScript = { readonly on: string; readonly script: string };
 
-export type ExpectedOutcome<Situation> = {
+export type ExpectedOutcome<Baseline> = {
   readonly primary: 'stays' | 'moves' | 'either';
   /** The nodes that must reboot during the drill; any other reboot fails the drill. With `any`, reboots are not checked. */
-  readonly rebooted: (situation: Situation) => readonly string[] | 'any';
-  /**
-   * `async` allows the loss of the last acknowledged writes with asynchronous replication. With synchronous replication no loss is allowed.
-   */
+  readonly rebooted: (baseline: Baseline) => readonly string[] | 'any';
+  /** Whether acknowledged writes are allowed to be lost. `async`: yes, but only if the replication is asynchronous. */
   readonly loss: 'never' | 'async';
   /** The longest allowed time without an acknowledged write. */
   readonly gapSeconds: number;
 };
 
-export type Drill<Situation, State> = {
+export type Drill<Baseline, State> = {
   readonly name: string;
   readonly says: string;
   readonly breaks: string;
@@ -86,13 +84,13 @@ export type Drill<Situation, State> = {
   readonly clients: string;
   readonly undone: string;
   readonly source: string;
-  /** Returns why the drill cannot run in this situation; undefined if it can. */
-  readonly refuse?: (situation: Situation) => string | undefined;
+  /** Returns why the drill cannot run on a system with this baseline; undefined if the drill can run. */
+  readonly refuse?: (baseline: Baseline) => string | undefined;
   /** True if the administrator has selected this drill by name. If the drill is then refused, the whole verification fails. */
   readonly isRequired?: boolean;
-  readonly steps: (situation: Situation) => readonly DrillStep<State>[];
-  readonly undo: (situation: Situation) => readonly UndoScript[];
-  readonly expected: ExpectedOutcome<Situation>;
+  readonly steps: (baseline: Baseline) => readonly DrillStep<State>[];
+  readonly undo: (baseline: Baseline) => readonly UndoScript[];
+  readonly expected: ExpectedOutcome<Baseline>;
   /** Seconds within which the system must be healthy after the drill; undefined: `SystemLimits.healthySeconds` applies. */
   readonly seconds?: number;
 };

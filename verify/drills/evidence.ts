@@ -19,7 +19,7 @@ export async function readClockOffsets(hosts: ReachableHosts): Promise<ClockOffs
 
 type JournalQuery = { readonly offsets: ClockOffsets; readonly services: string };
 
-/** Returns the lines that the services have logged since `sinceMs`, from each host that answers. */
+/** Returns the journal lines that the programs in `services` have logged since `sinceMs`, from each host that answers. */
 export async function readJournals(
   hosts: ReachableHosts,
   sinceMs: number,
@@ -43,8 +43,8 @@ type DrillEvidence = {
 };
 
 /**
- * Summarizes the client's writes, and finds the failover phases of the longest gap. The phases start at the last failure before the end of
- * that gap.
+ * Summarizes the client's writes, and finds the failover phases within the longest gap between acknowledged writes. The phases start at the
+ * last failure before the end of that gap.
  */
 export function measureDrill(
   written: WriteRecord,

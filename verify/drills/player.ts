@@ -5,7 +5,7 @@ import { startWriter } from '../client/writer.ts';
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { selectPhaseLines } from '../measure/phases.ts';
 import { findWriteOverlap, listWritableSpans } from '../measure/writable-spans.ts';
-import type { DrillSituation, Drill, DrillStep } from './drill.ts';
+import type { DrillBaseline, Drill, DrillStep } from './drill.ts';
 import { measureDrill, readClockOffsets, readJournals } from './evidence.ts';
 import type { DrillMeasurements } from './result.ts';
 import {
@@ -20,9 +20,9 @@ import { loadClientCount, performDrillStep } from './steps.ts';
 import type { DrillContext, DrillSystem } from './system.ts';
 import { recordUndoScripts, runRecordedUndo, joinUndoScripts } from './undo.ts';
 
-export async function runDrill<S extends DrillSituation, State>(
+export async function runDrill<S extends DrillBaseline, State>(
   drill: Drill<S, State>,
-  situation: S,
+  baseline: S,
   system: DrillSystem<S, State>,
 ): Promise<DrillMeasurements> {
   const { context, journal, failback } = system;
@@ -32,12 +32,12 @@ export async function runDrill<S extends DrillSituation, State>(
   const writer = startWriter(context.writeTargets);
   const first = await system.observe();
   const run: DrillRun<S, State> = {
-    ...{ drill, situation, system, writer, before: first },
+    ...{ drill, baseline, system, writer, before: first },
     ...{ steps: [], breaksMs: [], interrupted: false, stopLoad: undefined },
   };
   await performDrillSteps(run);
   await run.stopLoad?.();
-  // The failback also makes clients wait. So the time and the primary are recorded now, before the failback starts.
+  // The failback also makes clients wait. So the end of the failover and the new primary are recorded now, before the failback starts.
   const failedOver = failback && { untilMs: timeOfDayMs(), primary: system.primaryIn(await system.observe()) };
   const { healthyMs, lacks, states } = await recoverSystem(run);
   const written = await writer.stop();
@@ -58,15 +58,15 @@ export async function runDrill<S extends DrillSituation, State>(
 }
 
 /** Performs all steps of the drill, until one fails or an administrator interrupts the drill. */
-async function performDrillSteps<S extends DrillSituation, State>(run: DrillRun<S, State>): Promise<void> {
-  const { drill, situation, system } = run;
+async function performDrillSteps<S extends DrillBaseline, State>(run: DrillRun<S, State>): Promise<void> {
+  const { drill, baseline, system } = run;
   try {
     await performLoggedStep(run, 'clients write', () => waitForFirstWrites(run));
     await performLoggedStep(run, 'the undo scripts are recorded', async () => {
-      const problem = await recordUndoScripts(system.context.hosts, drill.undo(situation));
+      const problem = await recordUndoScripts(system.context.hosts, drill.undo(baseline));
       if (problem !== undefined) throw new StepFailed(problem);
     });
-    for (const step of drill.steps(situation))
+    for (const step of drill.steps(baseline))
       await performLoggedStep(run, describeStep(step, system.subject), () => performDrillStep(step, run));
   } catch (error) {
     if (error instanceof DrillInterrupted) run.interrupted = true;
@@ -75,7 +75,7 @@ async function performDrillSteps<S extends DrillSituation, State>(run: DrillRun<
 }
 
 /** Performs a step, and adds it to the report with its time and, if it failed, its error. */
-async function performLoggedStep<S extends DrillSituation, State>(
+async function performLoggedStep<S extends DrillBaseline, State>(
   { steps, system }: DrillRun<S, State>,
   says: string,
   perform: () => Promise<void>,
@@ -98,7 +98,7 @@ function describeStep<State>(step: DrillStep<State>, subject: string): string {
   return step.says;
 }
 
-async function waitForFirstWrites<S extends DrillSituation, State>(run: DrillRun<S, State>): Promise<void> {
+async function waitForFirstWrites<S extends DrillBaseline, State>(run: DrillRun<S, State>): Promise<void> {
   const { context, limits } = run.system;
   for (
     const end = monotonicMs() + 30_000;
@@ -109,22 +109,22 @@ async function waitForFirstWrites<S extends DrillSituation, State>(run: DrillRun
 }
 
 /** Undoes the failure, and waits until the system is healthy. `lacks` in the result lists the problems that remain after the time limit. */
-async function recoverSystem<S extends DrillSituation, State>(run: DrillRun<S, State>) {
-  const { drill, situation, system } = run;
-  const open = new Set(joinUndoScripts(drill.undo(situation)).keys());
+async function recoverSystem<S extends DrillBaseline, State>(run: DrillRun<S, State>) {
+  const { drill, baseline, system } = run;
+  const open = new Set(joinUndoScripts(drill.undo(baseline)).keys());
   const end = monotonicMs() + (drill.seconds ?? system.limits.healthySeconds) * 1000;
   system.context.log(`undoing the failure, and waiting until the ${system.subject} is healthy`);
   for (;;) {
     await runPendingUndos(open, system.context);
     const { states, sinceAcknowledgedMs } = await observeSystem(run);
     const lacks = [
-      ...system.problems(states, situation),
+      ...system.problems(states, baseline),
       ...[...open].map((host) => `${host}: the undo script has not succeeded`),
-      ...(sinceAcknowledgedMs < system.limits.silenceMs ? [] : ['clients cannot write']),
+      ...(sinceAcknowledgedMs < system.limits.maxWriteGapMs ? [] : ['clients cannot write']),
     ];
     if (lacks.length === 0) return { healthyMs: timeOfDayMs(), lacks, states };
     if (monotonicMs() > end) return { healthyMs: undefined, lacks, states };
-    if (open.size === 0) await system.failback?.proceed(states, situation);
+    if (open.size === 0) await system.failback?.proceed(states, baseline);
     await sleep(pollIntervalMs);
   }
 }

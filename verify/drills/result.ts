@@ -2,7 +2,7 @@
 import type { LogLine, FailoverPhase } from '../measure/phases.ts';
 import type { WriteOverlap, WritableSpan } from '../measure/writable-spans.ts';
 import type { WriteSummary } from '../measure/writes.ts';
-import type { DrillSituation, Drill } from './drill.ts';
+import type { DrillBaseline, Drill } from './drill.ts';
 
 export type PerformedStep = { readonly says: string; readonly atMs: number; readonly failed: string | undefined };
 
@@ -18,7 +18,7 @@ export type DrillMeasurements = {
   readonly primaryAfter: string | undefined;
   readonly rebooted: readonly string[];
   readonly measure: WriteSummary;
-  /** Acknowledged writes in each second of the drill, for the timeline. */
+  /** The number of acknowledged writes in each second of the drill, for the chart in the HTML report. */
   readonly perSecond: readonly number[];
   readonly overlap: WriteOverlap | undefined;
   readonly spans: readonly WritableSpan[];
@@ -42,10 +42,10 @@ export type DrillResult = {
   readonly played: DrillMeasurements | undefined;
 };
 
-type DrillToJudge<Situation> = Pick<Drill<Situation, never>, 'name' | 'says' | 'expected'>;
-type DrillConditions<Situation> = { readonly situation: Situation; readonly limits: ClientLimits };
+type DrillToJudge<Baseline> = Pick<Drill<Baseline, never>, 'name' | 'says' | 'expected'>;
+type DrillConditions<Baseline> = { readonly baseline: Baseline; readonly limits: ClientLimits };
 
-export function judgeDrill<S extends DrillSituation>(
+export function judgeDrill<S extends DrillBaseline>(
   drill: DrillToJudge<S>,
   played: DrillMeasurements,
   conditions: DrillConditions<S>,
@@ -54,25 +54,25 @@ export function judgeDrill<S extends DrillSituation>(
     ...played.steps.flatMap(({ says, failed }) => (failed === undefined ? [] : [`${says}: ${failed}`])),
     ...(played.interrupted ? ['interrupted'] : []),
     ...findDataProblems(drill, played, conditions),
-    ...findRecoveryProblems(drill, played, conditions.situation),
+    ...findRecoveryProblems(drill, played, conditions.baseline),
   ];
   return {
-    ...{ name: drill.name, says: drill.says, because, played, primaryBefore: conditions.situation.primary },
+    ...{ name: drill.name, says: drill.says, because, played, primaryBefore: conditions.baseline.primary },
     verdict: because.length === 0 ? 'held' : 'broken',
     notes: listDrillNotes(played, mayLoseCommits(drill, conditions)),
   };
 }
 
-function mayLoseCommits<S extends DrillSituation>(
+function mayLoseCommits<S extends DrillBaseline>(
   { expected }: DrillToJudge<S>,
-  { situation, limits }: DrillConditions<S>,
+  { baseline, limits }: DrillConditions<S>,
 ): boolean {
-  return expected.loss === 'async' && situation.mode === 'async' && !limits.noLoss;
+  return expected.loss === 'async' && baseline.mode === 'async' && !limits.noLoss;
 }
 
 const listTextIf = (is: boolean, text: string): readonly string[] => (is ? [text] : []);
 
-function findDataProblems<S extends DrillSituation>(
+function findDataProblems<S extends DrillBaseline>(
   drill: DrillToJudge<S>,
   { measure, overlap }: DrillMeasurements,
   conditions: DrillConditions<S>,
@@ -94,21 +94,21 @@ function findDataProblems<S extends DrillSituation>(
   ];
 }
 
-function findRecoveryProblems<S extends DrillSituation>(
+function findRecoveryProblems<S extends DrillBaseline>(
   { expected }: DrillToJudge<S>,
   { primaryAfter, rebooted, lacks }: DrillMeasurements,
-  situation: S,
+  baseline: S,
 ): readonly string[] {
-  const mustReboot = expected.rebooted(situation);
-  const hasMoved = primaryAfter !== situation.primary;
+  const mustReboot = expected.rebooted(baseline);
+  const hasMoved = primaryAfter !== baseline.primary;
   const unexpected = mustReboot === 'any' ? [] : rebooted.filter((node) => !mustReboot.includes(node));
   const missing = mustReboot === 'any' ? [] : mustReboot.filter((node) => !rebooted.includes(node));
   return [
     ...listTextIf(
       expected.primary === 'stays' && hasMoved,
-      `the primary had to stay on ${situation.primary}, but is on ${primaryAfter ?? 'no node'}`,
+      `the primary had to stay on ${baseline.primary}, but is on ${primaryAfter ?? 'no node'}`,
     ),
-    ...listTextIf(expected.primary === 'moves' && !hasMoved, `the primary is still on ${situation.primary}`),
+    ...listTextIf(expected.primary === 'moves' && !hasMoved, `the primary is still on ${baseline.primary}`),
     ...unexpected.map((node) => `${node} rebooted unexpectedly`),
     ...missing.map((node) => `${node} did not reboot`),
     ...lacks.map((problem) => `no recovery without an administrator: ${problem}`),
@@ -132,7 +132,7 @@ function listDrillNotes(
 }
 
 export function buildSkippedDrillResult(
-  { name, says }: Pick<DrillToJudge<DrillSituation>, 'name' | 'says'>,
+  { name, says }: Pick<DrillToJudge<DrillBaseline>, 'name' | 'says'>,
   verdict: 'refused' | 'not played',
   { because, primary }: { readonly because: string; readonly primary: string },
 ): DrillResult {

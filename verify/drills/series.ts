@@ -1,17 +1,17 @@
 // Runs drills one after the other. Each drill starts only if the system is healthy.
-import type { DrillSituation, Drill } from './drill.ts';
+import type { DrillBaseline, Drill } from './drill.ts';
 import { runDrill } from './player.ts';
 import { buildSkippedDrillResult, judgeDrill, type ClientLimits, type DrillResult } from './result.ts';
 import type { DrillSystem } from './system.ts';
 
-type DrillSeries<Situation> = {
+type DrillSeries<Baseline> = {
   /** The primary and the standbys before the first drill. */
-  readonly first: Situation;
+  readonly first: Baseline;
   readonly limits: ClientLimits;
   readonly progress: (result: DrillResult) => void;
 };
 
-export async function runDrills<S extends DrillSituation, State>(
+export async function runDrills<S extends DrillBaseline, State>(
   drills: readonly Drill<S, State>[],
   system: DrillSystem<S, State>,
   series: DrillSeries<S>,
@@ -30,7 +30,7 @@ export async function runDrills<S extends DrillSituation, State>(
 }
 
 /** Returns why the remaining drills must be skipped; undefined if the next drill can run. */
-function findReasonToStopDrills<S extends DrillSituation, State>(
+function findReasonToStopDrills<S extends DrillBaseline, State>(
   results: readonly DrillResult[],
   { subject, context }: DrillSystem<S, State>,
 ): string | undefined {
@@ -41,8 +41,8 @@ function findReasonToStopDrills<S extends DrillSituation, State>(
 }
 
 /**
- * Returns true if the system did not recover, had two writable servers, or the drill was interrupted. Also returns true if the drill
- * `fence` failed, because later drills rely on fencing.
+ * Returns true if the system did not recover, if two servers accepted writes at the same time, or if the drill was interrupted. Also
+ * returns true if the drill `fence` failed, because later drills rely on fencing.
  */
 function forbidsFurtherDrills({ verdict, played, name }: DrillResult): boolean {
   const isDamaged =
@@ -50,21 +50,21 @@ function forbidsFurtherDrills({ verdict, played, name }: DrillResult): boolean {
   return isDamaged || (name === 'fence' && verdict === 'broken');
 }
 
-async function runIfHealthy<S extends DrillSituation, State>(
+async function runIfHealthy<S extends DrillBaseline, State>(
   drill: Drill<S, State>,
   system: DrillSystem<S, State>,
   { first, limits }: DrillSeries<S>,
 ): Promise<DrillResult> {
-  const situation = await system.waitUntilHealthy();
-  if (typeof situation === 'string')
-    return buildSkippedDrillResult(drill, 'not played', { because: situation, primary: first.primary });
-  const refusal = drill.refuse?.(situation);
+  const baseline = await system.waitUntilHealthy();
+  if (typeof baseline === 'string')
+    return buildSkippedDrillResult(drill, 'not played', { because: baseline, primary: first.primary });
+  const refusal = drill.refuse?.(baseline);
   if (refusal !== undefined)
     return buildSkippedDrillResult(drill, drill.isRequired === true ? 'not played' : 'refused', {
       because: refusal,
-      primary: situation.primary,
+      primary: baseline.primary,
     });
   system.context.log(`-- ${drill.name}: ${drill.says}`);
-  const result = judgeDrill(drill, await runDrill(drill, situation, system), { situation, limits });
-  return { ...result, notes: [...result.notes, ...(system.failback?.notes(result, situation) ?? [])] };
+  const result = judgeDrill(drill, await runDrill(drill, baseline, system), { baseline, limits });
+  return { ...result, notes: [...result.notes, ...(system.failback?.notes(result, baseline) ?? [])] };
 }

@@ -2,7 +2,7 @@
 import { startLoadClients } from '../client/writer.ts';
 import { runScript } from '../hosts.ts';
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
-import type { DrillSituation, DrillObservation, DrillStep } from './drill.ts';
+import type { DrillBaseline, DrillObservation, DrillStep } from './drill.ts';
 import { observeSystem, waitForNextPoll, StepFailed, type DrillRun } from './drill-run.ts';
 import { runRecordedUndo } from './undo.ts';
 
@@ -10,11 +10,11 @@ export const loadClientCount = 8;
 
 type StepOfKind<State, Do> = Extract<DrillStep<State>, { do: Do }>;
 
-export async function performDrillStep<S extends DrillSituation, State>(
+export async function performDrillStep<S extends DrillBaseline, State>(
   step: DrillStep<State>,
   run: DrillRun<S, State>,
 ): Promise<void> {
-  const { drill, system, situation } = run;
+  const { drill, system, baseline } = run;
   const { hosts, writeTargets } = system.context;
   switch (step.do) {
     case 'run':
@@ -32,7 +32,7 @@ export async function performDrillStep<S extends DrillSituation, State>(
       await waitForCondition(
         {
           seconds: drill.seconds ?? system.limits.healthySeconds,
-          until: ({ states }) => system.problems(states, situation).length === 0,
+          until: ({ states }) => system.problems(states, baseline).length === 0,
         },
         run,
       );
@@ -44,7 +44,7 @@ export async function performDrillStep<S extends DrillSituation, State>(
   }
 }
 
-async function runStepScript<S extends DrillSituation, State>(
+async function runStepScript<S extends DrillBaseline, State>(
   step: StepOfKind<State, 'run'>,
   { system, breaksMs }: DrillRun<S, State>,
 ): Promise<void> {
@@ -58,7 +58,7 @@ async function runStepScript<S extends DrillSituation, State>(
     throw new StepFailed(`${result.failure ?? `exit code ${String(result.code)}`}: ${output.slice(-600)}`);
 }
 
-async function pollStepScript<S extends DrillSituation, State>(
+async function pollStepScript<S extends DrillBaseline, State>(
   step: StepOfKind<State, 'poll'>,
   { system: { context } }: DrillRun<S, State>,
 ): Promise<void> {
@@ -74,31 +74,33 @@ async function pollStepScript<S extends DrillSituation, State>(
   }
 }
 
-const rebootBeginLimitMs = 30_000;
+const maxShutdownWaitMs = 30_000;
 
-async function waitForCondition<S extends DrillSituation, State>(
-  { seconds, until, mustGoDown }: Pick<StepOfKind<State, 'wait'>, 'seconds' | 'until' | 'mustGoDown'>,
+async function waitForCondition<S extends DrillBaseline, State>(
+  { seconds, until, nodeExpectedDown }: Pick<StepOfKind<State, 'wait'>, 'seconds' | 'until' | 'nodeExpectedDown'>,
   run: DrillRun<S, State>,
 ): Promise<void> {
   const { system } = run;
   const startedMs = monotonicMs();
   const isStillRunning = ({ states, before }: DrillObservation<State>): boolean =>
-    mustGoDown !== undefined &&
-    states[mustGoDown] !== undefined &&
-    !system.rebooted(states, before).includes(mustGoDown);
+    nodeExpectedDown !== undefined &&
+    states[nodeExpectedDown] !== undefined &&
+    !system.rebooted(states, before).includes(nodeExpectedDown);
   for (;;) {
     const observation = await observeSystem(run);
     if (until(observation)) return;
     const waitedMs = monotonicMs() - startedMs;
     if (waitedMs > seconds * 1000)
       throw new StepFailed(`did not happen within ${String(seconds)} s; ${system.describe(observation)}`);
-    if (waitedMs > rebootBeginLimitMs && isStillRunning(observation))
-      throw new StepFailed(`${mustGoDown ?? ''} still runs and has not rebooted; ${system.describe(observation)}`);
+    if (waitedMs > maxShutdownWaitMs && isStillRunning(observation))
+      throw new StepFailed(
+        `${nodeExpectedDown ?? ''} still runs and has not rebooted; ${system.describe(observation)}`,
+      );
     await waitForNextPoll(system.context);
   }
 }
 
-async function checkConditionStaysTrue<S extends DrillSituation, State>(
+async function checkConditionStaysTrue<S extends DrillBaseline, State>(
   step: StepOfKind<State, 'stays'>,
   run: DrillRun<S, State>,
 ): Promise<void> {

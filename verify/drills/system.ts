@@ -1,9 +1,9 @@
-// The interface to the system on which a drill runs. A region and a pair of sites each implement this interface.
+// The interface between a drill and the system under test. A region and a pair of sites each implement this interface.
 import type { WriteTargets } from '../client/writer.ts';
 import type { DatabaseTarget } from '../client/session.ts';
 import type { ReachableHosts } from '../hosts.ts';
 import type { PhaseLogPatterns } from '../measure/phases.ts';
-import type { DrillSituation, DrillObservation, HostStates } from './drill.ts';
+import type { DrillBaseline, DrillObservation, HostStates } from './drill.ts';
 import type { DrillResult } from './result.ts';
 
 /** A drill's access to the hosts, the database and the terminal. */
@@ -17,23 +17,25 @@ export type DrillContext = {
   readonly isInterrupted: () => boolean;
 };
 
-export type DrillSystem<Situation extends DrillSituation, State> = {
+export type DrillSystem<Baseline extends DrillBaseline, State> = {
   readonly subject: 'region' | 'pair';
   readonly context: DrillContext;
   readonly observe: () => Promise<HostStates<State>>;
   /** Returns the reasons why the system is not healthy; an empty list if it is healthy. */
-  readonly problems: (states: HostStates<State>, situation: Situation) => readonly string[];
+  readonly problems: (states: HostStates<State>, baseline: Baseline) => readonly string[];
   readonly primaryIn: (states: HostStates<State>) => string | undefined;
   readonly rebooted: (now: HostStates<State>, before: HostStates<State>) => readonly string[];
   /** Returns the observation in one line, for the error message of a step. */
   readonly describe: (observation: DrillObservation<State>) => string;
-  /** Waits until the system is healthy. Returns the situation, or a text with the reason why it is not healthy. */
-  readonly waitUntilHealthy: () => Promise<Situation | string>;
+  /**
+   * Waits until the system is healthy. Returns the baseline for the next drill; after a timeout, the reason why the system is not healthy.
+   */
+  readonly waitUntilHealthy: () => Promise<Baseline | string>;
   /** Makes the first site the primary again after a failover. Undefined for a region, which needs no failback. */
   readonly failback?: {
     /** Runs the next command of the failback, if one is due. */
-    readonly proceed: (states: HostStates<State>, situation: Situation) => Promise<void>;
-    readonly notes: (result: DrillResult, situation: Situation) => readonly string[];
+    readonly proceed: (states: HostStates<State>, baseline: Baseline) => Promise<void>;
+    readonly notes: (result: DrillResult, baseline: Baseline) => readonly string[];
   };
   /** True for a pair of sites, whose gates drop packets: a server that does not answer accepts no writes. */
   readonly hasGates: boolean;
@@ -43,7 +45,7 @@ export type DrillSystem<Situation extends DrillSituation, State> = {
 
 /** Selects the log lines that show the phases of a failover. */
 export type JournalSource = {
-  /** A regular expression for the names of the services whose logs are read. */
+  /** A regular expression for the names of the programs whose journal lines are read. */
   readonly services: string;
   readonly signs: PhaseLogPatterns;
   /** The ID of the virtual IP's resource; a pair of sites has none. */
@@ -58,5 +60,5 @@ export type SystemLimits = {
   /** The time within which the system must be healthy after a drill. */
   readonly healthySeconds: number;
   /** The system counts as healthy only if the last write was acknowledged within this time. */
-  readonly silenceMs: number;
+  readonly maxWriteGapMs: number;
 };

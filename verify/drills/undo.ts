@@ -1,5 +1,5 @@
 // Records the undo scripts of a drill on the hosts before any failure is caused, and runs them. If cfha does not run the scripts within 20
-// minutes, a timer on each host does.
+// minutes, a systemd timer on each host runs them.
 import type { Result } from '../../lib/host/processes/exec.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
 import { runScript, type ReachableHosts } from '../hosts.ts';
@@ -12,7 +12,7 @@ const undoTimerMinutes = 20;
 
 /**
  * Returns a script that stores `text` as the undo script, and starts a timer. The timer runs the undo script after 20 minutes, unless cfha
- * already has.
+ * has already run it.
  */
 function buildRecordingScript(text: string): string {
   // Only root can read the file, because the scripts may contain a fence device's password.
@@ -29,14 +29,16 @@ systemctl --quiet stop ${undoUnit}.timer 2>/dev/null
 echo undone
 `;
 
-/** Returns one undo script for each host. */
+/** Concatenates the undo scripts that belong to the same host. Returns one script for each host. */
 export function joinUndoScripts(undos: readonly UndoScript[]): ReadonlyMap<string, string> {
   const scripts = new Map<string, string>();
   for (const { on, script } of undos) scripts.set(on, `${scripts.get(on) ?? ''}${script}\n`);
   return scripts;
 }
 
-/** Stores the undo script on each host. Returns an error message if that fails. In that case the drill must not cause any failure. */
+/**
+ * Stores the undo script on each host. Returns an error message if that fails. After such an error the drill must not cause any failure.
+ */
 export async function recordUndoScripts(
   hosts: ReachableHosts,
   undos: readonly UndoScript[],

@@ -27,7 +27,7 @@ export function findWriteOverlap(answers: readonly ProbeAnswer[]): WriteOverlap 
 
 export type WritableSpan = { readonly node: string; readonly fromMs: number; readonly toMs: number };
 
-/** Returns the times in which each node accepted writes. A span ends when the node has accepted no write for two seconds. */
+/** Returns the time spans in which each node accepted writes. A span ends when the node has accepted no write for two seconds. */
 export function listWritableSpans(answers: readonly ProbeAnswer[]): readonly WritableSpan[] {
   const spans: { node: string; fromMs: number; toMs: number }[] = [];
   for (const { node, atMs } of answers.filter(({ writable }) => writable).toSorted((a, b) => a.atMs - b.atMs)) {

@@ -95,7 +95,7 @@ function selectRegionHosts(spec: RegionSpec, { run }: Hosts): ReachableHosts {
   return { names: spec.nodes.map(({ name }) => name), run };
 }
 
-/** Returns the limits of the command line, or else those of the region file. */
+/** Returns the limits for write gaps and data loss. A limit on the command line overrides the limit in the region file. */
 function selectClientLimits({ maxGapSeconds, noLoss }: DrillOptions, { verify: file }: RegionSpec): ClientLimits {
   return { maxGapSeconds: maxGapSeconds ?? file.max_gap, noLoss: noLoss || file.no_loss === 'always' };
 }

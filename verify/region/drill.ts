@@ -4,7 +4,7 @@ import type { Drill, DrillObservation, HostStates, DrillStep } from '../drills/d
 import type { CibFacts } from '../static/facts.ts';
 
 /** A healthy region, before a drill starts. */
-export type RegionSituation = {
+export type RegionBaseline = {
   readonly primary: string;
   readonly standbys: readonly string[];
   /** The first of `standbys`. */
@@ -14,7 +14,7 @@ export type RegionSituation = {
   readonly database: string;
   readonly place: Readonly<Record<'pgdata' | 'bindir' | 'pgdba' | 'port' | 'socket', string>>;
   readonly mode: 'async' | 'sync';
-  /** For each node that is a container: its kind, such as `lxc`. */
+  /** For each node that is a container: the container type, such as `lxc`. */
   readonly containers: Readonly<Record<string, string | undefined>>;
   /** Whether the WAL is on the node's root file system. */
   readonly walOnRoot: Readonly<Record<string, boolean>>;
@@ -32,7 +32,7 @@ export type RegionObservation = DrillObservation<NodeState>;
 export type RegionStates = HostStates<NodeState>;
 export type RegionStep = DrillStep<NodeState>;
 
-export type RegionDrill = Drill<RegionSituation, NodeState> & {
+export type RegionDrill = Drill<RegionBaseline, NodeState> & {
   /** The faults that this drill causes, by their numbers in docs/faults.md. */
   readonly faults: readonly number[];
   /** True if a node can lose its power or its network in this drill. Such a drill is refused if cfha runs on a node of the region. */

@@ -1,8 +1,8 @@
 // Observes all nodes at the same time during a drill: each node's boot id and its own copy of the CIB.
 import { timeOfDayMs } from '../../lib/host/clock.ts';
-import { decodeBase64, readScriptOutput } from '../../bootstrap/inventory/script-output.ts';
+import { decodeBase64, parseScriptOutput } from '../../bootstrap/inventory/script-output.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
-import { readRegionView, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import { parseRegionView, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { runScript, type ReachableHosts } from '../hosts.ts';
 import type { NodeState, RegionStates } from './drill.ts';
 
@@ -20,7 +20,7 @@ export async function observeRegion(hosts: ReachableHosts, resource: string): Pr
 async function observeNode(hosts: ReachableHosts, name: string, resource: string): Promise<NodeState | undefined> {
   const result = await runScript(hosts, name, { text: nodeStateScript, seconds: 6 });
   try {
-    const answer = readScriptOutput(result);
+    const answer = parseScriptOutput(result);
     return { boot: answer.one('boot') ?? '', view: parseView(decodeBase64(answer.one('cib')), resource) };
   } catch (error) {
     if (error instanceof OperationalError) return undefined;
@@ -31,7 +31,7 @@ async function observeNode(hosts: ReachableHosts, name: string, resource: string
 function parseView(text: string | undefined, resource: string): View | undefined {
   if (text === undefined) return undefined;
   try {
-    return readRegionView({ code: 0, stdout: text, stderr: '' }, resource, timeOfDayMs());
+    return parseRegionView({ code: 0, stdout: text, stderr: '' }, resource, timeOfDayMs());
   } catch (error) {
     if (error instanceof OperationalError) return undefined;
     throw error;

@@ -3,7 +3,7 @@ import { findPrimaryNode, isStreaming, getAttribute, type View } from '../../lib
 import { isSynchronousStatus } from '../../meta/attributes.ts';
 import type { RegionObservation, RegionStates } from './drill.ts';
 
-/** Returns the primary if all nodes that answer have the same one in their CIB. */
+/** Returns the primary's node if all nodes that answer show the same primary in their CIB; otherwise undefined. */
 export function findAgreedPrimary(states: RegionStates): string | undefined {
   const primaries = Object.values(states).flatMap((node) =>
     node?.view === undefined ? [] : [findPrimaryNode(node.view)?.name],

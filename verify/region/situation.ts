@@ -1,12 +1,12 @@
-// Describes a region before a drill, from the facts that the static checks have collected.
+// Builds the baseline of a drill: the region's roles and settings before the drill, from the facts of the static checks.
 import { quoted } from '../../lib/host/processes/shell.ts';
 import { findPrimaryNode } from '../../lib/pacemaker/cib/region-view.ts';
 import { parameters, type ParameterName } from '../../meta/parameters.ts';
-import { findOwnDevice } from '../static/checks/nodes.ts';
+import { findOwnNetworkDevice } from '../static/checks/nodes.ts';
 import type { CibFacts, NodeFacts } from '../static/facts.ts';
-import type { RegionSituation } from './drill.ts';
+import type { RegionBaseline } from './drill.ts';
 
-type SituationFacts = {
+type BaselineFacts = {
   readonly cib: CibFacts;
   readonly nodes: readonly NodeFacts[];
   readonly database: string;
@@ -14,7 +14,7 @@ type SituationFacts = {
 };
 
 /** Returns the nodes, roles and settings that the drills use; undefined if there is no primary or no standby. */
-export function buildRegionSituation({ cib, nodes, database, onNode }: SituationFacts): RegionSituation | undefined {
+export function buildRegionBaseline({ cib, nodes, database, onNode }: BaselineFacts): RegionBaseline | undefined {
   const names = cib.view.nodes.map(({ name }) => name);
   const primary = findPrimaryNode(cib.view)?.name;
   const standbys = names.filter((name) => name !== primary);
@@ -28,7 +28,7 @@ export function buildRegionSituation({ cib, nodes, database, onNode }: Situation
     mode: cib.postgres.attributes['rep_mode'] === 'sync' ? 'sync' : 'async',
     containers: each(({ container }) => container),
     walOnRoot: each(({ walOnRoot }) => walOnRoot),
-    macs: each((node) => node.macs[findOwnDevice(node) ?? ''] ?? ''),
+    macs: each((node) => node.macs[findOwnNetworkDevice(node) ?? ''] ?? ''),
     archive: {
       configured:
         !['off', undefined].includes(settings(primary)['archive_mode']) &&
@@ -38,7 +38,7 @@ export function buildRegionSituation({ cib, nodes, database, onNode }: Situation
   };
 }
 
-function readServerLocation(cib: CibFacts): RegionSituation['place'] {
+function readServerLocation(cib: CibFacts): RegionBaseline['place'] {
   const given = (name: ParameterName) => cib.postgres.attributes[name] ?? parameters[name].default;
   const { socketdir } = cib.postgres.attributes;
   return {

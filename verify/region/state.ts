@@ -1,4 +1,4 @@
-// Reads configuration, roles and files of a region as lines of text, which are compared before and after the drills.
+// Reads the configuration, roles and files of a region as lines of text. The lines from before and after the drills are compared.
 import { readParameter } from '../static/cib-queries.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
 import { findPrimaryNode, getAttribute } from '../../lib/pacemaker/cib/region-view.ts';

@@ -6,12 +6,12 @@ import type { DrillContext, DrillSystem } from '../drills/system.ts';
 import { clusterLogPatterns } from '../measure/phases.ts';
 import { collectFacts } from '../static/facts-collection.ts';
 import type { CibFacts } from '../static/facts.ts';
-import type { NodeState, RegionSituation } from './drill.ts';
+import type { NodeState, RegionBaseline } from './drill.ts';
 import { findAgreedPrimary, describeRegion, hasRebooted, findRegionProblems } from './observation.ts';
 import { observeRegion } from './node-states.ts';
-import { buildRegionSituation } from './situation.ts';
+import { buildRegionBaseline } from './situation.ts';
 
-export type RegionSystem = DrillSystem<RegionSituation, NodeState>;
+export type RegionSystem = DrillSystem<RegionBaseline, NodeState>;
 
 type RegionSystemOptions = {
   readonly context: DrillContext;
@@ -37,16 +37,16 @@ export function createRegionSystem(options: RegionSystemOptions, { view }: CibFa
       signs: clusterLogPatterns,
       vip: view.vip?.id,
     },
-    limits: { firstWrites: 50, scriptSeconds: 30, healthySeconds: 180, silenceMs: 1000 },
+    limits: { firstWrites: 50, scriptSeconds: 30, healthySeconds: 180, maxWriteGapMs: 1000 },
   };
 }
 
-const healthyLimitSeconds = 90;
+const maxHealthWaitSeconds = 90;
 
-async function waitUntilHealthy(options: RegionSystemOptions): Promise<RegionSituation | string> {
-  for (const end = monotonicMs() + healthyLimitSeconds * 1000; ; await sleep(1000)) {
-    const situation = await readSituation(options).catch(describeOperationalError);
-    if (typeof situation !== 'string' || monotonicMs() > end) return situation;
+async function waitUntilHealthy(options: RegionSystemOptions): Promise<RegionBaseline | string> {
+  for (const end = monotonicMs() + maxHealthWaitSeconds * 1000; ; await sleep(1000)) {
+    const baseline = await readDrillBaseline(options).catch(describeOperationalError);
+    if (typeof baseline !== 'string' || monotonicMs() > end) return baseline;
   }
 }
 
@@ -55,19 +55,17 @@ function describeOperationalError(error: unknown): string {
   throw error;
 }
 
-async function readSituation({
+async function readDrillBaseline({
   context,
   resource,
   database,
   onNode,
-}: RegionSystemOptions): Promise<RegionSituation | string> {
+}: RegionSystemOptions): Promise<RegionBaseline | string> {
   const facts = await collectFacts(context.hosts, resource);
   const { view } = facts.cib;
   const states = await observeRegion(context.hosts, view.resource);
   const names = view.nodes.map(({ name }) => name);
   const problems = findRegionProblems(states, names);
-  const situation = buildRegionSituation({ ...facts, database, onNode });
-  return situation === undefined || problems.length > 0
-    ? `the region is not healthy: ${problems.join(', ')}`
-    : situation;
+  const baseline = buildRegionBaseline({ ...facts, database, onNode });
+  return baseline === undefined || problems.length > 0 ? `the region is not healthy: ${problems.join(', ')}` : baseline;
 }

@@ -10,9 +10,9 @@ import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { judgeStaticChecks } from '../static/checks.ts';
 import { collectFacts } from '../static/facts-collection.ts';
 import type { VerifyFacts } from '../static/facts.ts';
-import type { RegionDrill, RegionSituation } from './drill.ts';
+import type { RegionDrill, RegionBaseline } from './drill.ts';
 import { buildSwitchoverStep } from './drills/planned.ts';
-import { buildRegionSituation } from './situation.ts';
+import { buildRegionBaseline } from './situation.ts';
 import { readRegionState } from './state.ts';
 import { createRegionSystem, type RegionSystem } from './system.ts';
 
@@ -24,8 +24,8 @@ export type RegionVerification = {
   readonly onNode: string | undefined;
   readonly resource: string | undefined;
   readonly drift: VerifyFacts['drift'];
-  /** Asks the administrator after the checks have passed. If the result is false, no drill runs. */
-  readonly confirm: (situation: RegionSituation) => Promise<boolean>;
+  /** Asks the administrator to confirm the drills, if no critical check has failed. If the result is false, no drill runs. */
+  readonly confirm: (baseline: RegionBaseline) => Promise<boolean>;
   readonly progress: (result: DrillResult) => void;
 };
 
@@ -36,27 +36,27 @@ export async function verifyRegion(verification: RegionVerification): Promise<Re
   const { context, resource, drift } = verification;
   const facts = await collectFacts(context.hosts, resource);
   const checked = { subject: 'region', checks: judgeStaticChecks({ ...facts, drift }), facts, beganMs } as const;
-  const situation = buildRegionSituation({ ...facts, ...verification });
-  const refusal = describeCriticalProblem(checked) ?? (await confirmAndPrepareDrills(verification, situation));
-  if (refusal !== undefined || situation === undefined)
+  const baseline = buildRegionBaseline({ ...facts, ...verification });
+  const refusal = describeCriticalProblem(checked) ?? (await confirmAndPrepareDrills(verification, baseline));
+  if (refusal !== undefined || baseline === undefined)
     return { ...checked, refused: refusal, drills: [], changed: undefined, endedMs: timeOfDayMs() };
   const system = createRegionSystem(verification, facts.cib);
   const before = await readRegionState(context.hosts, facts.cib);
   const drills = await runDrills(verification.drills.map(addOwnNodeRefusal), system, {
     ...verification,
-    first: situation,
+    first: baseline,
   });
-  const changed = await restoreRegion(system, situation, before);
+  const changed = await restoreRegion(system, baseline, before);
   return { ...checked, drills, changed, refused: undefined, endedMs: timeOfDayMs() };
 }
 
-/** Asks for confirmation and creates the client's schema. Returns why the drills cannot start; undefined if they can. */
+/** Asks for confirmation and creates the schema `cfha_verify`. Returns why the drills cannot start; undefined if they can. */
 async function confirmAndPrepareDrills(
   { confirm, context }: RegionVerification,
-  situation: RegionSituation | undefined,
+  baseline: RegionBaseline | undefined,
 ): Promise<string | undefined> {
-  if (situation === undefined) return 'there is no primary with a standby';
-  if (!(await confirm(situation))) return 'not confirmed';
+  if (baseline === undefined) return 'there is no primary with a standby';
+  if (!(await confirm(baseline))) return 'not confirmed';
   const problem = await createDrillSchema(context.writeTargets);
   return problem === undefined ? undefined : `the client cannot write to the virtual IP: ${problem}`;
 }
@@ -65,17 +65,17 @@ async function confirmAndPrepareDrills(
 function addOwnNodeRefusal(drill: RegionDrill): RegionDrill {
   return {
     ...drill,
-    refuse: (situation) =>
-      drill.losesNode === true && situation.onNode !== undefined
-        ? `cfha runs on ${situation.onNode}, which this drill might power off: run cfha on a host outside the region`
-        : drill.refuse?.(situation),
+    refuse: (baseline) =>
+      drill.losesNode === true && baseline.onNode !== undefined
+        ? `cfha runs on ${baseline.onNode}, which this drill might power off: run cfha on a host outside the region`
+        : drill.refuse?.(baseline),
   };
 }
 
-/** Switches back to the original primary and drops the client's schema. Returns the differences from the state before the drills. */
+/** Switches back to the original primary and drops the schema `cfha_verify`. Returns the differences from the state before the drills. */
 async function restoreRegion(
   { context, waitUntilHealthy }: RegionSystem,
-  first: RegionSituation,
+  first: RegionBaseline,
   before: readonly string[],
 ): Promise<readonly string[]> {
   context.log('-- restoring the state before the drills');
@@ -85,8 +85,8 @@ async function restoreRegion(
     if (step.do === 'run') await runScript(context.hosts, first.primary, { text: `${step.script}\n`, seconds: 240 });
   }
   const isDropped = await dropDrillSchema(context.writeTargets);
-  const situation = await waitUntilHealthy();
-  if (typeof situation === 'string') return [situation];
-  const differences = listStateDifferences(before, await readRegionState(context.hosts, situation.cib));
+  const baseline = await waitUntilHealthy();
+  if (typeof baseline === 'string') return [baseline];
+  const differences = listStateDifferences(before, await readRegionState(context.hosts, baseline.cib));
   return [...(isDropped ? [] : ['the schema cfha_verify was not dropped: run cfha verify --undo']), ...differences];
 }

@@ -42,7 +42,9 @@ function createDrillCase(result: DrillResult): TestCase {
   };
 }
 
-/** Returns one more test case: whether the drills have left the region or the pair unchanged. */
+/**
+ * Returns a test case that fails if the drills were refused, or have changed the region or the pair; no test case after only static checks.
+ */
 function createStateCase({ subject, changed, refused }: VerificationResult): readonly TestCase[] {
   const because = [...(refused === undefined ? [] : [refused]), ...(changed ?? [])];
   if (changed === undefined && refused === undefined) return [];

@@ -7,7 +7,7 @@ import { formatVerdictCounts, formatChecks } from './static-text.ts';
 
 const verdictMarks = { held: 'ok  ', broken: 'FAIL', refused: '-   ', 'not played': '-   ' } as const;
 
-/** Returns the phases, each with the time since the previous one. */
+/** Returns the phases of a failover as text, each with the time since the previous phase. */
 export function formatPhases(phases: DrillMeasurements['phases']): string {
   return phases.map(({ phase, tookMs }) => `${phase} +${(tookMs / 1000).toFixed(1)} s`).join(', ');
 }

@@ -81,7 +81,7 @@ function drawPhases(played: DrillMeasurements, x: TimeScale): readonly string[] 
         },
         title,
       ),
-      // Near the right edge the label is left of the line.
+      // Near the right edge of the chart, the label is drawn on the left side of its line.
       drawText([at > svgWidth - 80 ? at - 3 : at + 3, 22 + (n % 3) * 11], phase, {
         class: 'small',
         'text-anchor': at > svgWidth - 80 ? 'end' : 'start',

@@ -1,12 +1,12 @@
 // The checks of a pair of sites: the conditions that a failover needs. Each check has a pure function that evaluates the collected facts.
 import { formatRetention } from '../../sites/wal-retention/policy.ts';
-import type { JudgedCheck, Judgement, Severity } from '../static/check.ts';
+import type { JudgedCheck, CheckVerdict, Severity } from '../static/check.ts';
 import {
   passIfEqual,
   passIf,
   failIfProblems,
-  createUnknownJudgement,
-  createInapplicableJudgement,
+  createUnknownVerdict,
+  createInapplicableVerdict,
 } from '../static/check.ts';
 import { acceptsWrites, isStreaming, type PairFacts, type SiteAnswer, type SiteFacts } from './observation.ts';
 
@@ -16,7 +16,7 @@ export type PairCheck = {
   readonly says: string;
   readonly source: string;
   readonly remedy: string;
-  readonly judge: (facts: PairFacts) => Judgement;
+  readonly judge: (facts: PairFacts) => CheckVerdict;
 };
 
 type AnsweringSite = { readonly host: string } & SiteFacts;
@@ -26,10 +26,10 @@ const listAnsweringSites = ({ first, second }: PairFacts): readonly AnsweringSit
 
 /** Returns a `judge` function that needs the facts of both sites. The verdict is `unknown` if a site does not answer. */
 const judgeBothSites =
-  (judge: (first: AnsweringSite, second: AnsweringSite, facts: PairFacts) => Judgement) => (facts: PairFacts) => {
+  (judge: (first: AnsweringSite, second: AnsweringSite, facts: PairFacts) => CheckVerdict) => (facts: PairFacts) => {
     const [first, second] = listAnsweringSites(facts);
     return first === undefined || second === undefined
-      ? createUnknownJudgement('a site does not answer')
+      ? createUnknownVerdict('a site does not answer')
       : judge(first, second, facts);
   };
 
@@ -46,7 +46,7 @@ const judgeEachSite = (
   sites: readonly AnsweringSite[],
   problem: (site: AnsweringSite) => string | undefined,
   held: string,
-): Judgement =>
+): CheckVerdict =>
   failIfProblems(
     sites.flatMap((site) => {
       const text = problem(site);
@@ -101,7 +101,7 @@ export const pairChecks: readonly PairCheck[] = [
   },
   {
     code: 'LAG', severity: 'warning', says: `the standby’s lag is less than ${String(lagLimitMegabytes)} MB`, source: 'a failover loses the WAL that the standby has not received', remedy: 'check the network link between the sites, and the standby’s disk',
-    judge: judgeBothSites((_, b) => b.status.lag?.bytes === undefined ? createUnknownJudgement('no standby streams') : passIf(Number(b.status.lag.bytes) < lagLimitMegabytes * 2 ** 20, `${b.status.lag.bytes} bytes`)),
+    judge: judgeBothSites((_, b) => b.status.lag?.bytes === undefined ? createUnknownVerdict('no standby streams') : passIf(Number(b.status.lag.bytes) < lagLimitMegabytes * 2 ** 20, `${b.status.lag.bytes} bytes`)),
   },
   {
     code: 'WITNESSES', severity: 'warning', says: 'the pair has witnesses, and all of them answer', source: 'docs/sites.md, Split brain', remedy: 'run cfha sites install on each witness; open witnesses.port (5480) there and on both sites; without witnesses two primaries are possible',
@@ -109,11 +109,11 @@ export const pairChecks: readonly PairCheck[] = [
   },
   {
     code: 'EPOCHS', severity: 'warning', says: 'the witnesses have the same epoch as the primary', source: 'docs/sites.md, Split brain', remedy: 'run cfha sites status; if the witnesses have a higher epoch, run cfha sites switchover',
-    judge: judgeBothSites((a, _, { hasWitnesses }) => hasWitnesses ? passIf(a.status.witnesses?.epoch === a.status.here.epoch, `the primary has epoch ${String(a.status.here.epoch)}, the witnesses have epoch ${String(a.status.witnesses?.epoch ?? 0)}`) : createInapplicableJudgement('no witnesses')),
+    judge: judgeBothSites((a, _, { hasWitnesses }) => hasWitnesses ? passIf(a.status.witnesses?.epoch === a.status.here.epoch, `the primary has epoch ${String(a.status.here.epoch)}, the witnesses have epoch ${String(a.status.witnesses?.epoch ?? 0)}`) : createInapplicableVerdict('no witnesses')),
   },
   {
     code: 'OUTSIDE', severity: 'warning', says: 'the witnesses reach the primary’s port', source: 'reference, 5.1: the traffic manager’s check', remedy: 'look for another firewall between the witnesses and the primary',
-    judge: judgeBothSites((a) => a.status.outside === undefined ? createInapplicableJudgement('no witness can test the port') : passIf(a.status.outside.reached === a.status.outside.tried, `${String(a.status.outside.reached)} of ${String(a.status.outside.tried)} witnesses reach the port`)),
+    judge: judgeBothSites((a) => a.status.outside === undefined ? createInapplicableVerdict('no witness can test the port') : passIf(a.status.outside.reached === a.status.outside.tried, `${String(a.status.outside.reached)} of ${String(a.status.outside.tried)} witnesses reach the port`)),
   },
   {
     code: 'WATCH', severity: 'critical', says: 'the service cfha-global-watch runs on each site, and starts at boot', source: 'reference, 5.1.3 (cron)', remedy: 'run cfha sites install',
@@ -129,11 +129,11 @@ export const pairChecks: readonly PairCheck[] = [
   },
   {
     code: 'ARCHIVE', severity: 'warning', says: 'the primary has archived its last complete WAL segment', source: 'reference, Appendix E', remedy: 'check the free space of archive.write, and /var/log/pgsql-primary-archive-wal.log',
-    judge: judgeBothSites(({ answers }, _, { hasArchive }) => hasArchive ? passIf(splitFields(answers['archived'])[1] === 'true', `archived: ${answers['archived'] ?? ''}`) : createInapplicableJudgement('no archive')),
+    judge: judgeBothSites(({ answers }, _, { hasArchive }) => hasArchive ? passIf(splitFields(answers['archived'])[1] === 'true', `archived: ${answers['archived'] ?? ''}`) : createInapplicableVerdict('no archive')),
   },
   {
     code: 'ARCHIVE_READ', severity: 'warning', says: 'each site can read the first site’s WAL archive', source: 'reference, Appendix E', remedy: 'on the second site, mount the first site’s archive.write at archive.read; make both directories readable for the service user',
-    judge: judgeBothSites((a, b, { hasArchive }) => hasArchive ? judgeEachSite([a, b], ({ answers }) => answers['readable'] === 'yes' ? undefined : 'the archive directory cannot be read', 'both sites can read the archive') : createInapplicableJudgement('no archive')),
+    judge: judgeBothSites((a, b, { hasArchive }) => hasArchive ? judgeEachSite([a, b], ({ answers }) => answers['readable'] === 'yes' ? undefined : 'the archive directory cannot be read', 'both sites can read the archive') : createInapplicableVerdict('no archive')),
   },
   {
     code: 'KEPT', severity: 'warning', says: 'each site retains, up to a limit, the WAL that the other site needs to rejoin', source: 'failback without a base backup', remedy: "set max_slot_wal_keep_size, for instance to '4GB' (less than the free space, and at least max_wal_size), and reload; cfha-global-watch then retains the WAL, or logs in its journal why it cannot",

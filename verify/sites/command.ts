@@ -1,4 +1,5 @@
-// cfha sites verify. The command must run on a third host: the gates always admit the two sites, so a site cannot test them as a client.
+// cfha sites verify. The command must run on a third host: the gates always admit the two sites, so a site cannot test a gate as a client
+// would.
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { readHostConfig } from '../../sites/config/site.ts';

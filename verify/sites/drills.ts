@@ -7,7 +7,7 @@ import { quoted } from '../../lib/host/processes/shell.ts';
 import type { PairStatus } from '../../sites/rules/pair-status.ts';
 import { acceptsWrites } from './observation.ts';
 
-export type PairSituation = {
+export type PairBaseline = {
   readonly primary: string;
   readonly standby: string;
   readonly hasWitnesses: boolean;
@@ -21,7 +21,7 @@ export type PairSituation = {
   readonly failoverSeconds: number;
 };
 
-export type PairDrill = Drill<PairSituation, PairStatus>;
+export type PairDrill = Drill<PairBaseline, PairStatus>;
 type PairStep = DrillStep<PairStatus>;
 
 const listNoReboots = () => [];
@@ -29,14 +29,14 @@ const listNoUndoScripts = () => [];
 const expectedRoleChange = { primary: 'moves', rebooted: listNoReboots, gapSeconds: 60 } as const;
 const expectedNoRoleChange = { primary: 'stays', rebooted: listNoReboots, loss: 'never' } as const;
 
-const waitForPromotion = ({ standby, failoverSeconds }: PairSituation): PairStep => ({
+const waitForPromotion = ({ standby, failoverSeconds }: PairBaseline): PairStep => ({
   do: 'wait',
   says: `${standby} is promoted`,
   seconds: failoverSeconds + 60,
   until: ({ states }) => acceptsWrites(states[standby]),
 });
 
-const expectPrimaryWritable = ({ primary }: PairSituation, seconds: number): PairStep => ({
+const expectPrimaryWritable = ({ primary }: PairBaseline, seconds: number): PairStep => ({
   do: 'stays',
   says: `${primary} accepts writes for ${String(seconds)} s`,
   seconds,

@@ -10,7 +10,7 @@ export type SiteFacts = {
   readonly clockSeconds: number;
 };
 
-/** The facts of one site. If the site does not answer, `silent` has the reason instead. */
+/** The facts of one site, or in `silent` the reason why the site does not answer. */
 export type SiteAnswer = { readonly host: string } & (SiteFacts | { readonly silent: string });
 
 export type PairFacts = {
@@ -39,7 +39,7 @@ export function findPairProblems(states: HostStates<PairStatus>, { primary, stan
   ];
 }
 
-/** Returns each site's server and gate, in one line. */
+/** Returns the state of PostgreSQL and of the gate on each site, in one line. */
 export function describePair({ states }: Pick<DrillObservation<PairStatus>, 'states'>): string {
   return Object.entries(states)
     .map(([host, status]) => `${host}: ${status === undefined ? 'no answer' : describeServerAndGate(status)}`)

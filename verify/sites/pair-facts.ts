@@ -1,6 +1,6 @@
 // Reads the facts and the states of both sites over ssh.
 import { remoteCommand } from '../../sites/paths.ts';
-import { decodeBase64, readScriptOutput, type ScriptOutput } from '../../bootstrap/inventory/script-output.ts';
+import { decodeBase64, parseScriptOutput, type ScriptOutput } from '../../bootstrap/inventory/script-output.ts';
 import type { HostStates } from '../drills/drill.ts';
 import { runScript, type ReachableHosts } from '../hosts.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
@@ -19,9 +19,9 @@ async function readSite(hosts: ReachableHosts, host: string, spec: PairSpec): Pr
     await queryClock(hosts, host);
     const { remoteMs, sentMs, receivedMs } = await queryClock(hosts, host);
     const text = createSiteScript(spec, host === spec.first.host ? 'first' : 'second');
-    const answer = readScriptOutput(await runScript(hosts, host, { text, seconds: 60 }));
+    const answer = parseScriptOutput(await runScript(hosts, host, { text, seconds: 60 }));
     const clockSeconds = (remoteMs - (sentMs + receivedMs) / 2) / 1000;
-    return { host, answers: selectAnswers(answer), status: readSiteStatus(answer), clockSeconds };
+    return { host, answers: selectAnswers(answer), status: parseSiteStatus(answer), clockSeconds };
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
     return { host, silent: error.message };
@@ -32,7 +32,7 @@ function selectAnswers(answer: ScriptOutput): Readonly<Record<string, string | u
   return Object.fromEntries(answerKeys.map((key) => [key, answer.one(key)?.trim()]));
 }
 
-function readSiteStatus(answer: ScriptOutput): PairStatus {
+function parseSiteStatus(answer: ScriptOutput): PairStatus {
   const status = parseStatus(decodeBase64(answer.one('status')) ?? '');
   if (status === undefined) throw new OperationalError('cfha sites status --json printed no status on that site');
   return status;

@@ -8,18 +8,18 @@ import { runScript } from '../hosts.ts';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import type { PhaseLogPatterns } from '../measure/phases.ts';
 import type { PairStatus } from '../../sites/rules/pair-status.ts';
-import type { PairSituation } from './drills.ts';
+import type { PairBaseline } from './drills.ts';
 import { acceptsWrites, describePair, isStreaming, findPairProblems } from './observation.ts';
 import { readSiteStatuses } from './pair-facts.ts';
 
-export type PairSystem = DrillSystem<PairSituation, PairStatus>;
+export type PairSystem = DrillSystem<PairBaseline, PairStatus>;
 
 const siteLogPatterns: PhaseLogPatterns = [
   ['detected', / is down/],
   ['promoted', /promoting myself to primary|with the promotion|is the primary$/],
 ];
 
-export function createPairSystem(context: DrillContext, situation: PairSituation): PairSystem {
+export function createPairSystem(context: DrillContext, baseline: PairBaseline): PairSystem {
   return {
     subject: 'pair',
     context,
@@ -28,29 +28,29 @@ export function createPairSystem(context: DrillContext, situation: PairSituation
     primaryIn: (states) => Object.keys(states).find((host) => acceptsWrites(states[host])),
     rebooted: () => [],
     describe: describePair,
-    waitUntilHealthy: () => waitUntilHealthy(context, situation),
-    failback: { proceed: (states) => continueFailback(states, context, situation), notes: describeFailback },
+    waitUntilHealthy: () => waitUntilHealthy(context, baseline),
+    failback: { proceed: (states) => continueFailback(states, context, baseline), notes: describeFailback },
     hasGates: true,
     journal: { services: 'cfha', signs: siteLogPatterns, vip: undefined },
-    limits: { firstWrites: 30, scriptSeconds: 60, healthySeconds: 300, silenceMs: 2000 },
+    limits: { firstWrites: 30, scriptSeconds: 60, healthySeconds: 300, maxWriteGapMs: 2000 },
   };
 }
 
-const healthyLimitSeconds = 60;
+const maxHealthWaitSeconds = 60;
 
-async function waitUntilHealthy({ hosts }: DrillContext, situation: PairSituation): Promise<PairSituation | string> {
-  for (const end = monotonicMs() + healthyLimitSeconds * 1000; ; await sleep(1000)) {
-    const problems = findPairProblems(await readSiteStatuses(hosts), situation);
-    if (problems.length === 0) return situation;
+async function waitUntilHealthy({ hosts }: DrillContext, baseline: PairBaseline): Promise<PairBaseline | string> {
+  for (const end = monotonicMs() + maxHealthWaitSeconds * 1000; ; await sleep(1000)) {
+    const problems = findPairProblems(await readSiteStatuses(hosts), baseline);
+    if (problems.length === 0) return baseline;
     if (monotonicMs() > end) return `the pair is not healthy: ${problems.join(', ')}`;
   }
 }
 
-/** Runs the next command of a failback on the former primary: first rejoin, then switchover. */
+/** Runs the next command of a failback on the former primary: first `cfha sites rejoin`, then `cfha sites switchover`. */
 async function continueFailback(
   states: HostStates<PairStatus>,
   { hosts, log }: DrillContext,
-  { primary, standby }: PairSituation,
+  { primary, standby }: PairBaseline,
 ): Promise<void> {
   if (!acceptsWrites(states[standby])) return;
   const isStopped = states[primary]?.here.server === 'stopped';
@@ -61,7 +61,7 @@ async function continueFailback(
 }
 
 /** Returns a note about the failback that an administrator must perform after a real failover. */
-function describeFailback({ name, played }: DrillResult, { primary, standby }: PairSituation): readonly string[] {
+function describeFailback({ name, played }: DrillResult, { primary, standby }: PairBaseline): readonly string[] {
   if (played?.primaryAfter !== standby || name === 'switchover') return [];
   return [
     `after a real failure an administrator must fail back: cfha sites rejoin, then cfha sites switchover, on ${primary} (this drill has done both)`,

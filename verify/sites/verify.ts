@@ -9,7 +9,7 @@ import { runScript, type ReachableHosts } from '../hosts.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import type { PairSpec } from '../../sites/config/schema.ts';
 import { judgePairChecks } from './checks.ts';
-import type { PairDrill, PairSituation } from './drills.ts';
+import type { PairDrill, PairBaseline } from './drills.ts';
 import type { PairFacts } from './observation.ts';
 import { readPairFacts } from './pair-facts.ts';
 import { siteStateScript } from './site-script.ts';
@@ -20,7 +20,7 @@ export type PairVerification = {
   readonly context: DrillContext;
   readonly drills: readonly PairDrill[];
   readonly limits: ClientLimits;
-  /** Asks the administrator after the checks have passed. If the result is false, no drill runs. */
+  /** Asks the administrator to confirm the drills, if no critical check has failed. If the result is false, no drill runs. */
   readonly confirm: () => Promise<boolean>;
   readonly progress: (result: DrillResult) => void;
 };
@@ -51,7 +51,7 @@ export async function verifyPair(verification: PairVerification): Promise<PairFi
   const refused = describeCriticalProblem(checked) ?? (await confirmAndPrepareDrills(verification));
   if (refused !== undefined) return { ...checked, refused, endedMs: timeOfDayMs() };
   const before = await readPairState(hosts);
-  const first = buildPairSituation(spec);
+  const first = buildPairBaseline(spec);
   const results = await runDrills(drills, createPairSystem(context, first), { ...verification, first });
   log('-- restoring the state before the drills');
   const isDropped = await dropDrillSchema(writeTargets);
@@ -62,14 +62,14 @@ export async function verifyPair(verification: PairVerification): Promise<PairFi
   return { ...checked, drills: results, changed, endedMs: timeOfDayMs() };
 }
 
-/** Asks for confirmation and creates the client's schema. Returns why the drills cannot start; undefined if they can. */
+/** Asks for confirmation and creates the schema `cfha_verify`. Returns why the drills cannot start; undefined if they can. */
 async function confirmAndPrepareDrills({ confirm, context, spec }: PairVerification): Promise<string | undefined> {
   if (!(await confirm())) return 'not confirmed';
   const problem = await createDrillSchema(context.writeTargets);
   return problem === undefined ? undefined : `the client cannot write to ${spec.first.host}: ${problem}`;
 }
 
-function buildPairSituation({ first, second, witnesses, postgres, failover }: PairSpec): PairSituation {
+function buildPairBaseline({ first, second, witnesses, postgres, failover }: PairSpec): PairBaseline {
   return {
     ...{ primary: first.host, standby: second.host, hasWitnesses: witnesses !== undefined, mode: 'async' },
     ...{ service: postgres.service, user: postgres.user, data: postgres.data },

@@ -10,7 +10,7 @@ export type Severity = 'critical' | 'warning' | 'advice';
  */
 export type RequiredFacts = 'configuration' | 'status' | 'nodes' | 'region';
 
-export type Judgement =
+export type CheckVerdict =
   | { readonly verdict: 'held' | 'broken'; readonly evidence: readonly string[] }
   /** `unknown`: facts are missing. `without object`: the check does not apply. */
   | { readonly verdict: 'unknown' | 'without object'; readonly evidence: readonly string[] };
@@ -23,35 +23,35 @@ export type Check = {
   readonly says: string;
   /** Why the condition matters, or which document requires it. */
   readonly source: string;
-  readonly judge: (facts: VerifyFacts) => Judgement;
+  readonly judge: (facts: VerifyFacts) => CheckVerdict;
   readonly remedy: string;
 };
 
-export type JudgedCheck = Omit<Check, 'judge'> & Judgement;
+export type JudgedCheck = Omit<Check, 'judge'> & CheckVerdict;
 
-export function passCheck(...evidence: readonly string[]): Judgement {
+export function passCheck(...evidence: readonly string[]): CheckVerdict {
   return { verdict: 'held', evidence };
 }
 
-/** Returns a failed check with the problems as its evidence, or a passed one if there are none. */
-export function failIfProblems(problems: readonly string[], ...evidence: readonly string[]): Judgement {
+/** Returns the verdict `broken` with the problems as its evidence; the verdict `held` if there are no problems. */
+export function failIfProblems(problems: readonly string[], ...evidence: readonly string[]): CheckVerdict {
   return problems.length > 0 ? { verdict: 'broken', evidence: problems } : passCheck(...evidence);
 }
 
-export function passIf(holds: boolean, evidence: string): Judgement {
+export function passIf(holds: boolean, evidence: string): CheckVerdict {
   return { verdict: holds ? 'held' : 'broken', evidence: [evidence] };
 }
 
-export function createUnknownJudgement(because: string): Judgement {
+export function createUnknownVerdict(because: string): CheckVerdict {
   return { verdict: 'unknown', evidence: [because] };
 }
 
-export function createInapplicableJudgement(because: string): Judgement {
+export function createInapplicableVerdict(because: string): CheckVerdict {
   return { verdict: 'without object', evidence: [because] };
 }
 
-/** Returns a passed check if all nodes have the same value. `values`: pairs of node and value. */
-export function passIfEqual(what: string, values: readonly (readonly [string, string])[]): Judgement {
+/** Returns the verdict `held` if all nodes have the same value; otherwise `broken`. `values`: pairs of node and value. */
+export function passIfEqual(what: string, values: readonly (readonly [string, string])[]): CheckVerdict {
   const different = new Set(values.map(([, value]) => value)).size;
   const all = values.map(([node, value]) => `${node}: ${value === '' ? 'none' : value}`);
   return different > 1 ? { verdict: 'broken', evidence: all } : passCheck(`${what} ${values[0]?.[1] ?? 'none'}`);

@@ -9,7 +9,7 @@ import type { CibFacts, Primitive } from './facts.ts';
  * Reads a CIB. Throws `OperationalError` if the text is not a CIB, has no nodes, or has no such PostgreSQL resource. `now` (ms since 1970)
  * is the time at which the CIB's date rules are evaluated.
  */
-export function readCibFacts(text: string, resource: string | undefined, now = 0): CibFacts {
+export function parseCibFacts(text: string, resource: string | undefined, now = 0): CibFacts {
   const cib = parseCib(text);
   if (cib.nodes === undefined) throw new OperationalError('the CIB has no nodes');
   const view = buildRegionView(cib, resource, now);

@@ -4,7 +4,7 @@ import { findClusterOption } from '../../lib/pacemaker/cib/values.ts';
 import { parameters, type ParameterName } from '../../meta/parameters.ts';
 import type { CibFacts, Primitive } from './facts.ts';
 
-/** Returns the property `fencing-NAME`, which was `stonith-NAME` before Pacemaker 3.0.2. */
+/** Returns the cluster property `fencing-NAME`, which was `stonith-NAME` before Pacemaker 3.0.2. */
 export function readFencingProperty({ properties }: CibFacts, name: string): string | undefined {
   return findClusterOption(properties, `stonith-${name}`);
 }

@@ -12,7 +12,7 @@ import { isFailedCheck, judgeStaticChecks } from './checks.ts';
 import type { VerifyFacts } from './facts.ts';
 import { collectFacts } from './facts-collection.ts';
 import { findLocalNode } from '../hosts.ts';
-import { readCibFacts } from './cib-facts.ts';
+import { parseCibFacts } from './cib-facts.ts';
 import { formatChecks } from '../report/static-text.ts';
 import type { Terminal } from '../../lib/host/terminal.ts';
 import { createRegionPage } from '../report/html.ts';
@@ -66,7 +66,7 @@ async function readStaticFacts(
   if (cib !== undefined) {
     const read = readSmallFile(resolve(cib), 64 * 1024 * 1024);
     if ('text' in read)
-      return { cib: readCibFacts(read.text, resource, timeOfDayMs()), nodes: [], silent: {}, drift: undefined };
+      return { cib: parseCibFacts(read.text, resource, timeOfDayMs()), nodes: [], silent: {}, drift: undefined };
     err(`cfha: ${cib} ${read.problem}\n`);
     return undefined;
   }

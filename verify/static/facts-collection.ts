@@ -8,16 +8,16 @@ import type { CibFacts, VerifyFacts, NodeFacts } from './facts.ts';
 import { clockScript, createNodeScript, createRestoreScript, createTablespacesScript } from './node-script.ts';
 import { runScript, type ReachableHosts } from '../hosts.ts';
 import { parseTablespaces } from './platform-facts.ts';
-import { readCibFacts } from './cib-facts.ts';
+import { parseCibFacts } from './cib-facts.ts';
 import { parseClock, parseNodeFacts, parseConnectionTest, type ClockQuery } from './node-facts.ts';
-import { readScriptOutput } from '../../bootstrap/inventory/script-output.ts';
+import { parseScriptOutput } from '../../bootstrap/inventory/script-output.ts';
 
-/** Returns the CIB of the first node that has one. Throws `OperationalError` if none has. */
+/** Returns the CIB from the first node on which the CIB can be queried. Throws `OperationalError` if the query fails on all nodes. */
 export async function readFirstCib(hosts: ReachableHosts, resource: string | undefined): Promise<CibFacts> {
   const why: string[] = [];
   for (const node of hosts.names) {
     const result = await hosts.run(node, { argv: queryCibArgv, timeoutMs: 15_000 });
-    if (result.code === 0) return readCibFacts(result.stdout, resource, timeOfDayMs());
+    if (result.code === 0) return parseCibFacts(result.stdout, resource, timeOfDayMs());
     why.push(`${node}: ${findConnectionError(result) ?? (result.stderr.trim() || 'the cluster does not answer')}`);
   }
   throw new OperationalError(why.join('; '));
@@ -58,7 +58,7 @@ async function testRestoreCommand(
     nodes.map(async (node) => {
       const command = node.server?.settings['restore_command'] ?? '';
       if (command === '' || node.server?.standby !== true) return node;
-      const answer = readScriptOutput(
+      const answer = parseScriptOutput(
         await runScript(hosts, node.node, { text: createRestoreScript(cib, command, last) }),
       );
       return { ...node, restored: parseConnectionTest(answer.one('restored') ?? `${last} no answer`) };
@@ -76,7 +76,7 @@ async function addTablespaceFacts(
   if (directories.length === 0) return nodes;
   return Promise.all(
     nodes.map(async (node) => {
-      const answer = readScriptOutput(
+      const answer = parseScriptOutput(
         await runScript(hosts, node.node, { text: createTablespacesScript(cib, directories), seconds: 20 }),
       );
       return { ...node, platform: { ...node.platform, tablespaces: parseTablespaces(answer) } };
@@ -84,7 +84,7 @@ async function addTablespaceFacts(
   );
 }
 
-/** Returns the facts of the CIB and of all nodes. The differences from the region file come from `findDrift`. */
+/** Returns the facts of the CIB and of all nodes. The result lacks the differences from the region file; `findDrift` returns those. */
 export async function collectFacts(
   hosts: ReachableHosts,
   resource: string | undefined,

@@ -75,14 +75,14 @@ export type NodeFacts = {
   readonly agent: string;
   readonly versions: Values;
   readonly corosyncConf: { readonly hash: string; readonly text: string };
-  /** The running values of corosync, by key. */
+  /** The configuration values with which corosync runs, by their keys in corosync-cmapctl. */
   readonly corosync: Values;
   readonly links: readonly ConnectionTest[];
   /** The state of each systemd unit, such as `active enabled`. */
   readonly units: Values;
   /** Milliseconds by which the node's clock is ahead of this machine's. */
   readonly clockMs: number;
-  /** The largest error of `clockMs`, in milliseconds: half the round trip. */
+  /** The largest possible error of `clockMs`, in milliseconds: half the round-trip time to the node. */
   readonly clockErrorMs: number;
   readonly synchronised: boolean | undefined;
   readonly server: ServerFacts | undefined;
@@ -108,7 +108,7 @@ export type NodeFacts = {
   readonly disks: readonly { readonly what: string; readonly freeBytes: number; readonly bytes: number }[];
   /** Whether restore_command restored the last archived WAL segment; undefined: not tested. */
   readonly restored: ConnectionTest | undefined;
-  /** The kind of container; undefined: the node has its own kernel. */
+  /** The type of container in which the node runs, such as `lxc`; undefined: the node has its own kernel. */
   readonly container: string | undefined;
   /** The user that runs cfha-serve.service; undefined if that unit is not enabled. */
   readonly healthUser: string | undefined;

@@ -1,5 +1,5 @@
 // Parses the output of node-script.ts into facts.
-import { decodeBase64, readScriptOutput, type ScriptOutput } from '../../bootstrap/inventory/script-output.ts';
+import { decodeBase64, parseScriptOutput, type ScriptOutput } from '../../bootstrap/inventory/script-output.ts';
 import { OperationalError, type Result } from '../../lib/host/processes/exec.ts';
 import type { NodeFacts, ServerFacts, ReplicationSlotFacts, ConnectionTest } from './facts.ts';
 import { parsePlatform } from './platform-facts.ts';
@@ -8,13 +8,13 @@ import { parsePlatform } from './platform-facts.ts';
 export type ClockQuery = { readonly sentMs: number; readonly receivedMs: number; readonly remoteMs: number };
 
 export function parseClock(result: Result, times: Pick<ClockQuery, 'sentMs' | 'receivedMs'>): ClockQuery {
-  const says = Number(readScriptOutput(result).one('clock') ?? NaN) / 1e6;
+  const says = Number(parseScriptOutput(result).one('clock') ?? NaN) / 1e6;
   if (Number.isNaN(says)) throw new OperationalError('the node did not print its time');
   return { ...times, remoteMs: says };
 }
 
 export function parseNodeFacts(node: string, result: Result, clock: ClockQuery): NodeFacts {
-  const answer = readScriptOutput(result);
+  const answer = parseScriptOutput(result);
   return {
     node,
     agent: answer.one('agent') ?? '',
@@ -22,7 +22,7 @@ export function parseNodeFacts(node: string, result: Result, clock: ClockQuery):
     corosyncConf: { hash: answer.one('corosync-hash') ?? '', text: decodeBase64(answer.one('corosync-conf')) ?? '' },
     corosync: parsePairs(answer.all('cmap')),
     links: answer.all('link').map((line) => {
-      const { to, says } = splitKey(line);
+      const { to, says } = splitAtFirstBlank(line);
       return { to, ok: says.startsWith('connected'), says };
     }),
     units: Object.fromEntries(answer.all('unit').map(parseUnit)),
@@ -35,11 +35,13 @@ export function parseNodeFacts(node: string, result: Result, clock: ClockQuery):
     logins: answer.all('login').map(parseConnectionTest),
     fencing: answer.all('fence').map(parseConnectionTest),
     addresses: answer.all('address').map((line) => {
-      const { to: device, says: address } = splitKey(line);
+      const { to: device, says: address } = splitAtFirstBlank(line);
       return { device, address };
     }),
     names: Object.fromEntries(
-      answer.all('name').map((line) => [splitKey(line).to, splitKey(line).says.split(' ').filter(Boolean)]),
+      answer
+        .all('name')
+        .map((line) => [splitAtFirstBlank(line).to, splitAtFirstBlank(line).says.split(' ').filter(Boolean)]),
     ),
     macs: parsePairs(answer.all('mac')),
     copyObstacle: answer.one('copy-obstacle'),
@@ -48,7 +50,7 @@ export function parseNodeFacts(node: string, result: Result, clock: ClockQuery):
     walOnRoot: answer.one('wal-on-root') === 'yes',
     certificates: answer
       .all('certificate')
-      .map((line) => ({ days: Number(splitKey(line).to), file: splitKey(line).says })),
+      .map((line) => ({ days: Number(splitAtFirstBlank(line).to), file: splitAtFirstBlank(line).says })),
     disks: answer.all('disk').map((line) => {
       const [what = '', free = '', all = ''] = line.split(' ');
       return { what, freeBytes: Number(free), bytes: Number(all) };
@@ -72,18 +74,18 @@ function parseContainer(answer: ScriptOutput): string | undefined {
   return says === '' || says === 'none' ? undefined : says;
 }
 
-function splitKey(line: string): { readonly to: string; readonly says: string } {
+function splitAtFirstBlank(line: string): { readonly to: string; readonly says: string } {
   const [to = '', ...rest] = line.split(' ');
   return { to, says: rest.join(' ').trim() };
 }
 
 function parsePairs(lines: readonly string[]): Readonly<Record<string, string>> {
-  return Object.fromEntries(lines.map((line) => [splitKey(line).to, splitKey(line).says]));
+  return Object.fromEntries(lines.map((line) => [splitAtFirstBlank(line).to, splitAtFirstBlank(line).says]));
 }
 
 /** Parses `NAME yes`, or `NAME` and the reason for the failure. */
 export function parseConnectionTest(line: string): ConnectionTest {
-  const { to, says } = splitKey(line);
+  const { to, says } = splitAtFirstBlank(line);
   return { to, ok: says === 'yes', says };
 }
 

@@ -1,9 +1,10 @@
 // A query for passwords and lines of pg_hba.conf that are weaker than SCRAM.
 
 /**
- * Returns one JSON value, a `WeakPasswords`: at most 100 roles and 100 lines, because the output has a limit. The view pg_hba_file_rules
- * shows the file, not the rules that the postmaster has loaded. https://www.postgresql.org/docs/current/view-pg-hba-file-rules.html The
- * query skips lines for local connections, and `trust` lines that require a client certificate.
+ * Selects one JSON value of the type `WeakPasswords`. The value has at most 100 roles and 100 lines, because the size of the script's
+ * output is limited. The query skips lines for local connections, and `trust` lines that require a client certificate. The view
+ * pg_hba_file_rules shows the file, not the rules that the postmaster has loaded.
+ * https://www.postgresql.org/docs/current/view-pg-hba-file-rules.html
  */
 export const weakPasswordsQuery = `SELECT json_build_object(
     'roles', (SELECT coalesce(json_agg(rolname), '[]') FROM (SELECT rolname FROM pg_authid WHERE rolcanlogin AND rolpassword LIKE 'md5%' ORDER BY rolname LIMIT 100) r),

@@ -1,8 +1,8 @@
 // Parses the output of platform-script.ts into facts.
 import { decodeBase64, type ScriptOutput } from '../../bootstrap/inventory/script-output.ts';
-import { readStarters, type PostgresStarter } from '../../bootstrap/look/postgres-starters.ts';
+import { parseStarters, type PostgresStarter } from '../../bootstrap/look/postgres-starters.ts';
 import type { Values } from '../../lib/pacemaker/cib/element.ts';
-import { readAutomaticUpdates, type AutomaticUpdates } from '../../bootstrap/look/automatic-updates.ts';
+import { parseAutomaticUpdates, type AutomaticUpdates } from '../../bootstrap/look/automatic-updates.ts';
 
 /** A collation whose version has changed. The indexes were built with the version `recorded`, and this node's library has `actual`. */
 export type CollationDifference = {
@@ -36,8 +36,8 @@ export function parsePlatform(answer: ScriptOutput): Platform {
       .all('collation')
       .flatMap((line) => JSON.parse(decodeBase64(line) ?? '[]') as readonly CollationDifference[]),
     tablespaces: [],
-    starters: readStarters(answer),
-    ...readAutomaticUpdates(answer),
+    starters: parseStarters(answer),
+    ...parseAutomaticUpdates(answer),
   };
 }
 

@@ -7,8 +7,8 @@ echo "library ICU $(timeout 10 ldd "$bindir/postgres" 2>/dev/null | sed -n 's/.*
 ${automaticUpdatesScript}`;
 
 /**
- * Returns the recorded collation versions of a database that differ from this node's libraries; collations without a dependent
- * object are left out. The second query fails before PostgreSQL 15, which records no version for a database.
+ * Selects the collations of a database whose recorded version differs from the version in this node's libraries. Collations that no object
+ * uses are left out. The second query fails before PostgreSQL 15, which records no version for a database.
  */
 export const collationQuery = `SELECT json_agg(one) FROM (
   SELECT json_build_object('database', current_database(), 'collation', quote_ident(nspname) || '.' || quote_ident(collname),

@@ -15,7 +15,7 @@ export const checkedSettings: readonly string[] = [
   ...['synchronous_standby_names', 'primary_slot_name', 'ssl_cert_file', 'data_checksums', 'listen_addresses', 'wal_receiver_timeout', 'archive_timeout'],
 ];
 
-/** The settings that the agent writes into recovery.conf and rep_mode.conf, or that must be empty. */
+/** The settings that no other file is allowed to set. The agent writes them into recovery.conf and rep_mode.conf, or needs them empty. */
 // prettier-ignore
 export const agentSettings: readonly string[] = [
   ...['recovery_target', 'recovery_target_lsn', 'recovery_target_name', 'recovery_target_time', 'recovery_target_xid', 'promote_trigger_file'],

@@ -7,7 +7,7 @@ import { isMissing } from '../../lib/host/files/disk.ts';
 import { parseJson } from '../../lib/json.ts';
 import { formatLsn, parseLsn } from '../../lib/postgres/wal/lsn.ts';
 
-/** The ID is the time in UTC at which the backup began. */
+/** The ID of a base backup is the time in UTC at which the backup began. */
 const idPattern = /^\d{8}T\d{6}Z$/;
 
 export const lsnSchema = z.string().transform(parseLsn).pipe(z.bigint());
@@ -25,7 +25,7 @@ const descriptionSchema = z.object({
 
 export type Backup = Readonly<z.infer<typeof descriptionSchema> & { id: string }>;
 
-/** `backups`: the oldest first. `unreadable`: the directories of backups without a valid description. */
+/** `backups`: the oldest first. `unreadable`: the directories of backups without a valid backup.json. */
 export type BackupCatalog = { readonly backups: readonly Backup[]; readonly unreadable: readonly string[] };
 
 export const buildBackupsPath = (archive: string): string => join(archive, 'backups');

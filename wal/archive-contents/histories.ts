@@ -1,6 +1,6 @@
 // Decides which timeline histories a standby may restore from the archive. PostgreSQL requests the history file of each timeline after its
-// own, until a file is missing. PostgreSQL treats the last file as the newest timeline, and does not start if recovery cannot lead from its
-// data to that timeline.
+// own, until a file is missing. PostgreSQL treats the last file as the newest timeline, and refuses to start if recovery cannot lead from
+// its data to that timeline.
 import { join } from 'node:path';
 import {
   describeBypassedTimeline,
@@ -10,23 +10,23 @@ import {
   type HistoryFile,
 } from '../../lib/postgres/wal/timeline-fit.ts';
 import { buildHistoryName, parseHistoryFile, type TimelineHistory } from '../../lib/postgres/wal/timeline-history.ts';
-import { pgControlBytes, readControlPositions, type ControlPositions } from '../../lib/postgres/data/control-file.ts';
-import { readPidFile } from '../../lib/postgres/server/pidfile.ts';
+import { pgControlBytes, parseControlPositions, type ControlPositions } from '../../lib/postgres/data/control-file.ts';
+import { parsePidFile } from '../../lib/postgres/server/pidfile.ts';
 import { readFirstBytes, type FileSystem } from '../disk.ts';
 import { getErrorCode } from '../outcome.ts';
 
 /** The PostgreSQL server that requests a file from the archive. */
 export type RequestingServer = {
   /**
-   * The timeline and LSN of the server's data, from pg_control; undefined if unknown. A server in a point-in-time recovery gets every file.
+   * The timeline and LSN of the server's data, from pg_control; undefined if pg_control is missing or has an unknown version.
    */
-  readonly standing: ControlPositions | undefined;
+  readonly controlPositions: ControlPositions | undefined;
   /**
-   * True if the server has finished starting. PostgreSQL then itself ignores a timeline that it cannot switch to. Also, a promotion must
-   * find every timeline number that is in use.
+   * True if the server has finished starting. Fewer history files are withheld from such a server, for two reasons. PostgreSQL then ignores
+   * a timeline that it cannot switch to, and a promotion must find every timeline number that is in use.
    */
-  readonly serves: boolean;
-  /** The primary's timeline history when this server started. */
+  readonly hasStarted: boolean;
+  /** The primary's timeline history at the time when the requesting server started. */
   readonly primary: TimelineHistory | undefined;
 };
 
@@ -37,8 +37,8 @@ export type RequestingServer = {
 export function readRequestingServer(disk: FileSystem, line: string | undefined): RequestingServer {
   const pidFile = readOptionalText(disk, 'postmaster.pid');
   return {
-    standing: readControlPositions(readOptionalBytes(disk, 'global/pg_control')),
-    serves: readPidFile(pidFile ?? '')?.status !== 'starting',
+    controlPositions: parseControlPositions(readOptionalBytes(disk, 'global/pg_control')),
+    hasStarted: parsePidFile(pidFile ?? '')?.status !== 'starting',
     primary: line === undefined ? undefined : parseTimelineHistory(line),
   };
 }
@@ -68,19 +68,22 @@ function findTimelineProblem(
   requester: RequestingServer,
   archive: ArchiveAccess,
 ): string | undefined {
-  const history = readTimelineHistory(timeline, readHistoryText(timeline, archive) ?? '');
-  if (history === undefined) return requester.serves ? undefined : 'it is not a valid timeline history';
+  const history = tryParseHistoryFile(timeline, readHistoryText(timeline, archive) ?? '');
+  if (history === undefined) return requester.hasStarted ? undefined : 'it is not a valid timeline history';
   return findHistoryProblem(history, requester);
 }
 
-function findHistoryProblem(history: HistoryFile, { standing, serves, primary }: RequestingServer): string | undefined {
-  if (standing === undefined) return undefined;
-  const misfit = findTimelineMismatch(history, standing);
-  if (serves) return misfit === undefined ? primary && describeBypassedTimeline(primary, history) : undefined;
+function findHistoryProblem(
+  history: HistoryFile,
+  { controlPositions, hasStarted, primary }: RequestingServer,
+): string | undefined {
+  if (controlPositions === undefined) return undefined;
+  const misfit = findTimelineMismatch(history, controlPositions);
+  if (hasStarted) return misfit === undefined ? primary && describeBypassedTimeline(primary, history) : undefined;
   return misfit ?? (primary && describeForeignTimeline(primary, history));
 }
 
-function readTimelineHistory(timeline: number, text: string): HistoryFile | undefined {
+function tryParseHistoryFile(timeline: number, text: string): HistoryFile | undefined {
   try {
     const ancestors = parseHistoryFile(text);
     return ancestors.length === 0 ? undefined : { timeline, ancestors };

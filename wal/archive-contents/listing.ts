@@ -36,8 +36,8 @@ export function listArchive(directory: string): ArchiveListing {
 }
 
 /**
- * Returns true for the NAME.backup file of a base backup that `cfha scan` has discarded. Pruning would treat that backup as the newest one,
- * and remove the WAL of a real backup.
+ * Returns true for the NAME.backup file of a base backup that `cfha scan` has discarded. If the file were listed, pruning would treat that
+ * backup as the newest one, and remove the WAL of a real backup.
  */
 function isDiscardedBackup(path: string, { kind }: WalName): boolean {
   return kind === 'backup' && readTextIfSmall(path, 4096)?.includes(`\nLABEL: ${discardedBackupLabel}\n`) === true;
@@ -47,7 +47,7 @@ function isUnfinishedCopy(name: string): boolean {
   return name.startsWith('.') && name.endsWith(unfinishedSuffix);
 }
 
-/** Returns the size and the time of a file; undefined if it was removed after the listing. */
+/** Returns the stat(2) result of a file; undefined if the file was removed after the directory was listed. */
 function readFileStat(path: string) {
   try {
     return statSync(path);

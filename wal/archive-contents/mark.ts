@@ -1,5 +1,5 @@
 // Reads and writes the mark of a WAL archive: the file cfha-archive.json, which has the system identifier of the archived WAL. Without the
-// mark, no file is archived or restored, because an unmounted directory is empty and looks like an empty archive.
+// mark, no file is archived or restored, because the mount point of an unmounted archive would look like an empty archive.
 import { join } from 'node:path';
 import { replaceTextFile, type FileSystem } from '../disk.ts';
 import { getErrorCode, ExpectedError } from '../outcome.ts';

@@ -1,6 +1,6 @@
-// Reads and writes the note files that standbys leave in a WAL archive. On each run of its timer, a standby writes the LSN from which it
-// would need WAL after a restart. If a standby is disconnected and has no replication slot, the primary can get that LSN only from the
-// note.
+// Reads and writes the note files that standbys leave in a WAL archive. On each run of `cfha wal prune`, a standby writes the LSN from
+// which it would need WAL after a restart. If a standby is disconnected and has no replication slot, the primary can get that LSN only from
+// the note.
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { formatLsn, parseLsn, type Lsn } from '../../lib/postgres/wal/lsn.ts';
@@ -26,7 +26,7 @@ export function removeNoteFile(directory: string, node: string): void {
   }
 }
 
-/** Returns the notes of all standbys. A damaged note is left out, and the next run of that node's timer replaces it. */
+/** Returns the notes of all standbys. A damaged note is left out, and the next `cfha wal prune` on that node replaces it. */
 export function readStandbyNotes(directory: string): readonly StandbyNote[] {
   return readdirSync(directory).flatMap((name) => {
     const node = noteNamePattern.exec(name)?.[1];

@@ -1,6 +1,6 @@
-// Elects a node while the cluster has no primary. Each standby publishes its end of WAL. When several rounds have found the same positions,
-// the node with the highest position gets the score 1000. The rounds and their files are the same as in the pgsql agent, so that nodes with
-// either agent can take part.
+// Elects the standby to promote while the cluster has no primary. Each standby publishes its end of WAL. When several rounds have found the
+// same positions, the node with the highest position gets the promotion score 1000. The rounds and their files are the same as in the pgsql
+// agent, so that nodes with either agent can take part.
 import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import { listPeers, type AgentCall } from '../../invocation.ts';
 import { exit, exitAfter, type RuleArguments, type Decision } from '../../decision.ts';
@@ -113,8 +113,8 @@ function decideElection(
 }
 
 /**
- * Returns the latest end of WAL of all nodes. If every node has published its timeline, a higher timeline wins over a higher LSN. The pgsql
- * agent ignores timelines.
+ * Returns the end of WAL that wins the election, among this node's and those that other nodes have published. If every node has published
+ * its timeline, a higher timeline wins over a higher LSN. The pgsql agent ignores timelines.
  */
 function findBestPosition(candidate: Candidate, { snapshot, call }: RuleArguments): string {
   const rivals = listPeers(call).flatMap((node) => {

@@ -1,5 +1,5 @@
-// Decides whether this node is eligible for promotion: either the records or a comparison of WAL must show that its data are complete.
-// Whether another node may be promoted at the same time is decided in sync/record-proof.ts.
+// Decides whether this node is eligible for promotion: either the node attributes or a comparison of WAL must show that its data are
+// complete. Whether another node may be promoted at the same time is decided in sync/record-proof.ts.
 import { formatLsnDigits } from '../../../lib/postgres/wal/lsn.ts';
 import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import { isSynchronousStatus } from '../../../meta/attributes.ts';
@@ -15,8 +15,8 @@ import { findHistoryMismatch } from './timeline-record.ts';
 import { hasAllMemberWal } from './wal-completeness.ts';
 
 /**
- * Returns why this node may not be promoted, whatever its score; undefined if the node is eligible. `findMissingHandover` checks separately
- * that this node has all WAL of a demoted primary.
+ * Returns why this node may not be promoted, whatever its promotion score; undefined if the node is eligible. `findMissingHandover` checks
+ * separately that this node has all WAL of a demoted primary.
  */
 export function findPromotionRefusal(answer: ServerStatus, context: RuleArguments): Reason | undefined {
   return findIneligibility(answer, context) ?? findMissingVoters(context);
@@ -26,7 +26,7 @@ export function findPromotionRefusal(answer: ServerStatus, context: RuleArgument
 export function findIneligibility(answer: ServerStatus, { snapshot, call }: RuleArguments): Reason | undefined {
   if (hasAllMemberWal({ snapshot, call })) return undefined;
   const mismatch = findHistoryMismatch(answer, { snapshot, call });
-  // The administrator's consent overrides every record, but cannot make the data of another system part of this cluster.
+  // The administrator's consent to any loss overrides every record, except a mismatch of the system identifier.
   if (readAcceptedLoss(snapshot, call) === Infinity) return mismatch?.code === 'FOREIGN_SYSTEM' ? mismatch : undefined;
   const dataStatus = readAttribute(snapshot, call, { node: call.node, key: 'dataStatus' });
   if (!isEligibleRecord(dataStatus, call)) return { code: 'OUT_OF_DATE', dataStatus: dataStatus ?? '' };
@@ -34,8 +34,9 @@ export function findIneligibility(answer: ServerStatus, { snapshot, call }: Rule
 }
 
 /**
- * Returns the nodes for which an election has to wait; undefined if none. With `synchronous_standbys`, a commit is only on some standbys.
- * So an election needs enough standbys that at least one of them has every acknowledged commit.
+ * Returns a reason that names the nodes for which an election must wait; undefined if there are none. With `synchronous_standbys`, an
+ * acknowledged commit may be on only some of the standbys. So an election needs enough standbys that at least one of them has every
+ * acknowledged commit.
  */
 export function findMissingVoters(context: RuleArguments): Reason | undefined {
   const { snapshot, call } = context;
@@ -46,7 +47,8 @@ export function findMissingVoters(context: RuleArguments): Reason | undefined {
 
 function listMissingVoters(context: RuleArguments): readonly string[] {
   const { snapshot, call } = context;
-  // A promotion that has started has recorded some of these nodes as out of date, so the remaining records prove nothing.
+  // An unfinished promotion of another node may have recorded some synchronous standbys as out of date. The remaining records then do not
+  // show which standbys have confirmed commits.
   const promoting = listPeers(call).filter(
     (node) => readAttribute(snapshot, call, { node, key: 'promoting' }) !== undefined,
   );
@@ -95,8 +97,8 @@ const walPageBytes = 8192n;
 
 /**
  * Returns true if this standby has the complete last record of the primary's WAL, which starts at `at`. The record is complete if the
- * standby has replayed the record, or has received more than its start. PostgreSQL sends WAL up to the end of a record or, within a long
- * record, up to the end of a page.
+ * standby has replayed it, or if the received WAL ends after `at` and not at a page boundary. The reason: PostgreSQL sends WAL up to the
+ * end of a record or, within a long record, up to the end of a page.
  */
 function hasLastRecord({ received, replayed }: ServerStatus, at: string): boolean {
   if (replayed !== undefined && formatLsnDigits(replayed) > at) return true;

@@ -14,8 +14,8 @@ function isLagLimited(call: AgentCall): boolean {
 }
 
 /**
- * Returns the steps that record the primary's end of WAL as an attribute of each standby. An attribute of the primary's node would be lost
- * with that node.
+ * Returns the steps that record the primary's end of WAL as an attribute of each standby. An attribute of the primary's own node would be
+ * deleted when that node fails.
  */
 export function recordPrimaryPosition(answer: ServerStatus, snapshot: Snapshot, call: AgentCall): readonly Step[] {
   if (!isLagLimited(call) || answer.written === undefined) return [];

@@ -1,5 +1,6 @@
-// Restores the attributes that a failed promotion has changed. Before a promotion, the agent records the other nodes as out of date, and
-// first saves their old records. If the data are still on the old timeline afterwards, the promotion did not happen. docs/decisions/0013.
+// Restores the attributes that a failed promotion has changed. Before a promotion, the agent records the other nodes as out of date, after
+// it has saved their previous data status. If the data are still on the old timeline afterwards, the promotion did not happen.
+// docs/decisions/0013.
 import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import { listPeers } from '../../invocation.ts';
 import type { RuleArguments } from '../../decision.ts';
@@ -21,8 +22,9 @@ import { isEligibleRecord } from '../sync/standby-record.ts';
 type PromotionIntent = { readonly history: string; readonly before: ReadonlyMap<string, string | undefined> };
 
 /**
- * Returns the promotion that has started on this node; undefined if there is none. Also returns undefined for the value `yes`, which lacks
- * the earlier records. Older versions write that value, and so does a probe that adopts a running primary.
+ * Returns the promotion that has started on this node; undefined if there is none. Also returns undefined if the attribute `promoting` has
+ * the value `yes`, which lacks the nodes' earlier data status. Older versions of the agent write that value, and so does a probe that
+ * adopts a running primary.
  */
 export function readPromotionIntent({ snapshot, call }: RuleArguments): PromotionIntent | undefined {
   const [history = '', ...pairs] = (readAttribute(snapshot, call, { node: call.node, key: 'promoting' }) ?? '').split(
@@ -38,7 +40,7 @@ export function readPromotionIntent({ snapshot, call }: RuleArguments): Promotio
 
 /**
  * Returns the step that records the start of a promotion. An existing record for the same timeline is not overwritten, because that record
- * has the values from before the first attempt.
+ * has each node's data status from before the first attempt.
  */
 export function recordPromotionIntent(answer: ServerStatus, context: RuleArguments): readonly Step[] {
   const { snapshot, call } = context;
@@ -63,9 +65,10 @@ export function needsWalTimeline(action: string, context: RuleArguments): boolea
 export type PromotionConclusion = { readonly steps: readonly Step[]; readonly because?: Reason };
 
 /**
- * Returns the steps that end a promotion whose result is not recorded. The promotion has succeeded if the server was ordered to promote and
- * its data are on the next timeline. On any other timeline the promotion has failed, and cannot succeed later once the server is stopped.
- * After a failed promotion the other nodes get their earlier records back, unless another node has been promoted since.
+ * For a promotion whose result is not recorded yet, returns the steps that record its success or undo its records. The promotion has
+ * succeeded if the server was ordered to promote and its data are on a later timeline. Otherwise the promotion counts as failed once the
+ * server is stopped, because only then can it no longer succeed. After a failed promotion the other nodes get their earlier records back,
+ * unless another node has been promoted since.
  */
 export function concludePromotion(context: RuleArguments): PromotionConclusion {
   const { snapshot, call } = context;
@@ -73,8 +76,8 @@ export function concludePromotion(context: RuleArguments): PromotionConclusion {
   const now = findCurrentTimeline(intent, snapshot);
   if (intent === undefined || now === undefined) return { steps: [] };
   const end = setOwnAttribute(snapshot, call, { key: 'promoting', value: undefined });
-  // A node that has meanwhile been recorded as out of date records its timeline too, so that no other node starts the same timeline a
-  // second time.
+  // This node records its new timeline even if it has meanwhile been recorded as out of date. Otherwise another node could start a timeline
+  // with the same number.
   if (now > intent.history && isPromotionOrdered(snapshot))
     return { steps: [...recordOwnTimeline(now, context), ...end] };
   if (isIntentSuperseded(intent, context)) return { steps: end };
@@ -83,7 +86,10 @@ export function concludePromotion(context: RuleArguments): PromotionConclusion {
     : { steps: [] };
 }
 
-/** Returns the timeline and system of the data in pg_wal; undefined if pg_wal or the CIB could not be read. */
+/**
+ * Returns the newest timeline in pg_wal with the system identifier, in the form of `formatTimelineId`; undefined if pg_wal or the CIB could
+ * not be read.
+ */
 function findCurrentTimeline(
   intent: PromotionIntent | undefined,
   { walTimeline, cluster }: Snapshot,
@@ -99,8 +105,8 @@ function isIntentSuperseded({ history, before }: PromotionIntent, context: RuleA
   const own = readAttribute(snapshot, call, { node: call.node, key: 'dataStatus' });
   // With an administrator's consent, a node that is out of date may be promoted. The node's record is then the same as when the promotion
   // started.
-  const isAsBefore = before.get(call.node) === own;
-  return findLaterPromotion(history, context) !== undefined || (!isEligibleRecord(own, call) && !isAsBefore);
+  const isStatusUnchanged = before.get(call.node) === own;
+  return findLaterPromotion(history, context) !== undefined || (!isEligibleRecord(own, call) && !isStatusUnchanged);
 }
 
 /**

@@ -18,9 +18,9 @@ export function formatWalEnd(answer: ServerStatus): string | undefined {
 }
 
 /**
- * Returns the end of WAL that another node has published in this election; undefined if it has not. Two kinds of old values are ignored.
- * The first kind is a value of an offline node: Pacemaker 3.0.2 and later does not delete it when the node is lost. The second kind is a
- * value from before the last promotion, if the node's instance has not started since.
+ * Returns the end of WAL that another node has published in this election; undefined if that node has published none. Two kinds of old
+ * values are ignored. The first kind is a value of an offline node: Pacemaker 3.0.2 and later does not delete it when the node is lost. The
+ * second kind is a value from before the last promotion, if the node's instance has not started since.
  */
 export function readPublishedPosition(node: string, context: RuleArguments): string | undefined {
   const { snapshot, call } = context;

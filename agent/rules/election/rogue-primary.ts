@@ -32,8 +32,8 @@ function findMissingPromotionRecord(answer: ServerStatus, context: RuleArguments
 }
 
 /**
- * Returns why a probe cannot decide yet: without quorum this node has only its own copy of the CIB, and a later promotion may be missing
- * there.
+ * Returns a reason if a probe cannot yet decide whether the server is a rogue. Without quorum this node has only its own copy of the CIB,
+ * which may lack a later promotion.
  */
 export function findMissingQuorum({ snapshot, call }: RuleArguments): Reason | undefined {
   return isProbeWithoutQuorum(snapshot.cluster, call)
@@ -42,7 +42,8 @@ export function findMissingQuorum({ snapshot, call }: RuleArguments): Reason | u
 }
 
 /**
- * Returns true if this server is being promoted and the promotion is not recorded yet. PGSQL.lock alone may be from an earlier promotion.
+ * Returns true if this server is being promoted and the promotion is not recorded yet. The attribute `promoting` must be set too, because
+ * PGSQL.lock may be left from an earlier promotion.
  */
 function isPromotionUnfinished({ snapshot, call }: RuleArguments): boolean {
   return (
@@ -50,7 +51,7 @@ function isPromotionUnfinished({ snapshot, call }: RuleArguments): boolean {
   );
 }
 
-/** Returns why a server that does not answer is a rogue: neither Pacemaker nor a record shows its promotion. */
+/** Returns why a primary that cannot be queried is a rogue, judged by the CIB alone; undefined if the CIB does not show that. */
 export function findRogueReasonByRecord(context: RuleArguments): Reason | undefined {
   const promoted = findPromotedPeer(context);
   const { snapshot, call } = context;

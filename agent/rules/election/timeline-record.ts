@@ -1,4 +1,5 @@
-// Records and compares the promotions of all nodes: the timeline, which every promotion raises, and the system identifier of the data.
+// Records and compares the promotions of all nodes. A record consists of the timeline that the promotion has started, and the system
+// identifier of the data.
 import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import type { RuleArguments } from '../../decision.ts';
 import type { Reason } from '../../reasons.ts';
@@ -25,10 +26,10 @@ export function parseTimelineId(text: string | undefined): TimelineId | undefine
   return { timeline: text.slice(0, 8), system: text.slice(9) };
 }
 
-/** The content of PGSQL.lock if the node has run as a rogue primary. After a promotion the file is empty. */
+/** The content of PGSQL.lock if the node has run as a rogue primary. The PGSQL.lock that a regular promotion writes is empty. */
 export const rogueLockText = 'no promotion\n';
 
-/** Returns true if the agent has ordered the server of this node to promote. The agent writes PGSQL.lock just before that. */
+/** Returns true if the agent has ordered the server of this node to promote. The agent writes PGSQL.lock just before that order. */
 export function isPromotionOrdered({ lock, rogueLock: isRogue }: Pick<Snapshot, 'lock' | 'rogueLock'>): boolean {
   return lock && isRogue !== true;
 }
@@ -70,7 +71,9 @@ export function findPromotionLaterThanServer(answer: ServerStatus, context: Rule
   return findLaterPromotion(formatTimelineId(answer), context);
 }
 
-/** Returns why the timeline or system of this node contradicts the recorded promotions; undefined if nothing contradicts them. */
+/**
+ * Returns why the timeline or system identifier of this node contradicts the recorded promotions; undefined if nothing contradicts them.
+ */
 export function findHistoryMismatch(answer: ServerStatus, context: RuleArguments): Reason | undefined {
   const mine = parseTimelineId(formatTimelineId(answer));
   if (mine === undefined) return undefined;
@@ -83,13 +86,13 @@ export function findHistoryMismatch(answer: ServerStatus, context: RuleArguments
 }
 
 /**
- * Returns a reason if the data are on a timeline that no promotion of the cluster has started. The timeline's number then does not show
+ * Returns a reason if the data are on a timeline that no promotion of the cluster has started. The number of such a timeline does not show
  * which node has more WAL.
  */
 function findRogueTimeline(mine: TimelineId, context: RuleArguments): Reason | undefined {
   const { snapshot, call } = context;
   const highest = findHighestTimeline(listRecordedPromotions(context));
-  // The last primary may be on such a timeline, because the pgsql agent does not record the timelines of its promotions.
+  // The last primary may be on a timeline without a record, because the pgsql agent does not record the timelines of its promotions.
   const isLatest = readAttribute(snapshot, call, { node: call.node, key: 'dataStatus' }) === 'LATEST';
   return highest === undefined || highest >= mine.timeline || isLatest || hasPromotionStarted(context)
     ? undefined
@@ -97,8 +100,9 @@ function findRogueTimeline(mine: TimelineId, context: RuleArguments): Reason | u
 }
 
 /**
- * Returns true if the data of this node may have changes of a rogue primary. The server need not run. The result is true if the node was
- * found to be a rogue before, if it ran as a primary without a record, or if its timeline is higher than every recorded one.
+ * Returns true if the data of this node may have changes of a rogue primary. The function also works for a stopped server. The result is
+ * true if the node was found to be a rogue before, if it ran as a primary without a record, or if its timeline is higher than every
+ * recorded one.
  */
 export function hasRogueData(context: RuleArguments): boolean {
   const { snapshot, call } = context;
@@ -123,16 +127,16 @@ export function recordStartedTimeline(context: RuleArguments): readonly Step[] {
 }
 
 /**
- * Returns true if the data directory is that of a primary: PostgreSQL removes standby.signal at a promotion. A new base backup lacks the
- * file too.
+ * Returns true if the data directory is that of a primary, because it lacks standby.signal. A base backup that was never started lacks that
+ * file too, and does not count.
  */
 function wasPrimary({ standbySignal, freshBackup }: Snapshot): boolean {
   return !standbySignal && freshBackup !== true;
 }
 
 /**
- * Returns the step that locks the data of a rogue primary, so that the next start compares them with the primary's. Returns no step if the
- * data are not a rogue's, or if a lock exists.
+ * Returns the step that writes PGSQL.lock for the data of a rogue primary, so that the next start compares these data with the primary's.
+ * Returns no step if the data are not a rogue's, or if a lock exists.
  */
 export function lockRogueData(context: RuleArguments): readonly Step[] {
   return hasRogueData(context) ? lockRoguePrimary(context.snapshot) : [];
@@ -152,7 +156,7 @@ function findHighestTimeline(recorded: readonly RecordedPromotion[]): string | u
 
 /**
  * Returns the step that records the timeline of a promotion of this node. Returns no step if any node has a record of the same or a later
- * timeline, or of another system.
+ * timeline, or with another system identifier.
  */
 export function recordOwnTimeline(history: string, context: RuleArguments): readonly Step[] {
   const mine = parseTimelineId(history);
@@ -163,8 +167,8 @@ export function recordOwnTimeline(history: string, context: RuleArguments): read
 }
 
 /**
- * Returns the steps that delete the records of later promotions. Call this function only when an administrator has accepted the loss of
- * those nodes' WAL, or this node provably has that WAL.
+ * Returns the steps that delete the records of promotions to a later timeline than this server's. Call this function only when an
+ * administrator has accepted the loss of the WAL on those timelines, or this node provably has that WAL.
  */
 export function deleteLaterPromotions(answer: ServerStatus, context: RuleArguments): readonly Step[] {
   return listLaterPromotions(formatTimelineId(answer), context).flatMap(({ node }) =>
@@ -191,9 +195,9 @@ export function recordPrimaryTimeline(
 }
 
 /**
- * Returns the step that records a promotion that only the data of this node show. The record is missing because the agent was killed before
- * writing it, or because it was lost. Every standby without a primary writes this record, even an out-of-date standby, because a node on an
- * earlier timeline must not be promoted.
+ * Returns the step that records a promotion that only the data of this node show. The record can be missing because the agent was killed
+ * before writing it, or because the attribute was lost. Even an out-of-date standby writes this record while there is no primary, because a
+ * node on an earlier timeline must not be promoted.
  */
 export function recordMissingPromotion(answer: ServerStatus, context: RuleArguments): readonly Step[] {
   const mine = parseTimelineId(formatTimelineId(answer));

@@ -1,5 +1,5 @@
-// Compares the WAL of all nodes if the records allow no promotion. When all members run as standbys, one of them may have the WAL of all
-// others, byte for byte. A promotion of that node loses no commit, whatever its data status is. docs/decisions/0013.
+// Compares the WAL of all nodes if the node attributes forbid a promotion. When all members run as standbys, one of them may have the WAL
+// of all others, byte for byte. A promotion of that node loses no commit, whatever its data status is. docs/decisions/0013.
 import { compareTimelineHistories, type EarlierTimeline } from '../../../lib/postgres/wal/timeline-history.ts';
 import { formatLsn, formatLsnDigits } from '../../../lib/postgres/wal/lsn.ts';
 import { listPeers } from '../../invocation.ts';
@@ -51,7 +51,7 @@ function hasDisqualifyingRecord(context: RuleArguments): boolean {
   );
 }
 
-/** Returns the value of the attribute `lineage`: timeline and system, end of WAL, checksum, and earlier timelines. */
+/** Returns the value of the attribute `lineage`: timeline and system identifier, end of WAL, checksum, and earlier timelines. */
 export function formatPublishedHistory({ lineage, sum }: PublishedHistory): string {
   const { timeline, systemId, end, ancestors } = lineage;
   const earlier = ancestors.map((branch) => `${branch.timeline}:${formatLsnDigits(branch.until)}`).join(',');
@@ -101,7 +101,7 @@ export function readPublishedHistories({ snapshot, call }: RuleArguments): Reado
   return Object.fromEntries(found);
 }
 
-/** Returns the step that publishes the timeline history of this node, or deletes an old one. */
+/** Returns the step that publishes the timeline history of this node, or that deletes the published history if no comparison is running. */
 export function publishHistory({ snapshot, call }: RuleArguments): readonly Step[] {
   const { comparison } = snapshot;
   return setOwnAttribute(snapshot, call, { key: 'lineage', value: comparison && formatPublishedHistory(comparison) });

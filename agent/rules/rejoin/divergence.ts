@@ -1,4 +1,4 @@
-// Decides whether the data of this node are part of the primary's, by a comparison of both timeline histories. Pure. docs/decisions/0007.
+// Decides whether the primary has all WAL of this node, by a comparison of both timeline histories. Pure. docs/decisions/0007.
 import {
   compareTimelineHistories,
   buildSegmentName,
@@ -17,7 +17,10 @@ export type DivergenceEvidence =
       readonly timeline: number;
       readonly end: string;
       readonly primary: string;
-      /** False if the primary has removed the WAL to compare with. */
+      /**
+       * True if a range of WAL was also compared byte by byte. False if that WAL was not available, for example because the primary has
+       * removed it.
+       */
       readonly bytes: boolean;
       /** The primary's error message if it has removed the WAL that this server would request first. */
       readonly walGone?: string | undefined;
@@ -37,7 +40,7 @@ export type DivergenceEvidence =
       readonly primaryTimeline: number;
       /** False if pg_rewind cannot find the differences. */
       readonly rewindable: boolean;
-      /** True if the server was not shut down cleanly. Recovery must come first, and changes the end of WAL. */
+      /** True if the server was not shut down cleanly. Crash recovery must run before a rewind, and moves the end of WAL. */
       readonly crashed?: boolean;
     }
   | { readonly verdict: 'foreign system'; readonly local: string; readonly primary: string }
@@ -49,7 +52,7 @@ export type PrimaryHistoryAnswer =
   { readonly answers: TimelineHistory; readonly inRecovery: boolean } | { readonly silent: string };
 
 /** The timeline histories of both servers, before their WAL is compared. */
-export type ComparisonSides = { readonly local: TimelineHistory; readonly other: PrimaryHistoryAnswer };
+export type HistoriesToCompare = { readonly local: TimelineHistory; readonly other: PrimaryHistoryAnswer };
 
 /** Removes timelines without WAL from the end of a history: such a timeline ends where its parent does. */
 export function removeEmptyTimelines(lineage: TimelineHistory): TimelineHistory {
@@ -59,11 +62,11 @@ export function removeEmptyTimelines(lineage: TimelineHistory): TimelineHistory 
 }
 
 /**
- * Returns the range of the primary's WAL to compare with the local WAL. The bytes are equal if both servers really share the timeline.
- * `written`: the end of the WAL in pg_wal. After a rewind or a base backup the data need later WAL than that.
+ * Returns the range of the primary's WAL to compare with the local WAL. The bytes in that range are equal if both servers really share the
+ * timeline. `written`: the end of the WAL in pg_wal. After a rewind or a base backup the data need WAL after that LSN to become consistent.
  */
 export function findRangeToCompare(
-  { local, other }: ComparisonSides,
+  { local, other }: HistoriesToCompare,
   { written, segmentBytes }: { readonly written: Lsn; readonly segmentBytes: number },
 ): WalRange | undefined {
   const both = 'answers' in other && !other.inRecovery ? findSharedSpan(local, other.answers) : undefined;
@@ -82,7 +85,7 @@ export type WalRange = { readonly file: string; readonly begin: Lsn; readonly fr
  * keeps the timeline, so timelines prove nothing.
  */
 export function judgeDivergence(
-  { local, other }: ComparisonSides,
+  { local, other }: HistoriesToCompare,
   bytes: ByteComparison,
   restartOnPromote: boolean,
 ): DivergenceEvidence {
@@ -105,7 +108,8 @@ function judgeSharedTimeline(
 ): DivergenceEvidence {
   const { relation } = compareTimelineHistories(pair.local, pair.primary);
   const isUnproven = bytes === 'not there' && restartOnPromote && relation !== 'within';
-  // Two servers have written the same timeline. The first difference may be at the start of that timeline.
+  // Two servers have written different WAL under one timeline number, or may have done so. The first difference may be at the start of that
+  // timeline.
   if (bytes === 'other' || isUnproven)
     return buildDivergedEvidence(pair, {
       fork: both.from,
@@ -174,7 +178,10 @@ export function buildPreservedWalName({
   return `${timeline}-${fork.replace('/', '_')}`;
 }
 
-/** The last word of the attribute `evidence` if the last common LSN is unknown. The number of bytes is then an upper limit. */
+/**
+ * The suffix of the attribute `evidence` if the last common LSN is unknown. The number of diverged bytes in the attribute is then an upper
+ * limit.
+ */
 export const unknownForkSuffix = 'fork-unknown';
 
 /** Describes the WAL that only this node has. */
@@ -201,10 +208,13 @@ export function formatEvidenceAttribute(evidence: DivergenceEvidence): string | 
   }
 }
 
-/** The beginning of the evidence if a comparison found that the primary has all WAL of this node. `cfha history` looks for this text. */
+/**
+ * The beginning of the text of `describeEvidence` if a comparison has found that the primary has all WAL of this node. `cfha history` looks
+ * for this text.
+ */
 export const sameHistoryPrefix = 'the WAL here ends at ';
 
-/** Returns the result of the comparison as one sentence, for the log. */
+/** Returns the result of the comparison as one line, for the log. */
 export function describeEvidence(evidence: DivergenceEvidence): string {
   switch (evidence.verdict) {
     case 'same history':

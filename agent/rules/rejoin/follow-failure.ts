@@ -27,7 +27,8 @@ export function needsFollowCheck(action: string, snapshot: Snapshot, call: Agent
 }
 
 /**
- * Returns true if the primary has recorded this standby as disconnected, and this node has recorded itself as alone at an earlier monitor.
+ * Returns true if the primary has recorded this standby as disconnected, an earlier monitor has set this node's status to HS:alone, and the
+ * standby still has no WAL receiver.
  */
 function isLongDisconnected(snapshot: Snapshot, call: AgentCall): boolean {
   const own = (key: 'dataStatus' | 'status') => readAttribute(snapshot, call, { node: call.node, key });

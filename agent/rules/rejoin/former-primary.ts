@@ -1,5 +1,5 @@
 // Decides how a former primary starts, that is, a node with the file PGSQL.lock. The decision depends on a comparison of its data with the
-// primary's. docs/decisions/0007. rejoin.ts has already handled diverged data and the data of another system.
+// primary's. docs/decisions/0007. rejoin.ts has already handled diverged data and data with another system identifier.
 import type { AgentCall } from '../../invocation.ts';
 import { exitAfter, lookAgainAfter, waitOrFail, type Decision } from '../../decision.ts';
 import type { Reason } from '../../reasons.ts';
@@ -19,7 +19,7 @@ export function startFormerPrimary(
 ): Decision {
   const evidence = snapshot.evidence ?? { verdict: 'unknown', because: 'the data of this node were not compared' };
   const unlocked: Decision = {
-    // These steps include the record of a promotion that only the data show, because the lock is removed now.
+    // The timeline of an unrecorded promotion is recorded first, because the lock, which shows that promotion, is removed next.
     ...lookAgainAfter(...before, ...recordStartedTimeline({ snapshot, call }), removeLockStep, ...start),
     because: { code: 'UNLOCKED', evidence: describeEvidence(evidence) },
   };
@@ -46,7 +46,7 @@ export function startFormerPrimary(
 }
 
 /**
- * Changes the start of the server so that the standby follows no primary. A standby that streamed from a later primary without a comparison
+ * Changes the step `start server` so that the standby follows no primary. A standby that streamed from a later primary without a comparison
  * could mix two histories, because two different timelines can have the same number.
  */
 function isolateStart(start: readonly Step[]): readonly Step[] {

@@ -18,8 +18,9 @@ function isJobRunning({ job }: Snapshot): boolean {
 }
 
 /**
- * Leaves the steps of a decision to a background job, which has no time limit. `attributeSteps`: the steps that write attributes before the
- * job starts.
+ * Replaces the steps of a decision by the start of a background job, which does the same work without Pacemaker's time-out. Returns the
+ * decision unchanged if no job can run, or if the decision has no work for a job. `attributeSteps`: the steps that write attributes before
+ * the job starts.
  */
 export function moveToBackgroundJob(
   work: Decision,
@@ -43,7 +44,7 @@ function hasChangingSteps({ steps, then }: Decision): boolean {
   return then === 'look again' && steps.some((step) => step.do !== 'wait');
 }
 
-/** Returns the time when this action started, in ms since the epoch. */
+/** Returns the time when this action started, in ms since 1970. */
 function calculateActionStartMs({ nowMs, remainingMs }: Snapshot, call: AgentCall): number {
   return nowMs + remainingMs + calculateMarginMs(call) - call.timeoutMs;
 }

@@ -1,6 +1,6 @@
 // Decides whether this node must be rewound or cloned before its server may start. docs/decisions/0008 and 0010.
 import type { RejoinMethod } from '../../../meta/parameter-types.ts';
-import { findCopyObstacle } from '../../../lib/postgres/data/disk-space.ts';
+import { findBaseBackupObstacle } from '../../../lib/postgres/data/disk-space.ts';
 import type { AgentCall } from '../../invocation.ts';
 import { exit, exitAfter, lookAgainAfter, waitOrFail, type RuleArguments, type Decision } from '../../decision.ts';
 import type { Reason } from '../../reasons.ts';
@@ -38,8 +38,8 @@ export function readAllowedMethods({ snapshot, call }: RuleArguments): AllowedRe
 }
 
 /**
- * Returns true if the data must be compared with the primary's before a start. The comparison takes a second or two. Without PGSQL.lock or
- * data of a rogue, a comparison is useful only if there is a primary.
+ * Returns true if the data must be compared with the primary's before a start. The comparison takes a second or two. With PGSQL.lock or a
+ * rogue's data the agent always compares; otherwise only if a rejoin is allowed and a node is promoted.
  */
 export function needsDivergenceEvidence(action: string, snapshot: Snapshot, call: AgentCall): boolean {
   if (action !== 'start' || snapshot.postmaster !== undefined || isDataIncomplete(snapshot)) return false;
@@ -50,7 +50,7 @@ export function needsDivergenceEvidence(action: string, snapshot: Snapshot, call
   );
 }
 
-/** Returns true if the data directory does not have the complete data of one server. */
+/** Returns true if the data directory is empty or incomplete, is half rewound, or is about to be replaced by a base backup. */
 function isDataIncomplete({ rewinding, missing, copy }: Snapshot): boolean {
   return rewinding !== undefined || missing !== undefined || copy?.whole === true;
 }
@@ -147,7 +147,10 @@ function resolveDivergence(evidence: DivergedEvidence, { snapshot, call }: RuleA
   return cloneNode(preserveSteps, describeEvidence(evidence), { snapshot, call });
 }
 
-/** Returns the method by which this node rejoins now. A failed rewind is repeated only if no other method is allowed. */
+/**
+ * Returns the first allowed method by which this node can rejoin; undefined if there is none. A failed rewind is repeated only if no other
+ * method is allowed.
+ */
 export function chooseRejoinMethod(
   { rewindable }: DivergedEvidence,
   methods: readonly RejoinMethod[],
@@ -162,7 +165,7 @@ function buildPreserveStep(evidence: DivergedEvidence, before: RejoinMethod): St
   return { do: 'preserve diverged WAL', folder: buildPreservedWalName(evidence), before, timeline, fork, end };
 }
 
-/** Prepares a rewind. Once the file `rejoin` is written, the data directory can be half old and half new. */
+/** Prepares a rewind. Once the file `rejoin` is written, pg_rewind may have changed a part of the data directory. */
 function startRewind(evidence: DivergedEvidence, { snapshot, call }: RuleArguments): Decision {
   const { preservedWal } = snapshot;
   const name = buildPreservedWalName(evidence);
@@ -196,7 +199,7 @@ function buildRewindFailure(message = 'the attempt changed nothing'): NonNullabl
   return { exit: 'generic', because: { code: 'REJOIN_FAILED', step: 'rewind', message } };
 }
 
-/** The rule for a start after an unfinished rewind. Data that are half old and half new must not start. */
+/** The rule for a start after an unfinished rewind. The server must not start on partly rewound data. */
 function resumeRewind(folder: string, { snapshot, call }: RuleArguments): Decision {
   const { methods } = readAllowedMethods({ snapshot, call });
   const { rewound, noRewind } = snapshot.preservedWal ?? {};
@@ -285,5 +288,5 @@ export function findCloneObstacle(snapshot: Snapshot): string | undefined {
 
 /** Returns why no base backup can be taken; undefined if one can. */
 function findSourceObstacle(source: NonNullable<Snapshot['source']>): string | undefined {
-  return 'unknown' in source ? source.unknown : findCopyObstacle(source);
+  return 'unknown' in source ? source.unknown : findBaseBackupObstacle(source);
 }

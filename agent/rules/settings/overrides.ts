@@ -1,9 +1,9 @@
-// Finds settings that override the agent's: a later line, postgresql.auto.conf or start_opt. A start then passes the agent's values on the
-// command line, where they override all others. If that is impossible, the start fails and reports where the setting is.
-// docs/decisions/0016.
+// Finds settings that override the agent's own settings: in a later line of the configuration, in postgresql.auto.conf or in start_opt. A
+// start then passes the agent's values on the command line, where they override all others. If that is impossible, the start fails and
+// reports where the setting is. docs/decisions/0016.
 import type { SettingSource } from '../../../lib/postgres/settings/config-files.ts';
 import { parseConninfo } from '../../../lib/postgres/client/conninfo.ts';
-import { limitDefaults, limitNames, readInteger } from '../../../lib/postgres/settings/standby-limits.ts';
+import { limitDefaults, limitNames, parseIntegerSetting } from '../../../lib/postgres/settings/standby-limits.ts';
 import type { ExitName } from '../../../meta/exit-codes.ts';
 import { isReplicated, type AgentCall } from '../../invocation.ts';
 import type { RuleArguments } from '../../decision.ts';
@@ -24,13 +24,13 @@ const recoveryTargetNames = [
   'recovery_target_xid',
 ];
 
-/** Returns the settings of a standby that must have the agent's value. `fits`: other values that are safe too. */
+/** Returns the settings of a standby that must have the agent's value. `fits` returns true for other values that are safe too. */
 function buildRequiredSettings(call: AgentCall): readonly RequiredSetting[] {
   const slot = buildOwnSlotName(call);
   return [
     // Each of these settings would end recovery without the agent: PostgreSQL would promote the standby or shut it down.
     ...recoveryTargetNames.map((name) => ({ name, value: '' })),
-    { name: 'promote_trigger_file', value: '' }, // until PostgreSQL 15
+    { name: 'promote_trigger_file', value: '' }, // this setting exists up to PostgreSQL 15
     { name: 'recovery_target_timeline', value: 'latest' },
     // A standby that an earlier version of the agent has started runs without target_session_attrs.
     {
@@ -90,7 +90,7 @@ function findLowLimits({ settings, limits }: KnownSettings): readonly SettingOve
   if (limits === undefined) return [];
   return limitNames.flatMap((name) => {
     const found = settings[name];
-    const here = found === undefined ? limitDefaults[name] : readInteger(found.value);
+    const here = found === undefined ? limitDefaults[name] : parseIntegerSetting(found.value);
     const value = limits[name];
     return here === undefined || here >= value
       ? []
@@ -128,8 +128,8 @@ export function findStartRefusal({ snapshot, call }: RuleArguments): StartRefusa
 }
 
 /**
- * Refuses a start if synchronous_standby_names is set elsewhere. The command line cannot correct that, because the agent must be able to
- * change the setting by a reload.
+ * Refuses a start if a setting of synchronous_standby_names outside rep_mode.conf overrides the agent's value. The command line cannot
+ * correct that, because the agent must be able to change the setting by a reload.
  */
 function refuseSyncNames(snapshot: Snapshot, call: AgentCall): StartRefusal | undefined {
   const found = findForeignSyncNames(snapshot, call);
@@ -159,7 +159,7 @@ export function findForeignLogicalWait(
     : { slots: found.value, place: formatSettingPlace(found) };
 }
 
-/** Refuses a start if the configuration sets a data_directory, because the agent checks only pgdata. */
+/** Refuses a start if the configuration sets a data_directory other than pgdata, because the agent checks only pgdata. */
 function refuseDataDirectory(
   { settings }: KnownSettings,
   { parameters: { pgdata } }: AgentCall,

@@ -12,9 +12,9 @@ export function formatReceiverConninfo(call: AgentCall): string {
 }
 
 /**
- * Returns the option that lets the WAL receiver refuse a standby; empty if libpq lacks it, or if primary_conninfo_opt sets it.
- * With demote_to=standby, a former primary starts while it still has the virtual IP, and would stream from itself. After the address
- * has moved, that WAL sender would use a whole processor until wal_sender_timeout.
+ * Returns the option that makes the WAL receiver connect only to a primary. Empty without demote_to=standby, if libpq lacks the option, or
+ * if primary_conninfo_opt sets it. With demote_to=standby, a former primary starts while it still has the virtual IP, and would stream from
+ * itself. After the address has moved, the WAL sender of that connection would keep one CPU busy until wal_sender_timeout.
  */
 function formatSessionTarget({ parameters: p, serverMajor = 0 }: AgentCall): string {
   const isNeeded = p.demote_to === 'standby' && !/\btarget_session_attrs\s*=/.test(p.primary_conninfo_opt);

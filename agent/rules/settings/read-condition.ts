@@ -46,7 +46,8 @@ function hasReplicationProblem(snapshot: Snapshot, call: AgentCall): boolean {
 }
 
 /**
- * Returns true if the primary has recorded this standby as disconnected, and this node has recorded itself as alone at an earlier monitor.
+ * Returns true if the primary has recorded this standby as disconnected, and this node has set its status to HS:alone at an earlier
+ * monitor.
  */
 export function isRecordedDisconnected(snapshot: Snapshot, call: AgentCall): boolean {
   const own = (key: 'dataStatus' | 'status') => readAttribute(snapshot, call, { node: call.node, key });

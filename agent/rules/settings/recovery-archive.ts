@@ -14,8 +14,8 @@ type RestoreWait = Pick<Snapshot, 'restoringMs' | 'remainingMs'>;
 const maxRestoreMs = { promote: 5000, start: 10_000 } as const;
 
 /**
- * Returns true if restore_command has been running for too long with one file. A start waits for at least half of its time limit; the other
- * half remains for a start without the archive.
+ * Returns true if restore_command has been running for too long with one file. A start waits for the archive for at least half of the
+ * action's time-out; the other half remains for a start without the archive.
  */
 export function isArchiveUnresponsive(
   action: 'promote' | 'start',
@@ -37,7 +37,7 @@ export function restartWithoutArchive(
   snapshot: Snapshot,
   call: AgentCall,
 ): Decision | undefined {
-  // Without standby.signal the running command is recovery_end_command.
+  // Without standby.signal the command that the server waits for is recovery_end_command, not restore_command.
   const { restoringMs, standbySignal } = snapshot;
   if (restoringMs === undefined || !standbySignal || !isArchiveUnresponsive(action, snapshot, call)) return undefined;
   const fastSeconds = Math.min(call.parameters.stop_escalate_in_slave, call.timeoutMs / 4000);

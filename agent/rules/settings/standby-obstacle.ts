@@ -1,5 +1,5 @@
-// Finds settings or states that prevent the promotion of a running standby. The agent records them, and restarts the standby if that
-// repairs them.
+// Finds settings or states that prevent the promotion of a running standby. The agent records such an obstacle in a node attribute, and
+// restarts the standby if a restart removes the obstacle.
 import { formatReasonText, type Reason } from '../../reasons.ts';
 import type { AgentCall } from '../../invocation.ts';
 import { lookAgainAfter, type RuleArguments, type Decision } from '../../decision.ts';
@@ -62,7 +62,7 @@ export function buildRestartSteps({ snapshot, call }: RuleArguments): readonly S
   ];
 }
 
-/** The time that a restart needs. If less remains, the next monitor restarts the standby. */
+/** The time that a restart needs. If less time remains, the next monitor restarts the standby. */
 const minRestartMs = 8000;
 
 /**

@@ -25,7 +25,8 @@ type AdmissionResult = { readonly steps: readonly Step[]; readonly again: 'at on
 
 /**
  * Returns the steps that are needed before a streaming standby is recorded as promotable. Logical replication must wait for the standby,
- * and the standby must have all WAL from before that wait. Returns undefined if both are true, or if the standby has no active slot.
+ * and the standby must have all WAL that was written before that wait started. Returns undefined if both are true, if the standby does not
+ * stream, or if logical replication cannot wait for the standby.
  */
 export function admitToLogicalWait(
   peer: string,
@@ -41,8 +42,8 @@ export function admitToLogicalWait(
 }
 
 /**
- * Returns true if logical replication can wait for this standby. If the agent cannot change the setting, the standby still becomes
- * promotable, because a failover matters more than a subscriber.
+ * Returns true if logical replication can wait for this standby. If the agent cannot change synchronized_standby_slots, the standby still
+ * becomes promotable, because a failover matters more than a subscriber.
  */
 function canAwaitStandby(peer: string, { snapshot, call, answer }: PrimaryContext): boolean {
   return (
@@ -62,7 +63,7 @@ function isRecordedPromotable(peer: string, { snapshot, call }: RuleArguments): 
  */
 function awaitEarlierWal(peer: string, { flushed }: StandbySender, seen: PrimaryContext): AdmissionResult | undefined {
   if (hasUnloadedAwaitedSlots(seen.answer, seen.snapshot)) return { steps: reloadAwaitedSlotsSteps, again: 'settling' };
-  // In synchronous mode the standby has yet to become synchronous, and gets a later sync-point then.
+  // In synchronous mode no wait is needed here: the standby must reach a later sync-point anyway before it is recorded as synchronous.
   if (seen.call.parameters.rep_mode === 'sync') return undefined;
   const caughtUp = checkSyncPoint(peer, { flushed: [flushed], needed: 1 }, seen);
   return caughtUp === true ? undefined : { steps: caughtUp, again: 'settling' };

@@ -45,7 +45,10 @@ export const reloadAwaitedSlotsSteps: readonly Step[] = [
   { do: 'reload server' },
 ];
 
-/** Returns true if the server waits for other slots than logical_wait.conf has, because the server has not read the file. */
+/**
+ * Returns true if the server's synchronized_standby_slots differs from logical_wait.conf, for example because the server has not reloaded
+ * the file.
+ */
 export function hasUnloadedAwaitedSlots(answer: ServerStatus, snapshot: Snapshot): boolean {
   return (
     answer.logicalSlots !== undefined &&
@@ -54,7 +57,9 @@ export function hasUnloadedAwaitedSlots(answer: ServerStatus, snapshot: Snapshot
   );
 }
 
-/** Returns the steps for the configuration of a standby that is about to start: logical replication waits on a primary only. */
+/**
+ * Returns the steps that empty or remove logical_wait.conf before a standby starts, because only a primary makes logical replication wait.
+ */
 export function prepareLogicalWait({ snapshot, call }: RuleArguments): readonly Step[] {
   if (synchronisesSlots(call))
     return [

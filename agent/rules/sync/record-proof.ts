@@ -10,14 +10,14 @@ import { listAbsentAwaitedPeers, synchronisesSlots } from './logical-wait.ts';
 import { getSyncNames } from './sync-names.ts';
 import { isSynchronousStatus } from '../../../meta/attributes.ts';
 
-/** Returns true if a primary needs the proof before its commits stop waiting for a standby. */
+/** Returns true if a primary must prove a standby's out-of-date record before commits stop waiting for that standby. */
 export function needsRecordProof(call: AgentCall): boolean {
   return call.parameters.rep_mode === 'sync' && call.parameters.go_alone === 'proven';
 }
 
 /**
- * Returns true if a promotion needs the proof. Without fencing no proof is possible; asynchronous mode then promotes without a proof, as
- * the pgsql agent does.
+ * Returns true if a promotion must first prove the out-of-date records of the other nodes. Without fencing no proof is possible;
+ * asynchronous mode then promotes without a proof, as the pgsql agent does.
  */
 export function needsPromotionProof({ snapshot, call }: RuleArguments): boolean {
   const { rep_mode, go_alone } = call.parameters;
@@ -68,7 +68,8 @@ export function isProbeWithoutQuorum(cluster: Snapshot['cluster'], call: AgentCa
 }
 
 /**
- * Returns true if the agent must read the membership again: while a promotion waits for the proof, or a probe waits for quorum.
+ * Returns true if the agent must read the cluster membership again: while a promotion waits for the proof of its records, or a probe of a
+ * primary waits for quorum.
  */
 export function needsFreshMembership(action: string, context: RuleArguments): boolean {
   if (isProbeWithoutQuorum(context.snapshot.cluster, context.call))
@@ -102,7 +103,10 @@ function findWhyNodeMayRun(peer: string, snapshot: Snapshot): string | undefined
   return node.expected === 'down' ? undefined : `${peer} is lost and not fenced yet`;
 }
 
-/** Returns true if a node has certainly left the cluster, or is switched off. */
+/**
+ * Returns true if a node has left the cluster by a clean shutdown or by fencing. Always false unless records must be proven or logical
+ * slots are synchronised.
+ */
 export function isKnownDown(peer: string, { snapshot, call }: RuleArguments): boolean {
   const node = findNode(snapshot, peer);
   const isRelevant = needsRecordProof(call) || synchronisesSlots(call);
@@ -116,8 +120,8 @@ export function isLostAndNotFenced(peer: string, { snapshot }: RuleArguments): b
 }
 
 /**
- * Returns a node that may still be a primary with a quorum of its own; undefined if there is none. While that node runs, the WAL positions
- * that standbys publish can become outdated.
+ * Returns a node that may still be a primary with a quorum of its own; undefined if there is none. While that node runs, standbys may still
+ * receive WAL after they have published their end of WAL.
  */
 export function findPossiblePrimary({ snapshot, call }: RuleArguments): CommitWait | undefined {
   if (!needsRecordProof(call) || call.parameters.synchronous_standbys === 0) return undefined;
@@ -146,8 +150,8 @@ function findUnconfirmedRecord(peer: string, { snapshot, call }: RuleArguments):
 }
 
 /**
- * Returns a member whose CIB does not yet record this standby as synchronous. Commits may wait for this standby instead of another only if
- * there is no such member.
+ * Returns a member whose CIB does not yet record the standby on `peer` as synchronous. Commits may wait for that standby instead of another
+ * standby only when every member has that record.
  */
 export function findMemberWithoutRecord(peer: string, { snapshot, call }: RuleArguments): string | undefined {
   if (!needsRecordProof(call)) return undefined;
@@ -178,12 +182,14 @@ export function needsPeerRecords(action: string, snapshot: Snapshot, call: Agent
   if (!needsRecordProof(call)) return false;
   const possible = (peer: string) => findProofObstacle(peer, snapshot) === undefined;
   return (
-    listPeersToDismiss(action, snapshot, call).some((peer) => possible(peer) && isRecordedOutOfDate(peer, context)) ||
-    listPeersToAdmit(action, snapshot, call).some((peer) => possible(peer) && isSynchronousStatus(recorded(peer)))
+    listSyncNamesToRemove(action, snapshot, call).some(
+      (peer) => possible(peer) && isRecordedOutOfDate(peer, context),
+    ) ||
+    listSyncNamesToAdd(action, snapshot, call).some((peer) => possible(peer) && isSynchronousStatus(recorded(peer)))
   );
 }
 
-/** Returns true if logical replication waits for a lost standby, and a proof of its record could end that. */
+/** Returns true if logical replication waits for a lost standby, and a proof of that standby's out-of-date record could end the wait. */
 function canEndLogicalWait(action: string, context: RuleArguments): boolean {
   if (getServerStatus(context.snapshot)?.inRecovery !== false || !needsPromotionProof(context)) return false;
   return (
@@ -206,7 +212,7 @@ export function listStreamingPeers(context: RuleArguments): readonly string[] {
 }
 
 /** Returns the nodes whose standbys stream and are not in synchronous_standby_names yet. */
-function listPeersToAdmit(action: string, snapshot: Snapshot, call: AgentCall): readonly string[] {
+function listSyncNamesToAdd(action: string, snapshot: Snapshot, call: AgentCall): readonly string[] {
   const answer = getServerStatus(snapshot);
   const isMonitorOrNotify = action === 'monitor' || action === 'notify';
   if (!isMonitorOrNotify || answer?.inRecovery !== false || call.parameters.synchronous_standbys === 0) return [];
@@ -225,7 +231,7 @@ function listPeersToDisqualify({ snapshot, call }: RuleArguments): readonly stri
 }
 
 /** Returns the nodes in synchronous_standby_names whose standbys do not stream. */
-function listPeersToDismiss(action: string, snapshot: Snapshot, call: AgentCall): readonly string[] {
+function listSyncNamesToRemove(action: string, snapshot: Snapshot, call: AgentCall): readonly string[] {
   const answer = getServerStatus(snapshot);
   if (answer?.inRecovery !== false) return [];
   const streaming = listStreamingPeers({ snapshot, call });

@@ -10,7 +10,7 @@ import { findNode, setAttribute, readAttribute, setOwnAttribute } from '../attri
 import { readAcceptedLoss } from '../election/lag.ts';
 import { buildSlotName } from '../settings/primary-conninfo.ts';
 
-/** Returns the steps that create missing slots of the other nodes. If one fails, the next monitor tries again. */
+/** Returns the steps that create missing slots of the other nodes. If a step fails, the next monitor tries again. */
 export function createMissingSlots(answer: ServerStatus | undefined, call: AgentCall): readonly Step[] {
   const have = answer?.physicalSlots ?? [];
   return listPeerSlots(call).flatMap(({ name }) => (have.includes(name) ? [] : [{ do: 'create slot', name } as const]));
@@ -25,16 +25,16 @@ function listPeerSlots(call: AgentCall): readonly PeerSlot[] {
 }
 
 /**
- * Returns the steps that create missing slots and recreate lost ones. A slot that has reached max_slot_wal_keep_size retains no WAL, and
- * its standby cannot stream. The attribute `slot` shows `missing` or `lost` until the standby streams again.
+ * Returns the steps that create missing slots and recreate lost ones. A slot is lost when it has exceeded max_slot_wal_keep_size: it
+ * retains no WAL, and its standby cannot stream. The attribute `slot` shows `missing` or `lost` until the standby streams again.
  */
 export function repairSlots(answer: ServerStatus, snapshot: Snapshot, call: AgentCall): readonly Step[] {
   return listPeerSlots(call).flatMap((slot) => {
     const repair = findSlotRepair(slot, answer, readSlotRecord(slot.peer, snapshot, call));
     const recorded = isStreaming(slot.peer, answer) ? undefined : repair?.record;
     const steps = repair === undefined ? [] : [repair.step];
-    const isToRecord = recorded !== undefined || isStreaming(slot.peer, answer);
-    return [...(isToRecord ? recordSlotState(slot.peer, recorded, { snapshot, call }) : []), ...steps];
+    const mustRecord = recorded !== undefined || isStreaming(slot.peer, answer);
+    return [...(mustRecord ? recordSlotState(slot.peer, recorded, { snapshot, call }) : []), ...steps];
   });
 }
 
@@ -57,8 +57,8 @@ function readSlotRecord(peer: string, snapshot: Snapshot, call: AgentCall): stri
 
 /** Returns the step that records the state of a node's slot. Nothing is recorded for an offline node, whose standby does not run. */
 function recordSlotState(peer: string, value: string | undefined, { snapshot, call }: RuleArguments): readonly Step[] {
-  const isHere = findNode(snapshot, peer)?.online === true;
-  return value === undefined || isHere ? setAttribute(snapshot, call, { node: peer, key: 'slot', value }) : [];
+  const isOnline = findNode(snapshot, peer)?.online === true;
+  return value === undefined || isOnline ? setAttribute(snapshot, call, { node: peer, key: 'slot', value }) : [];
 }
 
 function isStreaming(peer: string, { senders }: ServerStatus): boolean {
@@ -89,18 +89,18 @@ function listLeftoverPeerSlots({ physicalSlots }: ServerStatus, call: AgentCall)
 }
 
 /**
- * Returns the inactive logical slots that this standby must drop: all of them if the disk is nearly full, or with logical_slots=drop.
- * Returns none while there is no primary. This node may have been the last primary, and then only its slots have the positions of the
- * subscribers.
+ * Returns the inactive logical slots that this standby must drop. The standby drops all of them if the disk is nearly full, or with
+ * logical_slots=drop. Returns none while there is no primary, because this node may have been the last primary. Only this node's slots
+ * would then have the positions of the subscribers.
  */
 function listSlotsToDrop({ strayLogicalSlots }: ServerStatus, { snapshot, call }: RuleArguments): readonly string[] {
-  const isToDrop = isDiskNearlyFull(snapshot) || call.parameters.logical_slots === 'drop';
-  return isToDrop && findPromotedNode(snapshot) !== undefined ? strayLogicalSlots : [];
+  const mustDrop = isDiskNearlyFull(snapshot) || call.parameters.logical_slots === 'drop';
+  return mustDrop && findPromotedNode(snapshot) !== undefined ? strayLogicalSlots : [];
 }
 
 /**
- * Returns this standby's own logical slots with a name that the primary has too. A single such slot stops the synchronisation of all slots.
- * A subscriber may still be reading such a slot, if the subscriber connected before the virtual IP moved.
+ * Returns this standby's own logical slots that have the same name as a failover slot of the primary. A single such slot stops the
+ * synchronisation of all slots. A subscriber may still be reading such a slot, if the subscriber connected before the virtual IP moved.
  */
 function listSlotsWithSameName({ logicalSlots }: ServerStatus, context: RuleArguments): readonly string[] {
   const primary = findPromotedNode(context.snapshot);
@@ -132,7 +132,10 @@ export function recordLogicalSlots({ logicalSlots }: ServerStatus, { snapshot, c
   return setOwnAttribute(snapshot, call, { key: 'logicalSlots', value: value === '' ? undefined : value });
 }
 
-/** Returns the steps that delete the attribute `logicalSlots` of offline nodes, because slots may be created and dropped meanwhile. */
+/**
+ * Returns the steps that delete the attribute `logicalSlots` of offline nodes, because slots may be created and dropped while a node is
+ * offline.
+ */
 export function deleteOfflineLogicalSlotRecords({ snapshot, call }: RuleArguments): readonly Step[] {
   return listPeers(call)
     .filter((node) => findNode(snapshot, node)?.online === false)
@@ -147,8 +150,8 @@ export function takeOverLogicalSlots(answer: ServerStatus | undefined, { snapsho
   if (answer?.logicalSlots === undefined) return { steps: [] };
   // If an administrator has accepted any loss, a subscriber may be ahead of this node. If its slot remained, the subscriber would skip the
   // next commits without an error.
-  const isOverridden = readAcceptedLoss(snapshot, call) === Infinity;
-  const dropped = isOverridden ? answer.logicalSlots.failover.filter((name) => slotNamePattern.test(name)) : [];
+  const isAnyLossAccepted = readAcceptedLoss(snapshot, call) === Infinity;
+  const dropped = isAnyLossAccepted ? answer.logicalSlots.failover.filter((name) => slotNamePattern.test(name)) : [];
   const failover = answer.logicalSlots.failover.filter((name) => !dropped.includes(name));
   const before = listPeers(call).flatMap((peer) => readSlotNames(peer, { snapshot, call }));
   const names = [...new Set([...before, ...dropped].filter((name) => !failover.includes(name)))].join(', ');

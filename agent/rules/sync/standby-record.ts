@@ -50,7 +50,7 @@ export function recordStandby(peer: string, dataStatus: string, { snapshot, call
   ];
 }
 
-/** Returns the number of synchronous standbys if `peer` had this data status. */
+/** Returns how many standbys would be recorded as synchronous if `peer` had this data status. */
 export function countSynchronousAfterChange(
   peer: string,
   dataStatus: string,

@@ -1,4 +1,4 @@
-// The primary records each standby, and in sync mode changes the standbys that commits wait for. Read this file first in sync/.
+// The primary records each standby's data status, and in sync mode selects the standbys that commits wait for. Start reading here.
 //
 // No acknowledged commit is lost, because this inequality holds after every step, in every copy of the CIB that may decide an election:
 //
@@ -15,7 +15,7 @@
 //   proven       Every member's own copy of the CIB has the record, and a node that is not a member is fenced or shut down
 //                (record-proof.ts).
 //
-// The order of names and records follows from the inequality.
+// The inequality determines whether synchronous_standby_names or a standby's record changes first.
 // A record may show a current standby as out of date, but never an out-of-date standby as current:
 //
 //   standby   needed(n)      order
@@ -65,7 +65,10 @@ export function hasUnreadableStandbys(answer: ServerStatus): boolean {
   return answer.senders.some((sender) => sender.state === undefined);
 }
 
-/** The steps that record the standbys, and whether another look must follow: at once, or while a standby catches up. */
+/**
+ * The steps that record each standby's data status and promotion score, and whether another look must follow: at once, or while a standby
+ * catches up.
+ */
 export type StandbyRecording = {
   readonly steps: readonly Step[];
   readonly again?: 'at once' | 'settling' | undefined;
@@ -74,8 +77,8 @@ export type StandbyRecording = {
 };
 
 /**
- * How long a monitor waits for a standby to catch up, that is, to receive the WAL from before commits waited for that standby. The next
- * monitor then continues.
+ * How long a monitor waits for a standby to catch up, that is, to receive the WAL that was written before commits started to wait for that
+ * standby. After this time, the next monitor continues the wait.
  */
 const maxCatchUpWaitMs = 10_000;
 const pollMs = 200;
@@ -93,7 +96,7 @@ export function awaitStandbys(
     : exitAfter(then, steps, otherwise.because);
 }
 
-/** Returns the steps that record every standby and change synchronous_standby_names. */
+/** Returns the steps that record the data status and promotion score of every standby, and that change synchronous_standby_names. */
 export function recordStandbys(answer: ServerStatus, snapshot: Snapshot, call: AgentCall): StandbyRecording {
   if (hasUnreadableStandbys(answer)) return { steps: [] };
   const parts = updateStandbyRecords(answer, snapshot, call);
@@ -111,7 +114,10 @@ export function recordStandbys(answer: ServerStatus, snapshot: Snapshot, call: A
   return again === 'at once' ? { steps, again } : endLogicalWaits({ steps, again }, { answer, snapshot, call });
 }
 
-/** Adds the steps that end the wait of logical replication for lost standbys. The next look proves the standbys' records. */
+/**
+ * Adds the steps that end the wait of logical replication for lost standbys. If such a standby is only now recorded as out of date, another
+ * look follows at once to prove that record.
+ */
 function endLogicalWaits(
   { steps, again }: StandbyRecording,
   { answer, snapshot, call }: PrimaryContext,
@@ -163,7 +169,7 @@ function updateSyncStandby(peer: string, sender: StandbySender | undefined, seen
   if (isSynchronousStatus(dataStatus))
     return recordCaughtUpStandby(peer, dataStatus, { ...seen, flushed: sender?.flushed });
   return dataStatus === 'STREAMING|ASYNC'
-    ? admitStandby(peer, seen)
+    ? makeStandbySynchronous(peer, seen)
     : updateNonStreamingStandby(peer, dataStatus, seen);
 }
 
@@ -172,7 +178,8 @@ function findStandbySender(peer: string, answer: ServerStatus): StandbySender | 
 }
 
 /**
- * Returns the update that keeps commits waiting for a standby whose node is lost and that has not confirmed all WAL; otherwise undefined.
+ * Returns the update that keeps commits waiting for a synchronous standby that has not flushed all WAL, while its node is lost and not
+ * fenced. Returns undefined for any other standby.
  */
 function keepCommitsWaitingForLostStandby(
   peer: string,
@@ -193,7 +200,7 @@ type PrimaryContext = RuleArguments & { readonly answer: ServerStatus };
  * synchronous_standby_names, and is recorded when it has caught up. If commits need as many confirmations as before, the standby is
  * recorded first, because its confirmation alone may complete a commit.
  */
-function admitStandby(peer: string, context: RuleArguments): StandbyUpdate {
+function makeStandbySynchronous(peer: string, context: RuleArguments): StandbyUpdate {
   const { snapshot, call } = context;
   const names = getSyncNames(snapshot);
   if (names.includes(peer) || hasExternalStandbys(call) || !canAddSyncName(snapshot, call))
@@ -201,7 +208,8 @@ function admitStandby(peer: string, context: RuleArguments): StandbyUpdate {
   const all = [...names, peer];
   const nameChangeSteps = changeSyncNames(all, call);
   if (countNeededConfirmations(all.length, call) === countNeededConfirmations(names.length, call)) {
-    // The named standbys must first have all earlier commits. Until then, adding a standby whose confirmation counts would prove nothing.
+    // The standbys that are already in synchronous_standby_names must first have all earlier commits. Until then, adding a standby whose
+    // confirmation counts would prove nothing.
     const areNamedCaughtUp = names.every((node) => isSynchronousNode(node, context));
     if (!areNamedCaughtUp) return { steps: recordStandby(peer, 'STREAMING|ASYNC', context) };
     return admitQuorumStandby(peer, nameChangeSteps, context);
@@ -231,7 +239,10 @@ function updateQuorumScores(joining: string, { snapshot, call }: RuleArguments):
     .flatMap((node) => setStandbyScore(node, { dataStatus: 'STREAMING|QUORUM', voters }, { snapshot, call }));
 }
 
-/** Records a standby that is in synchronous_standby_names as current, once the standby has all WAL from before commits waited for it. */
+/**
+ * Records a standby that is in synchronous_standby_names as current, once the standby has all WAL that was written before commits started
+ * to wait for it.
+ */
 function recordCaughtUpStandby(
   peer: string,
   dataStatus: string,
@@ -265,7 +276,7 @@ function checkCatchUp(
 /** Returns the steps for a standby that does not stream, in synchronous mode. */
 function updateNonStreamingStandby(peer: string, dataStatus: string, seen: PrimaryContext): StandbyUpdate {
   return getSyncNames(seen.snapshot).includes(peer)
-    ? dismissStandby(peer, dataStatus, seen)
+    ? removeSyncStandby(peer, dataStatus, seen)
     : recordStandbyOutOfDate(peer, dataStatus, seen);
 }
 
@@ -289,7 +300,7 @@ function recordStandbyOutOfDate(peer: string, dataStatus: string, seen: PrimaryC
  * Removes a standby from synchronous_standby_names. If commits then need fewer confirmations, the standby is first recorded as out of date,
  * and that record must be proven.
  */
-function dismissStandby(peer: string, dataStatus: string, seen: PrimaryContext): StandbyUpdate {
+function removeSyncStandby(peer: string, dataStatus: string, seen: PrimaryContext): StandbyUpdate {
   const { snapshot, call } = seen;
   const names = getSyncNames(snapshot);
   const others = names.filter((name) => name !== peer);

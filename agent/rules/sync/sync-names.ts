@@ -54,8 +54,8 @@ export function hasSyncNamesInForce(answer: ServerStatus, { snapshot, call }: Ru
 }
 
 /**
- * Returns true if another standby may be added to synchronous_standby_names. As with the pgsql agent, the setting has one name, unless the
- * parameter synchronous_standbys is set.
+ * Returns true if another standby may be added to synchronous_standby_names. As with the pgsql agent, the setting has at most one name,
+ * unless the parameter synchronous_standbys is set.
  */
 export function canAddSyncName(snapshot: Snapshot, call: AgentCall): boolean {
   return call.parameters.synchronous_standbys > 0 || getSyncNames(snapshot).length === 0;
@@ -72,8 +72,8 @@ export function listKnownStandbys(call: AgentCall): ReadonlySet<string> {
 
 /**
  * Returns the steps that set synchronous_standby_names if there are standbys outside the cluster. The setting then has all known standbys
- * that stream, in the server's order. The setting also has the standbys in `awaited`, which do not stream but must confirm commits. An
- * external standby that does not stream is removed at once, because it is never promoted.
+ * that stream, in the order of pg_stat_replication. The setting also has the standbys in `awaited`, which do not stream but must confirm
+ * commits. An external standby that does not stream is removed at once, because it is never promoted.
  */
 export function setSyncNamesToKnownStandbys(
   senders: readonly StandbySender[],

@@ -1,5 +1,5 @@
 // The sync-point of a standby is the primary's end of WAL at the time when commits or subscribers started to wait for that standby. All WAL
-// that was sent or acknowledged without this wait lies before the sync-point.
+// that was sent or acknowledged before that wait started is older than the sync-point.
 import { formatLsnDigits, type Lsn } from '../../../lib/postgres/wal/lsn.ts';
 import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import type { RuleArguments } from '../../decision.ts';

@@ -1,12 +1,13 @@
 // Compares Pacemaker's configuration with the region file, and returns pcs commands for each difference. A new region is compared with an
-// empty configuration. Resources, options of fence devices and virtual IPs, and operations that an administrator has added are ignored.
+// empty configuration. The comparison ignores what an administrator has added: resources, operations, and options of fence devices and
+// virtual IPs.
 import type { Argv } from '../../../lib/host/processes/exec.ts';
 import { hidePassword } from '../../../lib/host/log.ts';
 import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
 import type { Configuration, ConfiguredResource } from '../../../lib/pacemaker/cib/configuration.ts';
 import type { Values } from '../../../lib/pacemaker/cib/element.ts';
 import type { CibEditor, ResourceOperation } from '../../../lib/pacemaker/pcs.ts';
-import { isSameValue, readFailureLimit, readSeconds } from '../../../lib/pacemaker/cib/values.ts';
+import { isSameValue, readFailureLimit, parseDurationSeconds } from '../../../lib/pacemaker/cib/values.ts';
 import { parameters, type ParameterDeclaration } from '../../../meta/parameters.ts';
 import type { FencingLevel } from '../../inventory/fence-devices.ts';
 import { postgresAgent, type DesiredResource, type DesiredConfiguration } from './desired-configuration.ts';
@@ -18,7 +19,7 @@ export type CibDifference = {
   readonly commands: (pcs: CibEditor) => readonly Argv[];
 };
 
-/** Returns each difference between the two configurations, with the pcs commands that correct it. */
+/** Returns each difference between the desired and the present Pacemaker configuration, with the pcs commands that correct it. */
 export function findCibDifferences(wanted: DesiredConfiguration, found: Configuration): CibDifference[] {
   return [
     ...findPairDifferences('property', [wanted.properties, found.properties], (pcs, pairs) => pcs.properties(pairs)),
@@ -64,7 +65,7 @@ function findThresholdDifferences(id: string, { resources, resourceDefaults }: C
   );
 }
 
-/** Returns the resources that have the expected name but another agent. cfha does not change them. */
+/** Returns the resources that have the expected id but not the expected agent. cfha does not change these resources. */
 export function findForeignResources(wanted: DesiredConfiguration, found: Configuration) {
   return wanted.resources.flatMap(({ id, agent }) => {
     const there = found.resources[id]?.agent;
@@ -76,7 +77,7 @@ const restartedPostgres = 'PostgreSQL on every node';
 
 /**
  * Whether `cfha adopt` can correct this difference in maintenance mode, without a restart of PostgreSQL. A changed virtual IP does not
- * qualify, because Pacemaker would restart it later.
+ * qualify, because Pacemaker would restart that resource when maintenance mode ends.
  */
 export function isAdoptable({ restarts }: CibDifference): boolean {
   return restarts === undefined || restarts === restartedPostgres;
@@ -87,13 +88,15 @@ export function listEditCommands(all: readonly CibDifference[], pcs: CibEditor):
   return all.flatMap(({ commands }) => commands(pcs));
 }
 
-/** Returns what Pacemaker restarts if the parameters of this resource change; undefined if no client or standby notices it. */
+/** Returns what Pacemaker restarts if the parameters of this resource change; undefined if no client or standby notices the restart. */
 function describeRestart(resource: DesiredResource): string | undefined {
   if (resource.agent === postgresAgent) return restartedPostgres;
   return isVirtualIp(resource) ? `the virtual IP ${resource.id} (which interrupts its connections)` : undefined;
 }
 
-/** Compares one fencing level of a node. A level with other devices is removed before the new one is added. */
+/**
+ * Compares one fencing level of a node with the region file. A level with the wrong devices is removed before the correct level is added.
+ */
 function findFencingLevelDifferences({ target, index, devices }: FencingLevel, found: Configuration): CibDifference[] {
   const there = found.levels.find((level) => isSameNode(level.target, target) && level.index === index);
   if (there?.devices === devices) return [];
@@ -154,18 +157,23 @@ function listRemovedParameters(wanted: DesiredResource, { attributes }: Configur
   return Object.fromEntries(removed.map(([name]) => [name, '']));
 }
 
-/** Returns the cluster's operation with the same name and role. If there are several, returns the one with the longest timeout. */
+/**
+ * Returns the operation in the CIB that has the same name and role as the given operation. If there are several, returns the one with the
+ * longest timeout.
+ */
 export function findPresentOperation(
   { name, role }: ResourceOperation,
   { operations }: ConfiguredResource,
 ): ResourceOperation | undefined {
   const same = operations.filter((one) => one.name === name && one['role'] === role);
-  return same.toSorted((a, b) => (readSeconds(b['timeout']) ?? 0) - (readSeconds(a['timeout']) ?? 0))[0];
+  return same.toSorted(
+    (a, b) => (parseDurationSeconds(b['timeout']) ?? 0) - (parseDurationSeconds(a['timeout']) ?? 0),
+  )[0];
 }
 
 /**
- * Returns the operation with the cluster's timeout, if that timeout is longer than the default. A timeout that the region file sets is
- * never replaced.
+ * Returns the operation with the timeout from the CIB, if that timeout is longer than cfha's default. A timeout that the region file sets
+ * is never replaced.
  */
 function applyLongerTimeout(
   operation: ResourceOperation,
@@ -173,15 +181,15 @@ function applyLongerTimeout(
   found: ConfiguredResource,
 ): ResourceOperation {
   const present = findPresentOperation(operation, found)?.['timeout'];
-  const isLonger = (readSeconds(present) ?? 0) > (readSeconds(operation['timeout']) ?? 0);
+  const isLonger = (parseDurationSeconds(present) ?? 0) > (parseDurationSeconds(operation['timeout']) ?? 0);
   return present !== undefined && isLonger && extendable.includes(operation.name)
     ? { ...operation, timeout: present }
     : operation;
 }
 
 /**
- * Returns one difference for all operations. Existing operations with the same name and role but other values are removed first: pcs
- * refuses two monitors with the same interval, whatever their roles.
+ * Returns a single difference that covers all missing operations of a resource. Existing operations with the same name and role but other
+ * values are removed first: pcs refuses two monitors with the same interval, whatever their roles.
  */
 function findOperationDifferences({ id, operations }: DesiredResource, found: ConfiguredResource): CibDifference[] {
   const missing = operations.filter((one) => !found.operations.some((other) => isSameOperation(one, other)));
@@ -203,8 +211,8 @@ function findOperationDifferences({ id, operations }: DesiredResource, found: Co
 }
 
 /**
- * Compares two operations. A missing `on-fail` counts as `restart`, which is Pacemaker's default. The primary's monitor never equals the
- * standbys' monitor, which has no role.
+ * Whether an operation in the CIB has all values of the desired operation. A missing `on-fail` counts as `restart`, which is Pacemaker's
+ * default. The primary's monitor never equals the standbys' monitor, which has no role.
  */
 function isSameOperation(wanted: ResourceOperation, found: ResourceOperation): boolean {
   const isForPrimary = ({ role }: ResourceOperation) => role === 'Promoted';
@@ -227,8 +235,8 @@ function buildConstraintCommand(pcs: CibEditor, given: Values): Argv {
 }
 
 /**
- * Returns one difference for all name-value pairs that are missing or differ. Agent parameters (`resource ID:`) are compared as plain text,
- * and a missing parameter equals an empty parameter.
+ * Returns a single difference that covers all name-value pairs that are missing or differ. Agent parameters (`what` ends with a colon) are
+ * compared as plain text, and a missing parameter equals an empty parameter.
  */
 function findPairDifferences(
   what: string,

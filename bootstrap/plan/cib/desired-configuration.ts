@@ -53,9 +53,9 @@ export function buildDesiredConfiguration(spec: RegionSpec, layout: NodeLayout):
     },
     defaults: { 'resource-stickiness': String(spec.cluster.stickiness) },
     resources: [
-      ...listFenceDevices(spec).map(describeFenceResource),
-      ...listVirtualIps(spec).map((vip) => describeVirtualIpResource(vip, layout)),
-      describePostgresResource(spec, layout),
+      ...listFenceDevices(spec).map(buildFenceResource),
+      ...listVirtualIps(spec).map((vip) => buildVirtualIpResource(vip, layout)),
+      buildPostgresResource(spec, layout),
     ],
     clone: {
       id: clone,
@@ -93,7 +93,7 @@ function listFenceMachineOptions({ machines, nodes }: FenceDevice): Values {
   return { pcmk_host_map: formatHostMap(machines) };
 }
 
-function describeFenceResource(device: FenceDevice): DesiredResource {
+function buildFenceResource(device: FenceDevice): DesiredResource {
   const { name, agent, options, hasPassword } = device;
   const password: Values = hasPassword ? { password_script: fencePasswordScriptPath(device) } : {};
   return {
@@ -105,13 +105,13 @@ function describeFenceResource(device: FenceDevice): DesiredResource {
   };
 }
 
-// Linux limits the interface name with its label to 15 characters. Only the id `pgvip` is used as a label, because the other default ids
-// are too long. IPv6 has no labels. A deprecated IPv6 address (preferred_lft=0) accepts connections, but Linux does not choose it as the
-// source of outgoing connections.
+// Linux limits the interface name with its label to 15 characters. Only the resource id `pgvip` is used as a label, because the default ids
+// of the other virtual IPs are too long. IPv6 has no labels. A deprecated IPv6 address (preferred_lft=0) accepts connections, but Linux
+// does not choose it as the source of outgoing connections.
 //
 // With duplicate address detection, an IPv6 address accepts no connection for 2 to 3 s. The detection is skipped where possible: the
-// cluster ensures that only one node has the address, and IPv4 has no such test either.
-function describeVirtualIpResource({ id, address, prefix }: VirtualIp, layout: NodeLayout): DesiredResource {
+// cluster ensures that only one node has the address, and IPv4 has no such detection either.
+function buildVirtualIpResource({ id, address, prefix }: VirtualIp, layout: NodeLayout): DesiredResource {
   const label: Values = id === 'pgvip' ? { iflabel: id } : {};
   const skipDetection: Values = layout.vipSkipsDetection ? { nodad: 'true' } : {};
   const isIpv6 = findAddressFamily(address) === 'ipv6';
@@ -125,7 +125,7 @@ function describeVirtualIpResource({ id, address, prefix }: VirtualIp, layout: N
   };
 }
 
-function describePostgresResource(spec: RegionSpec, layout: NodeLayout): DesiredResource {
+function buildPostgresResource(spec: RegionSpec, layout: NodeLayout): DesiredResource {
   const { replication, port } = spec.postgres;
   const { timeouts, intervals } = spec.agent;
   const derived: Partial<Record<ParameterName, string>> = {
@@ -182,8 +182,8 @@ function describePostgresResource(spec: RegionSpec, layout: NodeLayout): Desired
 
 /**
  * Returns the option tcp_user_timeout if standbys connect over IPv6. A former primary may be connecting to itself when an IPv6 virtual IP
- * moves, and no host resets that connection. The WAL receiver ignores connect_timeout, and keepalives pause while data are unacknowledged.
- * Without this option the WAL receiver would wait 15 minutes.
+ * moves, and no host sends a TCP reset for that connection. The WAL receiver ignores connect_timeout, and keepalives pause while data are
+ * unacknowledged. Without this option the WAL receiver would wait 15 minutes.
  */
 function formatTcpUserTimeout(spec: RegionSpec): string {
   return findAddressFamily(findReplicationAddress(spec)) === 'ipv6' ? ' tcp_user_timeout=10000' : '';

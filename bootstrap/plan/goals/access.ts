@@ -15,7 +15,7 @@ export function mergeHostAccess({ spec, removeForeign = false }: RegionContext, 
   return mergeRegionAccess(spec, { text: host.access ?? '', invalid: host.invalidAccess ?? [], removeForeign });
 }
 
-/** Whether the data directory is that of the region, or is being adopted by `cfha adopt`. */
+/** Whether the host's data directory belongs to a region already, or `cfha adopt` is taking it over. */
 export function hasRegionData({ adoption }: RegionContext, { data }: HostFacts): boolean {
   return data.state === 'ours' || (adoption === 'adopt' && data.state === 'foreign');
 }

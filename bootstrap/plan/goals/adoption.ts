@@ -1,6 +1,6 @@
 // Goals of `cfha adopt`: a running cluster that an administrator has built becomes a region. With --release the cluster gets its former
-// configuration back. PostgreSQL keeps its processes and its clients: Pacemaker's configuration changes in maintenance mode, through
-// `cfha migrate`.
+// configuration back. PostgreSQL is not restarted and its clients stay connected: Pacemaker's configuration changes in maintenance mode,
+// through `cfha migrate`.
 import type { Argv } from '../../../lib/host/processes/exec.ts';
 import { writeAttributeArgv } from '../../../lib/pacemaker/attributes.ts';
 import { emptyConfiguration } from '../../../lib/pacemaker/cib/configuration.ts';
@@ -80,7 +80,10 @@ function findAdoptedDifferences({ spec, layout }: RegionContext, facts: Facts): 
   return findCibDifferences(buildDesiredConfiguration(spec, layout), found).filter(isAdoptable);
 }
 
-/** The goal that Pacemaker has the agent and the parameters of a region. The former configuration is saved on the first node. */
+/**
+ * The goal that the PostgreSQL resource has the agent cfpgsql and the parameters from the region file. The former configuration is saved on
+ * the first node.
+ */
 export function buildAgentAdoptedGoals(context: RegionContext): Goal[] {
   if (context.adoption !== 'adopt') return [];
   const { layout, dialect, spec } = context;
@@ -136,8 +139,8 @@ export function buildAgentReleasedGoal(context: RegionContext): Goal {
   const { layout, spec } = context;
   const { postgresql } = spec.cluster.resources;
   const run = (summary: string, argv: Argv): Command => ({ on: layout.first.name, summary, run: argv });
-  // The promotion records are deleted, because the pgsql agent does not update them. After a later adoption, a stale record would make the
-  // agent stop the primary.
+  // The node attributes that record each promotion are deleted, because the pgsql agent does not update them. After a later adoption, a
+  // stale record would make the agent stop the primary.
   const forget = (node: string) =>
     run(
       `delete the promotion record of ${node}`,

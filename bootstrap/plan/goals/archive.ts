@@ -6,7 +6,7 @@ import type { Goal } from '../goal.ts';
 import { executablePath } from '../../inventory/paths.ts';
 import { isFileUpToDate, listMissingOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
 
-/** Returns the goals for the WAL archive that must hold before PostgreSQL starts with archive_mode. */
+/** Returns the goals for the WAL archive that must be reached before PostgreSQL starts with archive_mode. */
 export function buildArchivePreparedGoals(context: RegionContext): Goal[] {
   const archive = findWalArchive(context.spec);
   if (archive === undefined) return [];

@@ -15,8 +15,8 @@ import {
 import type { Command, Goal } from '../goal.ts';
 import { listMissingOnNodes, listNodeNames } from './nodes.ts';
 
-// The later `pcs cluster setup` removes the other files of the default cluster. `pcs cluster destroy` is not used, because it takes 4 s for
-// each node.
+// The later `pcs cluster setup` removes the remaining files of the default cluster that Debian's package installs. `pcs cluster destroy` is
+// not used, because it takes 4 s for each node.
 const removeDefaultScript = 'systemctl stop pacemaker corosync; rm -f /etc/corosync/corosync.conf';
 
 export function buildDefaultClusterRemovedGoal(context: RegionContext): Goal {

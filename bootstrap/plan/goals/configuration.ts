@@ -13,12 +13,14 @@ import {
 } from '../cib/configuration-differences.ts';
 import { buildDesiredConfiguration, postgresAgent } from '../cib/desired-configuration.ts';
 
-/** Returns how Pacemaker's configuration differs from the region file. Without a cluster, everything is missing. */
+/**
+ * Returns how Pacemaker's configuration differs from the region file. Without a cluster, the whole desired configuration counts as missing.
+ */
 function findConfigurationDifferences({ spec, layout, adoption }: RegionContext, facts: Facts): CibDifference[] {
   const configuration = findClusterFacts(facts)?.configuration ?? emptyConfiguration;
   const all = findCibDifferences(buildDesiredConfiguration(spec, layout), configuration);
   const agent = configuration.resources[spec.cluster.resources.postgresql]?.agent;
-  // The goal `adopt/agent` corrects all other differences.
+  // During an adoption, the goal `adopt/agent` corrects the differences that `isAdoptable` accepts.
   return adoption === 'adopt' && agent !== postgresAgent ? all.filter((one) => !isAdoptable(one)) : all;
 }
 
@@ -56,7 +58,7 @@ export function buildResourceParametersSetGoal(context: RegionContext): Goal {
 }
 
 type CibCopies = { readonly original: string; readonly changed: string };
-const runCibCopies: CibCopies = { original: '/run/cfha-original.xml', changed: '/run/cfha-changed.xml' };
+const applyCibCopies: CibCopies = { original: '/run/cfha-original.xml', changed: '/run/cfha-changed.xml' };
 const planCibCopies: CibCopies = { original: '/run/cfha-plan-original.xml', changed: '/run/cfha-plan-changed.xml' };
 
 function listEditCopyCommands(
@@ -75,10 +77,10 @@ function listEditCopyCommands(
 }
 
 function listPushCopyCommands(context: RegionContext, all: readonly CibDifference[]): Command[] {
-  const { original, changed } = runCibCopies;
+  const { original, changed } = applyCibCopies;
   const run = (summary: string, argv: Argv): Command => ({ on: context.layout.first.name, summary, run: argv });
   return [
-    ...listEditCopyCommands(context, runCibCopies, all),
+    ...listEditCopyCommands(context, applyCibCopies, all),
     run('push the changes to the cluster', pcs.pushCibArgv(changed, original)),
     run('remove both CIB files', ['rm', '-f', original, changed]),
   ];

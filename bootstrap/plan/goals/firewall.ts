@@ -1,4 +1,4 @@
-// The goal that each node's firewall admits only the region's clients and nodes. The goal needs `firewall` in the region file.
+// The goal that each node's firewall admits only the region's clients and nodes. The goal applies only with `firewall` in the region file.
 import type { RegionContext } from '../../context.ts';
 import { getHostFacts, type Facts, type HostFacts } from '../../look/facts.ts';
 import type { Goal } from '../goal.ts';

@@ -1,8 +1,8 @@
-// The goal that each node has exactly the jobs and poolers of the region file.
+// The goal that each node has exactly the background jobs (watcher, backup, maintenance, scan) and the pooler list of the region file.
 import { writeAttributeArgv } from '../../../lib/pacemaker/attributes.ts';
 import { backupStartAttribute } from '../../../meta/job-results.ts';
 import type { RegionContext } from '../../context.ts';
-import { isJobWanted, jobFilePaths, jobs, locateUnit } from '../../files/jobs.ts';
+import { isJobWanted, jobFilePaths, jobs, unitFilePath } from '../../files/jobs.ts';
 import { getHostFacts, type HostFacts } from '../../look/facts.ts';
 import type { Command, Goal } from '../goal.ts';
 import { isFileUpToDate, listMissingOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
@@ -44,12 +44,12 @@ const recordStartArgv = (node: string): Command['run'] => [
 ];
 
 /**
- * Returns the commands that update the jobs of a node. The units are stopped first and started last, so the next run detects an
- * interruption and continues. A running backup or scan is not stopped.
+ * Returns the commands that update the jobs of a node. The units are stopped first and started last, so after an interruption the next run
+ * finds stopped units and continues. A running backup or scan is not stopped.
  */
 function listCommands(context: RegionContext, host: HostFacts, on: string): readonly Command[] {
   if (listDifferences(context, host).length === 0) return [];
-  const present = jobs.filter(({ unit }) => host.files[locateUnit(unit)] !== undefined);
+  const present = jobs.filter(({ unit }) => host.files[unitFilePath(unit)] !== undefined);
   const results = present.flatMap((job) => (isJobWanted(context.spec, job) ? [] : job.attributes));
   const beginsBackups = context.spec.backup !== undefined && !present.some(({ key }) => key === 'backup');
   const describe = (summary: string, run: Command['run']): Command => ({ on, summary, run });

@@ -1,4 +1,4 @@
-// The goal that the endpoint and the recorder run on each node. The goal needs `monitoring` in the region file.
+// The goal that the health endpoint and the status recorder run on each node. The goal exists only with `monitoring` in the region file.
 import type { RegionContext } from '../../context.ts';
 import { installEndpointArgv, monitoringUnits } from '../../files/monitoring.ts';
 import { getHostFacts, type HostFacts } from '../../look/facts.ts';
@@ -20,7 +20,7 @@ export function buildMonitoringRunningGoals(context: RegionContext): Goal[] {
     title: 'the health endpoint and the status recorder run on all nodes',
     lacks: (facts) => listMissingOnNodes(all, facts, listMissing),
     effects: () => ['the endpoint restarts: a load balancer that checks it may close the connections to that node'],
-    // The file comes last, because it marks the installation as complete.
+    // The settings file is written last, because it marks the installation as complete.
     commands: (facts) =>
       all
         .filter((name) => listMissing(getHostFacts(facts, name)).length > 0)

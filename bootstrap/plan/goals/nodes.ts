@@ -19,7 +19,7 @@ export function listMissingOnNodes(
   return names.flatMap((name) => missing(getHostFacts(facts, name), name).map((what) => `${name}: ${what}`));
 }
 
-/** Returns a goal's command function. That function returns commands only for nodes that the goal reports as incomplete. */
+/** Returns the `commands` function for a goal. That function returns commands only for the nodes that the goal's `lacks` names. */
 function restrictToIncompleteNodes(
   goal: Pick<Goal, 'lacks'>,
   names: NodeNames,

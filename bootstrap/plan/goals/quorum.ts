@@ -1,4 +1,5 @@
-// Goals for Corosync's second ring and for the quorum device. Each goal exists only if the region file has its key.
+// Goals for Corosync's second ring and for the quorum device. Each goal exists only if the region file has `second_address` or `quorum`,
+// respectively.
 import { isSameAddress } from '../../../lib/host/network/address.ts';
 import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
 import * as pcs from '../../../lib/pacemaker/pcs.ts';

@@ -1,4 +1,4 @@
-// The goal that the region is healthy: one node is the primary, all others stream from it, and the virtual IP answers.
+// The goal that the region is healthy: one node is the primary, all others stream from it, and PostgreSQL answers at the virtual IP.
 import { findValueForNode } from '../../../lib/pacemaker/node-name.ts';
 import { attributes } from '../../../meta/attributes.ts';
 import { listVirtualIps } from '../../inventory/virtual-ips.ts';
@@ -78,8 +78,8 @@ const expectedAttributes = {
 type ExpectedAttributes = { readonly status: string; readonly data: string };
 
 /**
- * Compares each standby's attributes with the replication mode. In synchronous mode without `synchronous_standbys` only one standby is
- * synchronous.
+ * Checks that each standby's node attributes have the values that the replication mode requires. In synchronous mode without
+ * `synchronous_standbys` only one standby is synchronous.
  */
 function findStandbyProblems({ spec }: RegionContext, facts: Facts, names: readonly string[]): string[] {
   const { mode, synchronous_standbys } = spec.postgres.replication;

@@ -1,5 +1,6 @@
-// Goals for a new machine that replaces a lost node (--replace). The machine gets its data first, so it is never a member without data.
-// The node is not removed from the cluster and added again: that would change the quorum, and delete the node's records.
+// Goals for a new machine that replaces a lost node (--replace). The machine gets its base backup first, so it is never a cluster member
+// without data. The node is not removed from the cluster and added again: that would change the quorum, and delete the node's permanent
+// attributes.
 import * as pcs from '../../../lib/pacemaker/pcs.ts';
 import type { RegionContext } from '../../context.ts';
 import { getHostFacts } from '../../look/facts.ts';
@@ -38,8 +39,8 @@ const quorumDeviceFiles = ['cert9.db', 'key4.db', 'pkcs11.txt', 'pwdfile.txt'].m
 ]);
 const corosyncConf: ClusterFile = ['/etc/corosync/corosync.conf', 'root:root', '0644'];
 
-// A cluster that was built by hand may have no keys. If a file is missing, the script prints nothing, and the new machine gets no such
-// file.
+// A cluster that was built by hand may have no authkey files. If a file is missing, the script prints nothing, and the new machine gets no
+// such file.
 const printFileScript = '[ ! -e "$1" ] || base64 -- "$1"';
 const receiveFileScript = `text=$(cat); [ -n "$text" ] || exit 0
 mkdir -p -- "\${1%/*}"; umask 077; rm -f -- "$1.cfha-new"

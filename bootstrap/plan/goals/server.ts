@@ -4,10 +4,10 @@ import type { NodeLayout } from '../../inventory/node-layout.ts';
 import { executablePath } from '../../inventory/paths.ts';
 import { getHostFacts, type Facts, type HostFacts, type PendingSetting, type ServerFacts } from '../../look/facts.ts';
 import type { Command, Goal } from '../goal.ts';
-import { formatRegionMark } from '../../files/server-settings.ts';
+import { formatRegionMarkerLine } from '../../files/server-settings.ts';
 import { isFileUpToDate, listMissingOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
 import { runAsServiceUser, isManagedByPacemaker } from './data/standby-data.ts';
-import { limitNames, readInteger } from '../../../lib/postgres/settings/standby-limits.ts';
+import { limitNames, parseIntegerSetting } from '../../../lib/postgres/settings/standby-limits.ts';
 import { disableSettingsArgv } from '../../files/data-directory.ts';
 import { listRemovedSettings } from '../foreign-settings.ts';
 
@@ -25,7 +25,7 @@ export function buildSettingsWrittenGoal(context: RegionContext): Goal {
     host.data.state === 'ours' ? serverFiles.filter((file) => !isFileUpToDate(file, host)) : [];
   return {
     id: 'postgres/settings',
-    title: `settings match the region file (${formatRegionMark(context.spec).slice(2)})`,
+    title: `settings match the region file (${formatRegionMarkerLine(context.spec).slice(2)})`,
     lacks: (facts) =>
       listMissingOnNodes(all, facts, (host) => [
         ...missing(host).map((file) => `${file.path} differs`),
@@ -84,8 +84,8 @@ export function buildLogRotatedGoals(context: RegionContext): Goal[] {
 
 /**
  * The goal that no setting waits for a restart. `cfha restart` restarts a server in place, and returns when the standbys stream. Standbys
- * restart first, because their limits (such as max_connections) must not be lower than the primary's. For the same reason the primary
- * restarts first if a limit is lowered.
+ * restart first, because their limit settings (such as max_connections) must not be lower than the primary's. For the same reason the
+ * primary restarts first if a limit is lowered.
  */
 export function buildSettingsInForceGoal(context: RegionContext): Goal {
   const findOpen = (facts: Facts) =>
@@ -103,9 +103,9 @@ export function buildSettingsInForceGoal(context: RegionContext): Goal {
       const open = findOpen(facts);
       const standbys = open.filter(({ server }) => server.state !== 'primary');
       return [
-        ...standbys.filter(({ settings }) => !settings.every(isLowerLimit)),
+        ...standbys.filter(({ settings }) => !settings.every(lowersLimit)),
         ...open.filter(({ server }) => server.state === 'primary'),
-        ...standbys.filter(({ settings }) => settings.some(isLowerLimit)),
+        ...standbys.filter(({ settings }) => settings.some(lowersLimit)),
       ].map((one) => buildRestartCommand(context, one));
     },
     withinSeconds: 60,
@@ -119,11 +119,11 @@ type PendingServer = {
 };
 
 /**
- * Whether a switchover replaces the restart of this primary. A switchover restarts the former primary as a standby. A switchover cannot
- * lower a limit, because the new primary has started with the higher value.
+ * Whether bootstrap performs a switchover instead of restarting this primary. A switchover restarts the former primary as a standby. A
+ * switchover cannot lower a limit such as max_connections, because the new primary has started with the higher value.
  */
 function usesSwitchover({ switchover }: RegionContext, { server, settings }: PendingServer): boolean {
-  return switchover === true && server.state === 'primary' && !settings.some(isLowerLimit);
+  return switchover === true && server.state === 'primary' && !settings.some(lowersLimit);
 }
 
 function buildRestartCommand(context: RegionContext, one: PendingServer): Command {
@@ -144,8 +144,8 @@ function describeRestart(context: RegionContext, one: PendingServer): string[] {
   return [`${one.name} restarts and stays the primary${because}: clients are disconnected, and wait about a second`];
 }
 
-function isLowerLimit({ name, now, next }: PendingSetting): boolean {
-  return limitNames.some((limit) => limit === name) && (readInteger(next) ?? Infinity) < Number(now);
+function lowersLimit({ name, now, next }: PendingSetting): boolean {
+  return limitNames.some((limit) => limit === name) && (parseIntegerSetting(next) ?? Infinity) < Number(now);
 }
 
 function describePendingSettings(settings: readonly PendingSetting[]): string {

@@ -1,18 +1,19 @@
-// Goals for disks, mounts, SELinux labels and static routes. Each goal exists only if the region file has its key.
+// Goals for disks, mounts, SELinux labels and static routes. The goals for disks, mounts and routes exist only if the region file
+// configures them.
 import type { RegionContext } from '../../context.ts';
 import { getHostFacts, type Facts, type HostFacts } from '../../look/facts.ts';
 import type { Command, Goal } from '../goal.ts';
 import { labelDirectoryArgv, postgresLabelType } from '../../files/selinux.ts';
 import { routesUnit } from '../../inventory/paths.ts';
 import { findArchiveMount, type Mount } from '../../inventory/mounts.ts';
-import { mountArgv, changeOwnerArgv, describeStorage, formatStorageScript } from '../../files/storage.ts';
+import { mountArgv, changeOwnerArgv, deriveNodeStorage, formatStorageScript } from '../../files/storage.ts';
 import { isFileUpToDate, listMissingOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
 
 export function buildStorageMountedGoals(context: RegionContext): Goal[] {
   const { spec, layout } = context;
   if (spec.storage === undefined) return [];
   const all = listNodeNames(context);
-  const wanted = (name: string) => describeStorage(spec, layout, name);
+  const wanted = (name: string) => deriveNodeStorage(spec, layout, name);
   const listFileSystemProblems = ({ storage: found }: HostFacts): string[] =>
     found?.state === 'made'
       ? []

@@ -63,7 +63,8 @@ export function listAccessFindings(context: RegionContext, { hosts }: Facts): Me
 }
 
 /**
- * Returns a warning for each line that bypasses the region's TLS. Bootstrap does not remove such a line, because other applications use it.
+ * Returns a warning for each pg_hba.conf line that admits a role without the TLS that the region file requires. Bootstrap does not remove
+ * such a line, because other applications might need it.
  */
 export function listClearTextFindings(context: RegionContext, { hosts }: Facts): Message[] {
   const rules = listRegionRules(context.spec);

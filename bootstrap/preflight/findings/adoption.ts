@@ -9,7 +9,7 @@ import type { Message } from '../../messages/messages.ts';
 import { postgresAgent } from '../../plan/cib/desired-configuration.ts';
 import { buildRegionHealthyGoal } from '../../plan/goals/region.ts';
 import { isSameValue } from '../../../lib/pacemaker/cib/values.ts';
-import { formatRule, readAccessFile } from '../../access/access-file.ts';
+import { formatRule, parseAccessFile } from '../../access/access-file.ts';
 import { findWeakenedLines } from '../../access/conflicts.ts';
 import { listRegionRules } from '../../access/region-rules.ts';
 import { mergeHostAccess } from '../../plan/goals/access.ts';
@@ -29,10 +29,10 @@ export function listAdoptionFindings(context: RegionContext, facts: Facts, inUse
   const isAdopted = found.agent === postgresAgent;
   if (isSameValue('true', properties['maintenance-mode'])) return [buildMaintenanceFinding(resource, isAdopted)];
   if (adoption === 'release') return listSavedConfigurationFindings(context, facts, isAdopted);
-  return listTakeoverFindings(context, facts, found);
+  return listAdoptionReadinessFindings(context, facts, found);
 }
 
-function listTakeoverFindings(context: RegionContext, facts: Facts, found: ConfiguredResource): Message[] {
+function listAdoptionReadinessFindings(context: RegionContext, facts: Facts, found: ConfiguredResource): Message[] {
   return [
     ...listConfigFindings(context, found),
     ...listPasswordFindings(context, facts),
@@ -45,8 +45,8 @@ function listTakeoverFindings(context: RegionContext, facts: Facts, found: Confi
 }
 
 /**
- * Returns ADOPT_MAINTENANCE with a `cfha migrate` command that keeps the present agent. That command completes the probes of an interrupted
- * run, or prints how to end maintenance mode.
+ * Returns ADOPT_MAINTENANCE with a `cfha migrate` command that keeps the present agent. That command completes the Pacemaker probes that an
+ * interrupted `cfha adopt` has left unfinished, or prints how to end maintenance mode.
  */
 function buildMaintenanceFinding(resource: string, isAdopted: boolean): Message {
   return { code: 'ADOPT_MAINTENANCE', command: `cfha migrate ${resource}${isAdopted ? '' : ' --back'} --yes` };
@@ -61,7 +61,7 @@ function listEncryptionFindings({ spec }: RegionContext, { attributes }: Configu
 /** Returns a warning for each line of pg_hba.conf that the adoption would remove, or that a less strict region rule would override. */
 function listAccessChangeFindings(context: RegionContext, { hosts }: Facts): Message[] {
   return Object.entries(hosts).flatMap(([host, found]) => {
-    const present = readAccessFile(found.access ?? '');
+    const present = parseAccessFile(found.access ?? '');
     if (present.some(({ marked }) => marked)) return [];
     const removed = mergeHostAccess(context, found).removed.map((one) => ({
       ...one,

@@ -1,7 +1,7 @@
-// Findings about the resource agent's keys in the region file: a renamed key, and timeouts that are too short or differ from the cluster.
+// Findings about the resource agent's keys in the region file: a renamed key, and timeouts that are too short or differ from the CIB.
 import { findRequiredTimeoutSeconds } from '../../../meta/actions.ts';
 import type { OperationTime } from '../../../lib/pacemaker/cib/operations.ts';
-import { readSeconds } from '../../../lib/pacemaker/cib/values.ts';
+import { parseDurationSeconds } from '../../../lib/pacemaker/cib/values.ts';
 import type { RegionContext } from '../../context.ts';
 import { findClusterFacts, type Facts } from '../../look/facts.ts';
 import type { Message } from '../../messages/messages.ts';
@@ -28,8 +28,8 @@ function listShortTimeoutFindings(operation: TimedOperation, seconds: number | u
 }
 
 /**
- * Returns a note for each timeout that is longer in the cluster than the default. Also returns a note if the last operation took more than
- * half of its timeout.
+ * Returns a note for each operation whose timeout in the CIB is longer than cfha's default. Also returns a note if the last operation took
+ * more than half of its timeout.
  */
 export function listTimeoutFindings({ spec, layout }: RegionContext, facts: Facts): Message[] {
   const cluster = findClusterFacts(facts);
@@ -39,8 +39,8 @@ export function listTimeoutFindings({ spec, layout }: RegionContext, facts: Fact
   if (found === undefined || wanted === undefined) return [];
   const timeouts = timedOperations.map((operation) => {
     const all = wanted.operations.filter(({ name }) => name === operation);
-    const present = all.map((one) => readSecondsOrZero(findPresentOperation(one, found)?.['timeout']));
-    return { operation, desired: readSecondsOrZero(all[0]?.['timeout']), present: Math.max(0, ...present) };
+    const present = all.map((one) => parseSecondsOrZero(findPresentOperation(one, found)?.['timeout']));
+    return { operation, desired: parseSecondsOrZero(all[0]?.['timeout']), present: Math.max(0, ...present) };
   });
   return [
     ...timeouts
@@ -56,7 +56,7 @@ export function listTimeoutFindings({ spec, layout }: RegionContext, facts: Fact
   ];
 }
 
-const readSecondsOrZero = (text: string | undefined): number => readSeconds(text) ?? 0;
+const parseSecondsOrZero = (text: string | undefined): number => parseDurationSeconds(text) ?? 0;
 
 /** Returns TIMEOUT_TIGHT. The finding advises three times the measured duration, because the next recovery may have more WAL to replay. */
 function buildTightTimeoutFinding(host: string, { operation, seconds }: OperationTime, limit: number): Message {

@@ -1,4 +1,5 @@
-// Findings about the certificates of the nodes. Certificates that cfha issues are correct, so only the files in `nodes[].tls` are checked.
+// Findings about the certificates of the nodes. Only the files in `nodes[].tls` are checked, because cfha reissues its own certificates
+// when they are invalid.
 import { authorityFolderPath } from '../../certificates/authority.ts';
 import { listCertificateNames, findCertificateProblems, type Certificates } from '../../certificates/certificate.ts';
 import type { RegionContext } from '../../context.ts';
@@ -38,8 +39,8 @@ export function listCertificateFindings(
 }
 
 /**
- * Returns CA_ELSEWHERE if a node has a CA certificate, but the CA's folder is missing here. A new CA would lock out the clients that trust
- * the existing CA.
+ * Returns CA_ELSEWHERE if a node has a CA certificate, but the CA's folder is missing on the host that runs cfha. A new CA would lock out
+ * the clients that trust the existing CA.
  */
 export function listAuthorityFindings(
   { spec, layout }: RegionContext,

@@ -77,7 +77,9 @@ function listRingFindings({ spec }: RegionContext, host: string, corosync: Coros
   return [{ code: 'RING_DIFFERS', host, found: found.map(({ name, second }) => `${name} ${second}`).join(', ') }];
 }
 
-/** Returns QUORUM_UNSAFE if `two_node` or `wait_for_all` is off in a cluster of two nodes. With a quorum device neither is needed. */
+/**
+ * Returns QUORUM_UNSAFE if `two_node` or `wait_for_all` is off in a cluster of two nodes. With a quorum device neither option is needed.
+ */
 function listQuorumFindings({ spec }: RegionContext, host: string, corosync: CorosyncFacts): Message[] {
   if (spec.nodes.length !== 2 || spec.quorum !== undefined || corosync.device !== undefined) return [];
   if (!corosync.twoNode)

@@ -1,14 +1,14 @@
-// Findings about the data directory: foreign files, too little space, an unsuitable file system.
+// Findings about the data directory: files that cfha did not create, too little space, an unsuitable file system.
 import type { RegionContext } from '../../context.ts';
 import type { DataFacts, Facts, HostFacts } from '../../look/facts.ts';
 import type { NodeLayout } from '../../inventory/node-layout.ts';
 import type { DiskSpace } from '../../look/probe.ts';
 import type { Message } from '../../messages/messages.ts';
-import { readSize, formatSize, type RegionSpec } from '../../region-file/schema.ts';
+import { parseSize, formatSize, type RegionSpec } from '../../region-file/schema.ts';
 
 type RegionData = Extract<DataFacts, { state: 'ours' }>;
 
-/** Returns findings about an unsuitable data directory: foreign files, data of another region, missing data. */
+/** Returns findings about an unsuitable data directory: files that cfha did not create, data of another region, missing data. */
 export function listDataFindings(
   context: RegionContext,
   host: string,
@@ -91,7 +91,7 @@ function describeOtherInstance(
     : `another database system: its system identifier differs from that on ${layout.first.name}`;
 }
 
-/** Disk space for a new PostgreSQL instance and its WAL, in bytes. */
+/** The default for the free disk space that is required for a new PostgreSQL instance and its WAL, in bytes. */
 const minimumDataBytes = 2 * 2 ** 30;
 
 /** Returns the findings about the file system that will hold the data directory: space, type, read-only. */
@@ -100,7 +100,7 @@ export function listSpaceFindings(
   host: string,
   { free, kind, readOnly, at }: DiskSpace,
 ): Message[] {
-  const wanted = postgres.space === undefined ? minimumDataBytes : readSize(postgres.space);
+  const wanted = postgres.space === undefined ? minimumDataBytes : parseSize(postgres.space);
   return [
     ...(readOnly ? [{ code: 'DATA_READ_ONLY', host, at } as const] : []),
     ...(kind === 'tmpfs' || kind === 'ramfs' ? [{ code: 'DATA_IN_MEMORY', host, at } as const] : []),

@@ -1,4 +1,5 @@
-// Findings about databases that bootstrap cannot correct: missing packages of extensions, another encoding or locale.
+// Findings about databases that bootstrap cannot correct: missing packages of extensions, an encoding or locale that differs from the
+// region file.
 import { listDatabases } from '../../files/roles.ts';
 import type { RegionContext } from '../../context.ts';
 import type { HostFacts } from '../../look/facts.ts';
@@ -13,7 +14,10 @@ export function listDatabaseFindings({ spec }: RegionContext, host: string, foun
   ];
 }
 
-/** Returns databases whose encoding or locale differs from the region file. Neither can be changed in an existing database. */
+/**
+ * Returns databases whose encoding or locale differs from the region file. The encoding and locale of an existing database cannot be
+ * changed.
+ */
 function findDifferentDatabases(spec: RegionContext['spec'], { server }: HostFacts) {
   if (server.state !== 'primary') return [];
   return listDatabases(spec).flatMap(({ name, encoding, locale }) => {

@@ -33,14 +33,17 @@ const isTrueOption = (value: string | undefined): boolean =>
 /** Options of fence agents that cfha or Pacemaker sets itself, so the region file need not have them. */
 const suppliedOptions = /^(action|plug|port|nodename|(passwd|password)(_script)?)$/;
 
-/** Compares the options of a fence device with the agent's metadata. Pacemaker would find an invalid option only when it has to fence. */
+/**
+ * Compares the options of a fence device with the agent's metadata. Pacemaker would find an invalid option only when it has to fence a
+ * node.
+ */
 function listOptionFindings(
   { name: device, agent, options }: FenceDevice,
   metadata: FenceMetadata | undefined,
 ): Message[] {
   if (metadata === undefined || metadata.options.length === 0) return [];
   const names = metadata.options.map(({ name }) => name);
-  // Agents accept - and _ in the name of an option. Options of Pacemaker start with pcmk_.
+  // Fence agents treat - and _ in the name of an option as the same character. Options of Pacemaker start with pcmk_.
   const plain = (option: string) => option.replaceAll('-', '_');
   const own = Object.entries(options).filter(([option]) => !option.startsWith('pcmk_'));
   const has = (option: string) => own.some(([name]) => plain(name) === option);

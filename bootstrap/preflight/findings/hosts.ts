@@ -1,4 +1,4 @@
-// Findings about one host: connection, rights, name, programs, versions, locales and security modules.
+// Findings about one host: connection, root privileges, name, programs, versions, locales and security modules.
 import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
 import type { RegionSpec } from '../../region-file/schema.ts';
 import type { Message } from '../../messages/messages.ts';
@@ -43,8 +43,8 @@ function isSameHost(a: string, b: string): boolean {
 }
 
 /**
- * Compares the host's name with the region file. The name of another node is an error, because an address must be wrong. Any other name is
- * only a warning, because Pacemaker uses the name in the region file.
+ * Compares the host's name with the region file. If the host has the name of another node, the finding is an error, because the addresses
+ * are mixed up. Any other mismatch is only a warning, because Pacemaker uses the name in the region file.
  */
 function listHostNameFindings(host: string, found: string, { nodes }: RegionSpec): Message[] {
   if (isSameHost(found, host)) return [];
@@ -99,7 +99,7 @@ function listServerFindings(host: string, survey: Survey, { postgres }: RegionSp
   ];
 }
 
-/** Whether two locale names mean the same. `locale -a` prints C.utf8 for C.UTF-8. */
+/** Whether two names refer to the same locale. `locale -a` prints C.utf8 for C.UTF-8. */
 export function isSameLocale(a: string, b: string): boolean {
   const plain = (name: string) => name.toLowerCase().replace(/[^a-z0-9.@]/g, '');
   return plain(a) === plain(b);

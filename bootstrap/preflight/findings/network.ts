@@ -21,7 +21,7 @@ export function listNameFindings(spec: RegionSpec, host: string, { names, addres
       const found = (names[name] ?? []).filter((one) => findAddressFamily(one) === findAddressFamily(address));
       if (found.length === 0 || found.includes(address)) return [];
       const details = { host, name, found: found.join(', '), expected: address };
-      // Debian's installer writes the host's own name as 127.0.1.1.
+      // Debian's installer maps the host's own name to 127.0.1.1 in /etc/hosts.
       const loopback = name === host && found.every(isLoopback);
       return [{ code: loopback ? 'NAME_IS_LOOPBACK' : 'NAME_ELSEWHERE', ...details }];
     }),

@@ -1,4 +1,4 @@
-// Findings about differences between the nodes: versions, libraries, user ids, clocks; and about long waits for a CPU.
+// Findings about differences between the nodes: versions, libraries, user ids, clocks. Also findings about long CPU scheduling delays.
 import { defaultTokenMs, listCorosyncTimeouts } from '../../inventory/corosync-timeouts.ts';
 import type { Facts } from '../../look/facts.ts';
 import { calculateMinimumDifference, type ClockOffset } from '../../look/clocks.ts';
@@ -86,7 +86,7 @@ export function listClockFindings(offsets: Readonly<Record<string, ClockOffset>>
   );
 }
 
-/** Whether the region file sets a shorter token timeout than Corosync's default, and a node does not use that timeout yet. */
+/** Whether the region file sets a shorter token timeout than Corosync's default, and a node does not use the shorter timeout yet. */
 export function needsSchedulingTest(spec: RegionSpec, { hosts }: Facts): boolean {
   const { token } = listCorosyncTimeouts(spec);
   return token < defaultTokenMs && Object.values(hosts).some(({ corosync }) => corosync?.token !== token);

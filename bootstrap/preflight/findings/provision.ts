@@ -29,7 +29,10 @@ function listStorageFindings(device: string | undefined, host: string, { storage
   }
 }
 
-/** Returns MOUNT_TAKEN if another file system is mounted at a mount point of the region, or has its line in /etc/fstab. */
+/**
+ * Returns MOUNT_TAKEN if another file system is mounted at a mount point of the region, or if /etc/fstab lists another file system for that
+ * mount point.
+ */
 function listMountFindings(
   { spec, layout }: Pick<RegionContext, 'spec' | 'layout'>,
   host: string,

@@ -1,4 +1,4 @@
-// Findings about `--replace NODE`: the region must run without that node.
+// Findings about `--replace NODE`: the node must have left the cluster, and another node must be the primary.
 import { findValueForNode } from '../../../lib/pacemaker/node-name.ts';
 import type { RegionContext } from '../../context.ts';
 import { findClusterFacts, type Facts, type HostFacts } from '../../look/facts.ts';

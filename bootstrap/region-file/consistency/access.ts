@@ -1,8 +1,8 @@
-// Checks `postgres.access` in the region file: addresses and methods that suit the connection type, known roles, and no rule without
-// effect.
+// Checks `postgres.access` in the region file: addresses and methods that suit the connection type, known roles, and no rule that an
+// earlier rule hides.
 import { formatAccessLine, selectAccessType } from '../../access/access-line.ts';
 import { findRuleOverlap } from '../../access/rule-overlap.ts';
-import { readAccessRule, type AccessRecord } from '../../access/access-file.ts';
+import { parseAccessRule, type AccessRecord } from '../../access/access-file.ts';
 import type { Problem } from '../../../lib/config-file/yaml-file.ts';
 import { findClosestWord } from '../../../lib/host/did-you-mean.ts';
 import { formatSuggestion } from '../../../lib/config-file/values.ts';
@@ -16,14 +16,17 @@ type AccessEntry = {
   readonly rule: AccessRecord['rule'];
 };
 
-type RegionKeys = { readonly hasFirewall: boolean; readonly isEncrypted: boolean };
+type AccessCheckOptions = { readonly hasFirewall: boolean; readonly isEncrypted: boolean };
 
-export function findAccessProblems(postgres: UntypedMapping, { hasFirewall, isEncrypted }: RegionKeys): Problem[] {
+export function findAccessProblems(
+  postgres: UntypedMapping,
+  { hasFirewall, isEncrypted }: AccessCheckOptions,
+): Problem[] {
   // Invalid entries are skipped here, because the schema reports them.
   const entries = toList(postgres['access']).flatMap((one, i): AccessEntry[] => {
     const keys = accessRuleSchema.safeParse(one).data;
     if (keys === undefined) return [];
-    const rule = readAccessRule(formatAccessLine(keys, isEncrypted));
+    const rule = parseAccessRule(formatAccessLine(keys, isEncrypted));
     return [{ path: `postgres.access[${String(i)}]`, keys, type: selectAccessType(keys, isEncrypted), rule }];
   });
   const roles = listKnownRoles(postgres);
@@ -70,7 +73,9 @@ function findUnknownRoleProblems({ path, keys }: AccessEntry, known: readonly st
   });
 }
 
-/** Returns a problem if an earlier access rule matches all connections of this one. PostgreSQL uses the first rule that matches. */
+/**
+ * Returns a problem if an earlier access rule matches all connections that this rule matches. PostgreSQL uses the first rule that matches.
+ */
 function findHiddenRuleProblems({ path, rule }: AccessEntry, before: readonly AccessEntry[]): Problem[] {
   if (typeof rule !== 'object') return [];
   const first = before.find((one) => typeof one.rule === 'object' && findRuleOverlap(one.rule, rule) === 'all');
@@ -80,7 +85,8 @@ function findHiddenRuleProblems({ path, rule }: AccessEntry, before: readonly Ac
 }
 
 /**
- * Returns a problem if a rule rejects a whole network of `postgres.clients`. The lines for `postgres.clients` come after all access rules.
+ * Returns a problem if a rule rejects a whole network of `postgres.clients`. Such a rule wins, because pg_hba.conf has the lines for
+ * `postgres.clients` after all rules of `postgres.access`.
  */
 function findRejectedClientProblems(
   { path, rule }: AccessEntry,

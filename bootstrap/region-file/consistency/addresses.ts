@@ -22,8 +22,8 @@ export function findAddressProblems(top: UntypedMapping, nodes: readonly NamedNo
     ...findFamilyProblems(nodes, 'address'),
     ...findFamilyProblems(second, 'second_address'),
     ...findVirtualIpProblems('vip', vip, nodes),
-    // The virtual IP for standbys may be in the network of either Corosync ring. The problems are reported for the ring that has fewer of
-    // them.
+    // The virtual IP for standbys may be in the network of either Corosync ring. The address is checked against both rings, and the shorter
+    // list of problems is reported.
     ...selectFewestProblems(rings.map((ring) => findVirtualIpProblems('postgres.replication.vip', own, ring))),
     ...more.flatMap(([path, one]) => findVirtualIpProblems(path, one, [])),
     ...virtuals.flatMap(([path, one], i) =>
@@ -63,7 +63,7 @@ function findSecondAddressProblems(nodes: readonly NamedNode[]): Problem[] {
 
 const familyNames = { ipv4: 'an IPv4 address', ipv6: 'an IPv6 address' } as const;
 
-/** Checks that all addresses of one ring have the same IP family, because Corosync connects these addresses with each other. */
+/** Checks that all addresses of one Corosync ring have the same IP family, because Corosync connects these addresses with each other. */
 function findFamilyProblems(ring: readonly NamedNode[], key: 'address' | 'second_address'): Problem[] {
   const known = ring.flatMap(({ index, address = '' }) => {
     const family = findAddressFamily(address);

@@ -1,4 +1,4 @@
-// Checks that a fence device can switch off each node, and that devices, nodes and machines match.
+// Checks that a fence device can switch off each node, and that the devices name only known nodes, each with its own machine.
 import type { Problem } from '../../../lib/config-file/yaml-file.ts';
 import { isSameNode, findValueForNode } from '../../../lib/pacemaker/node-name.ts';
 import { toList, toMapping, toText, type UntypedMapping, type NamedNode } from './untyped-values.ts';

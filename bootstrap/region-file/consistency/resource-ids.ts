@@ -18,8 +18,8 @@ export function findResourceIdProblems(top: UntypedMapping): Problem[] {
 }
 
 /**
- * Returns the resource ids of the region file, or their defaults. The ids must match those in bootstrap/inventory/virtual-ips.ts and in the
- * plan.
+ * Returns the resource ids of the region file, or their defaults. The ids must match those in bootstrap/inventory/virtual-ips.ts and in
+ * bootstrap/plan/cib/desired-configuration.ts.
  */
 function listResourceIds(top: UntypedMapping): readonly ResourceId[] {
   const ids = toMapping(toMapping(top['cluster'])['resources']);

@@ -69,7 +69,7 @@ function findMemberProblems(postgres: UntypedMapping, known: readonly string[]):
   );
 }
 
-/** Returns a problem if `postgres.roles` repeats the password of the database owner. */
+/** Returns a problem if `postgres.roles` sets a password for the database owner, which `postgres.database.password` determines. */
 function findSecondPasswordProblems(
   { name, password }: UntypedMapping,
   i: number,

@@ -1,23 +1,23 @@
 // Checks `postgres.settings`: values without which replication fails, and settings that other keys of the region file determine.
 import type { Problem } from '../../../lib/config-file/yaml-file.ts';
-import { readInteger } from '../../../lib/postgres/settings/standby-limits.ts';
+import { parseIntegerSetting } from '../../../lib/postgres/settings/standby-limits.ts';
 import { toMapping, type UntypedMapping } from './untyped-values.ts';
 
 type SettingRule = { readonly fits: (value: string) => boolean; readonly expected: string };
 
 const isTrueSetting = (value: string): boolean => /^(on|t|tr|tru|true|y|ye|yes|1)$/i.test(value);
 // A value that is not a number passes here, because PostgreSQL itself refuses it.
-const isAtLeast = (least: number) => (value: string) => (readInteger(value) ?? least) >= least;
+const isAtLeast = (least: number) => (value: string) => (parseIntegerSetting(value) ?? least) >= least;
 
 const kilobytes: Readonly<Record<string, number>> = { kB: 1, MB: 1024, GB: 1024 ** 2, TB: 1024 ** 3 };
 
-/** Whether a size is at least two WAL segments of 16 MB. A reload accepts a smaller size, but the next start fails. */
-const isAtLeastTwoWalFiles = (value: string): boolean => {
+/** Whether a size is at least two WAL segments of 16 MB. A reload of PostgreSQL accepts a smaller size, but the next start fails. */
+const isAtLeastTwoWalSegments = (value: string): boolean => {
   const [, size, unit = 'MB'] = /^\s*(\d+)\s*([kMGT]B)?\s*$/.exec(value) ?? [];
   return size === undefined || Number(size) * (kilobytes[unit] ?? 1) >= 2 * 16 * 1024;
 };
 const walSizeRule: SettingRule = {
-  fits: isAtLeastTwoWalFiles,
+  fits: isAtLeastTwoWalSegments,
   expected: 'at least 32MB: the server does not start with less',
 };
 
@@ -39,7 +39,7 @@ const slotRules: Readonly<Record<string, SettingRule>> = {
   hot_standby_feedback: { fits: isTrueSetting, expected: 'on: postgres.replication.logical_slots needs it' },
 };
 
-/** Refuses settings of the log's name and rotation: with `rotate: logrotate`, cfha sets them. */
+/** Refuses settings for the name and rotation of the log file, because with `rotate: logrotate` cfha determines these settings. */
 const logrotateSettingRule: SettingRule = {
   fits: () => false,
   expected: 'nothing, or postgres.log.rotate: postgresql',
@@ -59,7 +59,7 @@ const rulesWithTls: Readonly<Record<string, SettingRule>> = {
   ssl_cert_file: tlsSettingRule,
   ssl_key_file: tlsSettingRule,
 };
-/** A reload accepts `ssl: on` without certificates, but the next start fails. */
+/** A reload of PostgreSQL accepts `ssl: on` without certificates, but the next start fails. */
 const rulesWithoutTls: Readonly<Record<string, SettingRule>> = {
   ssl: { fits: (value) => !isTrueSetting(value), expected: 'off, or the key tls, which installs certificates' },
 };
@@ -91,7 +91,8 @@ export function findSettingProblems(postgres: UntypedMapping, isEncrypted: boole
  * Checks that max_connections is higher than the number of reserved connections. PostgreSQL does not start if all connections are reserved.
  */
 function findReservedConnectionProblems(settings: UntypedMapping): Problem[] {
-  const valueOf = (name: string, otherwise: number) => readInteger(toScalarText(settings[name]) ?? '') ?? otherwise;
+  const valueOf = (name: string, otherwise: number) =>
+    parseIntegerSetting(toScalarText(settings[name]) ?? '') ?? otherwise;
   const reserved = valueOf('superuser_reserved_connections', 3) + valueOf('reserved_connections', 0);
   const connections = valueOf('max_connections', 100);
   if (reserved < connections) return [];

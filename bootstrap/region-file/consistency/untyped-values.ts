@@ -1,4 +1,5 @@
-// Converts parsed YAML values whose type is not checked yet. A value of another type becomes empty or undefined.
+// Converts parsed YAML values whose type is not checked yet. A value of an unexpected type becomes an empty mapping, an empty list or
+// undefined.
 import { findAddressFault } from '../../../lib/config-file/network-values.ts';
 
 export type UntypedMapping = Readonly<Record<string, unknown>>;

@@ -20,14 +20,14 @@ import { readSmallFile } from '../../../lib/host/files/transfer.ts';
 import { createSpawnExec } from '../../../lib/host/processes/spawn.ts';
 import type { Exec } from '../../../lib/host/processes/exec.ts';
 import { queryCibArgv } from '../../../lib/pacemaker/cib/state.ts';
-import { readConfiguration, type Configuration } from '../../../lib/pacemaker/cib/configuration.ts';
-import { readCorosyncConf, type CorosyncConf } from '../../../lib/pacemaker/corosync-conf.ts';
+import { parseCibConfiguration, type Configuration } from '../../../lib/pacemaker/cib/configuration.ts';
+import { parseCorosyncConf, type CorosyncConf } from '../../../lib/pacemaker/corosync-conf.ts';
 import { buildPgOptions } from '../../../lib/postgres/client/session-settings.ts';
 import type { Output } from '../../../lib/host/terminal.ts';
 import { isLoopback } from '../../../lib/host/network/address.ts';
 
 export type InitTerminal = Output & {
-  /** Prints a question and returns the line that is typed; undefined without a terminal. */
+  /** Prints a question and returns the line that is typed. The function is undefined without a terminal. */
   readonly line: ((text: string) => Promise<string>) | undefined;
 };
 type CommandLineAnswers = Readonly<Record<keyof Answers, string | undefined>>;
@@ -77,7 +77,10 @@ async function readAnswers(given: CommandLineAnswers, terminal: InitTerminal): P
 /** The maximum number of times that a question is asked. Without a limit the question would repeat forever after Ctrl-D. */
 const maxAttempts = 3;
 
-/** Asks until the answer is valid, so that a typing error does not discard the other answers. Returns the last answer. */
+/**
+ * Asks up to `maxAttempts` times until the answer is valid, so that a typing error does not discard the other answers. Returns the last
+ * answer.
+ */
 async function askQuestion(name: keyof Answers, terminal: InitTerminal, attempt = 1): Promise<string> {
   const typed = await terminal.line?.(formatQuestion(questions[name]));
   const answer = applyDefaultAnswer(name, typed ?? '');
@@ -115,7 +118,7 @@ async function initFromCluster(options: InitOptions, terminal: InitTerminal): Pr
   return code;
 }
 
-/** Writes the passwords that the CIB contains into the files that the region file names. An existing file stays. */
+/** Writes the passwords that the CIB contains into the files that the region file names. An existing file is not overwritten. */
 function writePasswordFiles(passwords: readonly PasswordFile[], folder: string, { out, err }: Output): void {
   for (const { file, password } of passwords) {
     const path = join(folder, file);
@@ -152,7 +155,7 @@ async function readRunningCluster(exec: Exec): Promise<RunningCluster | { proble
     };
   const cib = await exec({ argv: queryCibArgv, timeoutMs: 20_000 });
   if (cib.code !== 0) return { problem: 'the cluster does not answer on this node (systemctl status pacemaker)' };
-  const configuration = readConfiguration(cib.stdout);
+  const configuration = parseCibConfiguration(cib.stdout);
   const psql = [
     'runuser',
     '-u',
@@ -170,9 +173,9 @@ async function readRunningCluster(exec: Exec): Promise<RunningCluster | { proble
   ] as const;
   const answer = await exec({ argv: psql, timeoutMs: 20_000 });
   return {
-    corosync: await resolveNodes(readCorosyncConf(conf.text)),
+    corosync: await resolveNodes(parseCorosyncConf(conf.text)),
     configuration,
-    server: answer.code === 0 ? readServerRow(answer.stdout) : undefined,
+    server: answer.code === 0 ? parseServerRow(answer.stdout) : undefined,
   };
 }
 
@@ -183,7 +186,7 @@ function listSocketOptions({ resources }: Configuration): string[] {
   return [...(pgport ? [`--port=${pgport}`] : []), ...(socketdir ? [`--host=${socketdir}`] : [])];
 }
 
-/** Replaces host names in corosync.conf by their addresses. A name that does not resolve stays. */
+/** Replaces host names in corosync.conf by their addresses. A name that does not resolve is left unchanged. */
 async function resolveNodes(conf: CorosyncConf): Promise<CorosyncConf> {
   const nodes = conf.nodes.map(async (node) => {
     const found = await lookup(node.address, { all: true }).catch(() => []);
@@ -192,7 +195,7 @@ async function resolveNodes(conf: CorosyncConf): Promise<CorosyncConf> {
   return { ...conf, nodes: await Promise.all(nodes) };
 }
 
-function readServerRow(json: string): RunningCluster['server'] {
+function parseServerRow(json: string): RunningCluster['server'] {
   const result = JSON.parse(json) as {
     version: number;
     settings: Record<string, string> | null;

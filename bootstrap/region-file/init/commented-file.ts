@@ -16,7 +16,7 @@ export function formatCommentedFile(file: Mapping, above: readonly string[] = []
 function formatMapping(values: Mapping, path: string, indent: string): string[] {
   return listDirectKeys(path).flatMap((key) => {
     const name = key.path.slice(path === '' ? 0 : path.length + 1);
-    // YAML reads a key whose inner keys are all comments as null.
+    // An empty mapping is treated as a missing value, because YAML would read a key with only comments below it as null.
     const value = isMapping(values[name]) && Object.keys(values[name]).length === 0 ? undefined : values[name];
     const comment = `${indent}# ${formatComment(key)}`;
     if (value === undefined) return [comment, `${indent}${isRequired(key) ? `${name}: # required` : `# ${name}:`}`];

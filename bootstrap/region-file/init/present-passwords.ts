@@ -1,4 +1,5 @@
-// Finds the passwords that are readable in the CIB of a running cluster. A region has its passwords in files.
+// Finds the passwords that are readable in the CIB of a running cluster. The derived region file refers to password files instead of
+// containing these passwords.
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import { parseConninfo } from '../../../lib/postgres/client/conninfo.ts';
 import { singleDeviceName } from '../../inventory/fence-devices.ts';
@@ -15,7 +16,7 @@ export const fencePasswordFile = (id: string): string =>
 
 export function findPresentPasswords(database: NamedResource, fences: readonly NamedResource[]): PasswordFile[] {
   const found = [
-    { file: replicationPasswordFile, password: readReplicationPassword(database) },
+    { file: replicationPasswordFile, password: parseReplicationPassword(database) },
     ...fences.map(({ id, attributes }) => ({
       file: fencePasswordFile(id),
       password: attributes['password'] ?? attributes['passwd'],
@@ -24,7 +25,7 @@ export function findPresentPasswords(database: NamedResource, fences: readonly N
   return found.flatMap(({ file, password }) => (password === undefined ? [] : [{ file, password }]));
 }
 
-function readReplicationPassword({ attributes }: NamedResource): string | undefined {
+function parseReplicationPassword({ attributes }: NamedResource): string | undefined {
   try {
     return parseConninfo(attributes['primary_conninfo_opt'] ?? '')['password'];
   } catch (error) {

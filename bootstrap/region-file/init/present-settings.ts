@@ -1,5 +1,6 @@
-// Selects the settings of a running server that cfha.conf would change. The region file retains their present values.
-import { readConfigText } from '../../../lib/postgres/settings/config-text.ts';
+// Selects the settings of a running server that cfha.conf would change. `cfha init --from-cluster` writes the present values of these
+// settings into the region file.
+import { parseConfigText } from '../../../lib/postgres/settings/config-text.ts';
 import { formatServerSettings } from '../../files/server-settings.ts';
 import { findSettingProblems } from '../consistency/settings.ts';
 import { regionFileSchema } from '../schema.ts';
@@ -8,7 +9,10 @@ import { buildRegionFile, type Answers } from './questions.ts';
 
 type Settings = Readonly<Record<string, string>>;
 
-/** Arbitrary valid answers. cfha's default settings are the same for all regions, so any region file yields them. */
+/**
+ * Arbitrary valid answers to the questions of `cfha init`. Any region file yields cfha's default settings, because these are the same for
+ * all regions.
+ */
 const exampleAnswers: Answers = {
   ...{ region: 'any', nodes: 'a=192.0.2.1 b=192.0.2.2', vip: '192.0.2.3/24', agent: 'fence_any', options: '' },
   ...{ machines: 'a=a b=b', database: 'any', owner: 'any', clients: '192.0.2.0/24' },
@@ -19,7 +23,7 @@ const exampleAnswers: Answers = {
  * the server's settings from its configuration files.
  */
 export function selectPresentSettings(present: Settings): Settings {
-  const written = readConfigText(
+  const written = parseConfigText(
     formatServerSettings(regionFileSchema.parse(buildRegionFile(exampleAnswers)), { home: '' }),
   );
   const kept = written.flatMap(({ name, value }) => {

@@ -1,7 +1,7 @@
 // The questions of `cfha init`, and the region file that is built from the answers.
 import { regionFileSchema } from '../schema.ts';
 
-/** A question of `cfha init`. A flag on the command line can give the answer instead. Blanks or commas separate several values. */
+/** A question of `cfha init`. A flag on the command line can replace the typed answer. Blanks or commas separate several values. */
 export type Question = {
   readonly flag: string;
   readonly asks: string;
@@ -33,7 +33,7 @@ export const questions = {
 export type Answers = Readonly<Record<keyof typeof questions, string>>;
 
 const splitWords = (text: string): string[] => text.split(/[\s,]+/).filter((word) => word !== '');
-const readPairs = (text: string): [string, string][] =>
+const parsePairs = (text: string): [string, string][] =>
   splitWords(text).map((word) => {
     const at = word.indexOf('=');
     return at < 0 ? [word, ''] : [word.slice(0, at), word.slice(at + 1)];
@@ -44,13 +44,13 @@ export function buildRegionFile(answers: Answers) {
   const [address = '', prefix = ''] = answers.vip.split('/');
   return {
     region: answers.region,
-    nodes: readPairs(answers.nodes).map(([name, at]) => ({ name, address: at })),
+    nodes: parsePairs(answers.nodes).map(([name, at]) => ({ name, address: at })),
     vip: { address, prefix: Number(prefix) },
     fencing: {
       agent: answers.agent,
-      options: Object.fromEntries(readPairs(answers.options)),
+      options: Object.fromEntries(parsePairs(answers.options)),
       password: { file: 'fencing.password' },
-      hosts: Object.fromEntries(readPairs(answers.machines)),
+      hosts: Object.fromEntries(parsePairs(answers.machines)),
     },
     postgres: {
       replication: { mode: 'async', user: 'replicator', password: { file: 'replicator.password' } },

@@ -2,9 +2,9 @@
 import { findAddressFamily } from '../../../lib/host/network/address.ts';
 import type { Configuration } from '../../../lib/pacemaker/cib/configuration.ts';
 import { parameters } from '../../../meta/parameters.ts';
-import { readScore, readSeconds } from '../../../lib/pacemaker/cib/values.ts';
+import { parseScore, parseDurationSeconds } from '../../../lib/pacemaker/cib/values.ts';
 import { defaultTimeoutSeconds, settableParameterNames, timedOperations } from '../schema/agent.ts';
-import { describeCorosyncTimeouts } from '../../inventory/corosync-timeouts.ts';
+import { deriveFailoverKeys } from '../../inventory/corosync-timeouts.ts';
 import { deriveFencing, listFencingNotes } from './running-fencing.ts';
 import { findPresentPasswords, replicationPasswordFile, type PasswordFile } from './present-passwords.ts';
 import { selectPresentSettings } from './present-settings.ts';
@@ -99,7 +99,7 @@ function listDatabaseNotes([first, ...others]: readonly { readonly name: string 
   return others.length === 0 ? [] : [`Other databases stay as they are: ${others.map(({ name }) => name).join(', ')}.`];
 }
 
-/** Whether standbys verify the primary by the CA's certificate that cfha has installed. */
+/** Whether standbys verify the primary's certificate against the CA certificate that cfha has installed. */
 function hasRegionTls({ attributes }: NamedResource): boolean {
   return attributes['primary_conninfo_opt']?.includes('/.cfha/ca.pem') === true;
 }
@@ -110,7 +110,7 @@ function deriveVipKeys(vip: NamedResource | undefined): { address: string; prefi
   return { address, prefix: Number(vip?.attributes['cidr_netmask'] ?? usualPrefix) };
 }
 
-/** Returns the key `cluster`: the ids of the resources, and how Pacemaker reacts to failures. */
+/** Returns the value of the region-file key `cluster`: the ids of the resources, and how Pacemaker reacts to failures. */
 function deriveClusterKeys(
   { database, vip, replicationVip }: RegionResources,
   { configuration, corosync }: RunningCluster,
@@ -121,10 +121,10 @@ function deriveClusterKeys(
   const number = (key: string, value: number | undefined) =>
     value === undefined || value < 0 ? {} : { [key]: Math.min(value, 1_000_000) };
   return {
-    ...describeCorosyncTimeouts(corosync),
-    ...number('stickiness', readScore(defaults['resource-stickiness'])),
-    ...number('migration_threshold', readScore(meta('migration-threshold'))),
-    ...number('failure_timeout', readSeconds(meta('failure-timeout'))),
+    ...deriveFailoverKeys(corosync),
+    ...number('stickiness', parseScore(defaults['resource-stickiness'])),
+    ...number('migration_threshold', parseScore(meta('migration-threshold'))),
+    ...number('failure_timeout', parseDurationSeconds(meta('failure-timeout'))),
     resources: {
       postgresql: database.id,
       ...(clone === undefined ? {} : { clone }),
@@ -179,16 +179,16 @@ function deriveAgentKeys(database: NamedResource): object {
 /** Returns the operations whose timeout in the cluster is longer than the default, with the timeout in seconds. */
 function listLongTimeouts({ operations }: NamedResource): object {
   const seconds = (name: string) =>
-    Math.max(...operations.filter((one) => one.name === name).map((one) => readSeconds(one['timeout']) ?? 0));
+    Math.max(...operations.filter((one) => one.name === name).map((one) => parseDurationSeconds(one['timeout']) ?? 0));
   const long = timedOperations.map((name) => [name, Math.ceil(seconds(name))] as const);
   return Object.fromEntries(long.filter(([, value]) => value > defaultTimeoutSeconds));
 }
 
-/** Returns the intervals of the monitors in seconds, if the cluster has one for the primary and another one for standbys. */
+/** Returns the intervals of the monitors in seconds, if the primary and the standbys have monitors with different intervals. */
 function deriveMonitorIntervals({ operations }: NamedResource): object {
   const monitors = operations.filter(({ name }) => name === 'monitor');
   const interval = (isPrimary: boolean) =>
-    readSeconds(monitors.find((one) => (one['role'] === 'Promoted') === isPrimary)?.interval);
+    parseDurationSeconds(monitors.find((one) => (one['role'] === 'Promoted') === isPrimary)?.interval);
   const [primary, standby] = [interval(true), interval(false)];
   const isWhole = (value: number | undefined) => Number.isInteger(value) && value !== 0;
   return isWhole(primary) && isWhole(standby) && primary !== standby ? { primary, standby } : {};

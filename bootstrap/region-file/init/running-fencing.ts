@@ -23,8 +23,8 @@ export function listFencingNotes(fences: readonly NamedResource[]): string[] {
 }
 
 /**
- * Returns the value of the key `fencing`. A single device with the default id is described directly. Any other devices are listed in
- * `fencing.devices`.
+ * Returns the value of the key `fencing`. A single device with the default id is described by the keys directly under `fencing`. Any other
+ * devices are listed in `fencing.devices`.
  */
 export function deriveFencing(
   fences: readonly NamedResource[],
@@ -32,9 +32,9 @@ export function deriveFencing(
 ): object {
   const [first, ...more] = fences;
   const nodes = corosync.nodes.map(({ name }) => name);
-  if (first === undefined) return describeDevice(noDevice, nodes);
-  if (more.length === 0 && first.id === singleDeviceName) return describeDevice(first, nodes);
-  const devices = fences.map((one) => ({ name: one.id, ...describeDevice(one, nodes) }));
+  if (first === undefined) return deriveDeviceKeys(noDevice, nodes);
+  if (more.length === 0 && first.id === singleDeviceName) return deriveDeviceKeys(first, nodes);
+  const devices = fences.map((one) => ({ name: one.id, ...deriveDeviceKeys(one, nodes) }));
   return {
     devices: devices.map((one, i) => {
       const level = levels.find((other) => other.devices.split(',').includes(one.name))?.index;
@@ -47,7 +47,7 @@ export function deriveFencing(
 
 const noDevice = { id: singleDeviceName, agent: '', attributes: {} };
 
-function describeDevice(
+function deriveDeviceKeys(
   { id, agent, attributes }: Pick<NamedResource, 'id' | 'agent' | 'attributes'>,
   nodes: readonly string[],
 ) {

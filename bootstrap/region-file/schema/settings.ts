@@ -1,9 +1,9 @@
-// Declares the region-file key `postgres.settings`, and refuses settings that cfha or the resource agent determines. The installed
-// PostgreSQL checks the other names and values during the preflight.
+// Declares the region-file key `postgres.settings`, and refuses settings that cfha or the resource agent determines. During the preflight,
+// the installed PostgreSQL checks the names and values of all other settings.
 import * as z from 'zod';
 import { valueMap, scalar } from '../../../lib/config-file/values.ts';
 
-/** The settings that `postgres.settings` refuses, and what determines each: another key of the region file, or a reason. */
+/** The settings that `postgres.settings` refuses, each with the region-file key or the program that determines its value. */
 // prettier-ignore
 export const determinedSettings: Readonly<Record<string, string>> = {
   port: 'postgres.port',

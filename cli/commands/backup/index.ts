@@ -7,8 +7,8 @@ import { addRestoreCommand, addRestoreRegionCommand } from './restore.ts';
 
 const loadCommands = () => import('../../../backup/commands.ts');
 
-/** The commands without options of their own. */
-const plainCommands = [
+/** The `cfha backup` subcommands that have only the shared `jobOptions`. */
+const commandsWithoutOwnOptions = [
   {
     name: 'list',
     run: 'listBackups',
@@ -44,7 +44,7 @@ export function addBackupCommands(program: Argv, context: CommandContext): Argv 
     addTakeCommand(backup, context);
     addRestoreCommand(backup, context);
     addRestoreRegionCommand(backup, context);
-    for (const { name, run, lock, codes, description } of plainCommands)
+    for (const { name, run, lock, codes, description } of commandsWithoutOwnOptions)
       backup.command(
         name,
         description,

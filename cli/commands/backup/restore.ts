@@ -16,13 +16,13 @@ export function addRestoreCommand(backup: Argv, context: CommandContext): Argv {
           type: 'string',
           demandOption: true,
           requiresArg: true,
-          coerce: readTarget,
+          coerce: parseTargetOption,
           describe: `Recovery target: ${targetForms}`,
         })
         .option('into', {
           type: 'string',
           requiresArg: true,
-          coerce: readDirectory,
+          coerce: parseDirectoryOption,
           describe: 'New data directory; the user postgres creates it',
         })
         .option('temporary', {
@@ -30,7 +30,7 @@ export function addRestoreCommand(backup: Argv, context: CommandContext): Argv {
           conflicts: 'into',
           describe: 'Run a server with the data until Ctrl-C, then remove the data',
         })
-        .options({ ...startOptions, ...jobOptions })
+        .options({ ...backupAndTimelineOptions, ...jobOptions })
         .check(
           ({ into, temporary }) =>
             into !== undefined ||
@@ -62,10 +62,10 @@ export function addRestoreRegionCommand(backup: Argv, { terminal, exitWith }: Co
         .option('to', {
           type: 'string',
           requiresArg: true,
-          coerce: readTarget,
+          coerce: parseTargetOption,
           describe: `Recovery target: ${targetForms}`,
         })
-        .options(startOptions)
+        .options(backupAndTimelineOptions)
         .check(
           ({ to, back, accept }) =>
             to !== undefined || back === true || accept === true || 'add --to POINT, --back or --accept',
@@ -82,20 +82,21 @@ export function addRestoreRegionCommand(backup: Argv, { terminal, exitWith }: Co
   );
 }
 
-function refuseValue(option: string, value: string, expected: string): never {
+function throwInvalidOption(option: string, value: string, expected: string): never {
   throw new Error(`--${option} is "${value}", and must be ${expected}`);
 }
 
-const readTarget = (text: string): RestoreTarget => parseTarget(text) ?? refuseValue('to', text, targetForms);
-const readTimeline = (text: string): number =>
-  /^[1-9]\d{0,8}$/.test(text) ? Number(text) : refuseValue('timeline', text, 'a positive whole number');
+const parseTargetOption = (text: string): RestoreTarget =>
+  parseTarget(text) ?? throwInvalidOption('to', text, targetForms);
+const parseTimelineOption = (text: string): number =>
+  /^[1-9]\d{0,8}$/.test(text) ? Number(text) : throwInvalidOption('timeline', text, 'a positive whole number');
 /** Accepts only plain paths, because the path becomes a part of restore_command, where % starts a placeholder. */
-const readDirectory = (text: string): string =>
+const parseDirectoryOption = (text: string): string =>
   /^\/[\w./-]+$/.test(text)
     ? resolve(text)
-    : refuseValue('into', text, 'an absolute path of letters, digits and . _ - /');
+    : throwInvalidOption('into', text, 'an absolute path of letters, digits and . _ - /');
 
-const startOptions = {
+const backupAndTimelineOptions = {
   from: {
     type: 'string',
     requiresArg: true,
@@ -104,7 +105,7 @@ const startOptions = {
   timeline: {
     type: 'string',
     requiresArg: true,
-    coerce: readTimeline,
+    coerce: parseTimelineOption,
     describe: 'Timeline of the target; default: the primary’s timeline',
   },
 } as const;

@@ -1,7 +1,7 @@
 // Options that the `cfha feed` commands share.
 import type { Argv } from 'yargs';
 
-/** Adds the feed file and JSON output to a command. */
+/** Adds the argument for the feed file and the option --json to a command. */
 export function addFileOptions<T>(command: Argv<T>) {
   return command
     .positional('file', {
@@ -12,7 +12,7 @@ export function addFileOptions<T>(command: Argv<T>) {
     .option('json', { type: 'boolean', default: false, describe: 'Print JSON lines' });
 }
 
-/** Adds the feed file, the choice of regions and JSON output to a command. */
+/** Adds the argument for the feed file and the options --region and --json to a command. */
 export function addFeedOptions<T>(command: Argv<T>) {
   return addFileOptions(command).option('region', {
     type: 'number',
@@ -35,7 +35,7 @@ export const regionsOption = {
   defaultDescription: 'none',
 } as const;
 
-/** Returns what is wrong with the value of --watch; undefined if it is valid or missing. */
+/** Returns what is wrong with the value of --watch; undefined if the value is valid or the option is not given. */
 export function findInvalidInterval(watch: number | undefined): string | undefined {
   return watch === undefined || (watch >= 1 && watch <= 86_400)
     ? undefined

@@ -22,8 +22,11 @@ const loadOption = {
   describe: 'Limit reading to this percentage of the time, by a pause after each table',
 } as const;
 
-/** A failover loses only seconds of writes. If a region lacks more than 10,000 rows, it was probably restored from a backup. */
-const deletionsOption = {
+/**
+ * A failover loses only seconds of writes. If a region lacks more than 10,000 rows that the global database has, the region was probably
+ * restored from a backup.
+ */
+const maxDeletionsOption = {
   type: 'number',
   requiresArg: true,
   default: 10_000,
@@ -102,7 +105,7 @@ export function addRepairCommand(feed: Argv, { terminal, exitWith }: CommandCont
           default: false,
           describe: 'Print the rows that would be changed, and change nothing',
         })
-        .option('max-deletions', deletionsOption)
+        .option('max-deletions', maxDeletionsOption)
         .option('yes', yesOption)
         .example('$0 feed repair --region 10', 'after a failover that lost the slot')
         .example('$0 feed repair --watch 5 --yes', 'as a service, for regions before PostgreSQL 17')
@@ -118,7 +121,7 @@ export function addResyncCommand(feed: Argv, { terminal, exitWith }: CommandCont
     'Copy one table again where it differs, by ranges of IDs and without TRUNCATE, while the feed continues',
     (command) =>
       addFeedOptions(command.positional('table', { type: 'string', demandOption: true, describe: 'Name of the table' }))
-        .option('max-deletions', deletionsOption)
+        .option('max-deletions', maxDeletionsOption)
         .option('yes', yesOption)
         .example('$0 feed resync vms', 'after rows of this table were changed in the global database')
         .epilogue(repairExitCodes),

@@ -2,7 +2,7 @@
 import type { Argv } from 'yargs';
 import type { CommandContext } from '../../context.ts';
 import { formatExitCodes } from '../../help.ts';
-import { readConfigOption } from './config-option.ts';
+import { getConfigOption } from './config-option.ts';
 
 export function addFailoverCommand(sites: Argv, { terminal, exitWith }: CommandContext): Argv {
   return sites.command(
@@ -20,7 +20,7 @@ export function addFailoverCommand(sites: Argv, { terminal, exitWith }: CommandC
         .epilogue(formatExitCodes({ 0: 'this site is the primary', 1: 'failed', 2: 'refused; nothing was changed' })),
     async ({ yes, acceptLoss, ...options }) => {
       const { failoverCommand } = await import('../../../sites/role-commands.ts');
-      exitWith(await failoverCommand({ yes, acceptLoss, config: readConfigOption(options) }, terminal()));
+      exitWith(await failoverCommand({ yes, acceptLoss, config: getConfigOption(options) }, terminal()));
     },
   );
 }

@@ -1,4 +1,5 @@
-// cfha sites. `cfha global`, its former name, stays valid: units, cron tables and archive_command on installed hosts still use that name.
+// cfha sites. The former name `cfha global` stays valid: systemd units, crontabs and archive_command on installed hosts still use that
+// name.
 import type { Argv } from 'yargs';
 import type { CommandContext } from '../../context.ts';
 import { addFailoverCommand } from './failover.ts';

@@ -2,7 +2,7 @@
 import type { Argv } from 'yargs';
 import type { CommandContext } from '../../context.ts';
 import { formatExitCodes } from '../../help.ts';
-import { readConfigOption } from './config-option.ts';
+import { getConfigOption } from './config-option.ts';
 
 export function addInstallCommand(sites: Argv, { terminal, exitWith }: CommandContext): Argv {
   return sites.command(
@@ -19,7 +19,7 @@ export function addInstallCommand(sites: Argv, { terminal, exitWith }: CommandCo
         .epilogue(formatExitCodes({ 0: 'done', 1: 'failed', 2: 'the file, this host or its firewall is invalid' })),
     async ({ cron, ...options }) => {
       const { installCommand } = await import('../../../sites/host-commands.ts');
-      exitWith(await installCommand({ cron, config: readConfigOption(options) }, terminal()));
+      exitWith(await installCommand({ cron, config: getConfigOption(options) }, terminal()));
     },
   );
 }

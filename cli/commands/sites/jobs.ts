@@ -1,7 +1,7 @@
-// cfha sites archive-wal, check-start, …: the jobs that units, cron and archive_command run.
+// cfha sites archive-wal, check-start, …: the jobs that systemd units, cron and archive_command run.
 import type { Argv } from 'yargs';
 import type { CommandContext } from '../../context.ts';
-import { readConfigOption } from './config-option.ts';
+import { getConfigOption } from './config-option.ts';
 
 const jobs = {
   'archive-wal [path] [name]': 'Copy a WAL file into the archive (archive_command of the first site)',
@@ -28,13 +28,13 @@ export function addJobCommands(sites: Argv, { terminal, exitWith }: CommandConte
         async ({ path, name: file, ...options }) => {
           const { jobCommand } = await import('../../../sites/host-commands.ts');
           const rest = [path, file].flatMap((argument) => argument ?? []);
-          exitWith(await jobCommand(name.split(' ')[0] ?? '', { config: readConfigOption(options), rest }, terminal()));
+          exitWith(await jobCommand(name.split(' ')[0] ?? '', { config: getConfigOption(options), rest }, terminal()));
         },
       ),
     sites,
   );
 }
 
-/** Declares both arguments as strings, because yargs would parse the name of a WAL file as a number. */
+/** Declares the arguments `path` and `name` as strings, because yargs would parse the name of a WAL file as a number. */
 const declareTextArguments = (command: Argv) =>
   command.positional('path', { type: 'string' }).positional('name', { type: 'string' });

@@ -1,7 +1,7 @@
 // Commands that one site runs on the other over ssh. The help does not list these commands.
 import type { Argv } from 'yargs';
 import type { CommandContext } from '../../context.ts';
-import { readConfigOption } from './config-option.ts';
+import { getConfigOption } from './config-option.ts';
 
 const backupOptions = { bytes: { type: 'number' }, about: { type: 'string' } } as const;
 
@@ -9,10 +9,10 @@ export function addOtherSiteCommands(sites: Argv, { terminal, exitWith }: Comman
   return sites
     .command('receive-backup', false, backupOptions, async ({ bytes, about, ...options }) => {
       const { receiveBackupCommand: receiveCommand } = await import('../../../sites/role-commands.ts');
-      exitWith(await receiveCommand({ bytes, about, config: readConfigOption(options) }, terminal()));
+      exitWith(await receiveCommand({ bytes, about, config: getConfigOption(options) }, terminal()));
     })
     .command(['hand-over', 'take-back'], false, {}, async ({ _, ...options }) => {
       const { switchoverStepCommand: partnerCommand } = await import('../../../sites/role-commands.ts');
-      exitWith(await partnerCommand(String(_.at(-1)), { config: readConfigOption(options) }, terminal()));
+      exitWith(await partnerCommand(String(_.at(-1)), { config: getConfigOption(options) }, terminal()));
     });
 }

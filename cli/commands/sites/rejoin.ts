@@ -2,7 +2,7 @@
 import type { Argv } from 'yargs';
 import type { CommandContext } from '../../context.ts';
 import { formatExitCodes } from '../../help.ts';
-import { readConfigOption } from './config-option.ts';
+import { getConfigOption } from './config-option.ts';
 
 export function addRejoinCommand(sites: Argv, { terminal, exitWith }: CommandContext): Argv {
   return sites.command(
@@ -29,7 +29,7 @@ export function addRejoinCommand(sites: Argv, { terminal, exitWith }: CommandCon
         ),
     async ({ clone, yes, ...options }) => {
       const { rejoinCommand } = await import('../../../sites/role-commands.ts');
-      exitWith(await rejoinCommand({ clone, yes, config: readConfigOption(options) }, terminal()));
+      exitWith(await rejoinCommand({ clone, yes, config: getConfigOption(options) }, terminal()));
     },
   );
 }

@@ -2,7 +2,7 @@
 import type { Argv } from 'yargs';
 import type { CommandContext } from '../../context.ts';
 import { formatExitCodes } from '../../help.ts';
-import { readConfigOption } from './config-option.ts';
+import { getConfigOption } from './config-option.ts';
 
 export function addRemoveCommand(sites: Argv, { terminal, exitWith }: CommandContext): Argv {
   return sites.command(
@@ -17,7 +17,7 @@ export function addRemoveCommand(sites: Argv, { terminal, exitWith }: CommandCon
         ),
     async ({ yes, ...options }) => {
       const { removeCommand } = await import('../../../sites/host-commands.ts');
-      exitWith(await removeCommand({ yes, config: readConfigOption(options) }, terminal()));
+      exitWith(await removeCommand({ yes, config: getConfigOption(options) }, terminal()));
     },
   );
 }

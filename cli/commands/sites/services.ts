@@ -1,7 +1,7 @@
 // cfha sites watch, keeper, prune, gate: the services that systemd units run.
 import type { Argv } from 'yargs';
 import type { CommandContext } from '../../context.ts';
-import { readConfigOption } from './config-option.ts';
+import { getConfigOption } from './config-option.ts';
 
 const services = {
   watch: 'Run the service of a site: watch both servers, fail over, hold the lease',
@@ -23,7 +23,7 @@ export function addServiceCommands(sites: Argv, { terminal, exitWith }: CommandC
         ),
       async (options) => {
         const { serviceCommand } = await import('../../../sites/services.ts');
-        exitWith(await serviceCommand(name, { config: readConfigOption(options) }, terminal()));
+        exitWith(await serviceCommand(name, { config: getConfigOption(options) }, terminal()));
       },
     );
   }, sites);

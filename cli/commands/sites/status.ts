@@ -2,7 +2,7 @@
 import type { Argv } from 'yargs';
 import type { CommandContext } from '../../context.ts';
 import { formatExitCodes } from '../../help.ts';
-import { readConfigOption } from './config-option.ts';
+import { getConfigOption } from './config-option.ts';
 
 export function addStatusCommand(sites: Argv, { terminal, exitWith }: CommandContext): Argv {
   return sites.command(
@@ -23,7 +23,7 @@ export function addStatusCommand(sites: Argv, { terminal, exitWith }: CommandCon
         ),
     async ({ json, ...options }) => {
       const { statusCommand } = await import('../../../sites/host-commands.ts');
-      exitWith(await statusCommand({ json, config: readConfigOption(options) }, terminal()));
+      exitWith(await statusCommand({ json, config: getConfigOption(options) }, terminal()));
     },
   );
 }

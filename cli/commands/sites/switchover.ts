@@ -2,7 +2,7 @@
 import type { Argv } from 'yargs';
 import type { CommandContext } from '../../context.ts';
 import { formatExitCodes } from '../../help.ts';
-import { readConfigOption } from './config-option.ts';
+import { getConfigOption } from './config-option.ts';
 
 export function addSwitchoverCommand(sites: Argv, { terminal, exitWith }: CommandContext): Argv {
   return sites.command(
@@ -21,7 +21,7 @@ export function addSwitchoverCommand(sites: Argv, { terminal, exitWith }: Comman
         ),
     async ({ yes, ...options }) => {
       const { switchoverCommand } = await import('../../../sites/role-commands.ts');
-      exitWith(await switchoverCommand({ yes, config: readConfigOption(options) }, terminal()));
+      exitWith(await switchoverCommand({ yes, config: getConfigOption(options) }, terminal()));
     },
   );
 }

@@ -3,7 +3,7 @@ import type { Argv } from 'yargs';
 import type { CommandContext } from '../../context.ts';
 import { formatExitCodes } from '../../help.ts';
 import { addDrillOptions, parseSeconds, addReportOptions } from '../../verify-options.ts';
-import { readConfigOption } from './config-option.ts';
+import { getConfigOption } from './config-option.ts';
 
 export function addVerifyCommand(sites: Argv, { terminal, exitWith }: CommandContext): Argv {
   return sites.command(
@@ -35,7 +35,7 @@ export function addVerifyCommand(sites: Argv, { terminal, exitWith }: CommandCon
       }
       const { verifyPairCommand } = await import('../../../verify/sites/command.ts');
       const names = only.split(',').filter((name) => name !== '');
-      const wanted = { ...options, config: readConfigOption(options), only: names, noLoss: !loss, maxGapSeconds };
+      const wanted = { ...options, config: getConfigOption(options), only: names, noLoss: !loss, maxGapSeconds };
       exitWith(await verifyPairCommand(wanted, terminal()));
     },
   );

@@ -2,7 +2,7 @@
 import type { Argv } from 'yargs';
 import type { CommandContext } from '../../context.ts';
 import { formatExitCodes } from '../../help.ts';
-import { readConfigOption } from './config-option.ts';
+import { getConfigOption } from './config-option.ts';
 
 export function addWitnessSecretCommand(sites: Argv, { terminal, exitWith }: CommandContext): Argv {
   return sites.command(
@@ -19,7 +19,7 @@ export function addWitnessSecretCommand(sites: Argv, { terminal, exitWith }: Com
         .epilogue(formatExitCodes({ 0: 'printed', 2: 'the address or this host is invalid' })),
     async ({ address, ...options }) => {
       const { witnessSecretCommand } = await import('../../../sites/host-commands.ts');
-      exitWith(witnessSecretCommand(address, { config: readConfigOption(options) }, terminal()));
+      exitWith(witnessSecretCommand(address, { config: getConfigOption(options) }, terminal()));
     },
   );
 }

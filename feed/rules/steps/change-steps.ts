@@ -6,7 +6,7 @@ import type { Step } from './init-steps.ts';
 import { formatRecordSql } from '../continuity.ts';
 
 /** Returns the steps that disable or enable a subscription; no steps if the subscription already has the wanted state. */
-export function planEnabledState(region: number, subscription: Subscription, enabled: boolean): readonly Step[] {
+export function planEnableOrDisable(region: number, subscription: Subscription, enabled: boolean): readonly Step[] {
   if (subscription.isEnabled === enabled) return [];
   return [
     {
@@ -43,8 +43,8 @@ export function planSkip(region: number, { name, isEnabled, record }: Subscripti
 }
 
 /**
- * The worker of a subscription that was just disabled may still use the origin. So the DO block first waits until it can acquire the
- * origin.
+ * Returns a DO block that advances the subscription's replication origin to `position`. The block first waits until it can acquire the
+ * origin, because the worker of a just disabled subscription may still use it.
  */
 function formatSkipSql(name: string, position: string): string {
   const target = quoteLiteral(position);

@@ -24,11 +24,11 @@ export type Step = {
 export const creationComment = 'created by cfha feed';
 
 /** The connection options with which the global server notices a failover of the region within seconds. */
-export const failoverOptions = {
+export const failoverDetectionOptions = {
   // After a failover the virtual IP is on another node. That node resets the old connection when the first keepalive arrives.
   ...{ connect_timeout: '5', keepalives_idle: '2', keepalives_interval: '2', keepalives_count: '5' },
-  // TCP sends no keepalive while a packet is unacknowledged, and doubles the pause before each retransmission. This timeout covers that
-  // case.
+  // TCP sends no keepalive while a packet is unacknowledged, and doubles the pause before each retransmission. This timeout ends a
+  // connection whose packets stay unacknowledged.
   tcp_user_timeout: '8000',
 } as const;
 
@@ -184,7 +184,7 @@ function planSynchronousCommit({ name, synchronousCommit }: Subscription, global
  */
 function planKeepalives({ name, lacksKeepalives }: Subscription): readonly PlannedStep[] {
   if (!lacksKeepalives) return [];
-  const block = `begin execute (select format('alter subscription %I connection %L', subname, subconninfo || ${quoteLiteral(` ${formatConninfo(failoverOptions)}`)})
+  const block = `begin execute (select format('alter subscription %I connection %L', subname, subconninfo || ${quoteLiteral(` ${formatConninfo(failoverDetectionOptions)}`)})
  from pg_subscription where subname = ${quoteLiteral(name)} and subdbid = (select oid from pg_database where datname = current_database())); end`;
   const summary = `add keepalives to the connection of ${name}, so that it reconnects within seconds after a failover`;
   return [{ on: 'global', summary, statements: [disableStatementLoggingSql, `do ${quoteLiteral(block)}`] }];

@@ -1,5 +1,5 @@
-// Decides the statements that give a feed a new slot. The subscription exists at every moment, and its record shows that the rows need a
-// comparison. A second, temporary subscription drops and creates the slot, because cfha's role in the region is not allowed to do so.
+// Decides the statements that give a feed a new slot. The subscription exists throughout, and its `FeedRecord` shows that the rows need a
+// comparison. A second, temporary subscription drops and creates the slot, because cfha's role in the region lacks the privilege for that.
 import { quoteIdentifier, quoteLiteral } from '../../../lib/postgres/sql/quoting.ts';
 import { disableStatementLoggingSql } from '../../../lib/postgres/sql/secret-statements.ts';
 import { listDropWithoutSlotSql } from './change-steps.ts';

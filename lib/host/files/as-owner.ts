@@ -1,15 +1,15 @@
 // Accesses files below a directory that another user can write. docs/decisions/0019. That user can change the directory between any two
-// system calls. A name may then lead to a file of root, to a pipe, or to nothing. So a check before the access proves nothing. Instead the
-// access itself has only the rights of the user who owns the directory.
+// system calls. A name may then lead to a file of root, to a pipe, or to nothing. So a check before the access proves nothing. For that
+// reason, the access itself has only the rights of the user who owns the directory.
 import { lstatSync, readlinkSync, realpathSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { listGroups, type User } from '../identity.ts';
 
-const maxLinks = 40; // as the kernel: https://man7.org/linux/man-pages/man7/path_resolution.7.html
+const maxLinks = 40; // the same limit as the kernel's: https://man7.org/linux/man-pages/man7/path_resolution.7.html
 
 /**
- * Returns true if only root can change the target of the path: root owns each directory above it, and neither a group nor others may write
- * there. A missing directory counts like its nearest existing ancestor, in which it would be created.
+ * Returns true if only root can change which file the path leads to. Root must own each directory above the path, and neither a group nor
+ * others may write there. A missing directory counts like its nearest existing ancestor, in which it would be created.
  */
 export function isWritableByRootOnly(path: string): boolean {
   return isRootControlledDirectory(dirname(resolve(path)), maxLinks);
@@ -29,8 +29,9 @@ function isRootControlledDirectory(directory: string, links: number): boolean {
 
 /**
  * Sets the effective uid, the effective gid and the groups to those of the user, then calls `work`. Returns the result of `work`, and
- * throws its exceptions. `work` must be synchronous: a promise would continue as root. No process is started: the kernel uses the effective
- * identity for every file. The real uid remains root's, so the user can neither signal nor trace this process meanwhile.
+ * throws its exceptions. `work` must be synchronous: a promise would continue as root. No child process is needed, because the kernel
+ * checks every file access against the effective identity. The real uid remains root's, so the user can neither signal nor trace this
+ * process meanwhile.
  * https://man7.org/linux/man-pages/man7/credentials.7.html
  */
 export function asServiceUser<T>(user: User, work: () => T): T {
@@ -65,8 +66,8 @@ export function asPathOwner<T>(path: string, user: User, work: () => T): T {
  * user.
  */
 export function asTargetOwner<T>(path: string, user: User, work: () => T): T {
-  const isRoots = isWritableByRootOnly(path) && isWritableByRootOnly(resolveTarget(path));
-  return isRoots ? expectSynchronousResult(work()) : asServiceUser(user, work);
+  const isRootOnly = isWritableByRootOnly(path) && isWritableByRootOnly(resolveTarget(path));
+  return isRootOnly ? expectSynchronousResult(work()) : asServiceUser(user, work);
 }
 
 function resolveTarget(path: string): string {
@@ -92,8 +93,8 @@ function expectSynchronousResult<T>(result: T): T {
 }
 
 /**
- * Throws if other users than root can change the target of the path. With its own rights, root must write only where no other user can
- * change the path.
+ * Throws if this process is root, and another user can change which file the path leads to. With its own rights, root must write only where
+ * no other user can change the path.
  */
 export function expectWritableByRootOnly(path: string): void {
   if (process.geteuid?.() !== 0 || isWritableByRootOnly(path)) return;

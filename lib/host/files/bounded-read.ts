@@ -9,7 +9,10 @@ class NotRegularFile extends Error {
   override readonly message = 'it is not a regular file';
 }
 
-/** Returns the flags for opening a file. Root follows a link only if root alone can have made it. For other users a link is no risk. */
+/**
+ * Returns the flags for opening a file. Root follows a symbolic link only if no other user can have created it. A process that is not root
+ * always follows links.
+ */
 function selectOpenFlags(file: string): number {
   const follows = process.geteuid?.() !== 0 || isWritableByRootOnly(file);
   return constants.O_RDONLY | constants.O_NONBLOCK | constants.O_NOCTTY | (follows ? 0 : constants.O_NOFOLLOW);
@@ -48,14 +51,14 @@ export function readBoundedText(file: string, maxBytes: number): BoundedText {
   }
 }
 
-/** Returns the text of a regular file of at most `maxBytes`; undefined if there is none. */
+/** Returns the text of a regular file; undefined if the file cannot be read or has more than `maxBytes`. */
 export function readTextIfSmall(file: string, maxBytes: number): string | undefined {
   const found = readBoundedText(file, maxBytes);
   return 'text' in found ? found.text : undefined;
 }
 
 /**
- * Returns the first line of a regular file without surrounding spaces, from at most its first `bytes`; undefined if the file is missing.
+ * Returns the trimmed first line of a regular file; undefined if the file cannot be read. `bytes`: how much of the file is read at most.
  */
 export function readFirstLine(file: string, bytes: number): string | undefined {
   return readOrUndefined(() => withRegularFile(file, (handle) => readAtPosition(handle, 0, bytes)))
@@ -64,14 +67,14 @@ export function readFirstLine(file: string, bytes: number): string | undefined {
     ?.trim();
 }
 
-/** Returns the last `bytes` of a regular file as text; undefined if the file is missing. */
+/** Returns the last `bytes` of a regular file as text; undefined if the file cannot be read. */
 export function readTail(file: string, bytes: number): string | undefined {
   return readOrUndefined(() =>
     withRegularFile(file, (handle, { size }) => readAtPosition(handle, Math.max(0, size - bytes), bytes)),
   )?.toString('utf8');
 }
 
-/** Returns a range of bytes from a file; undefined if it is missing or shorter. */
+/** Returns a range of bytes from a file; undefined if the file cannot be read or ends before `to`. */
 export function readByteRange(file: string, { from, to }: { from: number; to: number }): Buffer | undefined {
   return readOrUndefined(() =>
     withRegularFile(file, (handle, { size }) => {
@@ -81,7 +84,7 @@ export function readByteRange(file: string, { from, to }: { from: number; to: nu
   );
 }
 
-/** Returns the size of a file in bytes; undefined if it is missing. */
+/** Returns the size of a regular file in bytes; undefined if the file cannot be opened. */
 export function readFileSize(file: string): number | undefined {
   return readOrUndefined(() => withRegularFile(file, (_, { size }) => size));
 }

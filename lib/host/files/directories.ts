@@ -17,7 +17,8 @@ type RunWithRights = <T>(work: () => T) => T;
 
 /**
  * Removes a file, or a user's directory with its content. The content is removed with the user's rights, because a directory may be
- * replaced by a link between two system calls. `at`: the rights for removing the path itself; by default those for its parent directory.
+ * replaced by a link between two system calls. `at` provides the rights for removing the path itself; by default, `asPathOwner` chooses
+ * them.
  */
 export function removeDirectoryTree(
   path: string,

@@ -87,7 +87,10 @@ function copyBytes(source: number, target: number, size: number): void {
   }
 }
 
-/** Changes the text of another user's file. Owner and mode do not change, and a link remains a link. `change` returns the new text. */
+/**
+ * Changes the text of another user's file. Owner and mode do not change, and a symbolic link to the file remains a link. `change` returns
+ * the new text.
+ */
 export function rewriteFile(file: string, change: (text: string) => string): void {
   const target = realpathSync(file);
   const found = readBoundedText(target, maxTextBytes);
@@ -198,7 +201,7 @@ export function readFileOwner(path: string): FileOwner | undefined {
   }
 }
 
-/** Returns the path without symbolic links; the path itself if the target is missing. */
+/** Returns the path with all symbolic links resolved; the unchanged path if the target is missing. */
 export function realPath(path: string): string {
   try {
     return realpathSync(path);
@@ -231,7 +234,7 @@ export function isMissing(path: string): boolean {
   }
 }
 
-/** Returns true for a file of this user that neither its group nor others may read. */
+/** Returns true for a file of this user that gives no permissions to its group or to others. */
 export function isPrivateFile(file: string, uid: number): boolean {
   try {
     const entry = statSync(file);

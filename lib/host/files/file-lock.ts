@@ -19,7 +19,7 @@ export type LockResult = { readonly release: () => void } | { readonly holder: s
 
 /** The exit code of flock if the lock is held. All other exit codes of flock are errors. */
 const lockConflictCode = 75;
-/** Limit for the attempts. The file may be removed and created again between opening and locking. */
+/** The maximum number of attempts to lock. An attempt is repeated if the file was removed or replaced between opening and locking. */
 const maxLockAttempts = 10;
 
 /** Takes a lock without waiting, and records `command` as its holder. Throws `OperationalError` if the file cannot be locked. */

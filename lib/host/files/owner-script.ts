@@ -5,9 +5,9 @@ import type { Argv } from '../processes/exec.ts';
 /**
  * Shell functions for a program that runs as root. If the program runs as another user, each function has that user's rights.
  *
- * - `roots_alone PATH`: exits with 0 if only root can change the target of the path, by the rule of `isWritableByRootOnly`.
- * - `as_user USER PROGRAM …`: runs the program as the user, without a terminal and with empty standard input. The rest of a script
- *   that `sh -s` reads may contain passwords.
+ * - `roots_alone PATH`: exits with 0 if only root can change which file the path leads to, by the rule of `isWritableByRootOnly`.
+ * - `as_user USER PROGRAM …`: runs the program as the user, without a terminal and with empty standard input. The input is withheld because
+ *   the rest of a script that `sh -s` reads may contain passwords.
  * - `feed_user USER PROGRAM …`: like `as_user`, but the program gets the caller's standard input.
  * - `as_owner PATH USER PROGRAM …`: runs the program as root if only root can change the path, else as the user. The function fails
  *   if USER is root and another user can change the path. The program gets the caller's standard input.
@@ -80,7 +80,10 @@ const ownerScript = `${ownerShellFunctions}
 path=$1 user=$2 program=$3; shift 3
 as_owner "$path" "$user" sh -euc "$program" "$0" "$@"`;
 
-/** Returns the command line of a shell script that runs with the rights for a path. `words` are its $0, $1, … */
+/**
+ * Returns the command line of a shell script. The script runs as root if only root can change `path`, otherwise as `user`. `words` are the
+ * script's $0, $1, …
+ */
 export function ownerScriptArgv(
   { path, user }: OwnedPath,
   program: string,

@@ -25,7 +25,7 @@ export async function fingerprintFile(path: string): Promise<{ path: string; byt
 
 /**
  * Returns the absolute path for a path in a configuration file. `~/` is the home directory. A relative path starts at `folder`, the
- * directory of that file.
+ * directory of the configuration file.
  */
 export function resolveConfiguredPath(folder: string, path: string): string {
   return path === '~' || path.startsWith('~/') ? join(homedir(), path.slice(1)) : resolve(folder, path);
@@ -68,7 +68,7 @@ function explainReadError(error: unknown): string {
 
 // A shell script that writes its standard input to a file atomically. The file gets its name only when it is complete, so a broken
 // connection leaves the old file. The script checks the size and not a hash, because every user could read the hash of a password in the
-// process list. O_EXCL neither follows a link nor waits for the reader of a pipe.
+// process list. With `conv=excl` (O_EXCL), dd neither follows a symbolic link nor waits for the reader of a named pipe.
 const writeFileScript = `umask 077
 new=$1.cfha-new
 rm -f -- "$new"

@@ -1,10 +1,10 @@
-// Parses, compares and formats IPv4 and IPv6 addresses and networks. No other file may do that; eslint.config.js reports code that works
-// for only one address family.
+// Parses, compares and formats IPv4 and IPv6 addresses and networks. No other file may parse or compare addresses itself; eslint.config.js
+// reports code that works for only one address family.
 import { isIP } from 'node:net';
 
 export type Family = 'ipv4' | 'ipv6';
 
-/** The networks with all addresses. */
+/** The two networks that contain all IPv4 addresses and all IPv6 addresses. */
 export const allAddresses = ['0.0.0.0/0', '::/0'] as const;
 
 const familyBits = { ipv4: 32, ipv6: 128 } as const;
@@ -37,29 +37,29 @@ export type AddressRange = {
 };
 
 /**
- * Returns the addresses of `10.1.2.0/24`, `fd00::/64` or `10.1.2.0/255.255.255.0`. An address without a prefix counts as a network with one
- * address. Returns undefined for any other text.
+ * Returns the address range of a network such as `10.1.2.0/24`, `fd00::/64` or `10.1.2.0/255.255.255.0`. An address without a prefix counts
+ * as a network with one address. Returns undefined for any other text.
  */
 export function parseAddressRange(network: string): AddressRange | undefined {
   const [address = '', mask, more] = network.split('/');
   const family = findAddressFamily(address);
   if (family === undefined || more !== undefined) return undefined;
-  const prefix = mask === undefined ? familyBits[family] : readPrefix(mask, family);
+  const prefix = mask === undefined ? familyBits[family] : parsePrefixLength(mask, family);
   if (prefix === undefined) return undefined;
   const size = 1n << BigInt(familyBits[family] - prefix);
-  const first = (readNumber(address) / size) * size;
+  const first = (parseAddressNumber(address) / size) * size;
   return { family, prefix, first, last: first + size - 1n };
 }
 
-/** Reads `24` or `255.255.255.0`. */
-function readPrefix(mask: string, family: Family): number | undefined {
+/** Returns the prefix length for a mask such as `24` or `255.255.255.0`; undefined for an invalid mask. */
+function parsePrefixLength(mask: string, family: Family): number | undefined {
   if (/^\d{1,3}$/.test(mask)) return Number(mask) <= familyBits[family] ? Number(mask) : undefined;
   if (findAddressFamily(mask) !== family) return undefined;
-  const bits = readNumber(mask).toString(2).padStart(familyBits[family], '0');
+  const bits = parseAddressNumber(mask).toString(2).padStart(familyBits[family], '0');
   return /^1*0*$/.test(bits) ? bits.replaceAll('0', '').length : undefined;
 }
 
-function readNumber(address: string): bigint {
+function parseAddressNumber(address: string): bigint {
   if (findAddressFamily(address) === 'ipv4')
     return address.split('.').reduce((sum, part) => sum * 256n + BigInt(part), 0n);
   const [before = [], after = []] = normalizeAddress(address)

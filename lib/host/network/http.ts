@@ -4,7 +4,7 @@ import { request as httpsRequest } from 'node:https';
 import { isIP, type Socket } from 'node:net';
 import { cleanLine } from '../foreign-text.ts';
 
-/** The CA of the server, and the client's certificate and key, in PEM form. By default the CAs of Node.js apply. */
+/** The CA that signed the server's certificate, and the client's certificate and key, in PEM form. By default the CAs of Node.js apply. */
 export type ClientTls = {
   readonly ca?: string | undefined;
   readonly cert?: string | undefined;
@@ -13,7 +13,10 @@ export type ClientTls = {
 
 type HttpRequest = {
   readonly timeoutMs: number;
-  /** A shorter time limit for the TCP handshake. The kernel of a running host completes the handshake even under high load. */
+  /**
+   * The time limit for the TCP handshake alone, shorter than `timeoutMs`. The kernel of a running host completes the handshake even under
+   * high load.
+   */
   readonly connectMs?: number;
   /** The body of a POST; undefined for a GET. */
   readonly json?: string;
@@ -55,24 +58,24 @@ export function sendRequest(url: string, { timeoutMs, connectMs, json, tls }: Ht
     });
   }).catch((error: unknown) => {
     const { message, code = '' } = error as NodeJS.ErrnoException;
-    return { problem: signal.aborted ? describeSilence(timeoutMs) : cleanLine(message || code, 200) };
+    return { problem: signal.aborted ? describeTimeout(timeoutMs) : cleanLine(message || code, 200) };
   });
 }
 
-const describeSilence = (ms: number): string => `no answer within ${ms / 1000} s`;
+const describeTimeout = (ms: number): string => `no answer within ${ms / 1000} s`;
 
 /**
- * Limits the TCP handshake to `ms` for each address of a host name. After the time limit the event loop polls once more, because the delay
- * may have been in this process.
+ * Limits the TCP handshake to `ms` for each address of a host name. Before the socket is closed, the event loop polls once more, because
+ * this process may have been too busy to notice the connection.
  */
 function limitHandshake(socket: Socket, host: string, ms: number): void {
-  const endIfSilent = (): void => {
-    if (socket.connecting) socket.destroy(new Error(describeSilence(ms)));
+  const closeIfStillConnecting = (): void => {
+    if (socket.connecting) socket.destroy(new Error(describeTimeout(ms)));
   };
   let timer: NodeJS.Timeout | undefined;
   const restartTimer = (): void => {
     clearTimeout(timer);
-    timer = setTimeout(() => setImmediate(endIfSilent), ms).unref();
+    timer = setTimeout(() => setImmediate(closeIfStillConnecting), ms).unref();
   };
   socket.on('connectionAttempt', restartTimer);
   // An IP address needs no DNS lookup, so the connection attempt has started already.

@@ -1,5 +1,5 @@
-// Builds and reads the nftables rules that admit clients to a site's PostgreSQL port (the gate). The rules are in a table of their own, and
-// other rules do not change. https://www.netfilter.org/projects/nftables/manpage.html
+// Builds and reads the nftables rules that admit clients to a site's PostgreSQL port (the gate). The rules are in an nftables table of
+// their own, so the host's other rules do not change. https://www.netfilter.org/projects/nftables/manpage.html
 // The port is open while its number is in the nftables set `open`. An element of a set can have a timeout, so the kernel closes the gate
 // even if cfha does not run. The rules apply to every packet, so a closed gate also ends existing connections.
 import { OperationalError, type Argv, type Result } from '../processes/exec.ts';
@@ -45,29 +45,32 @@ export function buildGateOpening(port: number, forMs?: number): string {
   return `flush set ${gateTable} open\nadd element ${gateTable} open { ${port}${end} }\n`;
 }
 
-export const closeGateRules = `flush set ${gateTable} open\n`;
+export const closeGateInput = `flush set ${gateTable} open\n`;
 
 export const nftArgv: Argv = ['nft', '-f', '-'];
-/** Removes the gate. Exits with 1 if there is none. */
+/** The command that removes the gate. The command exits with 1 if there is no gate. */
 export const removeGateArgv: Argv = ['nft', 'delete', 'table', ...gateTable.split(' ')] as unknown as Argv;
 export const listGateArgv: Argv = ['nft', '-j', 'list', 'table', ...gateTable.split(' ')] as unknown as Argv;
 
 export type GateState = 'open' | 'closed' | 'absent';
 
-/** Returns the state of the gate. The state is `absent` also if rules are missing. Throws `OperationalError` if nft fails. */
-export function readGate({ code, stdout, stderr, failure }: Result, port: number): GateState {
+/**
+ * Returns the state of the gate from the output of `listGateArgv`. The state is `absent` also if some of the gate's rules are missing.
+ * Throws `OperationalError` if nft fails.
+ */
+export function parseGateState({ code, stdout, stderr, failure }: Result, port: number): GateState {
   if (code === 1 && stderr.includes('No such file or directory')) return 'absent';
   const parts = code === 0 ? parseRuleset(stdout) : undefined;
   if (parts === undefined) throw new OperationalError(`nft: ${failure ?? stderr.trim().slice(0, 200)}`);
   const open = parts.map((part) => part['set'] as NftSet | undefined).find((set) => set?.name === 'open');
-  return hasAllRules(parts) && open !== undefined ? readGateState(open, port) : 'absent';
+  return hasAllRules(parts) && open !== undefined ? classifyOpenSet(open, port) : 'absent';
 }
 
 function hasAllRules(parts: readonly Record<string, unknown>[]): boolean {
   return parts.filter((part) => 'chain' in part).length >= 2 && parts.filter((part) => 'rule' in part).length >= 11;
 }
 
-function readGateState({ elem = [] }: NftSet, port: number): GateState {
+function classifyOpenSet({ elem = [] }: NftSet, port: number): GateState {
   return elem.some((element) => readElementPort(element) === port) ? 'open' : 'closed';
 }
 
@@ -89,7 +92,8 @@ function readElementPort(element: unknown): unknown {
 }
 
 /**
- * Returns the command that ends all connections of a local port, except those with the addresses in `always`. Both sides get a reset. ss(8)
+ * Returns the command that ends all connections of a local port, except those with the addresses in `always`. Both ends of a connection get
+ * a TCP reset. ss(8)
  */
 export function endConnectionsArgv({ port, always }: GateRules): Argv {
   const spared = ['127.0.0.0/8', ...always].map((address) => ` and not dst ${address}`).join('');

@@ -7,7 +7,7 @@ export type Command = {
   readonly argv: Argv;
   /** The text for the program's standard input. Secrets belong here, never in `argv`. */
   readonly input?: string;
-  /** Variables in addition to PATH and LC_ALL=C. The program inherits no other variables. */
+  /** Environment variables in addition to PATH and LC_ALL=C. The program inherits no other variables. */
   readonly env?: Readonly<Record<string, string>>;
   /** The working directory of the program. */
   readonly cwd?: string;
@@ -34,7 +34,7 @@ export type Result = {
   readonly failure?: 'timed out' | 'not found' | 'killed' | 'wrote too much output';
 };
 
-/** Runs a command on one host. The promise is fulfilled even if the program fails. */
+/** Runs a command on one host. The promise resolves even if the program fails. */
 export type Exec = (command: Command) => Promise<Result>;
 
 /** A failure that is no bug, such as a failed program or output in an unexpected form. The message is written for an administrator. */

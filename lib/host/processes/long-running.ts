@@ -25,11 +25,12 @@ export async function startLongRunning(argv: Argv): Promise<LongRunningStartResu
   };
 }
 
-/** `end` waits for the program, and returns its error; undefined after a success. */
+/** `end` closes the program's input and waits for its exit. `end` returns the error output after a failure, otherwise undefined. */
 type LineReader = { readonly write: (line: string) => void; readonly end: () => Promise<string | undefined> };
 
 /**
- * Starts a program that reads lines. The program keeps the present privileges of this process, even after this process has dropped them.
+ * Starts a program that reads lines from its standard input. The program keeps the present privileges of this process, even after this
+ * process has dropped them.
  */
 export function startLineReader(argv: Argv): LineReader {
   const child = startWithPipe(argv);

@@ -4,7 +4,10 @@ import { isAbsolute } from 'node:path';
 import { isSea } from 'node:sea';
 import { fileURLToPath } from 'node:url';
 
-/** Returns the path by which this program was called. The file's name decides whether cfha or cfpgsql runs. */
+/**
+ * Returns the path by which this program was called. The file name in this path decides whether the executable acts as cfha or as the agent
+ * cfpgsql.
+ */
 export function getInvokedPath(): string {
   return isAbsolute(process.argv0) ? process.argv0 : process.execPath;
 }

@@ -30,7 +30,7 @@ export function readProcessState({ pid, startTicks }: Process): string | undefin
   return parseProcessStat(pid, text)?.startTicks === startTicks ? splitProcessStat(text)[0] : undefined;
 }
 
-/** Returns true if root runs a program or a bash script that was called by this name. */
+/** Returns true if a program or a bash script with this file name is running as root. */
 export function isProgramRunning(name: string): boolean {
   return listPids().some((pid) => {
     const [program, script] = readArguments(pid).map((argument) => basename(argument));
@@ -78,7 +78,10 @@ export function getOwnPid(): number {
   return process.pid;
 }
 
-/** Kills a child of this process. Does nothing to other processes. A child that was started before this process called exec counts too. */
+/**
+ * Sends SIGKILL to `pid` if it is a child of this process, and otherwise does nothing. A child that was started before this process called
+ * exec counts too.
+ */
 export function killChild(pid: number): void {
   if (findProcess(pid)?.parent === process.pid) readOrUndefined(() => process.kill(pid, 'SIGKILL'));
 }
@@ -101,8 +104,8 @@ export type ServerIdentity = {
 /**
  * Returns true if a process belongs to this PostgreSQL server: it runs as the service user, its program is called `postgres`, and its
  * working directory is the data directory. The directories cannot be compared if the disk has failed, or if the data directory was moved,
- * removed or unmounted. In that case the former name of the working directory and the option `-D DIRECTORY` are compared. Any user can
- * choose these two values, so the program must then also be in PostgreSQL's bindir.
+ * removed or unmounted. In that case, the former name of the working directory or the option `-D DIRECTORY` must name the data directory.
+ * Any user can choose these two values, so the program must then also be in PostgreSQL's bindir.
  */
 export function isServerProcess(pid: number, server: ServerIdentity): boolean {
   if (!isUserProcess(pid, server.uid)) return false;
@@ -142,8 +145,8 @@ export function hasWorkingDirectory(pid: number, directory: string): boolean {
 }
 
 /**
- * Returns true if a process was started with the name of a data directory that now cannot be read. The mount namespaces are compared,
- * because the same name in a container is another directory.
+ * Returns true if the option `-D` of a process, or the name of its lost working directory, equals `directory`. The process must be in our
+ * mount namespace, because the same name in a container is another directory.
  */
 function hasFormerDataDirectoryName(pid: number, directory: string): boolean {
   const named = directory.replace(/(?<=.)\/+$/, '');

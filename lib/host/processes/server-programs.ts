@@ -24,7 +24,7 @@ const isServerProgram = (word: string): boolean => word.startsWith('/') && serve
 export function expectNoServerProgram({ argv, as }: Pick<Command, 'argv' | 'as'>): void {
   if (process.geteuid?.() !== 0 || (as !== undefined && as.uid !== 0)) return;
   const at = argv.findIndex(isServerProgram);
-  // Another program may come first, such as the one that protects a postmaster from the kernel's OOM killer.
+  // A wrapper may come first in the command line, such as the program that protects a postmaster from the kernel's OOM killer.
   if (at < 0 || argv.slice(0, at).some((word) => basename(word) === 'runuser')) return;
   throw new Error(`root does not run ${argv[at] ?? ''}: this program must run as the service user`);
 }

@@ -18,15 +18,12 @@ export function formatAssignments(variables: Readonly<Record<string, string>>): 
     .join('');
 }
 
-/** Returns the value of `ExecStart=` in a systemd unit. There `%` starts a specifier and `$` a variable. systemd.service(5). */
+/** Returns the value of `ExecStart=` in a systemd unit. `%` and `$` are doubled, because systemd would expand them. systemd.service(5). */
 export function formatExecStart(argv: readonly string[]): string {
   return formatCommandLine(argv).replaceAll('%', '%%').replaceAll('$', '$$$$');
 }
 
-/**
- * Returns the arguments of a command that sets its own environment with env(1), for a command whose caller cannot pass variables, as over
- * ssh.
- */
+/** Returns the command's arguments behind env(1), which sets its environment variables. ssh cannot pass the variables in another way. */
 export function buildEnvArgv(command: Command): [string, ...string[]] {
   const env = { PATH: programPath, LC_ALL: 'C', ...command.env };
   return ['env', ...Object.entries(env).map(([name, value]) => `${name}=${value}`), ...command.argv];

@@ -13,8 +13,8 @@ function repairTimers(): void {
 }
 
 /**
- * Runs a program and passes its exit code to `ended`. If the event loop becomes empty before that, the process fails: exit code 0 would
- * report to Pacemaker or to an administrator that the work is done.
+ * Runs a program and passes its exit code to `ended`. If the event loop becomes empty before the program has finished, the process fails:
+ * exit code 0 would report to Pacemaker or to an administrator that the work is done.
  */
 export function runToCompletion(program: () => Promise<number>, ended: (code: number) => void): void {
   repairTimers();

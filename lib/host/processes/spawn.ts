@@ -1,11 +1,11 @@
-// Runs programs on this host for the agent, with node:child_process alone. Loading execa takes 20 ms, as long as all other work of a
-// monitor action (docs/decisions/0003). cfha uses local.ts for most other programs.
+// Runs programs on this host for the agent, with node:child_process alone. Loading execa would take 20 ms, which is as much as all other
+// work of a monitor action (docs/decisions/0003). cfha uses local.ts for most other programs.
 import { spawn, type ChildProcess } from 'node:child_process';
 import { expectNoServerProgram } from './server-programs.ts';
 import { programPath, type Command, type Exec, type Result } from './exec.ts';
 import { cleanOutputEnd } from '../foreign-text.ts';
 
-/** The size limit of the output in characters. Every expected output is much smaller, and more could fill the memory. */
+/** The size limit of the output in characters. Every expected output is much smaller, and unlimited output could fill the memory. */
 const defaultMaxOutputChars = 64 * 1024 * 1024;
 
 /**
@@ -84,7 +84,7 @@ function runCommand(
       resolve({ stdout: out.stdout, stderr: cleanOutputEnd(out.stderr), ...rest });
     };
     child.on('error', () => end({ code: undefined, failure: 'not found' }));
-    // The event is 'exit' and not 'close', because a server that pg_ctl has started keeps the pipes open.
+    // The code waits for 'exit' and not for 'close', because a server that pg_ctl has started keeps the pipes open.
     child.on('exit', (code: number | null) => {
       callAfterOutputIsRead(() => {
         child.stdout.destroy();

@@ -35,14 +35,14 @@ export type SshKeys = {
   readonly known_hosts?: string | undefined;
 };
 
-/** Returns how ssh reaches an address, with the settings of the mapping `ssh`. */
+/** Returns the ssh target for an address, with the settings under the key `ssh` of the configuration file. */
 export function buildSshTarget(address: string, { user, port, identity, known_hosts: knownHosts }: SshKeys): SshTarget {
   return { address, user, port, identity, knownHosts };
 }
 
 /**
  * Options that disable all forwarding. No command needs a forwarded connection, and an attacker who controls a host could use it against
- * the administrator. The command line takes precedence over ssh_config. https://man.openbsd.org/ssh_config
+ * the administrator. These command-line options take precedence over ssh_config. https://man.openbsd.org/ssh_config
  */
 const forwardingOptions = {
   ClearAllForwardings: 'yes',

@@ -15,8 +15,8 @@ export function hasSystemd(): boolean {
 }
 
 /**
- * Returns the command that starts a program in a systemd unit, and does not wait for its end. With KillMode=process, as in
- * pacemaker.service, a PostgreSQL server that the unit has started keeps running after the unit has stopped. The number of the unit's
+ * Returns the command that starts a program in a systemd unit. The command does not wait for the program to exit. With KillMode=process, as
+ * in pacemaker.service, a PostgreSQL server that the unit has started keeps running after the unit has stopped. The number of the unit's
  * processes is not limited.
  */
 export function startUnitArgv(unit: string, argv: Argv): Argv {
@@ -52,8 +52,8 @@ export function stopUnitArgvs(unit: string): readonly Argv[] {
 }
 
 /**
- * Returns the command that runs a program outside the caller's sandbox, and waits for its exit code. The program gets the caller's input
- * and output.
+ * Returns the command that runs a program in a transient systemd unit, outside the caller's sandbox. The command waits for the exit code.
+ * The program gets the caller's input and output.
  */
 export function runInOwnUnitArgv(argv: Argv, seconds: number): Argv {
   return [

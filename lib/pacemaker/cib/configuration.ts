@@ -4,7 +4,7 @@ import { OperationalError } from '../../host/processes/exec.ts';
 import { normalizePropertyNames, normalizeRoleNames } from '../dialect.ts';
 import { child, children, getElementId, readNvpairs, type Element, type Values } from './element.ts';
 import { parseCib, readPrimitive } from './sections.ts';
-import { readScore } from './values.ts';
+import { parseScore } from './values.ts';
 
 export type ConfiguredOperation = { readonly name: string; readonly interval: string } & Values;
 
@@ -22,7 +22,7 @@ export type Configuration = {
   readonly clones: Readonly<Record<string, { readonly of: string; readonly meta: Values } | undefined>>;
   /** The attributes of each constraint, without its id. */
   readonly constraints: readonly Values[];
-  /** The fencing levels of the nodes. `devices` is separated by commas. */
+  /** The fencing levels of the nodes. `devices`: the ids of the fence devices, separated by commas. */
   readonly levels: readonly { readonly target: string; readonly index: string; readonly devices: string }[];
   readonly properties: Values;
   readonly resourceDefaults: Values;
@@ -38,7 +38,7 @@ export const emptyConfiguration: Configuration = {
 };
 
 /** Returns the configuration of a CIB. Throws `OperationalError` if the text is not a CIB, or has no configuration. */
-export function readConfiguration(xml: string): Configuration {
+export function parseCibConfiguration(xml: string): Configuration {
   const { configuration, resources, constraints, properties, resourceDefaults } = parseCib(xml);
   if (configuration === undefined) throw new OperationalError('the CIB has no configuration');
   const clones = children(resources, 'clone');
@@ -71,7 +71,7 @@ export function readConfiguration(xml: string): Configuration {
 
 /** Returns an order constraint with its kind. Without a kind, a score of 0 means Optional (pcmk_sched_ordering.c, get_ordering_type). */
 function normalizeOrderKind({ score, kind, ...rest }: Values): Values {
-  return { ...rest, kind: kind ?? (score !== undefined && readScore(score) === 0 ? 'Optional' : 'Mandatory') };
+  return { ...rest, kind: kind ?? (score !== undefined && parseScore(score) === 0 ? 'Optional' : 'Mandatory') };
 }
 
 function readConfiguredResource(element: Element): ConfiguredResource {

@@ -64,7 +64,7 @@ export type ResourceState = {
   readonly agent: AgentName | undefined;
   readonly parameters: Values;
   readonly maintenance: boolean;
-  /** The last operation on each online node, by node name; undefined if the resource has not been probed there yet. */
+  /** The last operation of the resource on each online node, by node name; undefined if the resource has not been probed there yet. */
   readonly probes: Readonly<Record<string, LastOperation | undefined>>;
 };
 
@@ -72,7 +72,7 @@ export type ResourceState = {
  * Returns the agent, the parameters and the state of one resource. Throws `OperationalError` if the text is not a CIB. `now`: the time for
  * evaluating a pause, in ms since 1970.
  */
-export function readResourceState(xml: string, resource: string, now = 0): ResourceState {
+export function parseResourceState(xml: string, resource: string, now = 0): ResourceState {
   const { resources, options, status } = parseCib(xml);
   const primitive = descendants(resources, 'primitive').find((element) => getElementId(element) === resource);
   const { provider, type } = primitive?.attributes ?? {};

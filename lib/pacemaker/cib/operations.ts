@@ -1,7 +1,7 @@
 // Reads the history of a resource's operations on a node, as Pacemaker records it in the CIB (lrm_resource, lrm_rsc_op). Pure. Pacemaker
 // Explained, "Status -- Here be dragons".
 import { child, children, getElementId, type Element, type Values } from './element.ts';
-import { readScore } from './values.ts';
+import { parseScore } from './values.ts';
 
 export type InstanceRole = 'Promoted' | 'Unpromoted';
 
@@ -25,7 +25,7 @@ export function selectFinishedOperations(operations: readonly Values[]): readonl
   return operations.filter((one) => readCallId(one) >= 0).toSorted((a, b) => readCallId(a) - readCallId(b));
 }
 
-/** Returns true for an operation without an interval. Pacemaker records only the last such operation and the last failure. */
+/** Returns true for a non-recurring operation, whose interval is 0. Pacemaker records only the last such operation and the last failure. */
 export function hasNoInterval({ interval }: Values): boolean {
   return (Number(interval ?? '0') || 0) === 0;
 }
@@ -55,8 +55,8 @@ export function hasFailed(
 }
 
 /**
- * Returns true if a failed start is on record. `hasFailed` does not show a failed start, because Pacemaker then runs a stop, which
- * succeeds.
+ * Returns true if the operation history has a failed start. `hasFailed` does not show a failed start, because Pacemaker then runs a stop,
+ * which succeeds.
  */
 export function hasFailedStart(nodeState: Element, resource: string): boolean {
   return listOperations(nodeState, resource).some((one) => isLastFailureRecord(one) && one['operation'] === 'start');
@@ -68,7 +68,7 @@ export function findPendingOperation(nodeState: Element | undefined, resource: s
   return listOperations(nodeState, resource).find(isPending)?.['operation'];
 }
 
-/** The duration of the last operation without an interval. */
+/** The name and duration of the last non-recurring operation, such as a start. */
 export type OperationTime = { readonly operation: string; readonly seconds: number };
 
 /** Returns the duration of the last start, stop, promotion or demotion of a resource on a node, if it succeeded. */
@@ -80,8 +80,8 @@ export function findLastOperationTime(nodeState: Element | undefined, resource: 
 }
 
 /**
- * Returns true if a recurring monitor runs. A stop ends the recurring monitors, but their records remain. So only monitors that were called
- * after the last other operation still run.
+ * Returns true if a recurring monitor runs. A stop ends the recurring monitors, but their records remain. So a monitor still runs only if
+ * it was called after the last operation without an interval.
  */
 export function isMonitored(operations: readonly Values[]): boolean {
   const last = selectFinishedOperations(operations).findLast(
@@ -90,7 +90,10 @@ export function isMonitored(operations: readonly Values[]): boolean {
   return operations.some((one) => !hasNoInterval(one) && (last === undefined || readCallId(one) > readCallId(last)));
 }
 
-/** Returns true if the resource runs on the node. While Pacemaker starts on a node, the records of its last run there still exist. */
+/**
+ * Returns true if the resource runs on the node. A pending operation counts as not running: during a start, the history may still show the
+ * previous run.
+ */
 export function isResourceRunning(nodeState: Element, resource: string): boolean {
   const last = selectFinishedOperations(listOperations(nodeState, resource)).at(-1);
   const started = ['start', 'monitor'].includes(last?.['operation'] ?? '') && last?.['rc-code'] === '0';
@@ -100,7 +103,7 @@ export function isResourceRunning(nodeState: Element, resource: string): boolean
 /** Returns the sum of a resource's fail counts on a node. Each operation has its own fail count: `fail-count-postgresql#monitor_3000`. */
 export function sumFailCounts(transient: Values, resource: string): number {
   const counts = Object.entries(transient).filter(([name]) => name.startsWith(`fail-count-${resource}#`));
-  return counts.reduce((sum, [, count]) => sum + (readScore(count) ?? 0), 0);
+  return counts.reduce((sum, [, count]) => sum + (parseScore(count) ?? 0), 0);
 }
 
 /** Returns the time of a resource's last failed operation on a node, in seconds since 1970. */
@@ -114,7 +117,7 @@ export function findLastFailureTime(transient: Values, resource: string): number
 
 /**
  * Returns the role of an instance, from its operations. A pending operation has call-id -1 and has replaced the last operation without an
- * interval, while older monitors are still recorded. So the pending operation is evaluated last.
+ * interval, while older monitors are still recorded. So the pending operation is evaluated after all finished ones.
  */
 export function findInstanceRole(operations: readonly Values[]): InstanceRole | undefined {
   const finished = selectFinishedOperations(operations);

@@ -6,7 +6,7 @@ import type { Argv } from '../../host/processes/exec.ts';
 import { child, children, descendants, getElementId, readNvpairs, type Element } from './element.ts';
 import { isTrue } from './values.ts';
 
-/** A period of maintenance mode. Times are in ms since 1970. `by`: user and host. */
+/** A period of maintenance mode. Times are in ms since 1970. `by`: the user who started the pause, and that user's host. */
 export type Pause = { readonly since: number; readonly until: number; readonly by: string; readonly why: string };
 
 export type Maintenance = {
@@ -21,7 +21,7 @@ export type Maintenance = {
 const pauseId = 'cfha-pause';
 const maintenanceOption = 'maintenance-mode';
 
-/** Returns the sets of cluster options without a rule, which always apply. */
+/** Returns the sets of cluster options that have no rule. Such sets always apply. */
 export function listPermanentSets(config: Element | undefined): readonly Element[] {
   return children(config, 'cluster_property_set').filter((set) => child(set, 'rule') === undefined);
 }

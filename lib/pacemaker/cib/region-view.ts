@@ -19,9 +19,9 @@ import {
 import { readMaintenance, type Pause } from './pause.ts';
 import { readSchedule, type ScheduledSwitchover } from './schedule.ts';
 import { findClientVip, type VirtualIp } from './region-vip.ts';
-import { readCibadminOutput, readPrimitive, type Cib, type Primitive } from './sections.ts';
+import { parseCibadminOutput, readPrimitive, type Cib, type Primitive } from './sections.ts';
 import { buildCluster, type ClusterNode } from './state.ts';
-import { isTrue, readRole, readScore } from './values.ts';
+import { isTrue, parseRole, parseScore } from './values.ts';
 
 export type NodeView = {
   readonly name: string;
@@ -48,7 +48,7 @@ export type NodeView = {
   readonly monitored: boolean;
 };
 
-/** A reason against an action, and its remedy. */
+/** A reason against a failover or promotion (`says`), and its remedy (`todo`). */
 export type FailoverObjection = { readonly says: string; readonly todo: string };
 
 export type Constraint = {
@@ -70,8 +70,8 @@ export type View = {
   readonly maintenance: boolean;
   readonly pause?: Pause;
   /**
-   * The agent in the operation history of an online node, such as `pgsql`, if it differs from the configured agent. Pacemaker would restart
-   * PostgreSQL because of this difference.
+   * The resource agent, such as `pgsql`, in the operation history of an online node; undefined if it equals the configured agent. Pacemaker
+   * would restart PostgreSQL because of this difference.
    */
   readonly formerAgent?: string | undefined;
   /** The last scheduled switchover. */
@@ -82,7 +82,7 @@ export type View = {
   readonly devices: readonly { readonly id: string; readonly failed: boolean }[];
   /** The virtual IP for clients, and the node that has it. */
   readonly vip: (VirtualIp & { readonly on: string | undefined }) | undefined;
-  /** The location constraints of the resource or of its promotion. */
+  /** The location constraints on the resource's clone, for all roles or only for the promoted role. */
   readonly bans: readonly Constraint[];
 };
 
@@ -90,8 +90,8 @@ export type View = {
  * Returns the state of a region from the output of `cibadmin --query`. Throws `OperationalError` if the text is not a complete CIB, or has
  * no such resource. `now`: the time in ms since 1970; without it, a recorded pause counts as current.
  */
-export function readRegionView(result: Result, resource: string | undefined, now = 0): View {
-  return buildRegionView(readCibadminOutput(result), resource, now);
+export function parseRegionView(result: Result, resource: string | undefined, now = 0): View {
+  return buildRegionView(parseCibadminOutput(result), resource, now);
 }
 
 /**
@@ -139,7 +139,7 @@ const maxClockSkewMs = 3_600_000;
 
 /**
  * Returns the state of maintenance mode. An expired pause still counts, for up to an hour, until Pacemaker runs monitors again. The reason
- * is that Pacemaker ends the pause by the clock of another node.
+ * is that Pacemaker may end the pause by the clock of another node, which can lag behind this node's clock.
  */
 function readEffectiveMaintenance(
   options: Element | undefined,
@@ -194,7 +194,9 @@ export function getAttribute(view: View, node: NodeView | undefined, key: Attrib
   return node?.attributes[attributes[key].name(view.resource)];
 }
 
-/** Returns the logical slots that a failover to this node would preserve; on the primary, those that it should preserve. */
+/**
+ * Returns the logical slots that would survive a failover to this node. For the primary, returns the slots that should survive a failover.
+ */
 export function listLogicalSlots(view: View, node: NodeView | undefined): readonly string[] {
   return (getAttribute(view, node, 'logicalSlots') ?? '').split(' ').filter(Boolean);
 }
@@ -213,7 +215,9 @@ export function findPrimaryNode(view: View): NodeView | undefined {
   return promoted.find((node) => getAttribute(view, node, 'status') === 'PRI') ?? promoted[0];
 }
 
-/** Returns true if the node has the only promoted instance, and the agent has recorded its server as the primary. */
+/**
+ * Returns true if the node has the only promoted instance, its last operation has not failed, and the agent has recorded it as the primary.
+ */
 export function isPrimary(view: View, node: NodeView | undefined): boolean {
   const promoted = view.nodes.filter(({ role }) => role === 'Promoted');
   const alone = promoted.length === 1 && promoted[0] === node && node !== undefined;
@@ -224,7 +228,7 @@ export function findNode(view: View, name: string): NodeView | undefined {
   return view.nodes.find((node) => isSameNode(node.name, name));
 }
 
-/** Returns true if the node is online, and the primary has recorded that its standby streams. */
+/** Returns true if the node is online and runs an unpromoted instance, and the primary has recorded that this standby streams. */
 export function isStreaming(view: View, node: NodeView | undefined): boolean {
   const seen = getAttribute(view, node, 'dataStatus') ?? '';
   return node?.online === true && node.role === 'Unpromoted' && seen.startsWith('STREAMING|');
@@ -242,12 +246,12 @@ function listBans(constraints: Element | undefined, clone: string): readonly Con
 /** Returns true if the constraint forbids every role. If the constraint or its rule names a role, the other role remains permitted. */
 function isBanForAllRoles(location: Element): boolean {
   const all = [location, ...descendants(location, 'rule')].map((one) => one.attributes);
-  const score = all.map((one) => readScore(one['score'])).find((found) => found !== undefined);
-  const role = all.map((one) => readRole(one['role'])).find((found) => found !== undefined);
+  const score = all.map((one) => parseScore(one['score'])).find((found) => found !== undefined);
+  const role = all.map((one) => parseRole(one['role'])).find((found) => found !== undefined);
   return score !== undefined && score < 0 && (role === undefined || role === 'Started');
 }
 
-/** Returns true if commits wait for a standby, and only this node streams. */
+/** Returns true if rep_mode is sync, and this node is the only streaming standby. */
 export function isLastSynchronousStandby(view: View, name: string): boolean {
   const streaming = view.nodes.filter((node) => isStreaming(view, node));
   return view.parameters['rep_mode'] === 'sync' && streaming.length === 1 && streaming[0]?.name === name;

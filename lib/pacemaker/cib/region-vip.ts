@@ -8,9 +8,9 @@ export type VirtualIp = { readonly id: string; readonly address: string };
 type VipSearchInput = {
   readonly resources: Element | undefined;
   readonly constraints: Element | undefined;
-  /** The ids of the database in constraints: the resource and its clone. */
+  /** The ids by which constraints can refer to PostgreSQL: those of the resource and of its clone. */
   readonly database: readonly string[];
-  /** The agent's parameter master_ip, the address for standbys. */
+  /** The agent's parameter master_ip: the address to which standbys connect. */
   readonly masterIp: string;
 };
 

@@ -8,7 +8,7 @@ import { formatCibTime } from './pause.ts';
 export type ScheduledSwitchover = {
   /** The time of the switchover, in ms since 1970. */
   readonly at: number;
-  /** The node to promote; undefined for the only standby. */
+  /** The node to promote; undefined means the region's only standby. */
   readonly to: string | undefined;
   /** The user who scheduled the switchover, and that user's host. */
   readonly by: string;
@@ -42,7 +42,7 @@ function modifyScheduleArgv(values: Readonly<Record<string, string | undefined>>
   return ['cibadmin', '--modify', '--allow-create', '--scope=crm_config', `--xml-text=${xml}`];
 }
 
-/** Returns the command that records a scheduled switchover. An older schedule must have been deleted. cibadmin(8) */
+/** Returns the command that records a scheduled switchover. The caller must first delete an earlier scheduled switchover. cibadmin(8) */
 export function scheduleArgv({ at, ...rest }: ScheduledSwitchover): Argv {
   return modifyScheduleArgv({ at: formatCibTime(at), ...rest });
 }

@@ -1,4 +1,4 @@
-// Parses a CIB into its sections. Every reader of the cluster's configuration or state uses this file.
+// Parses a CIB into its sections. All code that reads the cluster's configuration or state uses this file.
 // https://clusterlabs.org/projects/pacemaker/doc/2.1/Pacemaker_Explained/html/
 import { OperationalError, type Result } from '../../host/processes/exec.ts';
 import { child, children, getElementId, readNvpairs, type Element, type Values } from './element.ts';
@@ -13,7 +13,7 @@ export type Cib = {
   readonly constraints: Element | undefined;
   /** The cluster options: the section crm_config. */
   readonly options: Element | undefined;
-  /** The values of the cluster options without a rule, which always apply. */
+  /** The values of the cluster options that have no rule, and so always apply. */
   readonly properties: Values;
   readonly resourceDefaults: Values;
   /** The state of the nodes; undefined if the document has only the configuration. */
@@ -52,7 +52,7 @@ export function parseCib(text: string): Cib {
  * Returns the sections of the CIB that `cibadmin --query` has printed. Throws `OperationalError` if cibadmin failed, or printed no nodes or
  * no status.
  */
-export function readCibadminOutput(result: Result): Cib {
+export function parseCibadminOutput(result: Result): Cib {
   expectCibadminSuccess(result);
   const cib = parseCib(result.stdout);
   if (cib.nodes === undefined || cib.status === undefined)

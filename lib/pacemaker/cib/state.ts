@@ -5,16 +5,17 @@ import { OperationalError, type Argv, type Result } from '../../host/processes/e
 import { child, children, readNvpairs, type Element, type Values } from './element.ts';
 import { listOperations, findInstanceRole, type InstanceRole } from './operations.ts';
 import { scanXml } from './xml-parser.ts';
-import { expectCibadminSuccess, readCibadminOutput, type Cib } from './sections.ts';
+import { expectCibadminSuccess, parseCibadminOutput, type Cib } from './sections.ts';
 import { isFencingEnabled } from './values.ts';
 
 export type ClusterNode = {
   /**
-   * The name as the cluster has it. The keys of `Cluster.nodes` are in lower case, because the pgsql agent compares names in lower case.
+   * The node name as the CIB spells it. The keys of `Cluster.nodes` are in lower case, because the pgsql agent compares names in lower
+   * case.
    */
   readonly name: string;
   readonly online: boolean;
-  /** True if the node is in Corosync's membership. Such a node is offline if its Pacemaker does not run or does not answer. */
+  /** True if the node is in Corosync's membership. Such a node is still offline if its Pacemaker does not run or does not answer. */
   readonly inMembership: boolean;
   /** The state that Pacemaker expects: `down` after a shutdown or a successful fencing, `member` if the node was lost. */
   readonly expected: 'member' | 'down' | undefined;
@@ -62,7 +63,7 @@ export function queryNodesArgv(node: string): Argv {
 /**
  * Returns the permanent attributes of each node, by its name in lower case, from the output of `queryNodesArgv`. Throws `OperationalError`.
  */
-export function readNodesAttributes(result: Result): Readonly<Record<string, Values>> {
+export function parseNodesAttributes(result: Result): Readonly<Record<string, Values>> {
   expectCibadminSuccess(result);
   const nodes = scanXml(result.stdout);
   if (nodes.name !== 'nodes') throw new OperationalError(`cibadmin printed <${nodes.name}> instead of <nodes>`);
@@ -72,8 +73,8 @@ export function readNodesAttributes(result: Result): Readonly<Record<string, Val
 }
 
 /** Returns the state of the cluster from the output of `queryCibArgv`. Throws `OperationalError` if the text is not a complete CIB. */
-export function readCluster(result: Result, resource: string): Cluster {
-  return buildCluster(readCibadminOutput(result), resource);
+export function parseCluster(result: Result, resource: string): Cluster {
+  return buildCluster(parseCibadminOutput(result), resource);
 }
 
 /** Returns the state of the cluster, with the role of one resource on each node. */

@@ -8,7 +8,7 @@ const trueWords = new Set(['true', 'on', 'yes', 'y', '1']);
 const falseWords = new Set(['false', 'off', 'no', 'n', '0']);
 
 /** Returns the boolean that a text means; undefined if the text is not a boolean. */
-export function readBoolean(value: string | undefined): boolean | undefined {
+export function parseBoolean(value: string | undefined): boolean | undefined {
   const word = value?.toLowerCase() ?? '';
   if (trueWords.has(word)) return true;
   return falseWords.has(word) ? false : undefined;
@@ -16,27 +16,28 @@ export function readBoolean(value: string | undefined): boolean | undefined {
 
 /** Returns the value of a boolean option; `otherwise` if the text is missing or invalid. */
 export function isTrue(value: string | undefined, otherwise = false): boolean {
-  return readBoolean(value) ?? otherwise;
+  return parseBoolean(value) ?? otherwise;
 }
 
 const unitSeconds: Readonly<Record<string, number>> = {
   ...{ us: 1e-6, usec: 1e-6, ms: 1e-3, msec: 1e-3, s: 1, sec: 1, m: 60, min: 60, h: 3600, hr: 3600 },
 };
 
-/** Returns a time in seconds, for texts such as `20`, `20s`, `1500ms`, `2min`, `1h` and `PT1M`; undefined if the text is no time. */
-export function readSeconds(value: string | undefined): number | undefined {
+/** Returns a duration in seconds, for texts such as `20`, `20s`, `1500ms`, `2min`, `1h` and `PT1M`; undefined for any other text. */
+export function parseDurationSeconds(value: string | undefined): number | undefined {
   const [, number, unit = ''] = /^\s*\+?(\d+)\s*([a-z]*)\s*$/i.exec(value ?? '') ?? [];
-  if (number === undefined) return readDuration(value ?? '');
+  if (number === undefined) return parseIsoDuration(value ?? '');
   const factor = unitSeconds[unit === '' ? 's' : unit.toLowerCase()];
   return factor === undefined ? undefined : Number(number) * factor;
 }
 
 const durationPattern =
   /^P(?:(\d+)Y)?(?:(\d+)M)?(?:(\d+)W)?(?:(\d+)D)?(?:T(?=\d)(?:(\d+)H)?(?:(\d+)M)?(?:(\d+)(?:[.,]\d+)?S)?)?$/i;
-// Pacemaker counts years and months from the present date, so their length varies. No timeout is that long.
+// Pacemaker counts years and months from the present date, so their length varies. Fixed lengths are good enough here, because no timeout
+// lasts for months.
 const durationSeconds = [31_536_000, 2_592_000, 604_800, 86_400, 3600, 60, 1] as const;
 
-function readDuration(text: string): number | undefined {
+function parseIsoDuration(text: string): number | undefined {
   const parts: readonly (string | undefined)[] = durationPattern.exec(text)?.slice(1) ?? [];
   if (parts.every((part) => part === undefined)) return undefined;
   return durationSeconds.reduce((sum, factor, at) => sum + factor * Number(parts[at] ?? 0), 0);
@@ -48,7 +49,7 @@ const scoreWords: Readonly<Record<string, number>> = {
 };
 
 /** Returns a score; undefined if the text is not a score. A score of a million or more is infinite. */
-export function readScore(value: string | undefined): number | undefined {
+export function parseScore(value: string | undefined): number | undefined {
   const text = value?.trim().toLowerCase() ?? '';
   const word = scoreWords[text];
   if (word !== undefined) return word;
@@ -64,8 +65,8 @@ const rolesByName: Readonly<Record<string, Role>> = {
   ...{ master: 'Promoted', promoted: 'Promoted' },
 };
 
-/** Returns the present name of a role, such as Promoted for Master; undefined if the text is no role. */
-export function readRole(value: string | undefined): Role | undefined {
+/** Returns the name of a role in current Pacemaker, such as Promoted for Master; undefined if the text is not a role. */
+export function parseRole(value: string | undefined): Role | undefined {
   return rolesByName[value?.toLowerCase() ?? ''];
 }
 
@@ -90,11 +91,11 @@ export function isFencingEnabled(properties: Values): boolean {
 /** Returns true if both values mean the same to Pacemaker: `on` and `true`, `60` and `60s`. */
 export function isSameValue(wanted: string, found: string | undefined): boolean {
   if (found === wanted) return true;
-  if (wanted === 'true' || wanted === 'false') return readBoolean(found) === readBoolean(wanted);
-  const seconds = /\ds$/.test(wanted) ? readSeconds(wanted) : undefined;
+  if (wanted === 'true' || wanted === 'false') return parseBoolean(found) === parseBoolean(wanted);
+  const seconds = /\ds$/.test(wanted) ? parseDurationSeconds(wanted) : undefined;
   return (
-    (seconds !== undefined && readSeconds(found) === seconds) ||
-    (wanted === 'INFINITY' && readScore(found) === Infinity)
+    (seconds !== undefined && parseDurationSeconds(found) === seconds) ||
+    (wanted === 'INFINITY' && parseScore(found) === Infinity)
   );
 }
 
@@ -103,6 +104,6 @@ export function isSameValue(wanted: string, found: string | undefined): boolean 
  * including the defaults.
  */
 export function readFailureLimit(meta: Readonly<Record<string, string | undefined>>): number | undefined {
-  const limit = readScore(meta['migration-threshold']) ?? 0;
+  const limit = parseScore(meta['migration-threshold']) ?? 0;
   return limit > 0 && limit < 1_000_000 ? limit : undefined;
 }

@@ -79,7 +79,7 @@ function readOpeningTag(reader: ScanPosition): { readonly element: UnfinishedEle
   return { element: { name, attributes, children: [] }, empty: end[1] === '/' };
 }
 
-/** Returns the text that the value of an XML attribute stands for. */
+/** Returns the value of an XML attribute with its entities, such as `&amp;`, decoded. */
 export function decodeEntities(value: string): string {
   return value.includes('&') ? value.replace(entityPattern, decodeEntity) : value;
 }

@@ -2,7 +2,10 @@
 // each request is read here before the client receives it, and a request for a forbidden method ends the connection.
 // https://www.postgresql.org/docs/current/protocol-message-formats.html (AuthenticationOk and the others)
 
-/** The values of `password_auth`, the weakest permitted authentication method. `md5` also permits SCRAM, and `password` permits all. */
+/**
+ * The values of `password_auth`, which names the weakest permitted authentication method. `md5` also permits SCRAM, and `password` permits
+ * all three methods.
+ */
 export const passwordMethods = ['scram-sha-256', 'md5', 'password'] as const;
 export type PasswordMethod = (typeof passwordMethods)[number];
 
@@ -43,7 +46,10 @@ const maxRequestBytes = 65_536;
 /** Finds authentication requests for forbidden methods in the data of a server. Each connection needs its own reader. */
 export class AuthenticationReader {
   readonly #weakest: PasswordMethod;
-  /** The message type, the length and the request number. After a shorter message the buffer also has the beginning of the next message. */
+  /**
+   * The first 9 bytes of the current message: type, length and request number. If the message is shorter, the buffer also has the beginning
+   * of the next message.
+   */
   #header = Buffer.alloc(0);
   #skip = 0;
   #isProven = true;
@@ -90,7 +96,7 @@ export class AuthenticationReader {
   #readRequest(number: number): ServerProblem | undefined {
     const wasProven = this.#isProven;
     if (number === okRequest) this.#isOver = true;
-    // The client itself verifies the server's signature: both pg and libpq do.
+    // Only the presence of the server's SCRAM signature is checked here. The client, pg or libpq, verifies the signature.
     if (number === saslRequest || number === saslFinalRequest) this.#isProven = number === saslFinalRequest;
     if (number === okRequest && !wasProven) return { insecure: 'skips the server signature of SCRAM' };
     return isRequestAllowed(number, this.#weakest) ? undefined : { insecure: describeRequest(number) };
@@ -107,7 +113,7 @@ const describeRequest = (number: number): string =>
 
 const unreadableProblem: ServerProblem = { unreadable: 'the server’s answer violates PostgreSQL’s protocol' };
 
-/** Returns an error message with the server, its request and the remedy. */
+/** Returns the error message for a refused authentication request, with the server's address, the request and the remedy. */
 export function formatRefusal(where: string, problem: string, weakest: PasswordMethod): string {
   return `the server at ${where} ${problem}. The weakest permitted method is ${weakest}. On that server, set password_encryption and the method in pg_hba.conf to scram-sha-256, then set the password again. Or change password_auth`;
 }

@@ -1,4 +1,5 @@
-// Reads and writes connection strings and service files. https://www.postgresql.org/docs/current/libpq-connect.html#LIBPQ-CONNSTRING
+// Parses and formats libpq's connection strings, and formats its service files.
+// https://www.postgresql.org/docs/current/libpq-connect.html#LIBPQ-CONNSTRING
 import { OperationalError } from '../../host/processes/exec.ts';
 
 export type Conninfo = Readonly<Record<string, string>>;

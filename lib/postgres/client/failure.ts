@@ -5,8 +5,8 @@ import { BadServer, InsecureServer } from './guarded-socket.ts';
 
 /**
  * Why a session failed. `absent`: no server listens. `starting`: the server refuses connections while it starts, recovers or shuts down;
- * postmaster.pid shows which of the three. `full`: the server has no free connection slot. `hung`: the server accepts connections and does
- * not answer. `insecure`: the server requested a password by a forbidden method, and received none.
+ * postmaster.pid shows which of these three applies. `full`: the server has no free connection slot. `hung`: the server accepts connections
+ * and does not answer. `insecure`: the server requested a password by a forbidden method, and received none.
  */
 export type SessionFailure = {
   readonly kind: 'absent' | 'starting' | 'full' | 'hung' | 'refused' | 'insecure' | 'failed';
@@ -33,7 +33,7 @@ function readErrorCode(error: unknown): string {
 
 const kindsBySqlState: Readonly<Record<string, SessionFailure['kind']>> = {
   '57P03': 'starting', // cannot_connect_now
-  // Transient errors: the server could not start a process, restarts after a crash, or an administrator or a limit has ended the session.
+  // Transient errors: the server could not start a process, restarts after a crash, or an administrator or a timeout has ended the session.
   '53000': 'hung', // insufficient_resources
   '53200': 'hung', // out_of_memory
   '55P03': 'hung', // lock_not_available
@@ -60,7 +60,7 @@ const kindsByErrno: Readonly<Record<string, SessionFailure['kind']>> = {
 };
 
 /** Error messages of the package pg (lib/client.js, lib/connection.js), which have no code and are always in English. */
-const timeoutMessages = [
+const hungSessionMessages = [
   'timeout expired',
   'Query read timeout',
   'Connection terminated unexpectedly',
@@ -73,5 +73,5 @@ function classifySessionError(error: unknown): SessionFailure['kind'] {
   if (error instanceof InsecureServer) return 'insecure';
   if (error instanceof BadServer) return 'failed';
   const errno = kindsByErrno[readErrorCode(error)];
-  return errno ?? (error instanceof Error && timeoutMessages.includes(error.message) ? 'hung' : 'failed');
+  return errno ?? (error instanceof Error && hungSessionMessages.includes(error.message) ? 'hung' : 'failed');
 }

@@ -24,7 +24,7 @@ type SocketLimits = {
 
 export class GuardedSocket extends Socket {
   readonly #guard: SocketLimits;
-  /** Checks requests also after the authentication, because pg answers a password request at any time. */
+  /** Checks authentication requests even after the login, because pg answers a password request at any time. */
   #authentication: AuthenticationReader;
   #bytes = 0;
 

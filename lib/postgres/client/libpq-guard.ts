@@ -1,5 +1,5 @@
-// Prevents PostgreSQL's programs from sending a password by a forbidden method. libpq has the option `require_auth` for that since version
-// 16. A program with an older libpq connects through a relay. docs/decisions/0020.
+// Prevents PostgreSQL's programs from sending a password by a forbidden method. Since version 16, libpq has the option `require_auth` for
+// this purpose. A program with an older libpq connects through a relay. docs/decisions/0020.
 import { basename, join } from 'node:path';
 import { readBoundedText } from '../../host/files/bounded-read.ts';
 import { OperationalError, type Argv, type Result } from '../../host/processes/exec.ts';
@@ -12,7 +12,7 @@ import { findPassword } from './passfile.ts';
 import { openRelay, type Relay, type UpstreamServer } from './relay.ts';
 
 /**
- * Adds `require_auth` to connection parameters, which libpq 16 and later reads. An existing value remains.
+ * Adds `require_auth` to connection parameters, unless they have it already. Only libpq 16 and later accept this parameter.
  * https://www.postgresql.org/docs/current/libpq-connect.html#LIBPQ-CONNECT-REQUIRE-AUTH
  */
 export function addRequireAuth(conninfo: Conninfo, passwords: PasswordMethod): Conninfo {
@@ -23,7 +23,7 @@ export function addRequireAuth(conninfo: Conninfo, passwords: PasswordMethod): C
 }
 
 type GuardOptions = {
-  /** A directory that belongs to the user. */
+  /** A directory of `user` for the service files and the sockets of the relays. */
   readonly folder: string;
   readonly user: User;
   readonly passwords: PasswordMethod;
@@ -32,16 +32,16 @@ type GuardOptions = {
 
 type RunProgram = (argv: Argv, serviceFile: string) => Promise<Result>;
 
-export type ServiceGuard = {
+export type AuthRestrictedRunner = {
   readonly run: (argv: Argv, run: RunProgram) => Promise<Result>;
   readonly close: () => void;
 };
 
 /**
- * Writes the service file, and returns a function that runs programs with it. If a program's libpq is older than 16, the program connects
- * through relays. The relays start when the first such program needs them.
+ * Writes a libpq service file, and returns a runner whose programs use that file and refuse weak authentication methods. If a program's
+ * libpq is older than 16, the program connects through relays. The relays start when the first such program needs them.
  */
-export function guardServices(options: GuardOptions): ServiceGuard {
+export function createAuthRestrictedRunner(options: GuardOptions): AuthRestrictedRunner {
   const { folder, passwords, services } = options;
   const file = join(folder, 'services');
   writeServices(
@@ -77,8 +77,8 @@ const hasOlderLibpq = ({ code, stderr }: Result): boolean =>
   code !== 0 && stderr.includes('syntax error in service file');
 
 /**
- * Throws if libpq has refused a forbidden method. https://github.com/postgres/postgres/blob/REL_16_STABLE/src/interfaces/libpq/fe-auth.c,
- * check_expected_areq
+ * Throws if libpq has refused an authentication method that `require_auth` forbids.
+ * https://github.com/postgres/postgres/blob/REL_16_STABLE/src/interfaces/libpq/fe-auth.c, check_expected_areq
  */
 function expectPermittedMethod(result: Result, { services, passwords }: GuardOptions): Result {
   const [, what] = /authentication method requirement "[^"\n]*" failed: ([^\n]{1,120})/.exec(result.stderr) ?? [];
@@ -152,14 +152,15 @@ function isServerVerified(pairs: Conninfo, user: User): boolean {
   if (['verify-ca', 'verify-full'].includes(sslmode) || binding === 'require' || host.startsWith('/')) return true;
   return (
     sslmode === 'require' &&
-    asServiceUser(user, () => readOptionalFile(pairs['sslrootcert'] ?? buildHomePath(user, 'root.crt'))) !== undefined
+    asServiceUser(user, () => readOptionalFile(pairs['sslrootcert'] ?? buildLibpqFilePath(user, 'root.crt'))) !==
+      undefined
   );
 }
 
 function buildUpstream(pairs: Conninfo, user: User): UpstreamServer {
   const { sslmode = 'prefer' } = pairs;
-  const cert = readOptionalFile(pairs['sslcert'] ?? buildHomePath(user, 'postgresql.crt'));
-  const key = readOptionalFile(pairs['sslkey'] ?? buildHomePath(user, 'postgresql.key'));
+  const cert = readOptionalFile(pairs['sslcert'] ?? buildLibpqFilePath(user, 'postgresql.crt'));
+  const key = readOptionalFile(pairs['sslkey'] ?? buildLibpqFilePath(user, 'postgresql.key'));
   return {
     host: selectAddress(pairs),
     port: Number(selectPort(pairs)),
@@ -168,7 +169,7 @@ function buildUpstream(pairs: Conninfo, user: User): UpstreamServer {
   };
 }
 
-const buildHomePath = (user: User, name: string): string => join(user.home, '.postgresql', name);
+const buildLibpqFilePath = (user: User, name: string): string => join(user.home, '.postgresql', name);
 
 function readOptionalFile(file: string): string | undefined {
   const found = readBoundedText(file, 1024 * 1024);
@@ -189,7 +190,7 @@ const relayedSettings = [
   'gssencmode',
 ];
 
-/** Removes the connection parameters that the relay uses instead of the program. */
+/** Removes the address, TLS and passfile parameters, because the program connects only to the relay's Unix socket. */
 function removeRelayedSettings(pairs: Conninfo): Conninfo {
   return Object.fromEntries(Object.entries(pairs).filter(([name]) => !relayedSettings.includes(name)));
 }
@@ -200,6 +201,6 @@ function removeRelayedSettings(pairs: Conninfo): Conninfo {
  */
 const maxMemoryBytes = 512 * 1024 * 1024;
 
-export function limitMemory(argv: Argv): Argv {
+export function addPsqlMemoryLimit(argv: Argv): Argv {
   return basename(argv[0]) === 'psql' ? ['prlimit', `--as=${String(maxMemoryBytes)}`, ...argv] : argv;
 }

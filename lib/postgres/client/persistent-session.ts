@@ -3,14 +3,15 @@ import { describeSessionFailure, readSqlState } from './failure.ts';
 import { openSession, type QueryResult, type Session, type ConnectionTarget } from './session.ts';
 
 export type PersistentSession = {
-  /** Runs a query on the open connection, or on a new one. The query has no time limit of its own. */
+  /** Runs a query on the open connection, or on a new one. The only time limit is the `timeoutMs` of the connection target. */
   readonly ask: (sql: string) => Promise<QueryResult>;
   /** Ends the connection and a query that still runs. */
   readonly end: () => void;
 };
 
 /**
- * Returns a session that opens at the first query. After the time limit of `target` the session ends, and the next query opens a new one.
+ * Returns a session that opens at the first query. A query that exceeds `target.timeoutMs` fails. After a lost connection, the next query
+ * opens a new one.
  */
 export function createPersistentSession(target: ConnectionTarget): PersistentSession {
   let session: Session | undefined;
@@ -39,8 +40,8 @@ export function createPersistentSession(target: ConnectionTarget): PersistentSes
 }
 
 /**
- * Returns true for an SQL error: an SQLSTATE that is neither of class 08 (connection) nor 57P (ended by an administrator, a crash or a
- * shutdown).
+ * Returns true for an SQL error: an SQLSTATE that starts neither with 08 (connection failure) nor with 57P (session ended by an
+ * administrator, a crash or a shutdown).
  */
 function isStatementError(error: unknown): boolean {
   const state = readSqlState(error);

@@ -12,7 +12,7 @@ export type UpstreamServer = {
   readonly host: string;
   readonly port: number;
   /**
-   * `possible`: the relay uses TLS if the server has it. The relay does not verify the certificate, because a connection that requires
+   * `possible`: the relay uses TLS if the server supports it. The relay does not verify the certificate, because a connection that requires
    * verification never uses a relay.
    */
   readonly tls: 'never' | 'possible' | 'required';
@@ -27,7 +27,7 @@ export type Relay = {
 };
 
 type RelayOptions = {
-  /** The path of the Unix socket, which belongs to the user. */
+  /** The path of the relay's Unix socket, which belongs to `user`. */
   readonly path: string;
   readonly user: User;
   readonly to: UpstreamServer;
@@ -137,7 +137,7 @@ async function connectUpstream(client: Socket, { host, port, tls, identity }: Up
   return secure ?? plain;
 }
 
-/** Returns the message ErrorResponse, as a server sends it. */
+/** Returns a protocol message of the type ErrorResponse, as a PostgreSQL server would send it. */
 function buildErrorResponse(text: string): Buffer {
   const fields = Buffer.from(`SFATAL\0VFATAL\0C28000\0M${text}\0\0`);
   const header = Buffer.from([...Buffer.from('E'), 0, 0, 0, 0]);

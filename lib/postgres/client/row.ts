@@ -20,26 +20,26 @@ export function readBoolean(row: Row, column: string): boolean {
   return typeof value === 'boolean' ? value : throwInvalidColumn(column, value);
 }
 
-/** Returns the text of a column. Throws also if `form` does not match it. */
+/** Returns the text in a column. Throws if the value is not a text, or does not match `form`. */
 export function readText(row: Row, column: string, form?: RegExp): string {
   const value = row[column];
   return typeof value === 'string' && form?.test(value) !== false ? value : throwInvalidColumn(column, value);
 }
 
-/** Returns a number of a column. Throws also for a negative number. */
+/** Returns the number in a column. Throws if the value is negative or not a number. */
 export function readCount(row: Row, column: string): number {
   const value = row[column];
   return typeof value === 'number' && value >= 0 ? value : throwInvalidColumn(column, value);
 }
 
-/** Returns undefined for NULL. */
+/** Returns the number in a column; undefined for NULL. */
 export function readOptionalNumber(row: Row, column: string): number | undefined {
   const value = row[column] ?? null;
   if (value === null) return undefined;
   return typeof value === 'number' && Number.isFinite(value) ? value : throwInvalidColumn(column, value);
 }
 
-/** Returns undefined for NULL. */
+/** Returns the LSN in a column; undefined for NULL. */
 export function readOptionalLsn(row: Row, column: string): Lsn | undefined {
   return (row[column] ?? null) === null ? undefined : readLsn(row, column);
 }

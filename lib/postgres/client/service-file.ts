@@ -9,7 +9,7 @@ import { isPidInUse, getOwnPid, listProcessesUnder, sendSignal } from '../../hos
 import { asPathOwner } from '../../host/files/as-owner.ts';
 import type { PasswordMethod } from './authentication.ts';
 import type { Conninfo } from './conninfo.ts';
-import { guardServices, limitMemory, type ServiceGuard } from './libpq-guard.ts';
+import { createAuthRestrictedRunner, addPsqlMemoryLimit, type AuthRestrictedRunner } from './libpq-guard.ts';
 import { addFixedSettings } from './session-settings.ts';
 
 export type ServiceClient = {
@@ -33,8 +33,8 @@ export type ServiceOptions = {
 const maxOutputChars = 16 * 1024 * 1024;
 
 /**
- * Calls `ask` with a client that runs programs with these services. Passwords are only in the service file. Only the owner can read that
- * file, and the file is removed afterwards.
+ * Calls `ask` with a client that runs programs with a libpq service file, which contains `services`. Passwords are only in the service
+ * file. Only the owner can read that file, and the file is removed afterwards.
  */
 export async function withServiceClient<T>(
   { prefix, user, exec, services, passwords, env }: ServiceOptions,
@@ -44,10 +44,10 @@ export async function withServiceClient<T>(
   const folder = asPathOwner(prefix, user, () =>
     createTemporaryDirectory(`${prefix}${getOwnPid()}-`, { ...user, mode: 0o700 }),
   );
-  let guard: ServiceGuard | undefined;
+  let guard: AuthRestrictedRunner | undefined;
   try {
     const session = separateSessionOptions(services);
-    guard = guardServices({ folder, user, passwords, services: session.services });
+    guard = createAuthRestrictedRunner({ folder, user, passwords, services: session.services });
     const { run } = guard;
     return await ask({
       folder,
@@ -55,7 +55,7 @@ export async function withServiceClient<T>(
         run(argv, (program, PGSERVICEFILE) => {
           const all = { PGSERVICEFILE, PGOPTIONS: session.options, HOME: user.home, ...env };
           return exec({
-            argv: asUserArgv(user, limitMemory(program)),
+            argv: asUserArgv(user, addPsqlMemoryLimit(program)),
             env: all,
             cwd: folder,
             maxOutputChars: maxOutputChars,
@@ -72,8 +72,9 @@ export async function withServiceClient<T>(
 type Services = ServiceOptions['services'];
 
 /**
- * Moves the parameter `options` out of the services into a value for PGOPTIONS: first the options of all services, then the fixed settings.
- * The libpq of PostgreSQL 13 refuses lines of more than 253 bytes in a service file (fe-connect.c, parseServiceFile).
+ * Moves the parameter `options` out of the libpq services into a value for PGOPTIONS: first the options of all services, then
+ * `fixedSettings`. The move is needed because the libpq of PostgreSQL 13 refuses lines of more than 253 bytes in a service file
+ * (fe-connect.c, parseServiceFile).
  */
 function separateSessionOptions(services: Services): { readonly services: Services; readonly options: string } {
   const own = new Set(Object.values(services).flatMap(({ options }) => (options === undefined ? [] : [options])));
@@ -83,12 +84,15 @@ function separateSessionOptions(services: Services): { readonly services: Servic
 }
 
 function removeFolder(folder: string, user: User): void {
-  // After a timeout, runuser was killed before it could end its child.
+  // A timeout kills runuser but not its child, so the child may still run in this directory.
   listProcessesUnder(folder, user.uid).forEach((left) => sendSignal(left, 'SIGKILL'));
   removeDirectoryTree(folder, user);
 }
 
-/** Removes the directories of killed processes, because they may contain a password. Errors are ignored. */
+/**
+ * Removes the temporary directories that killed processes have left, because their service files may contain a password. Errors are
+ * ignored.
+ */
 function removeAbandonedFolders(prefix: string, user: User): void {
   for (const left of asPathOwner(prefix, user, () => findAbandonedFolders(prefix))) {
     try {

@@ -45,15 +45,15 @@ function escapeBlanks(value: string): string {
 }
 
 /**
- * Returns `PGOPTIONS=…` for env(1), before a psql that connects to the local server as a superuser. `settings` override the defaults. For a
- * setting that is undefined, the server's own value applies.
+ * Returns the argument `PGOPTIONS=…` of env(1), for a psql that connects to the local server as a superuser. `settings` override
+ * `fixedSettings`. For a setting that is undefined, the server's own value applies.
  */
 export function buildPgOptions(settings: SessionSettings = {}): string {
   return `PGOPTIONS=${formatSessionOptions({ ...fixedSettings, statement_timeout: '0', ...messageLanguage, ...settings })}`;
 }
 
 /**
- * Adds the settings of every session to connection parameters. The added settings come after existing `options`, because the last value
+ * Adds `fixedSettings` to the `options` of connection parameters. The added settings come after existing `options`, because the last value
  * counts.
  */
 export function addFixedSettings<T extends Readonly<Record<string, string>>>(conninfo: T): T & { options: string } {

@@ -1,6 +1,6 @@
 // Opens every SQL session of this project (eslint.config.js forbids any other way). Each session has fixed settings, a time limit and a
-// size limit for each answer, and fixed column types. docs/decisions/0017. pg is loaded for the first connection, so that an action without
-// a query does not load it. The agent's startup snapshot already contains pg.
+// size limit for each answer, and fixed column types. docs/decisions/0017. The package pg is loaded at the first connection, so that an
+// agent action without a query does not load it. The agent's startup snapshot already contains pg.
 import type pg from 'pg';
 import type { Client } from 'pg';
 import { withEffectiveUser } from '../../host/identity.ts';
@@ -20,9 +20,11 @@ export type ConnectionTarget = {
   readonly password?: string | undefined;
   /** The weakest permitted authentication method; by default SCRAM. */
   readonly passwords?: PasswordMethod;
-  /** The certificate of the CA. The session is encrypted, and the server must have a certificate for `host`. Default: no TLS. */
+  /**
+   * The certificate of the CA. If it is set, the session is encrypted, and the server must have a certificate for `host`. Default: no TLS.
+   */
   readonly ca?: string | undefined;
-  /** Without `ca`: a session over TCP tries TLS first, with any certificate, as libpq's `sslmode=prefer` does. */
+  /** If true and `ca` is not set, a session over TCP tries TLS first and accepts any certificate, as libpq's `sslmode=prefer` does. */
   readonly prefersTls?: boolean;
   /** The application_name of the session. */
   readonly application?: string;
@@ -31,10 +33,10 @@ export type ConnectionTarget = {
   /** The time limit of each query, and of connecting unless `connectMs` is set. */
   readonly timeoutMs: number;
   readonly connectMs?: number;
-  /** True for sessions with long queries: TCP keepalives end a query whose server has lost its power, after 15 seconds. */
+  /** True for sessions with long queries: if the server loses its power, TCP keepalives end the query after 15 seconds. */
   readonly keepsAlive?: boolean;
   /**
-   * Settings that override the fixed settings. For a setting that is undefined, the server's own value applies. `'of the server'`: the
+   * Settings that override `fixedSettings`. For a setting that is undefined, the server's own value applies. `'of the server'`: the
    * session has only the server's settings, for an administrator's query. `'none'`: for the console of PgBouncer, which refuses every
    * setting.
    */
@@ -83,8 +85,8 @@ export async function openSession(
 }
 
 /**
- * The SQLSTATEs after which a connection to another database may succeed: no such database, a database without connections, no entry in
- * pg_hba.conf, a missing privilege.
+ * The SQLSTATEs after which a connection to another database may succeed: no such database, a database that allows no connections, no entry
+ * in pg_hba.conf, a missing privilege.
  */
 const otherDatabaseSqlStates = ['3D000', '55000', '28000', '42501'];
 
@@ -177,7 +179,7 @@ function buildSession(client: Client, socket: GuardedSocket): Session {
   };
 }
 
-/** Returns the rows of the last statement, because several statements return several results. */
+/** Returns the rows of the last statement. For SQL with several statements, pg returns an array of results. */
 function selectLastRows(result: unknown): readonly Row[] {
   const last: unknown = Array.isArray(result) ? result.at(-1) : result;
   return (last as { readonly rows: readonly Row[] }).rows;
@@ -188,8 +190,8 @@ const asText: ColumnReader = (text) => text;
 const asNumber: ColumnReader = (text) => Number(text);
 
 /**
- * The functions that convert a column, by pg_type.oid. All other types remain text, because a server may declare any value as a date or an
- * array.
+ * The functions that convert a column, by pg_type.oid. All other types remain text, because an untrusted server could declare any value as
+ * a date or an array, which pg would then parse.
  */
 const columnReaders: Readonly<Record<number, ColumnReader>> = {
   16: (text) => text === 't', // bool

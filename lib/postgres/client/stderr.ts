@@ -4,9 +4,9 @@
 import { OperationalError, type Result } from '../../host/processes/exec.ts';
 
 /** Returns the error messages of a program with their details, at most 300 characters. */
-export function readErrors(stderr: string): string {
+export function extractErrors(stderr: string): string {
   const lines = stderr.split('\n').filter((line) => line.includes('error:') || line.includes('DETAIL:'));
-  // The progress report in the same line is removed, because Pacemaker shows only a short exit reason.
+  // A progress report before the error in the same line is removed, because Pacemaker shows only a short exit reason.
   const errors = lines.map(removeErrorPrefix);
   return (errors.length > 0 ? errors : stderr.trim().split('\n').slice(-1)).join(' ').slice(0, 300);
 }
@@ -18,14 +18,14 @@ function removeErrorPrefix(line: string): string {
 
 /** Throws `OperationalError` with the error message of a program if it did not exit with 0. */
 export function expectSuccess(program: string, { code, stderr, failure }: Result): void {
-  if (code !== 0) throw new OperationalError(`${program}: ${failure ?? readErrors(stderr)}`);
+  if (code !== 0) throw new OperationalError(`${program}: ${failure ?? extractErrors(stderr)}`);
 }
 
 /**
- * Returns the warnings and errors of a program, or the last lines without progress. Warnings are included, because a server's warning can
- * name the file that caused the error.
+ * Returns the warnings and errors of a program. If there are none, returns its last lines that are not progress reports. Warnings are
+ * included, because a server's warning can name the file that caused the error.
  */
-export function readErrorDetails(stderr: string): string {
+export function extractErrorDetails(stderr: string): string {
   const lines = stderr.split(/[\r\n]+/).filter((line) => line.trim() !== '' && !/\d kB \(/.test(line));
   const problems = lines.filter((line) => /\b(error|WARNING|ERROR|FATAL|DETAIL):/.test(line));
   return (problems.length > 0 ? problems.slice(0, 4) : lines.slice(-4)).map(removeErrorPrefix).join(' ').slice(0, 500);

@@ -27,7 +27,7 @@ export function waitForSocketEvent(socket: Socket, name: 'connect' | 'secureConn
   });
 }
 
-/** Returns the next byte of a connection. All data after it remain unread, because they belong to TLS. */
+/** Returns the next byte of a connection. All data after that byte remain unread, because they belong to TLS. */
 function readByte(socket: Socket): Promise<string> {
   return new Promise((resolve, reject) => {
     socket.once('close', () => reject(new Error('closed')));

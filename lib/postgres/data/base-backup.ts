@@ -2,7 +2,7 @@
 // https://www.postgresql.org/docs/current/app-pgbasebackup.html
 import { dirname } from 'node:path';
 import { OperationalError, type Argv, type Result } from '../../host/processes/exec.ts';
-import { readErrors } from '../client/stderr.ts';
+import { extractErrors } from '../client/stderr.ts';
 
 /** Returns the command that takes a base backup. `into`: an empty directory. pg_basebackup flushes all files to disk before it exits. */
 export function baseBackupArgv(pgctl: string, service: string, into: string): Argv {
@@ -37,13 +37,13 @@ export type CopiedBytes = { readonly done: number; readonly total: number };
  * Returns the progress in bytes from the output of `pg_basebackup --progress` or `pg_rewind --progress`. A progress line has the form
  * `1234/5678 kB (21%), …`.
  */
-export function readProgress(text: string): CopiedBytes | undefined {
+export function parseCopyProgress(text: string): CopiedBytes | undefined {
   const found = [...text.matchAll(/(\d+)\/\s*(\d+) kB \(/g)].at(-1);
   return found === undefined ? undefined : { done: Number(found[1]) * 1024, total: Number(found[2]) * 1024 };
 }
 
 export type SourceSize = {
-  /** The size of the default tablespace, which has all data but the shared catalogs. */
+  /** The size of the default tablespace. Without user-defined tablespaces, only the shared catalogs are stored elsewhere. */
   readonly bytes: number;
   /** The names of user-defined tablespaces. pg_basebackup would create them at the same paths as on the primary. */
   readonly tablespaces: readonly string[];
@@ -56,12 +56,12 @@ export function sourceSizeArgv(psql: string, service: string): Argv {
   return [psql, '-XAtq', '-d', `service=${service}`, '-c', sourceSizeSql];
 }
 
-export function readSourceSize({ code, stdout, stderr, failure }: Result): SourceSize {
+export function parseSourceSize({ code, stdout, stderr, failure }: Result): SourceSize {
   const [, bytes, names = ''] = /^(\d{1,15})\|(.*)$/m.exec(stdout) ?? [];
   if (code !== 0 || bytes === undefined)
-    throw new OperationalError(`the primary did not report its size: ${failure ?? readErrors(stderr)}`);
+    throw new OperationalError(`the primary did not report its size: ${failure ?? extractErrors(stderr)}`);
   return { bytes: Number(bytes), tablespaces: names.split(' ').filter(Boolean) };
 }
 
-/** The label of a base backup that `cfha scan` discards. No restore can start from such a backup. */
+/** The label of the base backups that `cfha scan` takes and then discards. No restore can start from such a backup. */
 export const discardedBackupLabel = 'cfha scan';

@@ -16,7 +16,7 @@ const knownVersions: readonly number[] = [1201, 1300, 1700, 1800];
 export const pgControlBytes = 148;
 
 /** Returns the last checkpoint and the minimum recovery point; undefined for an unknown version of pg_control. */
-export function readControlPositions(bytes: Buffer): ControlPositions | undefined {
+export function parseControlPositions(bytes: Buffer): ControlPositions | undefined {
   if (bytes.length < pgControlBytes || !knownVersions.includes(bytes.readUInt32LE(8))) return undefined;
   const checkpoint = { timeline: bytes.readUInt32LE(48), at: bytes.readBigUInt64LE(32) };
   const minRecovery = { timeline: bytes.readUInt32LE(144), at: bytes.readBigUInt64LE(136) };

@@ -13,7 +13,7 @@ export type ControlData = {
   /** The LSN up to which a standby's data files may have changes; 0 on a primary. */
   readonly minRecoveryEnd: Lsn;
   readonly minRecoveryTimeline: number;
-  /** True if wal_log_hints or checksums are on. If both are off, pg_rewind could miss changed blocks. */
+  /** True if wal_log_hints or data checksums are on. If both are off, pg_rewind could miss changed blocks. */
   readonly rewindable: boolean;
   readonly segmentBytes: number;
   readonly blockBytes: number;
@@ -36,39 +36,39 @@ export async function runControlData(
   data: string,
   timeoutMs = 10_000,
 ): Promise<ControlData> {
-  return readControlData(await execAs(user, exec)({ argv: controlDataArgv(pgctl, data), timeoutMs }));
+  return parseControlData(await execAs(user, exec)({ argv: controlDataArgv(pgctl, data), timeoutMs }));
 }
 
 /**
  * Returns the content of pg_control from the output of pg_controldata. Throws `OperationalError` with the name of a line that is missing or
  * unreadable.
  */
-export function readControlData(result: Result): ControlData {
+export function parseControlData(result: Result): ControlData {
   if (result.code !== 0)
     throw new OperationalError(`pg_controldata: ${result.failure ?? result.stderr.trim().slice(0, 200)}`);
   // pg_controldata also prints the fields of a damaged control file.
   if (/CRC checksum does not match/i.test(result.stdout + result.stderr))
     throw new OperationalError('pg_controldata: the control file is damaged');
   const number = (label: string): number => {
-    const value = Number(readField(result, label, /^\d{1,10}$/));
+    const value = Number(extractField(result, label, /^\d{1,10}$/));
     return Number.isSafeInteger(value) ? value : throwInvalidField(label);
   };
-  const lsn = (label: string): Lsn => parseLsn(readField(result, label, /^\S+$/)) ?? throwInvalidField(label);
+  const lsn = (label: string): Lsn => parseLsn(extractField(result, label, /^\S+$/)) ?? throwInvalidField(label);
   return {
-    systemId: readField(result, 'Database system identifier', /^\d{1,20}$/),
-    state: readField(result, 'Database cluster state', /^[a-z ]+$/),
+    systemId: extractField(result, 'Database system identifier', /^\d{1,20}$/),
+    state: extractField(result, 'Database cluster state', /^[a-z ]+$/),
     checkpoint: lsn('Latest checkpoint location'),
     timeline: number("Latest checkpoint's TimeLineID"),
     minRecoveryEnd: lsn('Minimum recovery ending location'),
     minRecoveryTimeline: number("Min recovery ending loc's timeline"),
     rewindable:
-      readField(result, 'wal_log_hints setting', /^(on|off)$/) === 'on' || number('Data page checksum version') > 0,
+      extractField(result, 'wal_log_hints setting', /^(on|off)$/) === 'on' || number('Data page checksum version') > 0,
     segmentBytes: number('Bytes per WAL segment') || throwInvalidField('Bytes per WAL segment'),
     blockBytes: number('WAL block size') || throwInvalidField('WAL block size'),
   };
 }
 
-function readField({ stdout }: Result, label: string, pattern: RegExp): string {
+function extractField({ stdout }: Result, label: string, pattern: RegExp): string {
   const line = stdout.split('\n').find((text) => text.startsWith(`${label}:`));
   const value = line?.slice(label.length + 1).trim();
   return value !== undefined && pattern.test(value) ? value : throwInvalidField(label);

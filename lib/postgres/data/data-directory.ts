@@ -1,5 +1,5 @@
-// Replaces a data directory by a copy. All paths are in the parent of the data directory, on the same file system, so that a rename is
-// enough.
+// Replaces a data directory by a copy of the primary's data (a base backup). All paths are in the parent of the data directory, on the same
+// file system, so that a rename is enough.
 import { lstatSync, readdirSync, readlinkSync, realpathSync, statfsSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { removeDirectoryTree } from '../../host/files/directories.ts';
@@ -15,7 +15,7 @@ export type DataPaths = {
   readonly unfinished: string;
   /** The path of the complete copy, which is flushed to disk. */
   readonly complete: string;
-  /** The path of the replaced data. */
+  /** The path to which the former data directory is renamed. */
   readonly old: string;
 };
 
@@ -100,8 +100,8 @@ export function swapDataDirectory(paths: DataPaths, user: User): void {
 }
 
 /**
- * Calls `work` as root if only root can change the path of the data directory. On any other path `work` has the rights of the service user,
- * who could redirect a link.
+ * Calls `work` as root if only root can change the path of the data directory. Otherwise `work` has the rights of the service user, because
+ * that user could redirect a symbolic link in the path.
  */
 export function withDataPathRights<T>(
   { configured, data }: Pick<DataPaths, 'configured' | 'data'>,

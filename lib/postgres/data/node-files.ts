@@ -1,5 +1,5 @@
 // Saves and restores the files of a data directory that belong only to this node: configuration, certificates, keys. pg_rewind and
-// pg_basebackup would replace them by those of the primary. All commands run as the service user, with GNU find(1) and tar(1), which
+// pg_basebackup would replace these files by the primary's files. All commands run as the service user, with GNU find(1) and tar(1), which
 // preserve links.
 import type { Argv } from '../../host/processes/exec.ts';
 

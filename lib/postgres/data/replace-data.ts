@@ -1,6 +1,6 @@
 // Replaces a data directory by a base backup, for the agent and for a pair of sites. All directories have the same parent as PGDATA.
 //   1. PGDATA.cfpgsql-copying: the unfinished copy. A repeated run removes it and starts again.
-//   2. PGDATA.cfpgsql-new: the complete and verified copy. The copy gets this name last, because the name shows that it is complete.
+//   2. PGDATA.cfpgsql-new: the complete and verified copy. The copy gets this name only after the verification.
 //   3. PGDATA becomes PGDATA.cfpgsql-old, and PGDATA.cfpgsql-new becomes PGDATA.
 //   4. PGDATA.cfpgsql-old is removed when the new server streams.
 // An interruption after any step loses nothing: the names show which step is next. docs/decisions/0010.
@@ -31,7 +31,7 @@ function removeUnfinishedCopy({ paths, user }: Pick<DataReplacement, 'paths' | '
 export type FailedProgram = { readonly program: string; readonly result: Result };
 
 type BackupRun = {
-  /** Runs pg_basebackup, which connects to the primary by the service `replication`. */
+  /** Runs pg_basebackup, which connects to the primary with the entry `replication` of a libpq service file. */
   readonly run: (argv: Argv) => Promise<Result>;
   readonly leftMs: () => number;
 };
@@ -44,14 +44,14 @@ export async function takeVerifiedBackup(
   replacement: DataReplacement,
   { run, leftMs }: BackupRun,
 ): Promise<FailedProgram | undefined> {
-  const isVerified = await checkVerifyBackupSupport(replacement);
+  const canVerify = await checkVerifyBackupSupport(replacement);
   const unfinished = createUnfinishedCopy(replacement);
   try {
     const copied = await run(baseBackupArgv(replacement.pgctl, 'replication', unfinished));
     const failed =
       copied.code !== 0
         ? { program: 'pg_basebackup', result: copied }
-        : isVerified
+        : canVerify
           ? await verifyCopy(replacement, leftMs())
           : undefined;
     if (failed !== undefined) removeUnfinishedCopy(replacement);

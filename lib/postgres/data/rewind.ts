@@ -1,6 +1,6 @@
 // Runs pg_rewind, which makes a former primary's data equal to the new primary's and copies only changed blocks.
 // https://www.postgresql.org/docs/current/app-pgrewind.html
-// The agent and a pair of sites use these functions in different orders. The agent preserves all WAL that pg_rewind reads, with pg_control,
+// The agent and the sites of a pair use these functions differently. The agent preserves pg_control and all WAL that pg_rewind reads,
 // so that an interrupted rewind can start again. A site preserves only diverged WAL, and takes a base backup after an interruption.
 import { dirname, join } from 'node:path';
 import { asServiceUser } from '../../host/files/as-owner.ts';
@@ -10,7 +10,7 @@ import { OperationalError, type Argv, type Result } from '../../host/processes/e
 import { waitForCheckpoint } from '../server/promotion-checkpoint.ts';
 import type { ServiceClient } from '../client/service-file.ts';
 import type { ServerPrograms } from './controldata.ts';
-import { expectSuccess, readErrors } from '../client/stderr.ts';
+import { expectSuccess, extractErrors } from '../client/stderr.ts';
 import { parseLsn, type Lsn } from '../wal/lsn.ts';
 
 type RewindTarget = { readonly pgctl: string; readonly data: string };
@@ -23,7 +23,7 @@ export function rewindArgv({ pgctl, data }: RewindTarget, service: string): Argv
   return [`${dirname(pgctl)}/pg_rewind`, '-D', data, `--source-server=service=${service}`, '--progress'];
 }
 
-/** Returns the command that runs pg_rewind without changes. The command prints the last common checkpoint. */
+/** Returns the command that runs pg_rewind with --dry-run, which changes no data. The command prints the last common checkpoint. */
 export function rewindDryRunArgv(where: RewindTarget, service: string): Argv {
   return [...rewindArgv(where, service), '--dry-run'];
 }
@@ -32,18 +32,21 @@ export function rewindDryRunArgv(where: RewindTarget, service: string): Argv {
  * Returns the last common checkpoint of both servers, from the output of pg_rewind. pg_rewind reads all WAL of the former primary after
  * that checkpoint to find the changed blocks.
  */
-export function readLastCommonCheckpoint({ code, stdout, stderr }: Result): {
+export function parseLastCommonCheckpoint({ code, stdout, stderr }: Result): {
   readonly at: Lsn;
   readonly timeline: number;
 } {
   const output = `${stdout}\n${stderr}`;
   const [, text = '', timeline = ''] = /last common checkpoint at (\S+) on timeline (\d+)/.exec(output) ?? [];
   const at = parseLsn(text);
-  if (code !== 0 || at === undefined) throw new OperationalError(`pg_rewind: ${readErrors(stderr)}`);
+  if (code !== 0 || at === undefined) throw new OperationalError(`pg_rewind: ${extractErrors(stderr)}`);
   return { at, timeline: Number(timeline) };
 }
 
-/** Returns true if pg_rewind may succeed when it is repeated. The messages are those of libpq and of the system in the C locale. */
+/**
+ * Returns true if pg_rewind may succeed when it is repeated. The function looks for error messages of libpq and of the operating system, in
+ * the C locale.
+ */
 export function isTransientFailure({ stderr, failure }: Result): boolean {
   return failure !== undefined || /could not connect|connection to server|server closed|No space left/i.test(stderr);
 }

@@ -11,35 +11,35 @@ import {
 type Postmaster = Pick<Process, 'pid'>;
 
 /**
- * The titles of PostgreSQL's processes, without the cluster_name. The whole title must match, because a database role can have the name of
- * a server process.
+ * The titles of PostgreSQL's processes, without the cluster_name. The whole title must match, because a backend's title contains its role
+ * name, and a role could be called `startup`.
  */
 const titlePatterns = {
   startup: /^startup(?: (?:recovering|waiting for) [0-9A-F]{24}(?: waiting)?)?$/,
   archiver: /^archiver(?: (?:archiving|last was|failed on) [0-9A-F]{8,24}[0-9A-Za-z.]*)?$/,
 } as const;
 
-export function hasTitle(what: keyof typeof titlePatterns, title: string): boolean {
+export function hasProcessTitle(what: keyof typeof titlePatterns, title: string): boolean {
   const [, rest] = /^postgres: (.*)$/.exec(title) ?? [];
   if (rest === undefined) return false;
   return [rest, rest.slice(rest.lastIndexOf(': ') + 2)].some((words) => titlePatterns[what].test(words.trimEnd()));
 }
 
 function findChildByTitle(what: keyof typeof titlePatterns, postmaster: Postmaster): Process | undefined {
-  return listChildren(postmaster).find((child) => hasTitle(what, readCommandLine(child)));
+  return listChildren(postmaster).find((child) => hasProcessTitle(what, readCommandLine(child)));
 }
 
 /**
  * Returns how long the current restore_command has been running, in ms; undefined if none runs. Recovery does nothing else meanwhile, so a
  * promotion waits too.
  */
-export function measureRestoreMs(postmaster: Postmaster): number | undefined {
+export function measureRestoreCommandMs(postmaster: Postmaster): number | undefined {
   const startup = findChildByTitle('startup', postmaster);
   const [command] = startup === undefined ? [] : listChildren(startup);
   return command === undefined ? undefined : calculateAgeMs(command);
 }
 
-/** Returns the archiver and the archive_command that it runs. */
+/** Returns the archiver process, and its child processes, which run archive_command; undefined if there is no archiver. */
 export function findArchiver(postmaster: Postmaster): { archiver: Process; commands: readonly Process[] } | undefined {
   const archiver = findChildByTitle('archiver', postmaster);
   return archiver && findProcess(archiver.pid) && { archiver, commands: listChildren(archiver) };

@@ -16,7 +16,7 @@ const createMissingRole = (name: string): string =>
 
 /**
  * The SQL that creates or corrects the role and its function. The function runs as another role, which has no privileges and cannot log in.
- * So the function remains harmless if PostgreSQL changes the privileges of PUBLIC. The role can use no reserved connection.
+ * So the function remains harmless if PostgreSQL changes the privileges of PUBLIC. cfha_health cannot use the reserved connection slots.
  */
 export const healthRoleSql = `DO $do$ BEGIN
 ${createMissingRole(healthRole)}

@@ -8,7 +8,7 @@ export type HealthState = {
   readonly mayWrite: boolean;
   /** How many bytes of its primary's WAL a standby has not replayed yet; undefined if it does not stream. */
   readonly lagBytes: number | undefined;
-  /** The maximum age of the newest visible commit in seconds; 0 if the standby has replayed all WAL that it knows of. */
+  /** The seconds since the commit of the last replayed transaction; 0 if the standby has replayed up to its primary's last reported LSN. */
   readonly lagSeconds: number | undefined;
   /** How many bytes of its primary's WAL a standby has not received yet; undefined if it does not stream. */
   readonly missingBytes: number | undefined;
@@ -25,7 +25,7 @@ export type SlotState = {
   readonly active: boolean;
   /** True if the server has removed WAL that the slot's client needs. */
   readonly lost: boolean;
-  /** How much WAL the slot retains, in bytes; null if it retains none. */
+  /** How much WAL the slot retains, in bytes; 0 if it retains none. */
   readonly retainedBytes: number | null;
   /** How much WAL can still be written before the slot is lost, in bytes; null without a limit. */
   readonly safeBytes: number | null;
@@ -33,7 +33,7 @@ export type SlotState = {
   readonly backlogBytes: number | null;
 };
 
-/** The counters of pg_stat_archiver. Times are in seconds since 1970; null if it never happened. */
+/** The counters of pg_stat_archiver. Times are in seconds since 1970; null if no file has been archived, or none has failed. */
 export type ArchiveState = {
   readonly archived: number;
   readonly failed: number;
@@ -78,7 +78,7 @@ export type ConnectedStandby = {
   readonly lagSeconds: number | null;
 };
 
-// A standby gets the end of its primary's WAL from the primary's last message. If that message is older than this limit, the lag is
+// A standby gets the end of its primary's WAL from the last replication message. If that message is older than this limit, the lag is
 // unknown.
 const maxMessageAgeSeconds = 30;
 

@@ -15,23 +15,23 @@ export type PidFile = {
 const statuses: readonly string[] = ['starting', 'stopping', 'ready', 'standby'] satisfies PostmasterStatus[];
 
 /** Returns the content of postmaster.pid; undefined if the first two lines are not a pid and an absolute path. */
-export function readPidFile(text: string): PidFile | undefined {
+export function parsePidFile(text: string): PidFile | undefined {
   const lines = text.split('\n').map((line) => line.trim());
-  const pid = readInteger(lines[0]);
+  const pid = parseUnsignedInteger(lines[0]);
   const dataDirectory = lines[1];
   if (pid === undefined || pid < 2 || !dataDirectory?.startsWith('/')) return undefined;
   return {
     pid,
     dataDirectory,
-    startedAt: readInteger(lines[2]),
-    port: readInteger(lines[3]),
+    startedAt: parseUnsignedInteger(lines[2]),
+    port: parseUnsignedInteger(lines[3]),
     socketDirectory: lines[4]?.startsWith('/') ? lines[4] : undefined,
     status: isPostmasterStatus(lines[7]) ? lines[7] : undefined,
   };
 }
 
-function readInteger(text: string | undefined): number | undefined {
-  // The pid of a standalone backend, which is no postmaster, is negative.
+function parseUnsignedInteger(text: string | undefined): number | undefined {
+  // Negative numbers are refused, because a negative pid marks a standalone backend and not a postmaster.
   return text !== undefined && /^\d{1,10}$/.test(text) ? Number(text) : undefined;
 }
 

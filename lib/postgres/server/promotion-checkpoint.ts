@@ -7,8 +7,8 @@ import { OperationalError, type Argv, type Result } from '../../host/processes/e
 import type { ServiceClient } from '../client/service-file.ts';
 
 /**
- * Returns the command that prints the primary's present timeline and the timeline in its pg_control. `service`: an ordinary connection to
- * the primary, in a service file.
+ * Returns the command that prints the primary's present timeline and the timeline in its pg_control. `service`: the entry of a libpq
+ * service file for an SQL connection to the primary.
  */
 function queryTimelinesArgv(psql: string, service: string): Argv {
   const sql =
@@ -24,7 +24,10 @@ function checkpointArgv(psql: string, service: string): Argv {
   return [psql, '-XAtq', '-d', `service=${service}`, '-c', 'checkpoint'];
 }
 
-/** Returns true if the primary's pg_control has its present timeline. Throws `OperationalError`. */
+/**
+ * Returns true if the output of `queryTimelinesArgv` shows that the primary's pg_control has the present timeline. Throws
+ * `OperationalError`.
+ */
 export function hasRecordedTimeline({ code, stdout, stderr, failure }: Result): boolean {
   const [, written, recorded] = /^(\d+) (\d+)$/.exec(stdout.trim()) ?? [];
   if (code !== 0 || written === undefined || recorded === undefined)
@@ -41,7 +44,10 @@ type CheckpointWait = {
   readonly pause?: (ms: number) => Promise<void>;
 };
 
-/** Waits until pg_rewind can use the primary. Throws `OperationalError` at the time limit; a later call may succeed. */
+/**
+ * Waits until the primary has run a checkpoint since its promotion, which pg_rewind needs. Throws `OperationalError` at the time limit; a
+ * later call may succeed.
+ */
 export async function waitForCheckpoint(
   primary: Pick<ServiceClient, 'run'>,
   { psql, left, pause = sleep }: CheckpointWait,

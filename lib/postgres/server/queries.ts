@@ -1,4 +1,4 @@
-// Defines the query of the agent's monitor action, and reads the result. One row has everything that the monitor needs.
+// Defines the SQL query of the agent's monitor action, and reads the result. One row has everything that the monitor needs.
 import { OperationalError } from '../../host/processes/exec.ts';
 import { parseJson } from '../../json.ts';
 import { limitNames, readLimits, type StandbyLimits } from '../settings/standby-limits.ts';
@@ -26,7 +26,7 @@ export type StandbySender = {
 export type LogicalSlotStatus = {
   /** The setting synchronized_standby_slots. */
   readonly awaited: string;
-  /** The physical slots that a standby uses now. */
+  /** The physical slots that are in use now. */
   readonly active: readonly string[];
   /** The logical failover slots that subscribers can continue to use on this server. On a standby, only synchronised slots count. */
   readonly failover: readonly string[];
@@ -48,7 +48,7 @@ export type ServerStatus = {
   readonly lostSlots: readonly string[];
   /** Logical slots that no client reads and that the server does not synchronise with its primary (`synced`, 17 and later). */
   readonly strayLogicalSlots: readonly string[];
-  /** The newest timeline of which the server reports WAL. */
+  /** The current timeline of a primary. On a standby, the newest timeline in pg_control or at the WAL receiver. */
   readonly timeline: number;
   readonly systemIdentifier: string;
   /**
@@ -56,7 +56,7 @@ export type ServerStatus = {
    * sets the shared flag that makes commits wait for a standby.
    */
   readonly checkpointerIdle: boolean;
-  /** The limits of a standby whose replay is paused, such as max_connections. The limits must be at least those of its primary. */
+  /** The settings such as max_connections, which must be at least as large as the primary's; undefined unless replay is paused. */
   readonly pausedWith?: StandbyLimits | undefined;
   /** Undefined unless the row comes from `slotStatusSql`. */
   readonly logicalSlots?: LogicalSlotStatus;
@@ -68,9 +68,10 @@ const standbyTimelineSql = `greatest((select timeline_id from pg_control_checkpo
 
 const limitsSql = `json_build_object(${limitNames.map((name) => `'${name}', current_setting('${name}')`).join(', ')})::text`;
 
-// Works on PostgreSQL 12 and later. The CASE avoids functions that fail in recovery. Each query runs in a new session, whose caches are
-// empty. So the query calls the functions behind the views pg_stat_replication, pg_stat_activity, pg_stat_wal_receiver and
-// pg_replication_slots. The functions take a third of the time of the views (`src/backend/catalog/system_views.sql`; docs/decisions/0011).
+// Works on PostgreSQL 12 and later. The CASE expressions avoid functions that fail in recovery. Each query runs in a new session, whose
+// catalog caches are empty. So the query calls the functions behind the views pg_stat_replication, pg_stat_activity, pg_stat_wal_receiver
+// and pg_replication_slots. The functions take a third of the time of the views (`src/backend/catalog/system_views.sql`;
+// docs/decisions/0011).
 const statusColumns = `pg_is_in_recovery() as in_recovery,
  current_setting('synchronous_standby_names') as sync_names,
  pg_last_wal_receive_lsn()::text as received, pg_last_wal_replay_lsn()::text as replayed,

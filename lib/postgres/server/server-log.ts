@@ -3,7 +3,7 @@ import { readdirSync, statSync } from 'node:fs';
 import { readTail } from '../../host/files/bounded-read.ts';
 import { cleanLine } from '../../host/foreign-text.ts';
 
-/** Returns the newest log: the parameter logfile, or a file of the logging collector (default log_directory). */
+/** Returns the newest log file: the file in the agent's parameter `logfile`, or a file of the logging collector (default log_directory). */
 function findNewestLog(logfile: string, data: string): string | undefined {
   const age = (file: string) => {
     try {
@@ -41,14 +41,17 @@ export function readLastErrors(logfile: string, data: string): string {
     .join(' | ');
 }
 
-/** Removes time and process from a log line, because an exit reason has at most 127 bytes. A line in another language remains complete. */
+/**
+ * Removes the timestamp and pid from a log line, because an exit reason has at most 127 bytes. A line that is not in English is returned
+ * unchanged.
+ */
 function removeLogPrefix(line: string): string {
   return line.replace(/^.*?(?=\b(?:FATAL|PANIC|ERROR|HINT|DETAIL): )/, '');
 }
 
 /**
- * Returns the tablespace directories that the server has tried to create, according to the last part of its log. PostgreSQL does not
- * translate these lines.
+ * Returns the tablespace directories that the server has tried to create, according to the last part of its log. PostgreSQL writes the
+ * matched lines in English in every locale.
  */
 export function readTablespaceDirectories(logfile: string, data: string): readonly string[] {
   const file = findNewestLog(logfile, data);
@@ -56,7 +59,7 @@ export function readTablespaceDirectories(logfile: string, data: string): readon
   return [...new Set(all.map(([, directory = '']) => directory))];
 }
 
-/** Returns the end of a log, which can be large. */
+/** Returns the last 64 KiB of a log file, because the whole file can be large. */
 function readLogEnd(file: string): string {
   return readTail(file, 64 * 1024) ?? '';
 }

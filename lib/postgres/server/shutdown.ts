@@ -12,9 +12,9 @@ import {
 import type { Process, ServerIdentity } from '../../host/processes/processes.ts';
 
 export type ShutdownSchedule = {
-  /** The time until the immediate shutdown, in ms. */
+  /** The time from the start of the shutdown until the immediate shutdown (SIGQUIT), in ms. */
   readonly fastMs: number;
-  /** The time until SIGKILL, in ms. */
+  /** The time from the start of the shutdown until SIGKILL, in ms. */
   readonly killMs: number;
   /** Each `call` runs once, when the fast shutdown has lasted for its `ms`. */
   readonly meanwhile?: readonly { readonly ms: number; readonly call: () => void }[];
@@ -60,7 +60,7 @@ export async function shutDown(
   // The postmaster is killed first, so that it starts no new children.
   [postmaster, ...children()].forEach((process) => sendSignal(process, 'SIGKILL'));
   if (!(await until(gone, killMs + maxWaitAfterKillMs))) return 'still alive';
-  // The server's lock files remain, and the next server considers them valid while a process has that pid.
+  // The server's lock files remain, and the next server considers them valid while any process, even a zombie, has the postmaster's pid.
   await until(() => !isPidInUse(postmaster.pid), killMs + maxWaitAfterKillMs);
   return 'killed';
 }

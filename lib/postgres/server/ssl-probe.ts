@@ -7,8 +7,8 @@ import { sslRequest, upgradeToTls } from '../client/tls-upgrade.ts';
 type ServerAddress = { readonly host: string; readonly port: number };
 
 /**
- * Sends an SSLRequest. Returns 'answers', the code of the error, or 'ETIMEDOUT' if no answer arrives in time. A new child of the postmaster
- * answers the request; the server logs nothing and uses no connection slot.
+ * Sends an SSLRequest. Returns 'answers', the code of the socket error, or 'ETIMEDOUT' if no answer arrives in time. A new child of the
+ * postmaster answers the request; the server logs nothing and uses no connection slot.
  */
 export function probeServer(where: ServerAddress, limitMs: number): Promise<string> {
   // The answer is N or S. An E begins an error message, which also proves that the server runs.
@@ -17,8 +17,8 @@ export function probeServer(where: ServerAddress, limitMs: number): Promise<stri
 
 /**
  * Returns the SQLSTATE with which a server refuses a session before authentication, such as 57P03 (cannot_connect_now). Returns 'answers'
- * if the server starts authentication or its answer is unreadable. Other results are those of `probeServer`. The probe sends no password.
- * With `encrypted`, the probe sends nothing in clear text, and returns 'answers' for a server without TLS.
+ * if the server starts authentication or its answer is unreadable. Socket errors and timeouts are returned as by `probeServer`. The probe
+ * sends no password. With `encrypted`, the probe sends nothing in clear text, and returns 'answers' for a server without TLS.
  */
 export function probeSession(
   { user, encrypted = false, ...where }: ServerAddress & { readonly user: string; readonly encrypted?: boolean },
@@ -27,11 +27,11 @@ export function probeSession(
   const body = Buffer.from(`\0\x03\0\0user\0${user}\0database\0postgres\0\0`);
   const length = Buffer.alloc(4);
   length.writeUInt32BE(body.length + 4);
-  return exchangeMessages(Buffer.concat([length, body]), where, { limitMs, read: readSqlState, encrypted });
+  return exchangeMessages(Buffer.concat([length, body]), where, { limitMs, read: parseStartupAnswer, encrypted });
 }
 
 /** Reads the message ErrorResponse: the letter E, its length, and fields that each end with a zero byte. */
-function readSqlState(data: Buffer): string | undefined {
+function parseStartupAnswer(data: Buffer): string | undefined {
   if (data[0] !== 'E'.charCodeAt(0)) return 'answers';
   if (data.length < 5 || (data.length < data.readUInt32BE(1) + 1 && data.length < 4096)) return undefined;
   return /\0C([0-9A-Z]{5})\0/.exec(data.toString('latin1'))?.[1] ?? 'answers';

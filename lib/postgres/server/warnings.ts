@@ -1,10 +1,10 @@
-// Finds the warnings in the state of a server. `cfha status` and the endpoint both use this file. The thresholds are the same as those of
-// the alerts. Pure.
+// Finds the warnings in the state of a server. `cfha status` and the health endpoint both use this file. The thresholds are the same as
+// those of the Prometheus alerts. Pure.
 import { warningLimits, type Warning } from '../../../meta/status-problems.ts';
 import { formatSize } from '../../host/size-text.ts';
 import type { HealthState, SlotState } from './health-state.ts';
 
-/** `node`: the name of the server's node. */
+/** Returns the warnings about archiving, replication slots and lag. `node`: the name of the server's node. */
 export function findServerWarnings(state: HealthState, node: string): readonly Warning[] {
   const archive: Warning = {
     ...{ code: 'ARCHIVE_FAILING', node, says: `${node} cannot archive WAL, so pg_wal grows until the disk is full` },

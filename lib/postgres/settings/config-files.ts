@@ -3,7 +3,7 @@
 // https://www.postgresql.org/docs/current/config-setting.html; src/backend/utils/misc/guc-file.l
 import { dirname, isAbsolute, join } from 'node:path';
 import type { BoundedText } from '../../host/files/bounded-read.ts';
-import { readConfigText, type ConfigLine } from './config-text.ts';
+import { parseConfigText, type ConfigLine } from './config-text.ts';
 
 /** The value of a setting, and the place that sets it. */
 export type SettingSource = {
@@ -52,7 +52,7 @@ export function readConfigFiles(config: string, data: string, disk: ConfigReader
 function readConfigFile(file: string, depth: number, reading: ReadProgress): void {
   if (depth > maxDepth) throw new UnreadableSettings(`${file} is included more than ${maxDepth} levels deep`);
   if (++reading.files > maxFiles) throw new UnreadableSettings(`more than ${maxFiles} files are included`);
-  for (const one of readConfigText(readFileText(file, reading.disk))) {
+  for (const one of parseConfigText(readFileText(file, reading.disk))) {
     if (includeDirectives.includes(one.name))
       listIncludedFiles(one, file, reading.disk).forEach((next) => readConfigFile(next, depth + 1, reading));
     else reading.found.set(one.name, { value: one.value, file, line: one.line });
@@ -82,8 +82,11 @@ const shortOptions: Readonly<Record<string, string>> = {
   k: 'unix_socket_directories',
 };
 
-/** Returns the settings in the options of a server, which are one text for a shell. `file`: describes where the options come from. */
-export function readServerOptions(options: string, file: string): Settings {
+/**
+ * Returns the settings in a server's command-line options. `options` is one text with shell quoting. `file`: describes where the options
+ * come from.
+ */
+export function parseServerOptions(options: string, file: string): Settings {
   const args = [...options.matchAll(/(?:"(?:\\.|[^"\\])*"|'[^']*'|\\.|[^\s'"\\])+/gs)].map(([arg]) => unquote(arg));
   return Object.fromEntries(
     listAssignments(args).map((text) => {
@@ -105,7 +108,7 @@ function listAssignments(args: readonly string[]): readonly string[] {
   });
 }
 
-/** Removes the quotes of a shell from an argument. */
+/** Removes shell quoting from an argument. */
 function unquote(arg: string): string {
   return arg.replaceAll(/"(?:\\.|[^"\\])*"|'[^']*'|\\./gs, (part) => {
     if (part.startsWith("'")) return part.slice(1, -1);

@@ -16,7 +16,7 @@ const settingPattern = new RegExp(
 );
 
 /** Returns the settings in the text of a configuration file. Skips invalid lines, although the server would not start with them. */
-export function readConfigText(text: string): readonly ConfigLine[] {
+export function parseConfigText(text: string): readonly ConfigLine[] {
   return text.split('\n').flatMap((content, index) => {
     const [, key, quoted, plain] = settingPattern.exec(content) ?? [];
     if (key === undefined) return [];

@@ -24,8 +24,8 @@ const controlDataLabels: Readonly<Record<LimitName, string>> = {
   max_locks_per_transaction: 'max_locks_per_xact',
 };
 
-/** Returns the primary's values from a standby's pg_control, as pg_controldata prints it. Throws `OperationalError`. */
-export function readRecordedLimits({ code, stdout }: Result): StandbyLimits {
+/** Returns the primary's limits, such as max_connections, from the output of pg_controldata on a standby. Throws `OperationalError`. */
+export function parseRecordedLimits({ code, stdout }: Result): StandbyLimits {
   return collectLimits((name) => {
     const value = new RegExp(`^${controlDataLabels[name]} setting: +(\\d{1,10})$`, 'm').exec(
       code === 0 ? stdout : '',
@@ -34,7 +34,10 @@ export function readRecordedLimits({ code, stdout }: Result): StandbyLimits {
   }, 'pg_controldata');
 }
 
-/** Returns the values in a JSON object that the server has returned; undefined for null. Throws `OperationalError`. */
+/**
+ * Returns the limits, such as max_connections, in a JSON object that the server has returned; undefined for null. Throws
+ * `OperationalError`.
+ */
 export function readLimits(value: unknown): StandbyLimits | undefined {
   if (value === null || value === undefined) return undefined;
   const all: Readonly<Record<string, unknown>> = typeof value === 'object' ? { ...value } : {};
@@ -51,7 +54,7 @@ function collectLimits(valueFor: (name: LimitName) => number | undefined, source
 }
 
 /** Returns the value of an integer setting in decimal, hexadecimal or octal form; undefined for any other text. */
-export function readInteger(text: string): number | undefined {
+export function parseIntegerSetting(text: string): number | undefined {
   const digits = text.trim();
   if (/^0[xX][0-9a-fA-F]{1,8}$/.test(digits)) return parseInt(digits, 16);
   if (/^0[0-7]{1,11}$/.test(digits)) return parseInt(digits, 8);

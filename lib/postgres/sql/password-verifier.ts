@@ -9,7 +9,7 @@ const scramIterations = 4096;
 export const isVerifier = (text: string): boolean =>
   /^SCRAM-SHA-256\$\d+:[\w+/=]+\$[\w+/=]{44}:[\w+/=]{44}$/.test(text);
 
-/** Returns the verifier of a password. A verifier is returned as it is. */
+/** Returns the SCRAM verifier of a password. If `password` is a verifier already, it is returned unchanged. */
 export function createVerifier(password: string, salt: Uint8Array = randomBytes(16)): string {
   return isVerifier(password) ? password : computeVerifier(password, Buffer.from(salt), scramIterations);
 }

@@ -1,4 +1,5 @@
-// Receives a part of the primary's WAL with pg_receivewal, for a comparison. https://www.postgresql.org/docs/current/app-pgreceivewal.html
+// Receives a part of the primary's WAL with pg_receivewal, to compare it with the local WAL.
+// https://www.postgresql.org/docs/current/app-pgreceivewal.html
 import { dirname } from 'node:path';
 import type { Argv } from '../../host/processes/exec.ts';
 import { formatLsn, type Lsn } from './lsn.ts';
@@ -26,8 +27,8 @@ export function receiveWalArgv(pgctl: string, service: string, { into, to }: { i
 
 /**
  * Returns an error message if the primary has removed the requested segment; undefined otherwise. pg_receivewal prints no SQLSTATE, and the
- * messages can be in any language. So the function searches for a form that no translation changes. Only this error has a segment name
- * without a path and no other number (walsender.c, WalSndSegmentOpen; xlogreader.c adds a path or an offset). libpq writes two blanks after
+ * messages can be in any language. So the function searches for a form that no translation changes. Only this error message has a bare
+ * segment name and no other number (walsender.c, WalSndSegmentOpen; xlogreader.c adds a path or an offset). libpq writes two blanks after
  * the severity.
  */
 export function describeMissingSegment(stderr: string): string | undefined {

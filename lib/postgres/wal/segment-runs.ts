@@ -1,4 +1,4 @@
-// Lists the WAL segments that a recovery reads between two LSNs, and builds the command that tests them. Pure.
+// Lists the WAL segments that a recovery reads between two LSNs, and builds the command that verifies their checksums. Pure.
 import type { Argv } from '../../host/processes/exec.ts';
 import { formatLsn, parseLsn, type Lsn } from './lsn.ts';
 import { buildSegmentName, listSpansAfter, type TimelineHistory, type WalSpan } from './timeline-history.ts';
@@ -7,8 +7,8 @@ import { buildSegmentName, listSpansAfter, type TimelineHistory, type WalSpan } 
 export type SegmentRun = WalSpan & { readonly names: readonly string[] };
 
 /**
- * Returns the segments from an LSN to the end of a history, as one run for each timeline. The segment in which a promotion happened counts
- * for the new timeline. The promotion has copied that segment, and the former primary may never have archived the original.
+ * Returns the segments from an LSN to the end of a timeline history, grouped by timeline. The segment in which a promotion happened is
+ * listed under the new timeline. The promotion has copied that segment, and the former primary may never have archived the original.
  */
 export function listSegmentRuns(history: TimelineHistory, start: Lsn, segmentBytes: number): readonly SegmentRun[] {
   const size = BigInt(segmentBytes);
@@ -23,7 +23,7 @@ export function listSegmentRuns(history: TimelineHistory, start: Lsn, segmentByt
   });
 }
 
-/** Returns the command that compares each record of a run with its checksum. */
+/** Returns the pg_waldump command that verifies the checksum of each WAL record in a range. */
 export function verifySegmentRunArgv(waldump: string, directory: string, { timeline, from, to }: WalSpan): Argv {
   return [
     waldump,

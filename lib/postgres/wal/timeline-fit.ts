@@ -28,7 +28,7 @@ function describeMismatch({ ancestors }: HistoryFile, { timeline, at }: Timeline
   return `its timeline ${past}, but this server's data are on timeline ${timeline} at ${formatLsn(at)}`;
 }
 
-/** Returns a description if the timeline is not in the primary's history; undefined if it is. */
+/** Returns an error message if the timeline is not in the primary's history; undefined if it is. */
 export function describeForeignTimeline(primary: TimelineHistory, { timeline }: HistoryFile): string | undefined {
   const own = timeline === primary.timeline || primary.ancestors.some((branch) => branch.timeline === timeline);
   return own
@@ -37,8 +37,8 @@ export function describeForeignTimeline(primary: TimelineHistory, { timeline }: 
 }
 
 /**
- * Returns a description if the timeline can never become part of the primary's history; undefined otherwise. That is the case if the
- * primary has WAL on the parent timeline beyond the LSN where this timeline forks.
+ * Returns an error message if the primary has WAL on the parent timeline beyond the LSN where this timeline forks; undefined otherwise.
+ * Such a timeline can never become part of the primary's history.
  */
 export function describeBypassedTimeline(primary: TimelineHistory, history: HistoryFile): string | undefined {
   const others = [...primary.ancestors, { timeline: primary.timeline, until: primary.end }];
@@ -49,10 +49,10 @@ export function describeBypassedTimeline(primary: TimelineHistory, history: Hist
     : undefined;
 }
 
-/** The environment variable by which restore_command gets the primary's timeline history, as it was when the server started. */
+/** The environment variable that passes the primary's timeline history to restore_command. The value is set when the standby starts. */
 export const primaryHistoryVariable = 'CFHA_PRIMARY';
 
-/** Formats a timeline history as `SYSTEM TIMELINE END`, and `TIMELINE@END` for each earlier timeline. */
+/** Formats a timeline history as `SYSTEM_ID TIMELINE END_LSN`, followed by `TIMELINE@END_LSN` for each earlier timeline. */
 export function formatTimelineHistory({ systemId, timeline, end, ancestors }: TimelineHistory): string {
   const before = ancestors.map((branch) => `${branch.timeline}@${formatLsn(branch.until)}`);
   return [systemId, timeline, formatLsn(end), ...before].join(' ');

@@ -16,9 +16,9 @@ export type TimelineHistory = {
 };
 
 export type HistoryRelation =
-  /** The other server has all WAL of this one, by timelines and LSNs. */
+  /** The other server has all WAL of this server, according to timelines and LSNs. */
   | { readonly relation: 'within' }
-  /** Both servers have different WAL after the LSN `fork`. */
+  /** The two servers have different WAL after the LSN `fork`. */
   | { readonly relation: 'diverged'; readonly timeline: number; readonly fork: Lsn }
   /** This server has more WAL than the other one on the same timeline. */
   | { readonly relation: 'ahead' }
@@ -89,13 +89,13 @@ export function compareTimelineHistories(local: TimelineHistory, other: Timeline
   return last === undefined ? { relation: 'unrelated' } : classifySpanEnds(last, last.ends);
 }
 
-/** Returns the last range of WAL that both servers have, by timelines and LSNs; undefined if they have none in common. */
+/** Returns the last range of WAL that both servers have, according to timelines and LSNs; undefined if they have none in common. */
 export function findSharedSpan(local: TimelineHistory, other: TimelineHistory): WalSpan | undefined {
   const last = findLastSharedTimeline(local, other);
   return last && { ...last.mine, to: last.mine.to < last.yours.to ? last.mine.to : last.yours.to };
 }
 
-type LastSharedTimeline = { readonly mine: WalSpan; readonly yours: WalSpan; readonly ends: CurrentTimelines };
+type LastSharedTimeline = { readonly mine: WalSpan; readonly yours: WalSpan; readonly ends: IsCurrentTimeline };
 
 /** Returns the last timeline that both servers have; undefined if they have none in common. */
 function findLastSharedTimeline(local: TimelineHistory, other: TimelineHistory): LastSharedTimeline | undefined {
@@ -106,10 +106,13 @@ function findLastSharedTimeline(local: TimelineHistory, other: TimelineHistory):
   return { mine, yours, ends: { ours: last === ours.length - 1, theirs: last === theirs.length - 1 } };
 }
 
-type CurrentTimelines = { readonly ours: boolean; readonly theirs: boolean };
+type IsCurrentTimeline = { readonly ours: boolean; readonly theirs: boolean };
 
 /** Compares the ends of the last common timeline. `ends`: whether that timeline is also the current timeline of each server. */
-function classifySpanEnds({ mine, yours }: { mine: WalSpan; yours: WalSpan }, ends: CurrentTimelines): HistoryRelation {
+function classifySpanEnds(
+  { mine, yours }: { mine: WalSpan; yours: WalSpan },
+  ends: IsCurrentTimeline,
+): HistoryRelation {
   if (ends.ours && mine.to <= yours.to) return { relation: 'within' };
   // Either the other server has lost WAL, or two servers have written this timeline. A rewind repairs neither case.
   if (ends.ours && ends.theirs) return { relation: 'ahead' };

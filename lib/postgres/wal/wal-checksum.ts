@@ -1,4 +1,5 @@
-// Computes a checksum of the last WAL before an LSN. Two servers with equal checksums have the same WAL there, even on different timelines.
+// Computes a checksum of the WAL just before an LSN. Two servers with equal checksums have the same WAL in that range, even on different
+// timelines.
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { readFileSize, readByteRange } from '../../host/files/bounded-read.ts';
@@ -19,7 +20,7 @@ const minBytes = 1024 * 1024;
  * Returns the checksum of the WAL before an LSN as 32 hexadecimal digits; undefined if pg_wal lacks a part of that WAL, or if it is all
  * zeroes. A promotion copies the last segment to the new timeline, so the function can read the file of either timeline.
  */
-export function calculateChecksumBefore(data: string, lineage: TimelineHistory, at: Lsn): string | undefined {
+export function calculateWalChecksumBefore(data: string, lineage: TimelineHistory, at: Lsn): string | undefined {
   const bytes = readBytesBefore(join(data, 'pg_wal'), lineage, at);
   return bytes === undefined || bytes.equals(Buffer.alloc(bytes.length))
     ? undefined

@@ -2,14 +2,14 @@
 // https://www.postgresql.org/docs/current/functions-admin.html#FUNCTIONS-ADMIN-BACKUP (pg_walfile_name)
 import { buildHistoryName, buildSegmentName } from './timeline-history.ts';
 import type { Lsn } from './lsn.ts';
-import { readWalHeader } from './wal-header.ts';
+import { parseWalHeader } from './wal-header.ts';
 
 export const isSegmentName = (name: string): boolean => /^[0-9A-F]{24}$/.test(name);
 
 type WalRange = { readonly from: Lsn; readonly to: Lsn; readonly segmentBytes: number };
 
 /**
- * Returns the names of the segments in a range, of any timeline. Files after the range are recycled segments, which still contain old WAL.
+ * Returns the names of the segments in an LSN range, of any timeline. Later files are left out: they are recycled segments with old WAL.
  */
 export function selectSegments(names: readonly string[], { from, to, segmentBytes }: WalRange): readonly string[] {
   const formatSegmentPosition = (at: Lsn): string => buildSegmentName(1, at, segmentBytes).slice(8);
@@ -20,11 +20,11 @@ export function selectSegments(names: readonly string[], { from, to, segmentByte
 
 /**
  * Returns true if the address in a segment's first page matches the segment's name. A recycled segment has a new name, but still begins
- * with its old page. A new file is all zeroes. The timeline is not compared: the page may have an earlier timeline, because a promotion
- * copies the last segment.
+ * with its old page. A new file is all zeroes. The timeline is not compared: the page may have an earlier timeline than the name, because a
+ * promotion copies the last segment.
  */
 export function matchesSegmentName(name: string, beginning: Buffer | undefined): boolean {
-  const header = beginning === undefined ? undefined : readWalHeader(beginning);
+  const header = beginning === undefined ? undefined : parseWalHeader(beginning);
   return header !== undefined && buildSegmentName(1, header.address, header.segmentBytes).slice(8) === name.slice(8);
 }
 

@@ -1,4 +1,4 @@
-// Reads the header of a WAL segment, which identifies its system, timeline and position. Source: PostgreSQL
+// Reads the header of a WAL segment, which has its system identifier, timeline and LSN. Source: PostgreSQL
 // src/include/access/xlog_internal.h, XLogLongPageHeaderData: magic (2), info (2), timeline (4), page address (8), remaining length (4,
 // padded to 8), system identifier (8), segment size (4), block size (4), all in the byte order of the host. All supported hosts are
 // little-endian.
@@ -17,10 +17,10 @@ export const walHeaderBytes = 40;
 const longHeaderFlag = 0x0002;
 
 /**
- * Returns the header of a segment; undefined if the bytes are not the beginning of one. The magic numbers of all versions are 0xD0xx and
- * 0xD1xx.
+ * Returns the header of a segment; undefined if the bytes are not the beginning of one. The WAL magic numbers of all PostgreSQL versions
+ * are 0xD0xx and 0xD1xx.
  */
-export function readWalHeader(bytes: Buffer): WalHeader | undefined {
+export function parseWalHeader(bytes: Buffer): WalHeader | undefined {
   if (bytes.length < walHeaderBytes) return undefined;
   const magic = bytes.readUInt16LE(0);
   const segmentBytes = bytes.readUInt32LE(32);

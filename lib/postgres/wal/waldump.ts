@@ -12,23 +12,23 @@ function buildWaldumpArgv({ pgctl, data }: WalSource): readonly [string, ...stri
   return [`${dirname(pgctl)}/pg_waldump`, '-p', `${data}/pg_wal`];
 }
 
-/** Returns the command that reads all records, and prints only the error that stops pg_waldump. */
+/** Returns the command that reads all WAL records from an LSN on, and prints only the error that stops pg_waldump. */
 export function scanWalArgv(wal: WalSource, { timeline, from }: ScanStart): Argv {
   return [...buildWaldumpArgv(wal), '--quiet', `--timeline=${timeline}`, `--start=${formatLsn(from)}`];
 }
 
 export type ScanResult =
   | { readonly lastRecord: Lsn }
-  /** There is no record at or after the start. */
+  /** There is no record at or after the start LSN. */
   | 'nothing'
   /** All files were read to their end. */
   | 'to the last file';
 
 /**
  * Returns where the command of `scanWalArgv` has stopped reading. The first unreadable record ends the WAL. Recovery ends there too,
- * because it uses the same reader.
+ * because recovery and pg_waldump share the code that reads WAL.
  */
-export function readScanResult({ stderr, failure }: Result): ScanResult {
+export function parseScanResult({ stderr, failure }: Result): ScanResult {
   if (failure !== undefined) throw new OperationalError(`pg_waldump ${failure}`);
   const at = /error in WAL record at ([0-9A-F]+\/[0-9A-F]+): /.exec(stderr)?.[1];
   if (at !== undefined) return buildScanResult(parseLsn(at));
@@ -41,7 +41,10 @@ function buildScanResult(at: Lsn | undefined): ScanResult {
   return at === undefined || at === 0n ? 'nothing' : { lastRecord: at };
 }
 
-/** Returns the command that prints the record at an LSN. With `only`, the command prints all records of the segment. */
+/**
+ * Returns the command that prints the record at an LSN. If `only` is set, the command prints all records of the segment that contains the
+ * LSN.
+ */
 export function printRecordsArgv(
   wal: WalSource,
   { timeline, from }: ScanStart,
@@ -53,7 +56,7 @@ export function printRecordsArgv(
 }
 
 /** Returns the LSN after the last record that pg_waldump has printed. */
-export function readLastRecordEnd({ stdout, failure }: Result, form: WalFormat): Lsn {
+export function parseLastRecordEnd({ stdout, failure }: Result, form: WalFormat): Lsn {
   if (failure !== undefined) throw new OperationalError(`pg_waldump ${failure}`);
   const line = stdout.trimEnd().split('\n').pop() ?? '';
   const parts = /^rmgr: (\S+)\s+len \(rec\/tot\):\s*\d+\/\s*(\d+), .*?lsn: ([0-9A-F]+\/[0-9A-F]+), .*?desc: (\S+)/.exec(
@@ -69,8 +72,8 @@ export function readLastRecordEnd({ stdout, failure }: Result, form: WalFormat):
 }
 
 /**
- * Returns the LSN after a record. A record continues after the header of the next page, which has 40 bytes in the first page of a segment
- * and 24 in the others (xlog_internal.h).
+ * Returns the LSN after a record. A record that does not fit into a page continues after the next page's header. That header has 40 bytes
+ * in the first page of a segment, and 24 in the others (xlog_internal.h).
  */
 export function calculateRecordEnd(start: Lsn, length: number, { segmentBytes, blockBytes }: WalFormat): Lsn {
   const [block, segment] = [BigInt(blockBytes), BigInt(segmentBytes)];
@@ -92,11 +95,11 @@ export function transactionsArgv(wal: WalSource, { timeline, from, to }: WalSpan
 
 export type Transaction = { readonly xid: string; readonly lsn: string; readonly committed: string };
 
-/** `COMMIT PREPARED` has the transaction 0, and names the prepared transaction before the time. */
+/** Matches a commit record. For `COMMIT PREPARED`, `tx` is 0, and the prepared transaction's xid comes before the timestamp. */
 const commitLine = /tx:\s+(\d+), lsn: (\S+), .*desc: COMMIT(?:_PREPARED (\d+):)? (\d{4}-\d\d-\d\d \d\d:\d\d:\d\d[^;]*)/;
 
-/** Returns the commits that pg_waldump has printed. A rolled-back transaction is no loss. */
-export function readCommits({ stdout }: Result): readonly Transaction[] {
+/** Returns the commits that pg_waldump has printed. Rollbacks are left out, because losing their WAL loses no data. */
+export function parseCommits({ stdout }: Result): readonly Transaction[] {
   return stdout.split('\n').flatMap((line) => {
     const found = commitLine.exec(line);
     const [, own = '', lsn = '', xid = own, committed = ''] = found ?? [];

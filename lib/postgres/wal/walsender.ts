@@ -30,10 +30,10 @@ export async function queryTimelineHistory(
 ): Promise<HistoryAnswer> {
   const { timeoutMs } = from;
   const first = await primary.run(identifySystemArgv(from), { timeoutMs });
-  if (hasNoConnection(first)) return describeSilence(first, from);
-  const timeline = readTimeline(first);
+  if (hasNoConnection(first)) return explainFailedConnection(first, from);
+  const timeline = parseSystemTimeline(first);
   const whole = await primary.run(queryHistoryArgv(from, timeline), { timeoutMs });
-  return hasNoConnection(whole) ? describeSilence(whole, from) : readHistoryAnswer(whole, timeline);
+  return hasNoConnection(whole) ? explainFailedConnection(whole, from) : parseHistoryAnswer(whole, timeline);
 }
 
 function buildPsqlArgv({ psql, service }: Pick<HistoryQuery, 'psql' | 'service'>, commands: readonly string[]): Argv {
@@ -77,7 +77,7 @@ const connectionErrors = [
   'server closed the connection unexpectedly',
 ];
 
-async function describeSilence(result: Result, { notReady }: HistoryQuery): Promise<HistoryAnswer> {
+async function explainFailedConnection(result: Result, { notReady }: HistoryQuery): Promise<HistoryAnswer> {
   if (result.failure === 'timed out') return { silent: 'no answer in time' };
   if (connectionErrors.some((words) => result.stderr.includes(words)))
     return { silent: selectFirstLine(result.stderr) };
@@ -102,13 +102,16 @@ const historyAnswerPattern = new RegExp(
   `^${systemPattern}standby\n(?<standby>[^]*?)readonly\n(?<readonly>[^]*?)history\n(?<history>[^]*)end\n$`,
 );
 
-function readTimeline(result: Result): number {
+function parseSystemTimeline(result: Result): number {
   const found = result.code === 0 ? systemRowPattern.exec(result.stdout)?.groups?.['timeline'] : undefined;
   return found === undefined ? throwInvalidAnswer(result) : Number(found);
 }
 
-/** Returns the answer of the primary. `timeline`: the timeline whose history was requested. */
-export function readHistoryAnswer(result: Result, timeline: number): HistoryAnswer {
+/**
+ * Returns the primary's timeline history and recovery state from the output of `queryHistoryArgv`. `timeline`: the timeline whose history
+ * was requested.
+ */
+export function parseHistoryAnswer(result: Result, timeline: number): HistoryAnswer {
   const sections = result.code === 0 ? historyAnswerPattern.exec(result.stdout)?.groups : undefined;
   if (sections === undefined) return throwInvalidAnswer(result);
   const answers = buildTimelineHistory(sections);
@@ -123,7 +126,7 @@ function isStandbyAnswer({ standby = '', readonly = '' }: Sections): boolean {
   return standby === '' ? readonly === 'on\n' : standby !== 'off\n';
 }
 
-/** Returns the timeline history from an answer, which has it as `00000002.history|…`. Timeline 1 has none. */
+/** Returns the timeline history from psql's output, where it has the form `00000002.history|…`. Timeline 1 has no history file. */
 function buildTimelineHistory(sections: Sections): TimelineHistory {
   const [systemId, id, position, history] = ['system', 'timeline', 'position', 'history'].map(
     (name) => sections[name] ?? '',

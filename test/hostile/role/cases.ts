@@ -14,7 +14,7 @@ import { sourceSizeArgv } from '../../../lib/postgres/data/base-backup.ts';
 import { healthRole, healthRoleSql } from '../../../lib/postgres/server/health-role.ts';
 import { waitForCheckpoint } from '../../../lib/postgres/server/promotion-checkpoint.ts';
 import { serverStatusSql } from '../../../lib/postgres/server/queries.ts';
-import { endConflictsSql } from '../../../lib/postgres/server/replay-conflicts.ts';
+import { terminateConflictingSessionsSql } from '../../../lib/postgres/server/replay-conflicts.ts';
 import { buildPgOptions } from '../../../lib/postgres/client/session-settings.ts';
 import { query } from '../../../lib/postgres/client/session.ts';
 import { serverFactsQuery } from '../../../verify/static/node-script.ts';
@@ -31,7 +31,7 @@ const verifiers = { replicator: 'SCRAM-SHA-256$4096:c2FsdA==$a:b', cloudforms: '
 /** Everything that a session in TypeScript asks. */
 const questions: Readonly<Record<string, string>> = {
   'the agent’s monitor': serverStatusSql,
-  'the agent, before a promotion': endConflictsSql,
+  'the agent, before a promotion': terminateConflictingSessionsSql,
   'cfha status': localReplicationSql,
   'cfha status, what holds a shutdown up': shutdownBlockersSql,
   'cfha verify, records of promotions': primaryTimelineSql,

@@ -2,12 +2,12 @@
 import { existsSync, mkdirSync, chmodSync, rmSync } from 'node:fs';
 import { createConnection, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
-import { localReplicationSql, readLocalReplication } from '../../../operate/status/local-server.ts';
+import { localReplicationSql, parseLocalReplication } from '../../../operate/status/local-server.ts';
 import { watchServer } from '../../../health/watch.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import { createSpawnExec } from '../../../lib/host/processes/spawn.ts';
 import { withServiceClient, type ServiceClient } from '../../../lib/postgres/client/service-file.ts';
-import { readSourceSize, sourceSizeArgv } from '../../../lib/postgres/data/base-backup.ts';
+import { parseSourceSize, sourceSizeArgv } from '../../../lib/postgres/data/base-backup.ts';
 import { healthRoleSql } from '../../../lib/postgres/server/health-role.ts';
 import { waitForCheckpoint } from '../../../lib/postgres/server/promotion-checkpoint.ts';
 import { serverStatusSql, readServerStatus } from '../../../lib/postgres/server/queries.ts';
@@ -18,7 +18,7 @@ import { postgresPrograms } from '../../differential/programs.ts';
 import { hostileDatabase, type HostileDatabase } from '../role/server.ts';
 import { flood, message } from './asking-server.ts';
 import { expectThat, type Case } from './case.ts';
-import { readServerFigures, serverFiguresSql } from '../../../operate/check/server-figures.ts';
+import { parseServerFigures, serverFiguresSql } from '../../../operate/check/server-figures.ts';
 import { feedSchema } from '../../../feed/file/schema.ts';
 import { readFeedFacts } from '../../../feed/look/feed-facts.ts';
 import { readStreams } from '../../../feed/look/stream-facts.ts';
@@ -159,8 +159,8 @@ const program = (name: string, ask: (other: ServiceClient) => Promise<unknown>):
 const clients: readonly Client[] = [
   session('the agent’s monitor, and the look at the other site', serverStatusSql, readServerStatus),
   session('cfha wal', walServerSql, readWalServer),
-  session('cfha status', localReplicationSql, readLocalReplication),
-  session('cfha check', serverFiguresSql, readServerFigures),
+  session('cfha status', localReplicationSql, parseLocalReplication),
+  session('cfha check', serverFiguresSql, parseServerFigures),
   {
     name: 'cfha feed',
     ask: async ({ folder }) => {
@@ -181,7 +181,7 @@ const clients: readonly Client[] = [
   },
   program('who the primary is', (other) =>
     queryTimelineHistory(other, { psql: psql(), service: 'replication', timeoutMs: 3000, notReady: () => Promise.resolve(undefined) })), // prettier-ignore
-  program('how large the primary is', async (other) => readSourceSize(await other.run(sourceSizeArgv(psql(), 'database'), { timeoutMs: 3000 }))), // prettier-ignore
+  program('how large the primary is', async (other) => parseSourceSize(await other.run(sourceSizeArgv(psql(), 'database'), { timeoutMs: 3000 }))), // prettier-ignore
   program('whether the primary has made a checkpoint', (other) => waitForCheckpoint(other, { psql: psql(), left: () => 1500, pause: () => Promise.resolve() })), // prettier-ignore
 ];
 

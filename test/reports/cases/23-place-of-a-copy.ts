@@ -1,6 +1,6 @@
 // A data directory that no copy can take the place of: found before one is wanted.
 import { judgeRegion } from '../../../operate/status/region-status.ts';
-import { readRegionView } from '../../../lib/pacemaker/cib/region-view.ts';
+import { parseRegionView } from '../../../lib/pacemaker/cib/region-view.ts';
 import { judgeStaticChecks } from '../../../verify/static/checks.ts';
 import { expect } from '../../scenarios/waiting.ts';
 import { aNode, facts, recorded } from '../../unit/verify/pretend-nodes.ts';
@@ -23,7 +23,7 @@ export const cases: readonly FunctionCase[] = [
         judgeStaticChecks(facts({ nodes }, cib)).find(({ code }) => code === 'COPY_POSSIBLE');
       expect(verdict(allowed)?.verdict === 'broken', 'verify does not find it');
       expect(verdict(recorded)?.verdict === 'held', 'verify finds it where no copy is allowed');
-      const view = readRegionView({ code: 0, stdout: allowed, stderr: '' }, 'postgresql');
+      const view = parseRegionView({ code: 0, stdout: allowed, stderr: '' }, 'postgresql');
       const status = judgeRegion(view, {
         local: undefined,
         fencing: undefined,

@@ -1,6 +1,6 @@
 // Units that start PostgreSQL beside the cluster, under whatever name.
-import { readScriptOutput } from '../../../bootstrap/inventory/script-output.ts';
-import { readStarters } from '../../../bootstrap/look/postgres-starters.ts';
+import { parseScriptOutput } from '../../../bootstrap/inventory/script-output.ts';
+import { parseStarters } from '../../../bootstrap/look/postgres-starters.ts';
 import { judgeStaticChecks } from '../../../verify/static/checks.ts';
 import { expect } from '../../scenarios/waiting.ts';
 import { aNode, aPlatform, facts } from '../../unit/verify/pretend-nodes.ts';
@@ -28,7 +28,7 @@ export const cases: readonly FunctionCase[] = [
     core: true,
     play: () => {
       const stdout = `starters ${Buffer.from(shown).toString('base64')}\nend\n`;
-      const starters = readStarters(readScriptOutput({ code: 0, stdout, stderr: '' }));
+      const starters = parseStarters(parseScriptOutput({ code: 0, stdout, stderr: '' }));
       const nodes = [aNode('db1', { platform: aPlatform({ starters }) }), aNode('db2')];
       const found = judgeStaticChecks(facts({ nodes })).find(({ code }) => code === 'OTHER_STARTERS');
       const told = found?.evidence.join('; ') ?? 'no such check';

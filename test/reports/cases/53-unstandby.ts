@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { endStandby } from '../../../operate/standby.ts';
-import { readRegionView } from '../../../lib/pacemaker/cib/region-view.ts';
+import { parseRegionView } from '../../../lib/pacemaker/cib/region-view.ts';
 import { expect } from '../../scenarios/waiting.ts';
 import type { FunctionCase } from '../case.ts';
 
@@ -17,7 +17,7 @@ export const cases: readonly FunctionCase[] = [
     before: 'cfha unstandby ended with "db2 is the primary", exit code 0, when db1 was; agents read the same.',
     core: true,
     play: () => {
-      const view = readRegionView({ code: 0, stdout: readFileSync(recorded, 'utf8'), stderr: '' }, undefined);
+      const view = parseRegionView({ code: 0, stdout: readFileSync(recorded, 'utf8'), stderr: '' }, undefined);
       const roles = view.nodes.map(({ name, role }) => `${name}: ${role ?? 'stopped'}`).join(', ');
       expect(roles === 'db1: Promoted, db2: stopped', `the roles are read as ${roles}`);
       const progress = { before: view, done: ['unstandby'], sinceMs: 0, quietMs: 0, nowMs: 0, stopping: false };

@@ -1,6 +1,6 @@
 // The code of a reason, of which Pacemaker keeps the first 127 bytes.
 import { formatExitReason, maxExitReasonBytes, reasons, formatReason, type Reason } from '../../../agent/reasons.ts';
-import { readExitReason } from '../../../operate/status/exit-reason.ts';
+import { parseExitReason } from '../../../operate/status/exit-reason.ts';
 import { expect } from '../../scenarios/waiting.ts';
 import type { FunctionCase } from '../case.ts';
 
@@ -21,10 +21,10 @@ export const cases: readonly FunctionCase[] = [
         `it is kept as ${cut}`,
       );
       for (const code of Object.keys(reasons)) {
-        expect(readExitReason(`[${code}] words`).code === code, `${code} is not read at the beginning`);
-        expect(readExitReason(`words [${code}]`).code === code, `${code} is not read at the end`);
+        expect(parseExitReason(`[${code}] words`).code === code, `${code} is not read at the beginning`);
+        expect(parseExitReason(`words [${code}]`).code === code, `${code} is not read at the end`);
       }
-      const former = readExitReason('db1 can start without loss [HANDOVER_IN');
+      const former = parseExitReason('db1 can start without loss [HANDOVER_IN');
       expect(former.code === 'HANDOVER_INCOMPLETE', `a code that was cut is read as ${former.code ?? 'none'}`);
       return Promise.resolve(cut);
     },

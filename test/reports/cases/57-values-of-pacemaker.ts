@@ -1,6 +1,6 @@
 // Pacemaker's values: every word for a boolean, and both names of an option.
-import { readRegionView } from '../../../lib/pacemaker/cib/region-view.ts';
-import { readCluster } from '../../../lib/pacemaker/cib/state.ts';
+import { parseRegionView } from '../../../lib/pacemaker/cib/region-view.ts';
+import { parseCluster } from '../../../lib/pacemaker/cib/state.ts';
 import { expect } from '../../scenarios/waiting.ts';
 import type { FunctionCase } from '../case.ts';
 
@@ -21,7 +21,7 @@ export const cases: readonly FunctionCase[] = [
       for (const name of ['stonith-enabled', 'fencing-enabled'])
         for (const value of [...words.off, ...words.on]) {
           const answer = { code: 0, stdout: cib(name, value), stderr: '' };
-          const read = [readRegionView(answer, 'pg').stonith, readCluster(answer, 'pg').fencing];
+          const read = [parseRegionView(answer, 'pg').stonith, parseCluster(answer, 'pg').fencing];
           const right = words.on.includes(value);
           expect(read.every((one) => one === right), `${name}=${value} is read as ${read.join(' and ')}`);
         }

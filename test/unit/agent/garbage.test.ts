@@ -8,7 +8,7 @@ import { parseRepModeConf } from '../../../agent/rules/sync/sync-names.ts';
 import { validateAction } from '../../../agent/rules/validate.ts';
 import { classifyServer, type Snapshot } from '../../../agent/snapshot.ts';
 import { findPassword } from '../../../lib/postgres/client/passfile.ts';
-import { readPidFile } from '../../../lib/postgres/server/pidfile.ts';
+import { parsePidFile } from '../../../lib/postgres/server/pidfile.ts';
 import { parameters } from '../../../meta/parameters.ts';
 import { aCall, aNode, anAnswer, aSnapshot, aSnapshotOfEachState } from './pretend-region.ts';
 
@@ -77,7 +77,7 @@ describe('files of garbage', () => {
   it('of a megabyte say nothing', () => {
     const large = 'a:'.repeat(500_000);
     expect([
-      readPidFile(large),
+      parsePidFile(large),
       parseRepModeConf(large),
       findPassword(large, { host: 'a', port: 'a', database: 'a', user: 'a' }),
     ]).toEqual([undefined, undefined, undefined]);

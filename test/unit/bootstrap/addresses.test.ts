@@ -5,7 +5,7 @@ import { reachGoals } from '../../../bootstrap/apply/goal-loop.ts';
 import { listPortOpenings } from '../../../bootstrap/files/firewall.ts';
 import { listRouteFiles } from '../../../bootstrap/files/storage.ts';
 import { listFenceDevices } from '../../../bootstrap/inventory/fence-devices.ts';
-import { formatPortTest, describeFirstRing } from '../../../bootstrap/look/port-test.ts';
+import { formatPortTest, buildFirstRingTest } from '../../../bootstrap/look/port-test.ts';
 import { buildDesiredConfiguration } from '../../../bootstrap/plan/cib/desired-configuration.ts';
 import { findPrimary } from '../../../bootstrap/plan/goals/region.ts';
 import { listGoals } from '../../../bootstrap/plan/plan.ts';
@@ -89,7 +89,7 @@ describe('a region with IPv6 addresses alone', () => {
   }); // prettier-ignore
 
   it('tests its ports with sockets of that family', () => {
-    const program = formatPortTest(describeFirstRing(six), 'db1', { token: 'x', seconds: 1 });
+    const program = formatPortTest(buildFirstRingTest(six), 'db1', { token: 'x', seconds: 1 });
     expect(program).toMatch(/^own = "fd00:77::11"\nothers = \["fd00:77::12"\]/);
   });
 

@@ -14,7 +14,7 @@ import { parseRegionFile } from '../../../bootstrap/region-file/region-file.ts';
 import { listRegionFileKeys } from '../../../bootstrap/region-file/key-list.ts';
 import { initCommand, schemaCommand } from '../../../bootstrap/region-file/init/command.ts';
 import { regionFileSchema } from '../../../bootstrap/region-file/schema.ts';
-import { readConfiguration } from '../../../lib/pacemaker/cib/configuration.ts';
+import { parseCibConfiguration } from '../../../lib/pacemaker/cib/configuration.ts';
 import { aContext } from './pretend-hosts.ts';
 
 const answers: Answers = {
@@ -91,7 +91,7 @@ const cib = `<cib><configuration>
 function running(changes: Partial<RunningCluster> = {}): RunningCluster {
   return {
     corosync: { name: 'old', nodes: [{ name: 'db1', address: '10.77.0.11' }, { name: 'db2', address: '10.77.0.12' }], twoNode: true, waitForAll: true },
-    configuration: readConfiguration(cib),
+    configuration: parseCibConfiguration(cib),
     server: { databases: [{ name: 'vmdb', owner: 'root' }], networks: ['10.77.0.0/22'] },
     ...changes,
   };
@@ -132,14 +132,14 @@ describe('a region file of a running cluster', () => {
 
   it('has no secret option of a fence device, but a note about it', () => {
     const text = cib.replace('name="username" value="cfha"', 'name="secret_key" value="geheim"');
-    const made = deriveRegionFile(running({ configuration: readConfiguration(text) }));
+    const made = deriveRegionFile(running({ configuration: parseCibConfiguration(text) }));
     expect('file' in made && JSON.stringify([made.file, made.notes])).not.toContain('geheim');
     expect(made).toMatchObject({ notes: expect.arrayContaining([expect.stringContaining('option secret_key of the fence device vc')]) });
   }); // prettier-ignore
 
   it('has TLS if the standbys verify the primary', () => {
     const text = cib.replace('password=geheim', 'sslmode=verify-full sslrootcert=/var/lib/postgresql/.cfha/ca.pem');
-    const made = deriveRegionFile(running({ configuration: readConfiguration(text) }));
+    const made = deriveRegionFile(running({ configuration: parseCibConfiguration(text) }));
     expect(made).toMatchObject({ file: { tls: { issue: 'internal' } } });
     expect(deriveRegionFile(running())).not.toMatchObject({ file: { tls: expect.anything() } });
   });
@@ -168,14 +168,14 @@ describe('a region file of a running cluster', () => {
     expect(deriveRegionFile(bare)).toMatchObject({
       notes: expect.arrayContaining([expect.stringMatching(/did not answer/)]),
     });
-    const empty = readConfiguration('<cib><configuration><resources/></configuration></cib>');
+    const empty = parseCibConfiguration('<cib><configuration><resources/></configuration></cib>');
     expect(deriveRegionFile(running({ configuration: empty }))).toHaveProperty('problem');
   });
 });
 
 describe('the recorded cluster of the reference architecture', () => {
   const recording = join(import.meta.dirname, '../../recordings/cibadmin/2.1.5/by-hand.xml');
-  const configuration = readConfiguration(readFileSync(recording, 'utf8'));
+  const configuration = parseCibConfiguration(readFileSync(recording, 'utf8'));
 
   it('differs from its region file in the agent’s parameters, and not in ids, constraints or other resources', () => {
     const made = deriveRegionFile(running({ configuration }));

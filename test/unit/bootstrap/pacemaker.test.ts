@@ -12,7 +12,11 @@ import {
   type DesiredConfiguration,
 } from '../../../bootstrap/plan/cib/desired-configuration.ts';
 import { derivedParameters, settableParameterNames } from '../../../bootstrap/region-file/schema/agent.ts';
-import { emptyConfiguration, readConfiguration, type Configuration } from '../../../lib/pacemaker/cib/configuration.ts';
+import {
+  emptyConfiguration,
+  parseCibConfiguration,
+  type Configuration,
+} from '../../../lib/pacemaker/cib/configuration.ts';
 import { createCibEditor } from '../../../lib/pacemaker/pcs.ts';
 import { parameters } from '../../../meta/parameters.ts';
 import { aContext, aSpec, three } from './pretend-hosts.ts';
@@ -27,13 +31,13 @@ const recorded = readFileSync(join(import.meta.dirname, '../../recordings/cibadm
 
 describe('the configuration wanted', () => {
   it('is what pcs made of the commands (recorded)', () => {
-    const found = readConfiguration(recorded);
+    const found = parseCibConfiguration(recorded);
     expect(findCibDifferences(wanted, found)).toEqual([]);
     expect(hasPostgresResource(spec, found)).toBe(true);
   });
 
   it('differs from any other, with what is not as it was', () => {
-    const found = readConfiguration(
+    const found = parseCibConfiguration(
       recorded
         .replace('value="LATEST"', 'value="x"')
         .replace('name="ip" value="10.77.0.100"', 'name="ip" value="10.77.0.9"')
@@ -53,10 +57,10 @@ describe('the configuration wanted', () => {
       .replaceAll('kind="Optional"', 'score="0"');
     const cluster = { resources: { clone: 'postgresql-ms', vip: 'vip_db' } };
     expect(text).toContain('score="0"');
-    expect(findCibDifferences(buildDesiredConfiguration(aSpec({ cluster }), layout), readConfiguration(text))).toEqual(
-      [],
-    );
-    expect(findCibDifferences(wanted, readConfiguration(text))).not.toEqual([]);
+    expect(
+      findCibDifferences(buildDesiredConfiguration(aSpec({ cluster }), layout), parseCibConfiguration(text)),
+    ).toEqual([]);
+    expect(findCibDifferences(wanted, parseCibConfiguration(text))).not.toEqual([]);
   });
 
   it('names only parameters that the agent has', () => {
@@ -138,7 +142,7 @@ describe('a difference', () => {
       expect(after).not.toBe(xml);
       return after;
     }, recorded);
-    const found = readConfiguration(text);
+    const found = parseCibConfiguration(text);
     return findCibDifferences(wanted, found).map((one) => ({
       restarts: one.restarts !== undefined,
       commands: one.commands(createCibEditor('/f', dialect)).map((argv) => argv.slice(3).join(' ')),
@@ -170,7 +174,7 @@ describe('a difference', () => {
 
   it('names the value of a parameter that the region file does not set', () => {
     const set = 'name="stop_escalate" value="30"/><nvpair id="s" name="rep_mode"';
-    const [one] = findCibDifferences(wanted, readConfiguration(recorded.replace('name="rep_mode"', set)));
+    const [one] = findCibDifferences(wanted, parseCibConfiguration(recorded.replace('name="rep_mode"', set)));
     expect(one?.descriptions).toEqual([
       'resource postgresql: stop_escalate is 30, and the region file does not set it',
     ]);
@@ -178,7 +182,7 @@ describe('a difference', () => {
 
   it('is no parameter that the region file sets to nothing and the cluster does not have', () => {
     const desired = buildDesiredConfiguration(aSpec({ agent: { parameters: { start_opt: '' } } }), layout);
-    expect(findCibDifferences(desired, readConfiguration(recorded))).toEqual([]);
+    expect(findCibDifferences(desired, parseCibConfiguration(recorded))).toEqual([]);
   });
 
   it('of an operation replaces the one in its way, and leaves an administrator’s own', () => {
@@ -197,7 +201,7 @@ describe('a difference', () => {
   it('of both intervals removes both monitors first: pcs refuses a second one with the same interval', () => {
     const desired = buildDesiredConfiguration(aSpec({ agent: { intervals: { primary: 2, standby: 3 } } }), layout);
     const all = listEditCommands(
-      findCibDifferences(desired, readConfiguration(recorded)),
+      findCibDifferences(desired, parseCibConfiguration(recorded)),
       createCibEditor('/f', dialect),
     );
     expect(
@@ -219,7 +223,7 @@ describe('a difference', () => {
     const inCluster = (timeout: string) => {
       const xml = recorded.replace(/(<op [^>]*name="start"[^>]*)timeout="60s"/, `$1timeout="${timeout}"`);
       expect(xml === recorded).toBe(timeout === '60s');
-      return readConfiguration(xml);
+      return parseCibConfiguration(xml);
     };
     const commandsFor = (timeouts: object, timeout: string) => {
       const desired = buildDesiredConfiguration(aSpec({ agent: { timeouts } }), layout);
@@ -239,18 +243,18 @@ describe('a difference', () => {
     it('a longer one is no drift after pcs has removed on-fail with it', () => {
       const xml = recorded.replace(/(<op [^>]*name="start"[^>]*)timeout="60s" on-fail="restart"/, '$1timeout="900s"');
       expect(xml).not.toBe(recorded);
-      expect(findCibDifferences(wanted, readConfiguration(xml))).toEqual([]);
+      expect(findCibDifferences(wanted, parseCibConfiguration(xml))).toEqual([]);
     });
 
     it('a longer one stays when its operation is repaired', () => {
       const xml = recorded.replace(/(<op [^>]*name="start"[^>]*)timeout="60s"/, '$1timeout="900s"').replace(/(<op (?=[^>]*name="start")[^>]*)on-fail="restart"/, '$1on-fail="block"');
-      const all = listEditCommands(findCibDifferences(wanted, readConfiguration(xml)), createCibEditor('/f', dialect));
+      const all = listEditCommands(findCibDifferences(wanted, parseCibConfiguration(xml)), createCibEditor('/f', dialect));
       expect(all.map((argv) => argv.slice(3).join(' '))).toContain('resource op add postgresql start interval=0s timeout=900s on-fail=restart');
     }); // prettier-ignore
   });
 
   it('of the agent is nothing that is mended', () => {
-    const found = readConfiguration(recorded.replaceAll('type="cfpgsql"', 'type="pgsql"'));
+    const found = parseCibConfiguration(recorded.replaceAll('type="cfpgsql"', 'type="pgsql"'));
     expect(findForeignResources(wanted, found)).toEqual([
       { resource: 'postgresql', found: 'ocf:custom:pgsql', wanted: 'ocf:custom:cfpgsql' },
     ]);
@@ -258,7 +262,7 @@ describe('a difference', () => {
 });
 
 describe('a part that another tool has removed', () => {
-  const whole = readConfiguration(recorded);
+  const whole = parseCibConfiguration(recorded);
   const { fencing, pgvip, postgresql } = whole.resources;
   const [colocation = {}, ...orders] = whole.constraints;
   const describeAll = (found: Configuration) => findCibDifferences(wanted, found).flatMap((one) => one.descriptions);

@@ -12,7 +12,7 @@ import { regionFileSchema, type RegionSpec } from '../../../bootstrap/region-fil
 import type { Survey } from '../../../bootstrap/inventory/survey.ts';
 import { hashText } from '../../../lib/host/files/transfer.ts';
 import type { Cluster } from '../../../lib/pacemaker/cib/state.ts';
-import { readFenceMetadata } from '../../../lib/pacemaker/fence-metadata.ts';
+import { parseFenceMetadata } from '../../../lib/pacemaker/fence-metadata.ts';
 import { selectDialect } from '../../../lib/pacemaker/dialect.ts';
 import { emptyConfiguration, type Configuration } from '../../../lib/pacemaker/cib/configuration.ts';
 import type { Values } from '../../../lib/pacemaker/cib/element.ts';
@@ -42,7 +42,7 @@ export const passwords = {
 
 /** Recorded metadata of fence agents. */
 export const metadata = (agent: string) =>
-  readFenceMetadata(readFileSync(join(import.meta.dirname, `../../recordings/fence/${agent}.xml`), 'utf8'));
+  parseFenceMetadata(readFileSync(join(import.meta.dirname, `../../recordings/fence/${agent}.xml`), 'utf8'));
 
 /** Corosync's quorum settings for nodes of which the majority continues. */
 export const alone = { twoNode: false, waitForAll: false };

@@ -1,10 +1,10 @@
 import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
-import { readScriptOutput } from '../../../bootstrap/inventory/script-output.ts';
+import { parseScriptOutput } from '../../../bootstrap/inventory/script-output.ts';
 import { formatLookScript, formatServerFactsSql } from '../../../bootstrap/look/look-script.ts';
-import { formatProbeScript, readProbe } from '../../../bootstrap/look/probe.ts';
-import { readFacts } from '../../../bootstrap/look/facts-reader.ts';
-import { readSurvey, formatSurveyScript } from '../../../bootstrap/inventory/survey.ts';
+import { formatProbeScript, parseProbeOutput } from '../../../bootstrap/look/probe.ts';
+import { parseHostFacts } from '../../../bootstrap/look/facts-reader.ts';
+import { parseSurvey, formatSurveyScript } from '../../../bootstrap/inventory/survey.ts';
 import { OperationalError, type Result } from '../../../lib/host/processes/exec.ts';
 import { createSpawnExec } from '../../../lib/host/processes/spawn.ts';
 import { aContext, aSpec } from './pretend-hosts.ts';
@@ -54,7 +54,7 @@ end
 
 describe('the survey', () => {
   it('is read', () => {
-    expect(readSurvey(printed(survey))).toEqual({
+    expect(parseSurvey(printed(survey))).toEqual({
       name: 'db1', root: true, machine: 'x86_64', family: 'debian', programs: ['pcs'], servers: { 15: '/usr/lib/postgresql/15/bin' },
       serverVersions: { 15: '15.14' }, absentServerPrograms: [], system: 'debian 12', versions: { pacemaker: '2.1.5', pcs: '0.11.5' }, glibc: '2.36', machineId: 'a1', clockSynchronised: false,
       selinux: '', apparmor: [], watchdog: false, vipSkipsDetection: true, postgresIds: '105:111', locales: ['C', 'C.utf8'], masked: ['pcsd.service'], fenceAgents: { fence_x: { options: [{ name: 'ip', required: true, deprecated: false, type: 'string', choices: [] }] } },
@@ -66,13 +66,13 @@ describe('the survey', () => {
       argv: ['sh', '-s'],
       input: formatSurveyScript(['sh', 'no-such-program']),
     });
-    expect(readSurvey(result).programs).toEqual(['sh']);
+    expect(parseSurvey(result).programs).toEqual(['sh']);
   });
 });
 
 describe('a look', () => {
   it('is read', () => {
-    const { host, known } = readFacts(printed(look), 'postgresql');
+    const { host, known } = parseHostFacts(printed(look), 'postgresql');
     expect(known).toBe('1:2:3=abc');
     expect(host).toEqual({
       files: { '/etc/cfha/fencing.password': { sha256: `0${'a'.repeat(63)}`, mode: '0600', owner: 'root' } },
@@ -114,7 +114,7 @@ describe('a look', () => {
       input: formatLookScript(spec, nowhere, { known: "a'b" }),
     });
     expect(result.stderr).not.toMatch(/cannot open|No such file/); // it would be quoted as why a connection was lost
-    const { host } = readFacts(result, 'postgresql');
+    const { host } = parseHostFacts(result, 'postgresql');
     expect(host.data).toEqual({ state: 'absent' });
     expect(host.server).toEqual({ state: 'stopped' });
   });
@@ -127,11 +127,11 @@ describe('a look', () => {
 describe('a probe', () => {
   it('is read', () => {
     const list = base64('dc1-db1-vm,4201\ndc1-db2-vm,4202\n');
-    expect(readProbe(printed(`used 10.77.0.100\nlink 10.77.0.100\nroom 2048 ext4 ro /var/lib\nmachines a ${list}\nmachines b\nclosed 5403\nend\n`))).toEqual({
+    expect(parseProbeOutput(printed(`used 10.77.0.100\nlink 10.77.0.100\nroom 2048 ext4 ro /var/lib\nmachines a ${list}\nmachines b\nclosed 5403\nend\n`))).toEqual({
       vipsUsed: ['10.77.0.100'], vipsOnLink: ['10.77.0.100'], portUsed: false, space: { free: 2048, kind: 'ext4', readOnly: true, at: '/var/lib' },
       source: undefined, fencing: { a: { machines: ['dc1-db1-vm', 'dc1-db2-vm'] }, b: { machines: [] } }, quorumClosed: ['5403'], starters: [],
     }); // prettier-ignore
-    expect(readProbe(printed(`failed a ${base64('no login\n')}\nend\n`)).fencing).toEqual({
+    expect(parseProbeOutput(printed(`failed a ${base64('no login\n')}\nend\n`)).fencing).toEqual({
       a: { failed: 'no login' },
     });
   });
@@ -139,7 +139,7 @@ describe('a probe', () => {
   it('runs on this host and finds the room for a directory that is not there yet', async () => {
     const context = aContext(aSpec({ postgres: { ...aSpec().postgres, data: '/no/such/data' } }));
     const result = await createSpawnExec()({ argv: ['sh', '-s'], input: formatProbeScript(context) });
-    const { space: room, fencing } = readProbe(result);
+    const { space: room, fencing } = parseProbeOutput(result);
     expect(room).toMatchObject({ at: '/', readOnly: false });
     expect(room.free).toBeGreaterThan(0);
     expect(fencing['fencing']).toHaveProperty('failed');
@@ -153,7 +153,7 @@ describe('a probe', () => {
 describe('no reader', () => {
   it.each([['survey', survey], ['look', look]])('takes a truncated %s for a whole one', async (_, whole) => {
     for (let length = 0; length < whole.length; length++) {
-      expect(() => readScriptOutput(printed(whole.slice(0, length)))).toThrow(OperationalError);
+      expect(() => parseScriptOutput(printed(whole.slice(0, length)))).toThrow(OperationalError);
     }
     await Promise.resolve();
   }); // prettier-ignore
@@ -161,7 +161,7 @@ describe('no reader', () => {
   it('crashes on garbage otherwise than by saying so', () => {
     const property = fc.property(fc.string(), (noise) => {
       try {
-        readFacts(printed(`${noise}\ndata absent\nend\n`), 'postgresql');
+        parseHostFacts(printed(`${noise}\ndata absent\nend\n`), 'postgresql');
       } catch (error) {
         if (!(error instanceof OperationalError) && !(error instanceof SyntaxError)) throw error;
       }
@@ -170,6 +170,6 @@ describe('no reader', () => {
   });
 
   it('takes the output of a failed script', () => {
-    expect(() => readScriptOutput(printed(survey, 1))).toThrow(OperationalError);
+    expect(() => parseScriptOutput(printed(survey, 1))).toThrow(OperationalError);
   });
 });

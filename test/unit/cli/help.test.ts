@@ -1,9 +1,9 @@
 import { describe, expect, it } from '@jest/globals';
 import yargs from 'yargs';
 import { addSitesCommands } from '../../../cli/commands/sites/index.ts';
-import { listCommands, recordProgram, type Parameter } from '../../../scripts/share/commands.ts';
+import { listCommands, recordCommandTree, type Parameter } from '../../../scripts/share/commands.ts';
 
-const recorded = listCommands(recordProgram()).slice(1);
+const recorded = listCommands(recordCommandTree()).slice(1);
 
 describe('the help', () => {
   it('finds the commands', () => {

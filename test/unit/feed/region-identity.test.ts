@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals';
-import { findWrongSource, parseConnectionTarget } from '../../../feed/rules/region-identity.ts';
+import { describeWrongSource, parseConnectionTarget } from '../../../feed/rules/region-identity.ts';
 import { aCandidate } from './pretend-feed.ts';
 
 it.each([
@@ -22,5 +22,5 @@ it.each([
   ['only rows of another region', { ids: { vms: [20e12, 21e12], hosts: undefined } }, true],
   ['the role of a standby', { inRecovery: true }, true],
 ] as const)('a server with %s', (_, facts, isWrong) =>
-  expect(findWrongSource(aCandidate({ facts })) !== undefined).toBe(isWrong),
+  expect(describeWrongSource(aCandidate({ facts })) !== undefined).toBe(isWrong),
 );

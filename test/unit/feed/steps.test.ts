@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import { planRemoval, planSkip, planEnabledState } from '../../../feed/rules/steps/change-steps.ts';
+import { planRemoval, planSkip, planEnableOrDisable } from '../../../feed/rules/steps/change-steps.ts';
 import { planFeed } from '../../../feed/rules/steps/init-steps.ts';
 import { disableStatementLoggingSql } from '../../../lib/postgres/sql/secret-statements.ts';
 import { aCandidate, aGlobal, aSubscription } from './pretend-feed.ts';
@@ -112,8 +112,8 @@ describe('cfha feed remove', () => {
 
 describe('cfha feed pause and resume', () => {
   it('change only a subscription in another state', () => {
-    expect(planEnabledState(10, aSubscription, true)).toEqual([]);
-    expect(statements(planEnabledState(10, aSubscription, false))).toBe(
+    expect(planEnableOrDisable(10, aSubscription, true)).toEqual([]);
+    expect(statements(planEnableOrDisable(10, aSubscription, false))).toBe(
       'alter subscription "region_10_subscription" disable',
     );
   });

@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals';
-import { readRowChanges, type Message } from '../../../feed/rules/transaction.ts';
+import { parseRowChanges, type Message } from '../../../feed/rules/transaction.ts';
 
 /** Recorded from PostgreSQL 15: changes of vms (id, name) and t (name, id), without the commit. */
 const recorded = `42000000000153099800030662aa50c3dc000002d5
@@ -17,7 +17,7 @@ const messages = recorded
   .map((content): Message => ({ kind: String.fromCharCode(parseInt(content.slice(0, 2), 16)), content }));
 
 const format = (all: readonly Message[]): readonly string[] =>
-  readRowChanges(all).map(({ kind, table, id }) => `${kind} ${table} ${id ?? '-'}`);
+  parseRowChanges(all).map(({ kind, table, id }) => `${kind} ${table} ${id ?? '-'}`);
 
 it('reads table and ID of each change, wherever the column id is', () =>
   expect(format(messages)).toEqual([

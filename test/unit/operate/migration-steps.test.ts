@@ -8,7 +8,7 @@ import {
   type MigrationProgress,
   type TargetAgent,
 } from '../../../operate/migration/steps.ts';
-import { readResourceState, setPropertyArgv, type ResourceState } from '../../../lib/pacemaker/cib/migration.ts';
+import { parseResourceState, setPropertyArgv, type ResourceState } from '../../../lib/pacemaker/cib/migration.ts';
 
 /** A simulated running cluster. `lacking`: nodes on which the new agent is not installed. */
 class PretendCluster {
@@ -233,7 +233,7 @@ describe('the CIB of a running cluster', () => {
   it('tells agent, parameters, maintenance mode and what runs where, notifications aside', () => {
     const primary = node('db1', operation('promote', 3, 0) + operation('start', 2, 0) + operation('notify', 5, 0));
     const standby = node('db2', operation('monitor', 4, 0) + operation('start', 2, 0));
-    expect(readResourceState(cib(primary + standby + '<node_state uname="db3" join="down"/>'), 'pg')).toEqual({
+    expect(parseResourceState(cib(primary + standby + '<node_state uname="db3" join="down"/>'), 'pg')).toEqual({
       agent: agentNames.pgsql,
       parameters: { pgdata: '/d', restart_on_promote: 'true' },
       maintenance: true,
@@ -242,12 +242,12 @@ describe('the CIB of a running cluster', () => {
   });
 
   it('does not take a monitor from before a stop for one that is repeated', () => {
-    const running = readResourceState(cib(node('db1', operation('monitor', 3, 8) + operation('start', 7, 0))), 'pg');
+    const running = parseResourceState(cib(node('db1', operation('monitor', 3, 8) + operation('start', 7, 0))), 'pg');
     expect(running.probes).toEqual({ db1: { type: 'pgsql', code: 0, recurring: false } });
   });
 
   it('of another kind is refused', () => {
-    expect(() => readResourceState('<other/>', 'pg')).toThrow('not a CIB');
-    expect(() => readResourceState('', 'pg')).toThrow();
+    expect(() => parseResourceState('<other/>', 'pg')).toThrow('not a CIB');
+    expect(() => parseResourceState('', 'pg')).toThrow();
   });
 });

@@ -2,12 +2,12 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import { pauseArgv } from '../../../lib/pacemaker/cib/pause.ts';
-import { readResourceState } from '../../../lib/pacemaker/cib/migration.ts';
-import { readRegionView } from '../../../lib/pacemaker/cib/region-view.ts';
+import { parseResourceState } from '../../../lib/pacemaker/cib/migration.ts';
+import { parseRegionView } from '../../../lib/pacemaker/cib/region-view.ts';
 import { pauseRegion, resumeRegion } from '../../../operate/pause.ts';
 import type { ServerStates } from '../../../operate/status/pause-end.ts';
 import { judgeRegion } from '../../../operate/status/region-status.ts';
-import { exchangeRoles } from '../../../operate/switchover/switchover.ts';
+import { createSwitchoverCommand } from '../../../operate/switchover/switchover.ts';
 import { formatCaller } from '../../../lib/host/identity.ts';
 import { isValidReason, parsePauseDuration } from '../../../operate/time-input.ts';
 import { aNodeView, aView, play, primary, standby } from './pretend-view.ts';
@@ -23,7 +23,7 @@ describe('a pause in the CIB', () => {
   const recorded = readFileSync(join(import.meta.dirname, '../../recordings/cibadmin/2.1.5/region.xml'), 'utf8');
   const set = pauseArgv(wanted).at(-1)?.replace('--xml-text=', '') ?? '';
   const withOptions = (xml: string) => recorded.replace('</crm_config>', `${xml}</crm_config>`);
-  const viewAt = (xml: string, now: number) => readRegionView({ code: 0, stdout: xml, stderr: '' }, undefined, now);
+  const viewAt = (xml: string, now: number) => parseRegionView({ code: 0, stdout: xml, stderr: '' }, undefined, now);
 
   it('is read as it was written, and ends at its time', () => {
     expect(viewAt(withOptions(set), until - 1)).toMatchObject({ maintenance: true, pause: wanted });
@@ -38,8 +38,8 @@ describe('a pause in the CIB', () => {
   });
 
   it('is maintenance mode for cfha migrate, too', () => {
-    expect(readResourceState(withOptions(set), 'postgresql', until - 1).maintenance).toBe(true);
-    expect(readResourceState(withOptions(set), 'postgresql', until).maintenance).toBe(false);
+    expect(parseResourceState(withOptions(set), 'postgresql', until - 1).maintenance).toBe(true);
+    expect(parseResourceState(withOptions(set), 'postgresql', until).maintenance).toBe(false);
   });
 
   it.each([['false', false], ['true', true]])('gives way to maintenance-mode=%s without a rule', (value, maintenance) => {
@@ -186,14 +186,14 @@ describe('a paused region', () => {
   });
 
   it('refuses a switchover', () => {
-    expect(exchangeRoles(undefined, new Date(0)).plan(paused)).toMatchObject({ todo: 'cfha resume' });
+    expect(createSwitchoverCommand(undefined, new Date(0)).plan(paused)).toMatchObject({ todo: 'cfha resume' });
   });
 }); // prettier-ignore
 
 describe('maintenance mode after an interrupted cfha migrate', () => {
   const recorded = readFileSync(join(import.meta.dirname, '../../recordings/cibadmin/2.1.5/region.xml'), 'utf8');
   const option = '<cluster_property_set id="x"><nvpair id="m" name="maintenance-mode" value="true"/></cluster_property_set>';
-  const read = (xml: string) => readRegionView({ code: 0, stdout: xml.replace('</crm_config>', `${option}</crm_config>`), stderr: '' }, undefined);
+  const read = (xml: string) => parseRegionView({ code: 0, stdout: xml.replace('</crm_config>', `${option}</crm_config>`), stderr: '' }, undefined);
 
   it('is ended by the other half of the change, because Pacemaker would restart PostgreSQL', () => {
     const view = read(recorded.replaceAll('type="cfpgsql" class="ocf"', 'type="pgsql" class="ocf"'));

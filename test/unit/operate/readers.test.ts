@@ -2,11 +2,11 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
-import { readLocalReplication } from '../../../operate/status/local-server.ts';
-import { readRegionView } from '../../../lib/pacemaker/cib/region-view.ts';
+import { parseLocalReplication } from '../../../operate/status/local-server.ts';
+import { parseRegionView } from '../../../lib/pacemaker/cib/region-view.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
-import { readUnreachableNodes } from '../../../lib/pacemaker/corosync-links.ts';
-import { readFenceHistory } from '../../../lib/pacemaker/fence-history.ts';
+import { parseUnreachableNodes } from '../../../lib/pacemaker/corosync-links.ts';
+import { parseFenceHistory } from '../../../lib/pacemaker/fence-history.ts';
 import { describeCibQueryFailure } from '../../../operate/command-run.ts';
 
 const recorded = readFileSync(join(import.meta.dirname, '../../recordings/cibadmin/2.1.5/region.xml'), 'utf8');
@@ -24,7 +24,7 @@ function readable(read: () => unknown): boolean {
 
 describe('the region in a CIB', () => {
   it('is read from a recorded one', () => {
-    expect(readRegionView(answer(recorded), undefined)).toMatchObject({
+    expect(parseRegionView(answer(recorded), undefined)).toMatchObject({
       resource: 'postgresql',
       clone: 'postgresql-clone',
       nodes: [
@@ -39,7 +39,7 @@ describe('the region in a CIB', () => {
 
   it('knows that a former primary which is being started is none', () => {
     const file = join(import.meta.dirname, '../../recordings/cibadmin/2.1.5/starting-again.xml');
-    const { nodes, vip } = readRegionView(answer(readFileSync(file, 'utf8')), undefined);
+    const { nodes, vip } = parseRegionView(answer(readFileSync(file, 'utf8')), undefined);
     expect(nodes.map(({ name, role }) => [name, role])).toEqual([['db1', 'Promoted'], ['db2', undefined]]);
     expect(vip?.on).toBe('db1');
   }); // prettier-ignore
@@ -49,13 +49,13 @@ describe('the region in a CIB', () => {
       '<lrm_rsc_op id="pgvip_last_0" operation="start" call-id="-1" rc-code="193" op-status="-1" interval="0"/>';
     const again = recorded.replace(/<lrm_rsc_op id="pgvip_last_0"[^>]*operation="start"[^>]*>/, pending);
     expect(again).toContain(pending);
-    expect(readRegionView(answer(again), undefined).vip?.on).toBeUndefined();
+    expect(parseRegionView(answer(again), undefined).vip?.on).toBeUndefined();
   });
 
   it('knows that fencing is off by any word and by either name', () => {
     const off = (name: string, value: string) => recorded.replace(/name="stonith-enabled" value="true"/, `name="${name}" value="${value}"`);
     for (const [name, value] of [['stonith-enabled', 'off'], ['stonith-enabled', 'No'], ['stonith-enabled', '0'], ['fencing-enabled', 'false']] as const)
-      expect([name, value, readRegionView(answer(off(name, value)), undefined).stonith]).toEqual([name, value, false]);
+      expect([name, value, parseRegionView(answer(off(name, value)), undefined).stonith]).toEqual([name, value, false]);
   }); // prettier-ignore
 
   describe('names the virtual IP of the clients', () => {
@@ -88,12 +88,12 @@ describe('the region in a CIB', () => {
       ['that is the one for standbys too', recorded, 'pgvip'],
       ['that follows nothing', recorded.replace(/<rsc_colocation [^>]*>/, ''), 'pgvip'],
     ])('%s', (_, cib, id) => {
-      expect(readRegionView(answer(cib), 'postgresql').vip?.id).toBe(id);
+      expect(parseRegionView(answer(cib), 'postgresql').vip?.id).toBe(id);
     });
 
     it('or none', () => {
       const without = masterIp('10.77.0.101').replace(/<rsc_colocation [^>]*>/, '');
-      expect(readRegionView(answer(without), 'postgresql').vip).toBeUndefined();
+      expect(parseRegionView(answer(without), 'postgresql').vip).toBeUndefined();
     });
   });
 
@@ -103,17 +103,17 @@ describe('the region in a CIB', () => {
       .replace('<constraints>', '<constraints><rsc_location id="b" rsc="postgresql-clone"><rule id="r" score="-INFINITY"><expression id="e" attribute="#uname" operation="eq" value="db1"/></rule></rsc_location>')
       .replace('<nvpair id="nodes-2-', '<nvpair id="s" name="standby" value="on"/><nvpair id="nodes-2-')
       .replace('name="have-watchdog" value="false"', 'name="maintenance-mode" value="true"'); // prettier-ignore
-    const view = readRegionView(answer(changed), 'postgresql');
+    const view = parseRegionView(answer(changed), 'postgresql');
     expect(view).toMatchObject({ maintenance: true, bans: [{ id: 'b', node: 'db1' }] });
     expect(view.nodes[1]).toMatchObject({ failures: Infinity, standby: true, reason: undefined });
     const failed = recorded.replaceAll('rc-code="0"', 'rc-code="1" exit-reason="[LOCKED] locked"');
-    expect(readRegionView(answer(failed), 'postgresql').nodes[1]?.reason).toBe('[LOCKED] locked');
+    expect(parseRegionView(answer(failed), 'postgresql').nodes[1]?.reason).toBe('[LOCKED] locked');
   });
 
   it('is refused when it is something else, with the resources there are', () => {
-    expect(() => readRegionView(answer(recorded), 'mysql')).toThrow(/has: postgresql/);
+    expect(() => parseRegionView(answer(recorded), 'mysql')).toThrow(/has: postgresql/);
     const cut = (text: string) => fc.integer({ min: 0, max: text.length - 1 }).map((at) => text.slice(0, at));
-    fc.assert(fc.property(fc.oneof(fc.string(), cut(recorded)), (text) => readable(() => readRegionView(answer(text), undefined))));
+    fc.assert(fc.property(fc.oneof(fc.string(), cut(recorded)), (text) => readable(() => parseRegionView(answer(text), undefined))));
   }); // prettier-ignore
 });
 
@@ -121,9 +121,9 @@ describe('what the server says', () => {
   it('is read', () => {
     const row = { standby: false, senders: '[["db2","streaming",120,0.01]]', behind: null, silent: null, slots: 2, slot_limit: '4GB', strays: '["app"]' };
     const slots = { count: 2, limit: '4GB', strays: ['app'] };
-    expect(readLocalReplication(row)).toEqual({ role: 'primary', standbys: [{ node: 'db2', state: 'streaming', bytes: 120, seconds: 0.01 }], slots });
+    expect(parseLocalReplication(row)).toEqual({ role: 'primary', standbys: [{ node: 'db2', state: 'streaming', bytes: 120, seconds: 0.01 }], slots });
     const none = { count: 0, limit: undefined, strays: [] };
-    expect(readLocalReplication({ standby: true, behind: '0', silent: '0.5', slots: 0, slot_limit: null })).toEqual({ role: 'standby', behindBytes: 0, silentSeconds: 0.5, slots: none });
+    expect(parseLocalReplication({ standby: true, behind: '0', silent: '0.5', slots: 0, slot_limit: null })).toEqual({ role: 'standby', behindBytes: 0, silentSeconds: 0.5, slots: none });
   }); // prettier-ignore
 
   it('is refused when it is something else', () => {
@@ -136,7 +136,7 @@ describe('what the server says', () => {
       slot_limit: fc.anything(),
       strays: fc.anything(),
     });
-    fc.assert(fc.property(row, (given) => readable(() => readLocalReplication(given))));
+    fc.assert(fc.property(row, (given) => readable(() => parseLocalReplication(given))));
   });
 });
 
@@ -144,7 +144,7 @@ describe('the history of fencing', () => {
   const event = (completed: string, status: string) =>
     `<fence_event action="reboot" target="db2" client="c" origin="db1" status="${status}" completed="${completed}"/>`;
   const read = (...events: readonly string[]) =>
-    readFenceHistory(answer(`<pacemaker-result><fence_history>${events.join('')}</fence_history></pacemaker-result>`));
+    parseFenceHistory(answer(`<pacemaker-result><fence_history>${events.join('')}</fence_history></pacemaker-result>`));
 
   it('has the oldest first and those under way last, in any time zone', () => {
     const found = read(
@@ -162,7 +162,7 @@ describe('the history of fencing', () => {
   });
 
   it('is empty if the output is something else', () => {
-    fc.assert(fc.property(fc.string(), (text) => readFenceHistory(answer(text)).length === 0));
+    fc.assert(fc.property(fc.string(), (text) => parseFenceHistory(answer(text)).length === 0));
   });
 });
 
@@ -177,7 +177,7 @@ describe('the links of Corosync', () => {
     ['one node without a link', ['1:\tlocalhost', '2:\tdisconnected', '3:\tconnected'], ['2']],
     ['one of two links connected', ['2:\tdisconnected', '2:\tconnected'], []],
     ['Corosync 3.0', ['1:\tlink enabled:1\tlink connected:1', '2:\tlink enabled:1\tlink connected:0'], ['2']],
-  ])('%s', (_, states, expected) => expect(readUnreachableNodes(links(...states))).toEqual(expected));
+  ])('%s', (_, states, expected) => expect(parseUnreachableNodes(links(...states))).toEqual(expected));
 });
 
 describe('a cluster that does not answer', () => {

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import { recordResultArgv, scheduleArgv, type ScheduledSwitchover } from '../../../lib/pacemaker/cib/schedule.ts';
-import { readRegionView } from '../../../lib/pacemaker/cib/region-view.ts';
+import { parseRegionView } from '../../../lib/pacemaker/cib/region-view.ts';
 import {
   cancelScheduledSwitchover,
   findDueSchedule,
@@ -22,7 +22,7 @@ describe('a schedule in the CIB', () => {
   const recorded = readFileSync(join(import.meta.dirname, '../../recordings/cibadmin/2.1.5/region.xml'), 'utf8');
   const xmlOf = (argv: readonly string[]) => argv.at(-1)?.replace('--xml-text=', '') ?? '';
   const read = (set: string) =>
-    readRegionView(
+    parseRegionView(
       { code: 0, stdout: recorded.replace('</crm_config>', `${set}</crm_config>`), stderr: '' },
       undefined,
     );

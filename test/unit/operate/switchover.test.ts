@@ -1,10 +1,10 @@
 import { describe, expect, it } from '@jest/globals';
-import { exchangeRoles } from '../../../operate/switchover/switchover.ts';
+import { createSwitchoverCommand } from '../../../operate/switchover/switchover.ts';
 import type { View } from '../../../lib/pacemaker/cib/region-view.ts';
 import { aView, play, primary, standby, withNode } from './pretend-view.ts';
 
 const until = new Date('2026-11-25T06:18:27Z');
-const verb = exchangeRoles(undefined, until);
+const verb = createSwitchoverCommand(undefined, until);
 
 const obstacle = 'REPLAY_PAUSED: replay is paused on this standby';
 const hindered = standby('db2', { attributes: { 'pg-data-status': 'STREAMING|ASYNC', 'pg-obstacle': obstacle } });
@@ -26,7 +26,7 @@ describe('cfha switchover, before', () => {
   });
 
   it('has nothing to do for the primary itself', () => {
-    expect(exchangeRoles('db1', until).plan(aView())).toEqual({ nothing: 'db1 is the primary already' });
+    expect(createSwitchoverCommand('db1', until).plan(aView())).toEqual({ nothing: 'db1 is the primary already' });
   });
 
   it.each([
@@ -49,12 +49,12 @@ describe('cfha switchover, before', () => {
       primary('db1', { attributes: { 'pg-logical-slots': 'feed other' } }),
       standby('db2', { attributes: { 'pg-data-status': 'STREAMING|ASYNC', 'pg-logical-slots': there } }),
     ];
-    const careful = exchangeRoles(undefined, until, []);
+    const careful = createSwitchoverCommand(undefined, until, []);
     expect(careful.plan(aView({ nodes: nodes('other') }))).toMatchObject({
       refused: expect.stringMatching(/db2 .*: feed$/),
     });
     expect(careful.plan(aView({ nodes: nodes('feed other') }))).toHaveProperty('plan');
-    expect(exchangeRoles(undefined, until).plan(aView({ nodes: nodes('') }))).toHaveProperty('plan');
+    expect(createSwitchoverCommand(undefined, until).plan(aView({ nodes: nodes('') }))).toHaveProperty('plan');
   });
 
   it('takes its own constraint, left by one that was killed, for its own', () => {
@@ -112,7 +112,7 @@ describe('cfha switchover', () => {
 
 describe('cfha switchover with three nodes', () => {
   const three = aView({ nodes: [primary('db1'), standby('db2'), standby('db3')] });
-  const toThird = exchangeRoles('db3', until);
+  const toThird = createSwitchoverCommand('db3', until);
 
   it('permits the promotion of the named node alone', () => {
     const step = toThird.next(three, { before: three, done: [], sinceMs: 0, quietMs: 0, nowMs: 0, stopping: false });

@@ -9,8 +9,8 @@ import {
   type Voter,
   type LeaseRequest,
 } from '../../../sites/lease/voter.ts';
-import { countsFailures, calculateNextLookMs } from '../../../sites/rules/look-schedule.ts';
-import { hasOtherSiteLaterTimeline } from '../../../sites/rules/step-down.ts';
+import { isFailureCountDue, calculateNextLookMs } from '../../../sites/rules/look-schedule.ts';
+import { isOtherPrimaryPromotedLater } from '../../../sites/rules/step-down.ts';
 import { decideSiteSteps } from '../../../sites/rules/situations.ts';
 import { requestLifetimeMs } from '../../../sites/lease/majority.ts';
 import { findOtherSite, siteNames, type SiteName } from '../../../sites/config/site-name.ts';
@@ -103,20 +103,20 @@ export class World {
         site.working = true;
         const facts = yield* this.look(site);
         const looks = { beganMs, countedMs };
-        const counted = countsFailures(failover, looks);
+        const counted = isFailureCountDue(failover, looks);
         if (counted) countedMs = looks.beganMs;
         const steps = this.stepsOf(facts, counted);
         if (steps.some((step) => step.do === 'stop server')) this.expectNotHolder(site);
         yield* this.actAll(this.variant(steps, facts), site);
         site.working = false;
-        const next = calculateNextLookMs(failover, { facts, steps }, { beganMs, countedMs, guarded: true });
+        const next = calculateNextLookMs(failover, { facts, steps }, { beganMs, countedMs, hasWitnesses: true });
         yield Math.max(10, this.truly(site.name, next - this.clock(site.name)));
       } else yield 100;
     }
   }
 
   protected stepsOf(facts: Facts, counted: boolean): readonly Step[] {
-    const overtaken = facts.server === 'primary' && hasOtherSiteLaterTimeline({ ...facts, reports: undefined });
+    const overtaken = facts.server === 'primary' && isOtherPrimaryPromotedLater({ ...facts, reports: undefined });
     if (this.used.givesWayToSql && overtaken) return [{ do: 'close gate' }, { do: 'stop server' }];
     return decideSiteSteps(facts, counted).steps;
   }

@@ -10,7 +10,7 @@ import {
   endConnectionsArgv,
   buildGateRuleset,
   buildGateOpening,
-  readGate,
+  parseGateState,
 } from '../../../lib/host/network/nftables.ts';
 import type { Facts } from '../../../sites/rules/facts.ts';
 import { aGlobalFile, allSay, aPrimary, aStandby, silent } from './pretend-sites.ts';
@@ -29,18 +29,20 @@ describe('the gate', () => {
       ],
     });
   it('is open while the port is in the set', () => {
-    expect(readGate(ok(listed([5432])), 5432)).toBe('open');
-    expect(readGate(ok(listed([{ elem: { val: 5432, timeout: 2, expires: 1 } }])), 5432)).toBe('open');
-    expect(readGate(ok(listed([])), 5432)).toBe('closed');
-    expect(readGate(ok(listed([5433])), 5432)).toBe('closed');
+    expect(parseGateState(ok(listed([5432])), 5432)).toBe('open');
+    expect(parseGateState(ok(listed([{ elem: { val: 5432, timeout: 2, expires: 1 } }])), 5432)).toBe('open');
+    expect(parseGateState(ok(listed([])), 5432)).toBe('closed');
+    expect(parseGateState(ok(listed([5433])), 5432)).toBe('closed');
   });
   it('of which a part is missing is none', () => {
-    expect(readGate({ code: 1, stdout: '', stderr: 'Error: No such file or directory' }, 5432)).toBe('absent');
-    expect(readGate(ok('{"nftables": [{"table": {}}]}'), 5432)).toBe('absent');
+    expect(parseGateState({ code: 1, stdout: '', stderr: 'Error: No such file or directory' }, 5432)).toBe('absent');
+    expect(parseGateState(ok('{"nftables": [{"table": {}}]}'), 5432)).toBe('absent');
   });
   it('is not guessed at', () => {
-    expect(() => readGate({ code: 1, stdout: '', stderr: 'Operation not permitted' }, 5432)).toThrow('not permitted');
-    expect(() => readGate(ok('garbage'), 5432)).toThrow('nft');
+    expect(() => parseGateState({ code: 1, stdout: '', stderr: 'Operation not permitted' }, 5432)).toThrow(
+      'not permitted',
+    );
+    expect(() => parseGateState(ok('garbage'), 5432)).toThrow('nft');
   });
   it('touches one port only', () => {
     const lines = buildGateRuleset({ port: 5432, always: ['10.0.0.2'] }).split('\n');
@@ -72,16 +74,16 @@ describe('a standby’s settings', () => {
 });
 
 describe('what starts with a host', () => {
-  const wanted = { cfha: '/usr/sbin/cfha', service: 'postgresql@15-main', guarded: true, cron: false } as const;
+  const wanted = { cfha: '/usr/sbin/cfha', service: 'postgresql@15-main', hasWitnesses: true, cron: false } as const;
   const names = (host: 'first' | 'second' | 'witness', more = {}) =>
     listHostFiles({ ...wanted, host, ...more }).map(({ path }) => path.split('/').at(-1));
   it('is what that host is for', () => {
     expect(names('witness')).toEqual(['cfha-global-keeper.service', 'cfha-global']);
     expect(names('first')).toContain('cfha-global-check-start.service');
     expect(names('second')).toContain('cfha-global-check-access.service');
-    expect(names('second', { guarded: false, cron: true })).not.toContain('cfha-global-watch.service');
+    expect(names('second', { hasWitnesses: false, cron: true })).not.toContain('cfha-global-watch.service');
     // Nothing but the watch opens the gate of the first site.
-    expect(names('first', { guarded: false, cron: true })).toContain('cfha-global-watch.service');
+    expect(names('first', { hasWitnesses: false, cron: true })).toContain('cfha-global-watch.service');
     expect(
       listHostFiles({ ...wanted, host: 'second', cron: true }).some(({ path }) => path.startsWith('/etc/cron.d/')),
     ).toBe(true);
@@ -90,7 +92,7 @@ describe('what starts with a host', () => {
     const obsolete = (more: object) =>
       listObsoleteHostFiles({ ...wanted, host: 'second', ...more }).map(({ path }) => path.split('/').at(-1));
     expect(obsolete({})).toEqual(['cfha-global-check-start.service', 'cfha-global']);
-    expect(obsolete({ cron: true, guarded: false }).toSorted()).toEqual(['cfha-global-check-start.service', 'cfha-global-keeper.service', 'cfha-global-watch.service']); // prettier-ignore
+    expect(obsolete({ cron: true, hasWitnesses: false }).toSorted()).toEqual(['cfha-global-check-start.service', 'cfha-global-keeper.service', 'cfha-global-watch.service']); // prettier-ignore
     expect(listPossibleHostFiles(wanted).length).toBe(
       new Set(listPossibleHostFiles(wanted).map(({ path }) => path)).size,
     );

@@ -1,16 +1,16 @@
 import { spawnSync } from 'node:child_process';
 import { describe, expect, it, test } from '@jest/globals';
 import { selectRegionDrills, regionDrills } from '../../../verify/region/drills/order.ts';
-import type { RegionDrill, RegionSituation } from '../../../verify/region/drill.ts';
+import type { RegionDrill, RegionBaseline } from '../../../verify/region/drill.ts';
 import { judgeDrill, type ClientLimits, type DrillMeasurements } from '../../../verify/drills/result.ts';
-import { buildRegionSituation } from '../../../verify/region/situation.ts';
+import { buildRegionBaseline } from '../../../verify/region/situation.ts';
 import { isPrimaryInAnyCib, findRegionProblems } from '../../../verify/region/observation.ts';
 import { joinUndoScripts } from '../../../verify/drills/undo.ts';
 import { aView, primary, standby } from '../operate/pretend-view.ts';
 import { facts } from './pretend-nodes.ts';
 
-function aSituation(changes: Partial<RegionSituation> = {}): RegionSituation {
-  const made = buildRegionSituation({ ...facts(), database: 'vmdb_production', onNode: undefined });
+function aSituation(changes: Partial<RegionBaseline> = {}): RegionBaseline {
+  const made = buildRegionBaseline({ ...facts(), database: 'vmdb_production', onNode: undefined });
   if (made === undefined) throw new Error('the recorded region is healthy');
   return { ...made, ...changes };
 }
@@ -21,17 +21,17 @@ function drill(name: string): RegionDrill {
   return found;
 }
 
-const situation = aSituation();
+const baseline = aSituation();
 
 describe('the drills of a region', () => {
   it('are made for the situation that the facts describe', () => {
-    expect([situation.primary, situation.standbys, situation.mode, situation.macs['db2']]).toEqual([
+    expect([baseline.primary, baseline.standbys, baseline.mode, baseline.macs['db2']]).toEqual([
       'db1',
       ['db2'],
       'async',
       '02:77:00:00:00:0c',
     ]);
-    expect(situation.archive).toEqual({ configured: true, restoreCommand: 'cp /archive/%f %p' });
+    expect(baseline.archive).toEqual({ configured: true, restoreCommand: 'cp /archive/%f %p' });
   });
 
   it('test fencing before all drills that rely on it', () => {
@@ -48,8 +48,8 @@ describe('the drills of a region', () => {
   });
 
   const scripts = regionDrills.flatMap((one) => [
-    ...one.steps(situation).flatMap((step) => ('script' in step ? [[one.name, step.says, step.script] as const] : [])),
-    ...one.undo(situation).map(({ on, script }) => [one.name, `undo on ${on}`, script] as const),
+    ...one.steps(baseline).flatMap((step) => ('script' in step ? [[one.name, step.says, step.script] as const] : [])),
+    ...one.undo(baseline).map(({ on, script }) => [one.name, `undo on ${on}`, script] as const),
   ]);
   test.each(scripts)('%s: the script of the step “%s” has valid shell syntax', (_name, _says, script) => {
     expect(spawnSync('sh', ['-n'], { input: `${script}\n`, encoding: 'utf8' })).toMatchObject({
@@ -63,12 +63,12 @@ describe('the drills of a region', () => {
       ({ name }) => !['replication', 'archive', 'agent', 'crash', 'stop', 'panic', 'reboot'].includes(name),
     ),
   )('$name has an undo script', (one) => {
-    expect(joinUndoScripts(one.undo(situation)).size).toBeGreaterThan(0);
+    expect(joinUndoScripts(one.undo(baseline)).size).toBeGreaterThan(0);
   });
 
   it('shut a standby down before the first fencing, and compare the fence device’s report', () => {
     const names = drill('fence')
-      .steps(situation)
+      .steps(baseline)
       .map((step) => (step.do === 'healthy' ? step.do : 'says' in step ? step.says : ''));
     expect(names.slice(0, 6)).toEqual([
       ...['db2 shuts down', 'db2 does not answer', 'the fence device reports db2’s machine as off'],
@@ -83,7 +83,7 @@ describe('the drills of a region', () => {
   /** Runs the script of a step of the drill `fence`, with a fence agent that exits with these codes. */
   const runStep = (start: string, codes: Readonly<Record<string, number>>) => {
     const step = drill('fence')
-      .steps(situation)
+      .steps(baseline)
       .find((one) => one.do === 'run' && one.says.startsWith(start));
     const script = step !== undefined && 'script' in step ? step.script.replaceAll(/\bfence_\w+/g, 'fence_x') : '';
     return spawnSync('sh', { input: `${agent(codes)}\n${script}\n`, encoding: 'utf8' });
@@ -108,7 +108,7 @@ describe('the drills of a region', () => {
   });
 
   it('fence the standby first and wait for its reboot, so that a wrong map is found before the primary is fenced', () => {
-    const steps = drill('fence').steps(situation);
+    const steps = drill('fence').steps(baseline);
     expect(steps.map((step) => (step.do === 'healthy' ? step.do : 'says' in step ? step.says : '')).slice(6)).toEqual([
       ...['db1 fences db2', 'db2 has rebooted', 'healthy', 'db2 fences db1', 'db1 has rebooted'],
       ...['a node other than db1 is the primary', 'clients write'],
@@ -128,9 +128,9 @@ describe('the drills of a region', () => {
     ['disk', { walOnRoot: { db1: true } }, 'root file system'],
     ['archive', { archive: { configured: false, restoreCommand: '' } }, 'no archive'],
     ['archive', { archive: { configured: true, restoreCommand: '' } }, 'no restore_command'],
-    ['vip', { cib: { ...situation.cib, view: { ...situation.cib.view, vip: undefined } } }, 'no virtual IP'],
-    ['power', { cib: { ...situation.cib, primitives: [] } }, 'fence device'],
-    ['fence-unreachable', { cib: { ...situation.cib, primitives: [] } }, 'no fence device'],
+    ['vip', { cib: { ...baseline.cib, view: { ...baseline.cib.view, vip: undefined } } }, 'no virtual IP'],
+    ['power', { cib: { ...baseline.cib, primitives: [] } }, 'fence device'],
+    ['fence-unreachable', { cib: { ...baseline.cib, primitives: [] } }, 'no fence device'],
   ] as const)('%s is refused in a region without its conditions', (name, changes, because) => {
     expect(drill(name).refuse?.(aSituation(changes))).toContain(because);
   });
@@ -146,19 +146,19 @@ const played: DrillMeasurements = {
 };
 const noLimits: ClientLimits = { maxGapSeconds: undefined, noLoss: false };
 
-type Conditions = { readonly expected?: ClientLimits; readonly of?: RegionSituation };
+type Conditions = { readonly expected?: ClientLimits; readonly of?: RegionBaseline };
 
 function because(
   name: string,
   changes: Partial<DrillMeasurements>,
-  { expected = noLimits, of = situation }: Conditions = {},
+  { expected = noLimits, of = baseline }: Conditions = {},
 ): readonly string[] {
-  return judgeDrill(drill(name), { ...played, ...changes }, { situation: of, limits: expected }).because;
+  return judgeDrill(drill(name), { ...played, ...changes }, { baseline: of, limits: expected }).because;
 }
 
 describe('the verdict on a drill', () => {
   it('is `held` if the expected outcome was reached', () => {
-    expect(judgeDrill(drill('crash'), played, { situation, limits: noLimits })).toMatchObject({
+    expect(judgeDrill(drill('crash'), played, { baseline, limits: noLimits })).toMatchObject({
       verdict: 'held',
       because: [],
     });
@@ -208,8 +208,8 @@ describe('the verdict on a drill', () => {
 
   it('accepts and notes a loss of asynchronous replication, but not of synchronous replication or with --no-loss', () => {
     expect(because('crash', lost)).toEqual([]);
-    expect(judgeDrill(drill('switchover'), { ...played, ...lost }, { situation, limits: noLimits }).notes).toEqual([]);
-    expect(judgeDrill(drill('crash'), { ...played, ...lost }, { situation, limits: noLimits }).notes[0]).toContain(
+    expect(judgeDrill(drill('switchover'), { ...played, ...lost }, { baseline, limits: noLimits }).notes).toEqual([]);
+    expect(judgeDrill(drill('crash'), { ...played, ...lost }, { baseline, limits: noLimits }).notes[0]).toContain(
       '2 acknowledged writes are lost',
     );
     expect(because('crash', lost, { expected: { ...noLimits, noLoss: true } })).toHaveLength(1);

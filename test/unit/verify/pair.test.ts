@@ -1,11 +1,11 @@
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { describe, expect, it, test } from '@jest/globals';
-import { readScriptOutput } from '../../../bootstrap/inventory/script-output.ts';
+import { parseScriptOutput } from '../../../bootstrap/inventory/script-output.ts';
 import { pairSchema } from '../../../sites/config/schema.ts';
 import type { PairStatus } from '../../../sites/rules/pair-status.ts';
 import { judgePairChecks, pairChecks } from '../../../verify/sites/checks.ts';
-import { selectPairDrills, pairDrills, type PairSituation } from '../../../verify/sites/drills.ts';
+import { selectPairDrills, pairDrills, type PairBaseline } from '../../../verify/sites/drills.ts';
 import { parseStatus } from '../../../verify/sites/pair-facts.ts';
 import { createPairPage } from '../../../verify/sites/report-page.ts';
 import { findPairProblems, type PairFacts, type SiteFacts } from '../../../verify/sites/observation.ts';
@@ -142,7 +142,7 @@ describe('the status of a site', () => {
 });
 
 describe('the scripts', () => {
-  const situation: PairSituation = {
+  const situation: PairBaseline = {
     ...{ primary: 'db1', standby: 'db2', hasWitnesses: true, service: "odd'name", user: 'postgres', data: '/data' },
     ...{ addresses: { db1: '10.77.0.11', db2: '10.77.0.12' }, mode: 'async', failoverSeconds: 2 },
   };
@@ -160,7 +160,7 @@ describe('the scripts', () => {
       input: createSiteScript(spec, 'first'),
       encoding: 'utf8',
     });
-    const answer = readScriptOutput({ code: status ?? undefined, stdout, stderr });
+    const answer = parseScriptOutput({ code: status ?? undefined, stdout, stderr });
     expect(answer.one('passfile')?.trim()).toBe('');
     expect(answer.one('status')?.trim()).toBe('');
   });
@@ -179,7 +179,7 @@ describe('the drills of a pair', () => {
   it('are refused without witnesses if they could make two primaries', () => {
     const refused = (hasWitnesses: boolean) =>
       pairDrills
-        .filter(({ refuse }) => refuse?.({ hasWitnesses } as PairSituation) !== undefined)
+        .filter(({ refuse }) => refuse?.({ hasWitnesses } as PairBaseline) !== undefined)
         .map(({ name }) => name);
     expect([refused(true), refused(false)]).toEqual([[], ['freeze', 'line']]);
   });

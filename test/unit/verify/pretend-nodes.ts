@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { VerifyFacts, NodeFacts, ServerFacts } from '../../../verify/static/facts.ts';
 import type { Platform } from '../../../verify/static/platform-facts.ts';
-import { readCibFacts } from '../../../verify/static/cib-facts.ts';
+import { parseCibFacts } from '../../../verify/static/cib-facts.ts';
 
 export const recorded = readFileSync(join(import.meta.dirname, '../../recordings/cibadmin/2.1.5/region.xml'), 'utf8');
 
@@ -100,5 +100,5 @@ export function aNode(node: string, changes: Partial<NodeFacts> = {}): NodeFacts
 export function facts(changes: Partial<VerifyFacts> = {}, cib = recorded): VerifyFacts {
   const restored = { to: '000000010000000000000003', ok: true, says: 'yes' };
   const nodes = [aNode('db1'), aNode('db2', { restored })];
-  return { cib: readCibFacts(cib, 'postgresql'), nodes, silent: {}, drift: [], ...changes };
+  return { cib: parseCibFacts(cib, 'postgresql'), nodes, silent: {}, drift: [], ...changes };
 }

@@ -1,15 +1,15 @@
 import { expect, test } from '@jest/globals';
 import { runDrills } from '../../../verify/drills/series.ts';
 import type { DrillSystem } from '../../../verify/drills/system.ts';
-import type { RegionDrill, RegionSituation, NodeState } from '../../../verify/region/drill.ts';
+import type { RegionDrill, RegionBaseline, NodeState } from '../../../verify/region/drill.ts';
 import { selectRegionDrills } from '../../../verify/region/drills/order.ts';
 
 /** The primary is a container, so the drill `panic` is refused before it touches the region. */
-const first = { primary: 'db1', containers: { db1: 'lxc' } } as unknown as RegionSituation;
+const first = { primary: 'db1', containers: { db1: 'lxc' } } as unknown as RegionBaseline;
 const system = {
   context: { isInterrupted: () => false },
   waitUntilHealthy: () => Promise.resolve(first),
-} as DrillSystem<RegionSituation, NodeState>;
+} as DrillSystem<RegionBaseline, NodeState>;
 
 test.each([
   ['is skipped among all drills', [], 'refused'],

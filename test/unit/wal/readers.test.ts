@@ -2,7 +2,7 @@ import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
-import { readWalHeader } from '../../../lib/postgres/wal/wal-header.ts';
+import { parseWalHeader } from '../../../lib/postgres/wal/wal-header.ts';
 import { parseWalName, calculateSegmentNumber } from '../../../lib/postgres/wal/wal-names.ts';
 import { listArchive } from '../../../wal/archive-contents/listing.ts';
 import { parseWalFileCommand } from '../../../wal/command-line.ts';
@@ -63,13 +63,13 @@ describe('names and headers', () => {
   });
 
   it('garbage has no header, and never throws', () => {
-    expect(readWalHeader(segment('a'))).toMatchObject({
+    expect(parseWalHeader(segment('a'))).toMatchObject({
       systemId,
       segmentBytes: 1 << 20,
       address: 0x100000n,
       timeline: 1,
     });
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => void readWalHeader(Buffer.from(bytes))));
+    fc.assert(fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => void parseWalHeader(Buffer.from(bytes))));
   });
 });
 

@@ -1,10 +1,10 @@
 // Drills in which PostgreSQL or its agent fails, and the node does not.
 import { quoted } from '../../../lib/host/processes/shell.ts';
-import type { RegionDrill, RegionSituation, RegionStep } from '../drill.ts';
+import type { RegionDrill, RegionBaseline, RegionStep } from '../drill.ts';
 import { hasRebooted, isPrimaryInAnyCib } from '../observation.ts';
 import { wrapAsServiceUser, buildSignalCommand, waitForFailover, waitForWrites } from './steps.ts';
 
-export function buildKillPostmasterStep(s: RegionSituation): RegionStep {
+export function buildKillPostmasterStep(s: RegionBaseline): RegionStep {
   return {
     do: 'run',
     on: s.primary,

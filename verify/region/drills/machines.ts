@@ -1,5 +1,5 @@
 // Drills in which a node fails: it is fenced, loses its power, panics or reboots; or the whole cluster is stopped.
-import type { RegionDrill, RegionSituation, RegionStep } from '../drill.ts';
+import type { RegionDrill, RegionBaseline, RegionStep } from '../drill.ts';
 import { findAgreedPrimary } from '../observation.ts';
 import { bootLimitSeconds, buildFenceCommand, waitForFailover, waitForReboot, waitForWrites } from './steps.ts';
 
@@ -22,9 +22,10 @@ const powerOffExitCode = 2;
 
 /**
  * Returns the steps that verify `pcmk_host_map` before the first fencing. A standby shuts down, and the fence device must report that
- * node’s machine as off. If the map swapped two machines, fencing would power off the node that requested it, and then the surviving node.
+ * node’s machine as off. If the map swapped two machines, a node that requests fencing would be powered off itself, and then the surviving
+ * node too.
  */
-function buildHostMapTestSteps(s: RegionSituation, target: string): readonly RegionStep[] {
+function buildHostMapTestSteps(s: RegionBaseline, target: string): readonly RegionStep[] {
   const [status, ownStatus, on] = [
     buildFenceCommand(s, target, 'status'),
     buildFenceCommand(s, s.primary, 'status'),
@@ -82,8 +83,8 @@ echo 'the fence device reports the machine as on: pcmk_host_map names another ma
 }
 
 /**
- * Returns a script that switches a machine on. The script fails after a minute if the machine is still off: some devices wrongly report
- * success.
+ * Returns a script that switches a machine on. The script fails if the machine is still off after a minute: some fence devices wrongly
+ * report success.
  */
 function buildPowerOnScript(on: string, status: string): string {
   return `${on} 2>&1
@@ -100,7 +101,7 @@ echo 'the fence device reported success, but the machine is still off: switch it
  */
 const startPacemakerCommand = 'systemctl --quiet is-active pacemaker || systemctl start pacemaker';
 
-function buildPowerOffStep(s: RegionSituation, from: string, target: string): RegionStep {
+function buildPowerOffStep(s: RegionBaseline, from: string, target: string): RegionStep {
   return {
     do: 'run',
     on: from,
@@ -111,7 +112,7 @@ function buildPowerOffStep(s: RegionSituation, from: string, target: string): Re
   };
 }
 
-function describeMissingFencing(s: RegionSituation): string | undefined {
+function describeMissingFencing(s: RegionBaseline): string | undefined {
   const isMissing = s.nodes.some((node) => buildFenceCommand(s, node, 'off') === undefined);
   return isMissing ? 'not every node has a fence device whose agent can be called directly' : undefined;
 }

@@ -1,7 +1,7 @@
-// Drills with failures of the cluster network and of the WAL disk, and drills under load.
+// Drills in which the cluster network fails or the WAL disk is full, and a drill under write load.
 import { findEnclosingNetwork } from '../../../lib/host/network/address.ts';
 import { quoted } from '../../../lib/host/processes/shell.ts';
-import type { RegionDrill, RegionObservation, RegionSituation, RegionStep } from '../drill.ts';
+import type { RegionDrill, RegionObservation, RegionBaseline, RegionStep } from '../drill.ts';
 import { hasRebooted, isPrimaryInAnyCib } from '../observation.ts';
 import { buildKillPostmasterStep } from './failures.ts';
 import { buildSwitchoverUndoScripts, buildSwitchoverStep } from './planned.ts';
@@ -17,7 +17,7 @@ import {
   waitForWrites,
 } from './steps.ts';
 
-function buildPartitionStep(s: RegionSituation, directions: readonly ('in' | 'out')[]): RegionStep {
+function buildPartitionStep(s: RegionBaseline, directions: readonly ('in' | 'out')[]): RegionStep {
   return {
     do: 'run',
     on: s.standby,
@@ -28,7 +28,7 @@ function buildPartitionStep(s: RegionSituation, directions: readonly ('in' | 'ou
 }
 
 /** Returns a condition that holds while no standby is promoted and no node has rebooted. */
-function hasNoFailover(s: RegionSituation): (observation: RegionObservation) => boolean {
+function hasNoFailover(s: RegionBaseline): (observation: RegionObservation) => boolean {
   return (observation) =>
     s.standbys.every((name) => !isPrimaryInAnyCib(observation, name)) &&
     s.nodes.every((name) => !hasRebooted(observation, name));
@@ -38,7 +38,7 @@ const buildBlockRouteCommand = (address: string) => `ip route add unreachable ${
 const buildUnblockRouteCommand = (address: string) =>
   `ip route delete unreachable ${findEnclosingNetwork(address)} 2>/dev/null || true`;
 
-const buildFillerFilePath = ({ place }: RegionSituation) =>
+const buildFillerFilePath = ({ place }: RegionBaseline) =>
   `"$(readlink -f ${quoted(`${place.pgdata}/pg_wal`)})/cfha-verify.filler"`;
 
 // prettier-ignore
@@ -80,7 +80,7 @@ export const networkDrills: readonly RegionDrill[] = [
       waitForWrites(),
     ],
     undo: (s) => s.nodes.map((on) => ({ on, script: [...listFenceDeviceAddresses(s).map(buildUnblockRouteCommand), ...(on === s.standby ? [unblockCorosyncCommand] : [])].join('; ') })),
-    // All nodes retry the fencing. priority-fencing-delay does not decide which retry comes first when the device answers.
+    // All nodes retry the fencing. When the fence device answers again, any node's retry can come first, despite priority-fencing-delay.
     expected: { primary: 'either', rebooted: () => 'any', loss: 'async', gapSeconds: 240 },
     seconds: 240,
   },

@@ -1,8 +1,8 @@
-// Drills without a failure: replication, WAL archiving, and planned changes of the primary.
+// Drills without a failure of PostgreSQL or of a node: replication, the virtual IP, WAL archiving, and planned changes of the primary.
 import { expandRestoreCommand } from '../../../lib/postgres/wal/restore-command.ts';
 import { quoted } from '../../../lib/host/processes/shell.ts';
 import { losslessMessage } from '../../../operate/switchover/switchover.ts';
-import type { RegionDrill, RegionSituation, RegionStep } from '../drill.ts';
+import type { RegionDrill, RegionBaseline, RegionStep } from '../drill.ts';
 import { buildPgOptions } from '../../../lib/postgres/client/session-settings.ts';
 import { findAgreedPrimary } from '../observation.ts';
 import { wrapAsServiceUser, buildPsqlCommand, waitForFailover, waitForWrites } from './steps.ts';
@@ -20,7 +20,7 @@ export function buildSwitchoverStep(node: string): RegionStep {
   };
 }
 
-export function buildSwitchoverUndoScripts({ nodes }: RegionSituation) {
+export function buildSwitchoverUndoScripts({ nodes }: RegionBaseline) {
   const script = `cibadmin --delete --xml-text='<rsc_location id="cfha-switchover"/>' >/dev/null 2>&1 || true`;
   return nodes.map((on) => ({ on, script }));
 }
@@ -29,15 +29,15 @@ export function buildSwitchoverUndoScripts({ nodes }: RegionSituation) {
  * Returns a script that restores a WAL segment on a standby, and checks the segment's hash. The primary has written the expected hash into
  * a table.
  */
-function buildRestoredWalCheckScript(situation: RegionSituation): string {
-  const { restoreCommand } = situation.archive;
+function buildRestoredWalCheckScript(baseline: RegionBaseline): string {
+  const { restoreCommand } = baseline.archive;
   const command = expandRestoreCommand(restoreCommand, '$wal', '$place/restored');
-  const row = buildPsqlCommand(situation, "select wal || ' ' || hash from cfha_verify.archived");
+  const row = buildPsqlCommand(baseline, "select wal || ' ' || hash from cfha_verify.archived");
   const program = `wal=$1; place=$(mktemp -d)
 ( ${command} ) >&2
 sha256sum "$place/restored"; rm -rf -- "$place"`;
   return `row=$( ${row} ); wal=\${row%% *}; hash=\${row#* }
-said=$( ${wrapAsServiceUser(situation, `timeout 25 sh -c ${quoted(program)} restore "$wal"`)} 2>&1 )
+said=$( ${wrapAsServiceUser(baseline, `timeout 25 sh -c ${quoted(program)} restore "$wal"`)} 2>&1 )
 [ "$(printf '%s\\n' "$said" | sed -n 's/^\\([0-9a-f]\\{64\\}\\) .*/\\1/p' | tail -n 1)" = "$hash" ] && echo 'restored unchanged' || printf '%s\\n' "$said"`;
 }
 

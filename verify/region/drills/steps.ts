@@ -3,11 +3,11 @@ import { findAddressFamily } from '../../../lib/host/network/address.ts';
 import { quoted } from '../../../lib/host/processes/shell.ts';
 import { buildPgOptions } from '../../../lib/postgres/client/session-settings.ts';
 import { listFenceDevices } from '../../static/cib-queries.ts';
-import type { RegionSituation, RegionStep } from '../drill.ts';
+import type { RegionBaseline, RegionStep } from '../drill.ts';
 import { findAgreedPrimary, hasRebooted } from '../observation.ts';
 import { findFirstPlug, formatFenceOptions } from '../../../lib/pacemaker/fence-device.ts';
 
-export function waitForFailover({ primary }: RegionSituation, seconds = 120): RegionStep {
+export function waitForFailover({ primary }: RegionBaseline, seconds = 120): RegionStep {
   return {
     do: 'wait',
     says: `a node other than ${primary} is the primary`,
@@ -24,21 +24,21 @@ export function waitForWrites(seconds = 120): RegionStep {
 export const bootLimitSeconds = 600;
 
 /**
- * Returns a step that waits until the node has rebooted. The step fails early if the node `mustGoDown` has neither rebooted nor stopped
- * answering after 30 s.
+ * Returns a step that waits until the node has rebooted. If `nodeExpectedDown` is set, the step fails after 30 s if that node still answers
+ * and has not rebooted.
  */
-export function waitForReboot(node: string, mustGoDown?: string): RegionStep {
+export function waitForReboot(node: string, nodeExpectedDown?: string): RegionStep {
   return {
     do: 'wait',
     says: `${node} has rebooted`,
     seconds: bootLimitSeconds,
     until: (observation) => hasRebooted(observation, node),
-    ...(mustGoDown === undefined ? {} : { mustGoDown }),
+    ...(nodeExpectedDown === undefined ? {} : { nodeExpectedDown }),
   };
 }
 
 /** Returns a step that waits until any node has rebooted. After a partition it is not known which node fences first. */
-export function waitForAnyReboot({ nodes }: RegionSituation): RegionStep {
+export function waitForAnyReboot({ nodes }: RegionBaseline): RegionStep {
   return {
     do: 'wait',
     says: `one of ${nodes.join(' and ')} has rebooted`,
@@ -48,14 +48,14 @@ export function waitForAnyReboot({ nodes }: RegionSituation): RegionStep {
 }
 
 /** Wraps a shell command so that it runs as the service user. The working directory is /, which that user can enter. */
-export function wrapAsServiceUser({ place }: RegionSituation, command: string): string {
+export function wrapAsServiceUser({ place }: RegionBaseline, command: string): string {
   return `cd /; runuser -u ${quoted(place.pgdba)} -- ${command}`;
 }
 
-export function buildPsqlCommand(situation: RegionSituation, text: string, database = situation.database): string {
-  const { bindir, port, socket } = situation.place;
+export function buildPsqlCommand(baseline: RegionBaseline, text: string, database = baseline.database): string {
+  const { bindir, port, socket } = baseline.place;
   return wrapAsServiceUser(
-    situation,
+    baseline,
     `env ${quoted(buildPgOptions())} ${bindir}/psql -XAtq -v ON_ERROR_STOP=1 ${socket} -p ${port} -d ${quoted(database)} -c ${quoted(text)} 2>&1`,
   );
 }
@@ -64,15 +64,11 @@ export function buildPsqlCommand(situation: RegionSituation, text: string, datab
  * Returns a command that signals the postmaster, or all processes of its server. The command runs as the service user, who cannot signal
  * processes of other users.
  */
-export function buildSignalCommand(
-  situation: RegionSituation,
-  name: 'KILL' | 'STOP',
-  to: 'postmaster' | 'all',
-): string {
+export function buildSignalCommand(baseline: RegionBaseline, name: 'KILL' | 'STOP', to: 'postmaster' | 'all'): string {
   const program = `postmaster=$(head -c 20 "$1/postmaster.pid" | head -n 1)
 case $postmaster in '' | *[!0-9]*) echo "there is no postmaster" >&2; exit 1 ;; esac
 kill -${name} "$postmaster"${to === 'all' ? ' $(pgrep -P "$postmaster")' : ''}`;
-  return wrapAsServiceUser(situation, `timeout 20 sh -c ${quoted(program)} signal ${quoted(situation.place.pgdata)}`);
+  return wrapAsServiceUser(baseline, `timeout 20 sh -c ${quoted(program)} signal ${quoted(baseline.place.pgdata)}`);
 }
 
 /**
@@ -80,7 +76,7 @@ kill -${name} "$postmaster"${to === 'all' ? ' $(pgrep -P "$postmaster")' : ''}`;
  * fences the node.
  */
 export function buildFenceCommand(
-  { cib }: RegionSituation,
+  { cib }: RegionBaseline,
   node: string,
   action: 'on' | 'off' | 'status',
 ): string | undefined {
@@ -91,7 +87,7 @@ export function buildFenceCommand(
 }
 
 /** Returns the IP addresses of the fence devices. Devices that are configured by host name are left out. */
-export function listFenceDeviceAddresses({ cib }: RegionSituation): readonly string[] {
+export function listFenceDeviceAddresses({ cib }: RegionBaseline): readonly string[] {
   const hosts = listFenceDevices(cib).map(({ attributes: a }) => a['ip'] ?? a['ipaddr'] ?? '');
   // Some fence agents take an IPv6 address in brackets.
   const all = hosts.map((host) => host.replace(/^\[(.*)\]$/, '$1'));

@@ -1,7 +1,7 @@
 // Checks of access to the server: passwords must use SCRAM, and the health endpoint must not connect as a superuser.
 import { parameters } from '../../../meta/parameters.ts';
 import type { WeakPasswords } from '../facts.ts';
-import { passCheck, createUnknownJudgement, failIfProblems, type Check } from '../check.ts';
+import { passCheck, createUnknownVerdict, failIfProblems, type Check } from '../check.ts';
 import { listNodesWithServer } from './settings.ts';
 
 const methodProblems: Readonly<Record<string, string>> = {
@@ -28,7 +28,7 @@ export const accessChecks: readonly Check[] = [
     source: 'docs/decisions/0020-passwords.md',
     judge: ({ nodes }) => {
       const served = listNodesWithServer(nodes);
-      if (served.length === 0) return createUnknownJudgement('no PostgreSQL server answers');
+      if (served.length === 0) return createUnknownVerdict('no PostgreSQL server answers');
       const weaknesses = served.flatMap(({ node, server }) => describeWeakPasswords(server.passwords).map((text) => `${node}: ${text}`));
       return failIfProblems(weaknesses, 'only SCRAM is in use');
     },

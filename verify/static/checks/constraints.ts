@@ -6,19 +6,19 @@ import {
   passCheck,
   passIf,
   failIfProblems,
-  createInapplicableJudgement,
+  createInapplicableVerdict,
   type Check,
-  type Judgement,
+  type CheckVerdict,
 } from '../check.ts';
 import type { Values } from '../../../lib/pacemaker/cib/element.ts';
-import { readFailureLimit, readScore } from '../../../lib/pacemaker/cib/values.ts';
+import { readFailureLimit, parseScore } from '../../../lib/pacemaker/cib/values.ts';
 
 const setupSource = 'reference architecture, cluster setup; docs/bootstrap.md';
 
-function judgeVip(cib: CibFacts, judge: (names: readonly string[]) => Judgement): Judgement {
+function judgeVip(cib: CibFacts, judge: (names: readonly string[]) => CheckVerdict): CheckVerdict {
   const vip = findVip(cib);
   return vip === undefined
-    ? createInapplicableJudgement('there is no virtual IP in the cluster')
+    ? createInapplicableVerdict('there is no virtual IP in the cluster')
     : judge(listConstraintTargetIds(vip));
 }
 
@@ -53,10 +53,10 @@ function describeConstraint(one: Values): string {
     .join(' ');
 }
 
-function judgeColocation(cib: CibFacts, names: readonly string[]): Judgement {
+function judgeColocation(cib: CibFacts, names: readonly string[]): CheckVerdict {
   const found = findColocations(cib, names);
   if (found.length === 0) return failIfProblems([`no colocation of ${names[0] ?? ''} with ${cib.view.clone}`]);
-  const good = found.filter((one) => isPromotedRole(one['with-rsc-role']) && readScore(one['score']) === Infinity);
+  const good = found.filter((one) => isPromotedRole(one['with-rsc-role']) && parseScore(one['score']) === Infinity);
   return good.length > 0
     ? passCheck(...good.map(describeConstraint))
     : failIfProblems(
@@ -79,7 +79,7 @@ export const constraintChecks: readonly Check[] = [
     source: setupSource,
     judge: ({ cib }) => {
       const address = cib.view.parameters['master_ip'];
-      if (address === undefined) return createInapplicableJudgement('master_ip is not set');
+      if (address === undefined) return createInapplicableVerdict('master_ip is not set');
       const vip = findMasterIp(cib);
       return passIf(vip !== undefined, vip === undefined ? `no IPaddr2 resource has ip=${address}` : `${vip.id} has ${address}`);
     },
@@ -93,7 +93,7 @@ export const constraintChecks: readonly Check[] = [
     source: setupSource,
     judge: ({ cib }) => {
       const monitor = findVip(cib)?.operations.find(({ name }) => name === 'monitor');
-      if (findVip(cib) === undefined) return createInapplicableJudgement('there is no virtual IP in the cluster');
+      if (findVip(cib) === undefined) return createInapplicableVerdict('there is no virtual IP in the cluster');
       return passIf(monitor !== undefined, monitor === undefined ? 'the virtual IP has no monitor operation' : `every ${monitor['interval'] ?? '?'}`);
     },
     remedy: 'pcs resource update pgvip op monitor interval=10s timeout=20s',
@@ -165,9 +165,9 @@ export const constraintChecks: readonly Check[] = [
     says: 'no constraint prefers a node with a score above the stickiness: such a constraint would move the primary back',
     source: 'Red Hat’s reference architecture: no automatic failback',
     judge: ({ cib }) => {
-      const stickiness = readScore(cib.defaults['resource-stickiness']) ?? 0;
+      const stickiness = parseScore(cib.defaults['resource-stickiness']) ?? 0;
       const preferences = cib.constraints.filter(
-        (one) => one['constraint'] === 'location' && listCloneNames(cib).includes(one['rsc'] ?? '') && !temporaryConstraintIds.test(one['id'] ?? '') && (readScore(one['score']) ?? 0) > stickiness,
+        (one) => one['constraint'] === 'location' && listCloneNames(cib).includes(one['rsc'] ?? '') && !temporaryConstraintIds.test(one['id'] ?? '') && (parseScore(one['score']) ?? 0) > stickiness,
       );
       return failIfProblems(preferences.map(describeConstraint), 'no such constraint');
     },

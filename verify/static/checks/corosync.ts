@@ -1,15 +1,15 @@
 // Checks of Corosync: its configuration file, its running values and its links.
 import type { NodeFacts } from '../facts.ts';
-import { passIfEqual, createUnknownJudgement, failIfProblems, type Check } from '../check.ts';
-import { equalNodesSource, listValuesByNode } from './nodes.ts';
+import { passIfEqual, createUnknownVerdict, failIfProblems, type Check } from '../check.ts';
+import { equalNodesCitation, listValuesByNode } from './nodes.ts';
 
-function readConfiguredValue(text: string, key: string): string | undefined {
+function parseCorosyncValue(text: string, key: string): string | undefined {
   return new RegExp(`^\\s*${key}:\\s*(\\S+)`, 'm').exec(text)?.[1];
 }
 
 function findTotemDifferences({ node, corosync, corosyncConf }: NodeFacts): readonly string[] {
   return ['token', 'consensus', 'join', 'transport'].flatMap((key) => {
-    const configured = readConfiguredValue(corosyncConf.text, key);
+    const configured = parseCorosyncValue(corosyncConf.text, key);
     // With more than two nodes, corosync adds token_coefficient to the token timeout of its runtime configuration.
     const calculated = key === 'token' ? undefined : corosync[`runtime.config.totem.${key}`];
     const running = calculated ?? corosync[`totem.${key}`] ?? corosync[`runtime.config.totem.${key}`];
@@ -33,7 +33,7 @@ export const corosyncChecks: readonly Check[] = [
     severity: 'critical',
     asks: 'nodes',
     says: 'every node has the same corosync.conf',
-    source: equalNodesSource,
+    source: equalNodesCitation,
     judge: ({ nodes }) =>
       passIfEqual(
         'SHA-256',
@@ -60,7 +60,7 @@ export const corosyncChecks: readonly Check[] = [
     judge: ({ nodes }) => {
       const tokens = nodes.flatMap((node) => readTokenTimeout(node) ?? []);
       return tokens.length === 0
-        ? createUnknownJudgement('corosync-cmapctl reports no token timeout')
+        ? createUnknownVerdict('corosync-cmapctl reports no token timeout')
         : failIfProblems(
             tokens.filter((ms) => ms < 1000 || ms > 300_000).map((ms) => `${String(ms)} ms`),
             `${String(tokens[0])} ms`,
@@ -77,7 +77,7 @@ export const corosyncChecks: readonly Check[] = [
     judge: ({ nodes }) => {
       const all = nodes.flatMap(({ node, links }) => links.map((link) => ({ node, ...link })));
       return all.length === 0
-        ? createUnknownJudgement('corosync-cfgtool reports no links')
+        ? createUnknownVerdict('corosync-cfgtool reports no links')
         : failIfProblems(
             all.filter(({ ok }) => !ok).map(({ node, to, says }) => `${node} → ${to}: ${says}`),
             `${String(all.length)} links`,

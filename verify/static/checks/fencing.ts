@@ -1,8 +1,8 @@
 // Checks of fencing, which every failover needs.
-import { isTrue, readScore, readSeconds } from '../../../lib/pacemaker/cib/values.ts';
+import { isTrue, parseScore, parseDurationSeconds } from '../../../lib/pacemaker/cib/values.ts';
 import { listFenceDevices, readFencingProperty } from '../cib-queries.ts';
 import type { CibFacts } from '../facts.ts';
-import { passIf, failIfProblems, createInapplicableJudgement, type Check } from '../check.ts';
+import { passIf, failIfProblems, createInapplicableVerdict, type Check } from '../check.ts';
 import { findFirstPlug } from '../../../lib/pacemaker/fence-device.ts';
 
 const redHatPolicies = 'Red Hat, Support Policies for RHEL High Availability Clusters (articles/2881341)';
@@ -13,8 +13,8 @@ function listNodeNames({ view }: CibFacts): readonly string[] {
 
 /** Describes the configured delay that keeps two nodes from fencing each other at the same time; undefined if there is no delay. */
 function describeFencingDelay(cib: CibFacts): string | undefined {
-  const priority = readSeconds(cib.properties['priority-fencing-delay']) ?? 0;
-  if (priority > 0 && (readScore(cib.postgres.meta['priority']) ?? 0) > 0)
+  const priority = parseDurationSeconds(cib.properties['priority-fencing-delay']) ?? 0;
+  if (priority > 0 && (parseScore(cib.postgres.meta['priority']) ?? 0) > 0)
     return `priority-fencing-delay is ${String(priority)} s, and the promoted instance has priority`;
   const delayed = listFenceDevices(cib).find(
     ({ attributes: a }) => (a['pcmk_delay_max'] ?? a['pcmk_delay_base']) !== undefined,
@@ -22,7 +22,8 @@ function describeFencingDelay(cib: CibFacts): string | undefined {
   return delayed && `${delayed.id} has a pcmk_delay`;
 }
 
-// This many attempts count as unlimited. Even a fence device that fails immediately needs about a day to use them up.
+// A stonith-max-attempts of at least this value counts as unlimited. Even a fence device that fails immediately needs about a day for this
+// number of attempts.
 const unlimitedAttempts = 50_000;
 
 export const fencingChecks: readonly Check[] = [
@@ -82,7 +83,7 @@ export const fencingChecks: readonly Check[] = [
         listFenceDevices(cib)
           .filter(
             ({ operations }) =>
-              !operations.some((op) => op.name === 'monitor' && (readSeconds(op['interval']) ?? 0) > 0),
+              !operations.some((op) => op.name === 'monitor' && (parseDurationSeconds(op['interval']) ?? 0) > 0),
           )
           .map(({ id }) => `${id} has no monitor operation`),
         'every device has a monitor',
@@ -113,7 +114,7 @@ export const fencingChecks: readonly Check[] = [
     source: 'Red Hat solutions/91653; Trento (priority-fencing-delay on two nodes)',
     judge: ({ cib }) => {
       if (cib.view.nodes.length !== 2)
-        return createInapplicableJudgement(
+        return createInapplicableVerdict(
           `${String(cib.view.nodes.length)} nodes: only the partition with the majority can fence`,
         );
       const delay = describeFencingDelay(cib);
@@ -132,7 +133,7 @@ export const fencingChecks: readonly Check[] = [
     source: 'Pacemaker Explained, stonith-timeout (default 60 s); measured: 6 s with vSphere’s protocol',
     judge: ({ cib }) => {
       const value = readFencingProperty(cib, 'timeout') ?? '60s';
-      return passIf((readSeconds(value) ?? 0) >= 40, `stonith-timeout is ${value}`);
+      return passIf((parseDurationSeconds(value) ?? 0) >= 40, `stonith-timeout is ${value}`);
     },
     remedy: 'pcs property set stonith-timeout=60s',
   },
@@ -145,7 +146,7 @@ export const fencingChecks: readonly Check[] = [
       'measured: a device that fails at once uses up ten attempts (the default) in 18 s; then no standby is promoted until the next cluster-recheck-interval, 15 minutes later',
     judge: ({ cib }) => {
       const value = readFencingProperty(cib, 'max-attempts') ?? '10';
-      return passIf((readScore(value) ?? 0) >= unlimitedAttempts, `stonith-max-attempts is ${value}`);
+      return passIf((parseScore(value) ?? 0) >= unlimitedAttempts, `stonith-max-attempts is ${value}`);
     },
     remedy: 'pcs property set stonith-max-attempts=INFINITY',
   },
@@ -182,7 +183,7 @@ export const fencingChecks: readonly Check[] = [
     source: 'openshift/installer#10546',
     judge: ({ nodes }) => {
       const all = nodes.flatMap(({ node, fencing }) => fencing.map((tried) => ({ node, ...tried })));
-      if (all.length === 0) return createInapplicableJudgement('no fence device can report the power status');
+      if (all.length === 0) return createInapplicableVerdict('no fence device can report the power status');
       const bad = all.filter(({ ok }) => !ok);
       return failIfProblems(
         bad.map(({ node, to, says }) => `${node} → ${to}: ${says}`),

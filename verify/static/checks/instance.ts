@@ -3,7 +3,7 @@ import { readParameter } from '../cib-queries.ts';
 import type { ParameterName } from '../../../meta/parameters.ts';
 import { parseRejoinMethods } from '../../../meta/parameter-types.ts';
 import type { CibFacts, NodeFacts, Primitive } from '../facts.ts';
-import { passCheck, createUnknownJudgement, failIfProblems, type Check, type Judgement } from '../check.ts';
+import { passCheck, createUnknownVerdict, failIfProblems, type Check, type CheckVerdict } from '../check.ts';
 
 function isPostgresResource({ agent }: Primitive): boolean {
   return /:(cf)?pgsql$/.test(agent);
@@ -28,8 +28,8 @@ function judgeEachNode(
   nodes: readonly NodeFacts[],
   problem: (node: NodeFacts) => string | undefined,
   evidence: string,
-): Judgement {
-  if (nodes.length === 0) return createUnknownJudgement('no node answers');
+): CheckVerdict {
+  if (nodes.length === 0) return createUnknownVerdict('no node answers');
   return failIfProblems(
     nodes.flatMap((node) => {
       const says = problem(node);
@@ -75,7 +75,7 @@ export const instanceChecks: readonly Check[] = [
     source: 'PostgreSQL manual, 19.4.2 systemd RemoveIPC',
     judge: ({ nodes }) => {
       const known = nodes.filter(({ ipc }) => ipc !== undefined);
-      if (known.length === 0) return createUnknownJudgement('systemd-logind does not report RemoveIPC');
+      if (known.length === 0) return createUnknownVerdict('systemd-logind does not report RemoveIPC');
       return judgeEachNode(known, ({ ipc }) => (ipc !== undefined && ipc.removed && ipc.uid > ipc.systemUidMax ? `RemoveIPC is on, and pgdba (uid ${String(ipc.uid)}) is not a system user` : undefined), 'pgdba is a system user, or RemoveIPC is off');
     },
     remedy: 'set RemoveIPC=no in /etc/systemd/logind.conf, then systemctl restart systemd-logind; or create pgdba with useradd --system',

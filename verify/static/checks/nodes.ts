@@ -6,13 +6,13 @@ import type { NodeFacts } from '../facts.ts';
 import {
   passIfEqual,
   passCheck,
-  createUnknownJudgement,
+  createUnknownVerdict,
   failIfProblems,
-  createInapplicableJudgement,
+  createInapplicableVerdict,
   type Check,
 } from '../check.ts';
 
-export const equalNodesSource = 'Trento: identical versions and files on all nodes';
+export const equalNodesCitation = 'Trento: identical versions and files on all nodes';
 
 export function listValuesByNode(
   nodes: readonly NodeFacts[],
@@ -29,7 +29,7 @@ function findVipDevice(node: NodeFacts, vip: string): string | undefined {
 }
 
 /** Returns the network device that has the IP address to which the node’s name resolves. */
-export function findOwnDevice(node: NodeFacts): string | undefined {
+export function findOwnNetworkDevice(node: NodeFacts): string | undefined {
   const own = node.names[node.node] ?? [];
   return node.addresses.find(({ address }) => own.includes(address.split('/')[0] ?? ''))?.device.replace(/[:@].*$/, '');
 }
@@ -51,7 +51,7 @@ export const nodeChecks: readonly Check[] = [
     severity: 'warning',
     asks: 'nodes',
     says: 'every node has the same resource agent',
-    source: equalNodesSource,
+    source: equalNodesCitation,
     judge: ({ nodes }) => passIfEqual('SHA-256', listValuesByNode(nodes, ({ agent, versions }) => `${agent.slice(0, 16)} ${versions['cfha'] ?? ''}`.trim())),
     remedy: 'install the same cfha on all nodes, or run cfha bootstrap REGION, which copies its own executable to them; versions should differ only during an upgrade',
   },
@@ -60,7 +60,7 @@ export const nodeChecks: readonly Check[] = [
     severity: what === 'postgres' ? 'critical' : 'warning',
     asks: 'nodes',
     says: `every node has the same version of ${what === 'postgres' ? 'PostgreSQL' : what}`,
-    source: equalNodesSource,
+    source: equalNodesCitation,
     judge: ({ nodes }) => passIfEqual('version', listValuesByNode(nodes, ({ versions }) => versions[what] ?? '')),
     remedy: 'update the node with the older version; versions should differ only during an update',
   })),
@@ -91,7 +91,7 @@ export const nodeChecks: readonly Check[] = [
     source: 'faults 53 and 54: logs of nodes with different clocks cannot be compared',
     judge: ({ nodes }) => {
       const [first] = nodes;
-      if (first === undefined || nodes.length < 2) return createInapplicableJudgement('only one node answers');
+      if (first === undefined || nodes.length < 2) return createInapplicableVerdict('only one node answers');
       const limitMs = (node: NodeFacts) => clockLimitMs + node.clockErrorMs + first.clockErrorMs;
       const off = nodes.filter((node) => Math.abs(node.clockMs - first.clockMs) > limitMs(node));
       const describe = ({ node, clockMs }: NodeFacts) => `${node} and ${first.node} differ by ${((clockMs - first.clockMs) / 1000).toFixed(1)} s`;
@@ -108,7 +108,7 @@ export const nodeChecks: readonly Check[] = [
     judge: ({ nodes }) => {
       const known = nodes.filter(({ synchronised }) => synchronised !== undefined);
       return known.length === 0
-        ? createUnknownJudgement('timedatectl does not report whether the clock is synchronised')
+        ? createUnknownVerdict('timedatectl does not report whether the clock is synchronised')
         : failIfProblems(known.filter(({ synchronised }) => synchronised === false).map(({ node }) => `${node}: not synchronised`), 'all are synchronised');
     },
     remedy: 'apt-get install chrony',
@@ -137,9 +137,9 @@ export const nodeChecks: readonly Check[] = [
     source: 'fault 35',
     judge: ({ nodes, cib }) => {
       const address = cib.view.vip?.address;
-      if (address === undefined) return createInapplicableJudgement('there is no virtual IP in the cluster');
+      if (address === undefined) return createInapplicableVerdict('there is no virtual IP in the cluster');
       const owners = nodes.filter((node) => findVipDevice(node, address) !== undefined).map(({ node }) => node);
-      if (nodes.length < cib.view.nodes.length && owners.length < 2) return createUnknownJudgement('not every node answers');
+      if (nodes.length < cib.view.nodes.length && owners.length < 2) return createUnknownVerdict('not every node answers');
       return owners.length === 1 ? passCheck(`${owners[0] ?? ''} has ${address}`) : failIfProblems([`${address} is on: ${owners.join(', ') || 'no node'}`]);
     },
     remedy: 'run ip address delete on each node that has the address and is not the primary; then pcs resource cleanup pgvip',
@@ -153,9 +153,9 @@ export const nodeChecks: readonly Check[] = [
     judge: ({ nodes, cib }) => {
       const address = cib.view.vip?.address ?? '';
       const owner = nodes.find((node) => findVipDevice(node, address) !== undefined);
-      if (owner === undefined) return createUnknownJudgement('no node that answers has the virtual IP');
-      const [on, own] = [findVipDevice(owner, address), findOwnDevice(owner)];
-      if (own === undefined) return createUnknownJudgement(`${owner.node} has no device with its own address`);
+      if (owner === undefined) return createUnknownVerdict('no node that answers has the virtual IP');
+      const [on, own] = [findVipDevice(owner, address), findOwnNetworkDevice(owner)];
+      if (own === undefined) return createUnknownVerdict(`${owner.node} has no device with its own address`);
       return on === own ? passCheck(`${owner.node}: ${own}`) : failIfProblems([`${owner.node}: ${address} is on ${on ?? ''}, but the node’s own address is on ${own}`]);
     },
     remedy: 'pcs resource update pgvip nic= (IPaddr2 then finds the device itself), or nic=DEVICE',

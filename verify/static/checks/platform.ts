@@ -6,9 +6,9 @@ import { selectStartersForData } from '../../../bootstrap/look/postgres-starters
 import {
   passIfEqual,
   passCheck,
-  createUnknownJudgement,
+  createUnknownVerdict,
   failIfProblems,
-  createInapplicableJudgement,
+  createInapplicableVerdict,
   type Check,
 } from '../check.ts';
 import type { CollationDifference } from '../platform-facts.ts';
@@ -29,7 +29,7 @@ export const platformChecks: readonly Check[] = [
     asks: 'nodes',
     says: `every node has the same version of ${library}: another version may sort text differently, and after a failover text indexes would then be corrupt without an error`,
     source: 'wiki.postgresql.org/wiki/Locale_data_changes',
-    judge: ({ nodes }) => (nodes.every(({ platform }) => platform.libraries[library] === undefined) ? createUnknownJudgement(`no node reports a version of ${library}`) : passIfEqual('version', listValuesByNode(nodes, ({ platform }) => platform.libraries[library] ?? ''))),
+    judge: ({ nodes }) => (nodes.every(({ platform }) => platform.libraries[library] === undefined) ? createUnknownVerdict(`no node reports a version of ${library}`) : passIfEqual('version', listValuesByNode(nodes, ({ platform }) => platform.libraries[library] ?? ''))),
     remedy: 'install the same release of the operating system on all nodes; if the primary has moved to another node while the versions differed, REINDEX all text indexes',
   })),
   {
@@ -39,7 +39,7 @@ export const platformChecks: readonly Check[] = [
     says: 'every node has the collation versions with which the indexes were built',
     source: collationManual,
     judge: ({ nodes }) => {
-      if (listNodesWithServer(nodes).length === 0) return createUnknownJudgement('no PostgreSQL server answers');
+      if (listNodesWithServer(nodes).length === 0) return createUnknownVerdict('no PostgreSQL server answers');
       return failIfProblems(nodes.flatMap(({ node, platform }) => platform.collations.map((one) => describeCollation(node, one))), 'all versions are the recorded ones');
     },
     remedy: 'on the primary, in each listed database: REINDEX DATABASE, then ALTER DATABASE … REFRESH COLLATION VERSION (for a collation: ALTER COLLATION … REFRESH VERSION)',
@@ -52,7 +52,7 @@ export const platformChecks: readonly Check[] = [
     source: 'PostgreSQL manual, CREATE TABLESPACE: a standby stops if the directory is missing',
     judge: ({ nodes, cib }) => {
       const all = nodes.flatMap(({ node, platform }) => platform.tablespaces.map((one) => ({ node, ...one })));
-      if (all.length === 0) return listNodesWithServer(nodes).some(({ server }) => !server.standby) ? createInapplicableJudgement('the primary has no tablespaces') : createUnknownJudgement('the primary does not answer');
+      if (all.length === 0) return listNodesWithServer(nodes).some(({ server }) => !server.standby) ? createInapplicableVerdict('the primary has no tablespaces') : createUnknownVerdict('the primary does not answer');
       // An empty tablespace directory is acceptable on a standby, but not on the primary.
       const isPrimary = (name: string) => cib.view.nodes.find((node) => node.name === name)?.role === 'Promoted';
       const bad = all.filter(({ node, state }) => state !== 'ours' && (state !== 'empty' || isPrimary(node)));

@@ -1,4 +1,4 @@
-// Checks of quorum, which decides which partition keeps running resources.
+// Checks of quorum. Quorum decides which partition continues to run resources.
 import type { NodeFacts } from '../facts.ts';
 import { passIf, failIfProblems, type Check } from '../check.ts';
 

@@ -3,20 +3,20 @@ import { limitNames } from '../../../lib/postgres/settings/standby-limits.ts';
 import type { NodeFacts, ServerFacts, ConnectionTest } from '../facts.ts';
 import {
   passCheck,
-  createUnknownJudgement,
+  createUnknownVerdict,
   failIfProblems,
-  createInapplicableJudgement,
+  createInapplicableVerdict,
   type Check,
-  type Judgement,
+  type CheckVerdict,
 } from '../check.ts';
 import { listNodesWithServer } from './settings.ts';
 
 function judgeConnectionTests(
   nodes: readonly NodeFacts[],
   of: (node: NodeFacts) => readonly ConnectionTest[],
-): Judgement {
+): CheckVerdict {
   const all = nodes.flatMap((node) => of(node).map((one) => ({ from: node.node, ...one })));
-  if (all.length === 0) return createUnknownJudgement('no connection was tested');
+  if (all.length === 0) return createUnknownVerdict('no connection was tested');
   const bad = all.filter(({ ok }) => !ok);
   return failIfProblems(
     bad.map(({ from, to, says }) => `${from} → ${to}: ${says}`),
@@ -65,7 +65,7 @@ export const replicationChecks: readonly Check[] = [
     source: 'cloudnative-pg#10419: a standby replayed nothing while the status was green',
     judge: ({ nodes }) => {
       const standbys = listNodesWithServer(nodes).filter(({ server }) => server.standby);
-      if (standbys.length === 0) return createUnknownJudgement('no standby answers');
+      if (standbys.length === 0) return createUnknownVerdict('no standby answers');
       const bad = standbys.flatMap(({ node, server }) => [
         ...(server.replayPaused ? [`${node}: replay is paused${describeLowerSettings(server, nodes)}`] : []),
         ...((server.behindBytes ?? 0) > bytesPerGib ? [`${node}: ${((server.behindBytes ?? 0) / bytesPerGib).toFixed(1)} GB of WAL are not replayed yet`] : []),
@@ -83,9 +83,9 @@ export const replicationChecks: readonly Check[] = [
     source: 'PostgreSQL manual, pg_stat_archiver; C.1 of the reference architecture',
     judge: ({ nodes }) => {
       const primary = listNodesWithServer(nodes).find(({ server }) => !server.standby);
-      if (primary === undefined) return createUnknownJudgement('the primary does not answer');
+      if (primary === undefined) return createUnknownVerdict('the primary does not answer');
       const { settings, archiver } = primary.server;
-      if (settings['archive_mode'] === 'off' || (settings['archive_command'] ?? '') === '') return createInapplicableJudgement('no archive is configured');
+      if (settings['archive_mode'] === 'off' || (settings['archive_command'] ?? '') === '') return createInapplicableVerdict('no archive is configured');
       return failIfProblems(archiver.failing ? [`${primary.node}: the last attempt to archive WAL failed (${String(archiver.failed)} failures)`] : [], archiver.last === '' ? 'no segment was archived yet' : `last: ${archiver.last}`);
     },
     remedy: 'read PostgreSQL’s log to find out why archive_command failed',
@@ -98,7 +98,7 @@ export const replicationChecks: readonly Check[] = [
     source: 'C.1 and C.4 of the reference architecture; fault 45',
     judge: ({ nodes }) => {
       const all = nodes.flatMap(({ node, restored }) => (restored === undefined ? [] : [{ node, ...restored }]));
-      if (all.length === 0) return createInapplicableJudgement('no archive is configured, or the archive is still empty');
+      if (all.length === 0) return createInapplicableVerdict('no archive is configured, or the archive is still empty');
       return failIfProblems(all.filter(({ ok }) => !ok).map(({ node, says }) => `${node}: ${says}`), ...all.map(({ node, to }) => `${node}: ${to}`));
     },
     remedy: 'use one archive that all nodes reach (NFS, a backup server), not a local directory on each node',
@@ -111,7 +111,7 @@ export const replicationChecks: readonly Check[] = [
     source: 'fault 52; patroni#2272',
     judge: ({ nodes }) => {
       const all = nodes.flatMap(({ node, certificates }) => certificates.map((one) => ({ node, ...one })));
-      if (all.length === 0) return createInapplicableJudgement('no certificate was found');
+      if (all.length === 0) return createInapplicableVerdict('no certificate was found');
       return failIfProblems(all.filter(({ days }) => days < 30).map(({ node, file, days }) => `${node}: ${file} expires in ${String(days)} days`), ...all.map(({ node, file, days }) => `${node}: ${file}: ${String(days)} days`));
     },
     remedy: 'install a new certificate and reload PostgreSQL; for pcsd: pcs pcsd certkey',
@@ -139,7 +139,7 @@ export const replicationChecks: readonly Check[] = [
     asks: 'region',
     says: 'the region does not differ from its region file',
     source: 'cfha bootstrap --plan',
-    judge: ({ drift }) => (drift === undefined ? createUnknownJudgement('no region file was given, or the region could not be compared') : drift.length === 0 ? passCheck('no drift') : failIfProblems(drift)),
+    judge: ({ drift }) => (drift === undefined ? createUnknownVerdict('no region file was given, or the region could not be compared') : drift.length === 0 ? passCheck('no drift') : failIfProblems(drift)),
     remedy: 'run cfha bootstrap REGION --plan, then without --plan; or change the region file',
   },
 ];

@@ -1,6 +1,6 @@
 // Checks of the PostgreSQL resource: its clone, its operations and its parameters.
 import { isPromotedRole } from '../../../lib/pacemaker/dialect.ts';
-import { isTrue, readScore, readSeconds } from '../../../lib/pacemaker/cib/values.ts';
+import { isTrue, parseScore, parseDurationSeconds } from '../../../lib/pacemaker/cib/values.ts';
 import type { CibFacts, PrimitiveOperation } from '../facts.ts';
 import { passIf, failIfProblems, type Check } from '../check.ts';
 import { findRequiredTimeoutSeconds } from '../../../meta/actions.ts';
@@ -23,7 +23,7 @@ function findTimeoutProblems({ postgres }: CibFacts): readonly string[] {
       const where = [name, op['role'], op['interval'] === undefined ? 'no such operation' : '']
         .filter((word) => word !== undefined && word !== '')
         .join(', ');
-      return (readSeconds(given) ?? 0) < least
+      return (parseDurationSeconds(given) ?? 0) < least
         ? [`${where}: timeout ${given}, but ${String(least)} s are required`]
         : [];
     });
@@ -32,7 +32,7 @@ function findTimeoutProblems({ postgres }: CibFacts): readonly string[] {
 
 function findMonitors({ postgres }: CibFacts) {
   const monitors = postgres.operations.filter(
-    ({ name, interval }) => name === 'monitor' && (readSeconds(interval) ?? 0) > 0,
+    ({ name, interval }) => name === 'monitor' && (parseDurationSeconds(interval) ?? 0) > 0,
   );
   const ofPromoted = monitors.filter(({ role }) => isPromotedRole(role));
   return { ofPromoted, others: monitors.filter((op) => !ofPromoted.includes(op)) };
@@ -41,7 +41,7 @@ function findMonitors({ postgres }: CibFacts) {
 function findMonitorProblems(cib: CibFacts): readonly string[] {
   const { ofPromoted, others } = findMonitors(cib);
   const same = ofPromoted.filter((one) =>
-    others.some((other) => readSeconds(other['interval']) === readSeconds(one['interval'])),
+    others.some((other) => parseDurationSeconds(other['interval']) === parseDurationSeconds(one['interval'])),
   );
   return [
     ...(ofPromoted.length === 0 ? ['the primary is not monitored: no monitor operation has role=Promoted'] : []),
@@ -80,7 +80,7 @@ function createCloneCheck(
 export const resourceChecks: readonly Check[] = [
   createCloneCheck('CLONE_PROMOTABLE', ['promotable', (value) => isTrue(value)], { severity: 'critical', says: 'the PostgreSQL resource is a promotable clone' }),
   createCloneCheck('CLONE_NOTIFY', ['notify', (value) => isTrue(value)], { severity: 'critical', says: 'Pacemaker notifies the agents of each promotion (the clone has notify=true)' }),
-  createCloneCheck('CLONE_ONE_PRIMARY', ['promoted-max', (value) => (readScore(value) ?? 1) === 1], { severity: 'critical', says: 'Pacemaker promotes at most one PostgreSQL instance' }),
+  createCloneCheck('CLONE_ONE_PRIMARY', ['promoted-max', (value) => (parseScore(value) ?? 1) === 1], { severity: 'critical', says: 'Pacemaker promotes at most one PostgreSQL instance' }),
   {
     code: 'CLONE_EVERYWHERE',
     severity: 'warning',
@@ -193,7 +193,7 @@ export const resourceChecks: readonly Check[] = [
     source: 'Red Hat’s reference architecture; Pacemaker Explained, resource-stickiness',
     judge: ({ cib }) => {
       const value = cib.postgres.meta['resource-stickiness'] ?? cib.cloneMeta['resource-stickiness'] ?? cib.defaults['resource-stickiness'];
-      return passIf((readScore(value) ?? 0) > 0, `resource-stickiness is ${value ?? 'not set'}`);
+      return passIf((parseScore(value) ?? 0) > 0, `resource-stickiness is ${value ?? 'not set'}`);
     },
     remedy: 'pcs resource defaults update resource-stickiness=100',
   },

@@ -4,13 +4,13 @@ import { settingsEqualOnAllNodes } from '../setting-names.ts';
 import {
   passIfEqual,
   passCheck,
-  createUnknownJudgement,
+  createUnknownVerdict,
   failIfProblems,
-  createInapplicableJudgement,
+  createInapplicableVerdict,
   type Check,
-  type Judgement,
+  type CheckVerdict,
 } from '../check.ts';
-import { readSeconds } from '../../../lib/pacemaker/cib/values.ts';
+import { parseDurationSeconds } from '../../../lib/pacemaker/cib/values.ts';
 
 const standbyManual = 'PostgreSQL manual, 27.2 Log-Shipping Standby Servers, and pg_rewind';
 
@@ -24,9 +24,9 @@ function judgeEachServer(
   nodes: readonly NodeFacts[],
   problem: (server: ServerFacts, node: NodeWithServer) => string | undefined,
   evidence: string,
-): Judgement {
+): CheckVerdict {
   const served = listNodesWithServer(nodes);
-  if (served.length === 0) return createUnknownJudgement('no PostgreSQL server answers');
+  if (served.length === 0) return createUnknownVerdict('no PostgreSQL server answers');
   const bad = served.flatMap((node) => {
     const says = problem(node.server, node);
     return says === undefined ? [] : [`${node.node}: ${says}`];
@@ -93,7 +93,7 @@ export const settingChecks: readonly Check[] = [
     says: 'the WAL that replication slots retain is limited, so that an unused slot cannot fill the disk',
     source: 'patroni#280 #425 #3641',
     judge: ({ nodes }) => {
-      if (listNodesWithServer(nodes).every(({ server }) => server.slots.length === 0)) return createInapplicableJudgement('there are no slots');
+      if (listNodesWithServer(nodes).every(({ server }) => server.slots.length === 0)) return createInapplicableVerdict('there are no slots');
       return judgeEachServer(nodes, (server) => (readSetting(server, 'max_slot_wal_keep_size') === '-1' && server.slots.length > 0 ? 'max_slot_wal_keep_size is -1' : undefined), 'max_slot_wal_keep_size is set');
     },
     remedy: "max_slot_wal_keep_size = '4GB'",
@@ -123,7 +123,7 @@ export const settingChecks: readonly Check[] = [
     source: 'docs/decisions/0018-logical-slots.md',
     judge: ({ nodes }) => {
       const standbys = nodes.filter(({ server }) => server?.standby === true);
-      if (standbys.length === 0) return createUnknownJudgement('no standby answers');
+      if (standbys.length === 0) return createUnknownVerdict('no standby answers');
       return judgeEachServer(standbys, ({ slots }) => {
         const bad = slots.filter(({ active, synced }) => !active && synced !== true);
         return bad.length === 0 ? undefined : `unused slots, perhaps of a former primary: ${bad.map(({ name }) => name).join(', ')}`;
@@ -149,7 +149,7 @@ export const settingChecks: readonly Check[] = [
     source: 'PostgreSQL manual, 27.4.3 Administrator’s Overview',
     judge: ({ nodes }) => {
       const served = listNodesWithServer(nodes);
-      if (served.length < 2) return createUnknownJudgement('fewer than two servers answer');
+      if (served.length < 2) return createUnknownVerdict('fewer than two servers answer');
       const different = settingsEqualOnAllNodes.flatMap((name) => {
         const judged = passIfEqual(name, served.map(({ node, server }) => [node, readSetting(server, name)]));
         return judged.verdict === 'broken' ? [`${name}: ${judged.evidence.join(', ')}`] : [];
@@ -187,7 +187,7 @@ export const settingChecks: readonly Check[] = [
     says: 'PostgreSQL can finish crash recovery within the timeout of the start operation',
     source: 'PostgreSQL manual, max_wal_size; assumed: 32 MB of WAL per second',
     judge: ({ nodes, cib }) => {
-      const start = readSeconds(cib.postgres.operations.find(({ name }) => name === 'start')?.['timeout'] ?? '20s') ?? 0;
+      const start = parseDurationSeconds(cib.postgres.operations.find(({ name }) => name === 'start')?.['timeout'] ?? '20s') ?? 0;
       return judgeEachServer(nodes, (server) => {
         const needed = estimateRecoverySeconds(server);
         return needed <= start ? undefined : `recovery can take ${needed.toFixed(0)} s with max_wal_size ${readSetting(server, 'max_wal_size')} MB, but the start timeout is ${String(start)} s`;
@@ -203,7 +203,7 @@ export const settingChecks: readonly Check[] = [
     source: 'docs/safety.md',
     judge: ({ nodes }) => {
       const served = listNodesWithServer(nodes);
-      return served.length < 2 ? createUnknownJudgement('fewer than two servers answer') : passIfEqual('system, timeline', served.map(({ node, server }) => [node, `${server.systemId}, ${String(server.timeline)}`]));
+      return served.length < 2 ? createUnknownVerdict('fewer than two servers answer') : passIfEqual('system, timeline', served.map(({ node, server }) => [node, `${server.systemId}, ${String(server.timeline)}`]));
     },
     remedy: 'cfha rejoin NODE --clone',
   },

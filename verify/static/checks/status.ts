@@ -1,5 +1,5 @@
 // Checks of the region’s current state. The region must be healthy before a drill.
-import { isTrue, readRole } from '../../../lib/pacemaker/cib/values.ts';
+import { isTrue, parseRole } from '../../../lib/pacemaker/cib/values.ts';
 import { passIf, failIfProblems, type Check } from '../check.ts';
 import { findStalePromotions } from '../../../operate/status/timeline-records.ts';
 import { findPrimaryNode, isStreaming, getAttribute } from '../../../lib/pacemaker/cib/region-view.ts';
@@ -21,7 +21,7 @@ export const statusChecks: readonly Check[] = [
           ...[cib.postgres.meta, cib.cloneMeta].flatMap((meta) => [
             ...(isTrue(meta['is-managed'], true) ? [] : ['is-managed is false']),
             ...(isTrue(meta['maintenance']) ? ['maintenance is true'] : []),
-            ...(['Stopped', 'Unpromoted'].includes(readRole(meta['target-role']) ?? '') ? [`target-role is ${meta['target-role'] ?? ''}`] : []),
+            ...(['Stopped', 'Unpromoted'].includes(parseRole(meta['target-role']) ?? '') ? [`target-role is ${meta['target-role'] ?? ''}`] : []),
           ]),
         ],
         'Pacemaker manages the resource',

@@ -1,5 +1,5 @@
-// The goal that the first node has a PostgreSQL instance: created by initdb, unpacked from a tar file, cloned from a running server, or
-// taken over in place.
+// The goal that the first node has a PostgreSQL instance: created by initdb, unpacked from a tar file, copied from a running server or a
+// dump, upgraded, or taken over in place.
 import type { RegionContext } from '../../../context.ts';
 import { includeSettingsArgv, adaptForeignDataArgv } from '../../../files/data-directory.ts';
 import { getHostFacts } from '../../../look/facts.ts';
@@ -15,13 +15,13 @@ import {
   stopServerArgv,
 } from './standby-data.ts';
 import { formatRolesSql } from '../../../files/roles.ts';
-import { findSourcePlace } from '../../../region-file/schema.ts';
+import { findSourceLocation } from '../../../region-file/schema.ts';
 import { analyzeArgv, listDumpPrograms, restoreFileArgv } from '../../../files/source-dump.ts';
 import { unpackTarArgv } from '../../../files/source-tar.ts';
 import { upgradeArgv } from '../../../files/source-upgrade.ts';
 
 // Reads a password from standard input and passes it to pg_basebackup as PGPASSWORD, so that no command line contains it.
-const passwordFromInputScript = `IFS= read -r PGPASSWORD; PGREQUIREAUTH='!password'; export PGPASSWORD PGREQUIREAUTH; exec "$@"`;
+const passwordFromStdinScript = `IFS= read -r PGPASSWORD; PGREQUIREAUTH='!password'; export PGPASSWORD PGREQUIREAUTH; exec "$@"`;
 
 function listFirstInstanceCommands(context: RegionContext): Command[] {
   const { source } = context.spec.postgres;
@@ -84,7 +84,7 @@ function listFillDataCommands(context: RegionContext): Command[] {
   if (source?.clone !== undefined) {
     const from = formatConnectionString(source.clone);
     const copy = [`${bindir}/pg_basebackup`, '-D', building, '-d', from, '-X', 'stream', '-c', 'fast', '-w'] as const;
-    const argv = runAsServiceUser('sh', '-euc', passwordFromInputScript, 'clone', ...copy);
+    const argv = runAsServiceUser('sh', '-euc', passwordFromStdinScript, 'clone', ...copy);
     return [
       {
         ...buildFirstNodeCommand(context, `copy the server at ${source.clone.address}`, argv),
@@ -189,7 +189,7 @@ function listSourceCommands(context: RegionContext, data: string): SourceCommand
   return { before: source?.upgrade === undefined ? [] : [analyze], after: [] };
 }
 
-const sourceActions = [
+const pastTenseBySourceKey = [
   ['tar', 'unpacked'],
   ['dump_file', 'restored'],
   ['upgrade', 'upgraded'],
@@ -200,8 +200,8 @@ const sourceActions = [
 function describeDataSource({ spec }: RegionContext): string {
   const { source = {} } = spec.postgres;
   if (source.in_place === true) return 'taken over in place';
-  const [, verb] = sourceActions.find(([way]) => source[way] !== undefined) ?? [];
-  return verb === undefined ? 'initialised' : `${verb} from ${findSourcePlace(source) ?? ''}`;
+  const [, verb] = pastTenseBySourceKey.find(([way]) => source[way] !== undefined) ?? [];
+  return verb === undefined ? 'initialised' : `${verb} from ${findSourceLocation(source) ?? ''}`;
 }
 
 export function buildInstanceInitialisedGoal(context: RegionContext): Goal {

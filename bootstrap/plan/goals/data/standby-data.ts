@@ -1,4 +1,4 @@
-// The goals that each standby has a base backup of the first node, and that only the cluster runs PostgreSQL.
+// The goals that each standby has a base backup of the first node, and that only Pacemaker runs PostgreSQL.
 import type { Argv } from '../../../../lib/host/processes/exec.ts';
 import { formatCommandLine } from '../../../../lib/host/processes/shell.ts';
 import { buildPgOptions } from '../../../../lib/postgres/client/session-settings.ts';
@@ -93,7 +93,7 @@ export function buildStandbysClonedGoal(context: RegionContext): Goal {
   };
 }
 
-/** Whether Pacemaker has the PostgreSQL resource. Then only Pacemaker may start and stop the server. */
+/** Whether Pacemaker has the PostgreSQL resource. If so, only Pacemaker is allowed to start and stop the server. */
 export function isManagedByPacemaker({ spec }: RegionContext, facts: Facts): boolean {
   const found = findClusterFacts(facts)?.configuration;
   return found !== undefined && hasPostgresResource(spec, found);
@@ -101,8 +101,8 @@ export function isManagedByPacemaker({ spec }: RegionContext, facts: Facts): boo
 
 export function buildServersManagedByClusterGoal(context: RegionContext): Goal {
   const all = listNodeNames(context);
-  // Pacemaker might be running although it did not answer the last query. That Pacemaker might manage a primary with clients, so the server
-  // is not stopped.
+  // Pacemaker might be running although it did not answer the last query. In that case Pacemaker might manage a primary with clients, so
+  // the server is not stopped.
   const mayBeManaged = (facts: Facts, { units, corosync }: HostFacts) =>
     findClusterFacts(facts) === undefined &&
     units['pacemaker.service']?.active === true &&

@@ -7,7 +7,7 @@ import type { LocateKey } from './settings.ts';
 
 /**
  * Returns a finding for each configuration line that PostgreSQL refuses or that contradicts the region file. Also returns one note per file
- * with other settings of an administrator.
+ * that lists the administrator's remaining settings.
  */
 export function listSettingLineFindings(context: RegionContext, facts: Facts, locateKey: LocateKey): Message[] {
   const locate = (name: string) =>

@@ -1,6 +1,7 @@
-// Findings about limits that are too low for the existing replication slots, connected receivers or replication origins.
-import { readConfigText } from '../../../../lib/postgres/settings/config-text.ts';
-import { readInteger } from '../../../../lib/postgres/settings/standby-limits.ts';
+// Findings about settings, such as max_wal_senders, that are too low for the existing replication slots, connected receivers or replication
+// origins.
+import { parseConfigText } from '../../../../lib/postgres/settings/config-text.ts';
+import { parseIntegerSetting } from '../../../../lib/postgres/settings/standby-limits.ts';
 import type { RegionContext } from '../../../context.ts';
 import { formatServerSettings } from '../../../files/server-settings.ts';
 import type { Facts, HostFacts, ReplicationSlot } from '../../../look/facts.ts';
@@ -10,10 +11,13 @@ import type { LocateKey } from './settings.ts';
 /** PostgreSQL's default of max_active_replication_origins. cfha.conf sets all other settings that this file checks. */
 const defaultOriginLimit = '10';
 
-/** A setting that the next start uses: its value, and the place that determines it. */
+/** The value that a setting will have after the next start of PostgreSQL, and where that value is set. */
 type NextSetting = { readonly setting: string; readonly value: string; readonly at: string };
 
-/** Returns a finding for each setting with which PostgreSQL would not start again, or with which a receiver could not connect again. */
+/**
+ * Returns a finding for each setting with which PostgreSQL would not start again, or with which a standby or subscriber could not
+ * reconnect.
+ */
 export function listSettingUseFindings(context: RegionContext, facts: Facts, locateKey: LocateKey): Message[] {
   const originLimit = context.layout.version < 18 ? 'max_replication_slots' : 'max_active_replication_origins';
   return Object.entries(facts.hosts).flatMap(([host, found]) => {
@@ -29,7 +33,7 @@ export function listSettingUseFindings(context: RegionContext, facts: Facts, loc
   });
 }
 
-/** Returns the value for the next start: from the last line that overrides cfha.conf, or else from cfha.conf. */
+/** Returns a setting's value for the next start of PostgreSQL: from the last line that overrides cfha.conf, or else from cfha.conf. */
 function findNextSetting(
   { spec, layout }: RegionContext,
   setting: string,
@@ -39,7 +43,7 @@ function findNextSetting(
   if (line !== undefined) return { setting, value: line.value, at: `${line.file} line ${String(line.line)}` };
   const isInFile = spec.postgres.settings[setting] !== undefined;
   const at = isInFile ? locateKey(`postgres.settings.${setting}`) : 'the default';
-  const own = readConfigText(formatServerSettings(spec, layout)).findLast(({ name }) => name === setting);
+  const own = parseConfigText(formatServerSettings(spec, layout)).findLast(({ name }) => name === setting);
   return { setting, value: own?.value ?? defaultOriginLimit, at };
 }
 
@@ -61,7 +65,7 @@ function buildFinding(
 }
 
 function listSlotLimitFindings(host: string, slots: readonly ReplicationSlot[], next: NextSetting): Message[] {
-  if (!isBelow(next, slots.length)) return [];
+  if (!isLimitBelow(next, slots.length)) return [];
   const needed = String(slots.length);
   const used = `${needed} replication slots: ${listNames(slots)}`;
   return [buildFinding(host, next, { used, needed, or: formatDropSlotAdvice(slots) })];
@@ -75,20 +79,20 @@ function listLogicalSlotFindings(host: string, all: readonly ReplicationSlot[], 
 }
 
 function listOriginLimitFindings(host: string, origins: readonly string[], next: NextSetting): Message[] {
-  if (!isBelow(next, origins.length)) return [];
+  if (!isLimitBelow(next, origins.length)) return [];
   const needed = String(origins.length);
   const used = `${needed} replication origins of subscriptions: ${origins.join(', ')}`;
   return [buildFinding(host, next, { used, needed })];
 }
 
 function listReceiverLimitFindings(host: string, receivers: readonly string[], next: NextSetting): Message[] {
-  if (!isBelow(next, receivers.length)) return [];
+  if (!isLimitBelow(next, receivers.length)) return [];
   const needed = String(receivers.length);
   const used = `${needed} connected receivers: ${receivers.join(', ')}`;
   return [buildFinding(host, next, { used, needed, consequence: 'some receivers could not connect again' })];
 }
 
-const isBelow = ({ value }: NextSetting, used: number): boolean => (readInteger(value) ?? Infinity) < used;
+const isLimitBelow = ({ value }: NextSetting, used: number): boolean => (parseIntegerSetting(value) ?? Infinity) < used;
 
 const listNames = (slots: readonly ReplicationSlot[]): string => slots.map(({ name }) => name).join(', ');
 

@@ -2,7 +2,7 @@
 import { describe, expect, it } from '@jest/globals';
 import { runAction } from '../../../../agent/loop.ts';
 import type { FailedBackup, Snapshot } from '../../../../agent/snapshot.ts';
-import { readErrorDetails } from '../../../../lib/postgres/client/stderr.ts';
+import { extractErrorDetails } from '../../../../lib/postgres/client/stderr.ts';
 import { aCall, aNode, aSnapshot, PretendRegion } from '../pretend-region.ts';
 
 const twice: FailedBackup = { primary: 'db2', error: 'checksum error', words: 'block 7', count: 2, byConsent: false };
@@ -59,5 +59,5 @@ it('the errors of pg_basebackup are reported without its progress', () => {
     'pg_basebackup: error: checksum error occurred',
     'pg_basebackup: removing contents of data directory "/x"',
   ].join('\n');
-  expect(readErrorDetails(text)).toMatch(/^WARNING: .*block 7.*checksum error occurred$/);
+  expect(extractErrorDetails(text)).toMatch(/^WARNING: .*block 7.*checksum error occurred$/);
 });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import { findOpenGoals } from '../../../../bootstrap/apply/run-result.ts';
+import { findUnreachedGoals } from '../../../../bootstrap/apply/run-result.ts';
 import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
 import type { RegionContext } from '../../../../bootstrap/context.ts';
 import { findClusterFacts, type Facts } from '../../../../bootstrap/look/facts.ts';
@@ -38,14 +38,14 @@ describe('a cluster that was built by hand', () => {
     expect(findClusterFacts(hosts.facts)?.configuration.resources['postgresql']?.attributes['tmpdir']).toBe(
       '/srv/agent',
     );
-    expect(findOpenGoals(listGoals(context), hosts.facts)).toEqual([]);
+    expect(findUnreachedGoals(listGoals(context), hosts.facts)).toEqual([]);
   });
 
   it('becomes a region without a restart, and keeps the lines of its administrator', async () => {
     const hosts = await builtByHand();
-    expect(findOpenGoals(listGoals(adopting), hosts.facts).flatMap(({ restarts }) => restarts)).toEqual([]);
+    expect(findUnreachedGoals(listGoals(adopting), hosts.facts).flatMap(({ restarts }) => restarts)).toEqual([]);
     expect(await run(hosts)).toMatchObject({ ended: 'done', waiting: [] });
-    expect(findOpenGoals(listGoals(context), hosts.facts)).toEqual([]);
+    expect(findUnreachedGoals(listGoals(context), hosts.facts)).toEqual([]);
     expect(hosts.host('db2').access).toContain('host reports reader 10.9.0.0/24 md5');
     expect(hosts.story.filter((line) => /initdb|base backup|stop PostgreSQL|restart/.test(line))).toEqual([]);
   });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import { findOpenGoals } from '../../../../bootstrap/apply/run-result.ts';
+import { findUnreachedGoals } from '../../../../bootstrap/apply/run-result.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 import { buildDesiredConfiguration } from '../../../../bootstrap/plan/cib/desired-configuration.ts';
 import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
@@ -18,7 +18,7 @@ async function made(): Promise<PretendHosts> {
 }
 
 const open = (hosts: PretendHosts, of = context) =>
-  findOpenGoals(listGoals(of), hosts.facts).map(({ goal }) => goal.id);
+  findUnreachedGoals(listGoals(of), hosts.facts).map(({ goal }) => goal.id);
 
 describe('a region that has drifted', () => {
   it.each<[string, (hosts: PretendHosts) => void, string, RegExp]>([
@@ -62,7 +62,7 @@ describe('a region that has drifted', () => {
   it('exempts its virtual IP from a default migration threshold', async () => {
     const hosts = await made();
     hosts.configure({ resourceDefaults: { 'resource-stickiness': '100', 'migration-threshold': '1' } });
-    expect(findOpenGoals(listGoals(context), hosts.facts)).toMatchObject([
+    expect(findUnreachedGoals(listGoals(context), hosts.facts)).toMatchObject([
       { lacks: ['resource pgvip: meta migration-threshold is 1, not INFINITY'], restarts: [] },
     ]);
     await reachGoals(listGoals(context), hosts.facts, hosts);
@@ -72,7 +72,7 @@ describe('a region that has drifted', () => {
   it('is not restarted without --restart', async () => {
     const hosts = await made();
     const other = aContext(aSpec({ postgres: { ...aSpec().postgres, parameters: { stop_escalate: '30' } } }));
-    expect(findOpenGoals(listGoals(other), hosts.facts)).toMatchObject([
+    expect(findUnreachedGoals(listGoals(other), hosts.facts)).toMatchObject([
       { goal: { id: 'cluster/parameters' }, restarts: ['PostgreSQL on every node'] },
     ]);
     expect(await reachGoals(listGoals(other), hosts.facts, hosts)).toMatchObject({

@@ -3,7 +3,7 @@ import type { HostFacts } from '../../../../bootstrap/look/facts.ts';
 import { listLabelledFolders, formatLabelsScript, formatLabelPattern } from '../../../../bootstrap/files/selinux.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
-import { readFacts } from '../../../../bootstrap/look/facts-reader.ts';
+import { parseHostFacts } from '../../../../bootstrap/look/facts-reader.ts';
 import { createSpawnExec } from '../../../../lib/host/processes/spawn.ts';
 import { endsTheSame } from '../killed-anywhere.ts';
 import { aContext, aFile, aSpec, PretendHosts } from '../pretend-hosts.ts';
@@ -71,7 +71,7 @@ describe('the question', () => {
     [[], undefined],
   ])('is read as it answers: %j', (lines, labels) => {
     const stdout = ['data absent', ...lines, 'end', ''].join('\n');
-    const { host } = readFacts({ code: 0, stderr: '', stdout }, 'postgresql');
+    const { host } = parseHostFacts({ code: 0, stderr: '', stdout }, 'postgresql');
     expect(host.labels).toEqual(labels);
   });
 });

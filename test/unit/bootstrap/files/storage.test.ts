@@ -5,9 +5,9 @@ import { formatLookScript } from '../../../../bootstrap/look/look-script.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 import { listRegionFindings } from '../../../../bootstrap/preflight/preflight.ts';
 import { findArchiveMount } from '../../../../bootstrap/inventory/mounts.ts';
-import { listRouteFiles, describeStorage, formatStorageScript } from '../../../../bootstrap/files/storage.ts';
+import { listRouteFiles, deriveNodeStorage, formatStorageScript } from '../../../../bootstrap/files/storage.ts';
 import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
-import { readFacts } from '../../../../bootstrap/look/facts-reader.ts';
+import { parseHostFacts } from '../../../../bootstrap/look/facts-reader.ts';
 import { formatServerSettings } from '../../../../bootstrap/files/server-settings.ts';
 import { createSpawnExec } from '../../../../lib/host/processes/spawn.ts';
 import { endsTheSame } from '../killed-anywhere.ts';
@@ -98,7 +98,7 @@ describe('what is prepared', () => {
   });
 
   it('has a UUID for each region’s node, by which its file system is known again', () => {
-    const uuid = (name: string, region = 'dc1') => describeStorage({ ...spec, region }, context.layout, name)?.uuid;
+    const uuid = (name: string, region = 'dc1') => deriveNodeStorage({ ...spec, region }, context.layout, name)?.uuid;
     expect(uuid('db1')).toMatch(/^[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-8[0-9a-f]{3}-[0-9a-f]{12}$/);
     expect(new Set([uuid('db1'), uuid('db2'), uuid('db1', 'dc2')]).size).toBe(3);
     expect(uuid('db1')).toBe(uuid('db1'));
@@ -129,7 +129,7 @@ describe('what is prepared', () => {
 describe('the scripts', () => {
   const sh = (input: string) => createSpawnExec()({ argv: ['sh', '-s'], input });
   it('refuse a device that is none, and change nothing', async () => {
-    const storage = describeStorage(aSpec({ storage: { device: '/dev/no-such-device' } }), context.layout, 'db1');
+    const storage = deriveNodeStorage(aSpec({ storage: { device: '/dev/no-such-device' } }), context.layout, 'db1');
     if (storage === undefined) throw new Error('no storage');
     const result = await sh(formatStorageScript(storage));
     expect(result).toMatchObject({ code: 1, stderr: expect.stringContaining('/dev/no-such-device is not blank: nothing was done') as unknown }); // prettier-ignore
@@ -140,14 +140,14 @@ describe('the scripts', () => {
     const result = await sh(
       formatLookScript(aSpec(odd), { ...context.layout, data: '/no/such/data' }, { name: 'db1' }),
     );
-    const { host } = readFacts(result, 'postgresql');
+    const { host } = parseHostFacts(result, 'postgresql');
     expect(host.storage).toEqual({ state: 'absent', mounted: false, is: '' });
     expect(host.folders?.['/srv/wal']).toBeDefined();
   });
 
   it('are read as they print', () => {
     const lines = ['data absent', 'mount /srv/wal filer:/vol/wal', 'fstab /srv/wal ', 'folder /srv/wal postgres 0700', 'storage made 1-2', 'route 10.19.8.0/21 10.18.11.1 eth1', 'end', '']; // prettier-ignore
-    const { host } = readFacts({ code: 0, stderr: '', stdout: lines.join('\n') }, 'postgresql');
+    const { host } = parseHostFacts({ code: 0, stderr: '', stdout: lines.join('\n') }, 'postgresql');
     expect(host).toMatchObject({
       folders: { '/srv/wal': { from: 'filer:/vol/wal', owner: 'postgres', mode: '0700' } },
       storage: { state: 'made', mounted: true },

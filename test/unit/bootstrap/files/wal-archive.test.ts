@@ -5,7 +5,7 @@ import { formatLookScript } from '../../../../bootstrap/look/look-script.ts';
 import { buildDesiredConfiguration } from '../../../../bootstrap/plan/cib/desired-configuration.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
-import { readFacts } from '../../../../bootstrap/look/facts-reader.ts';
+import { parseHostFacts } from '../../../../bootstrap/look/facts-reader.ts';
 import { regionFileSchema } from '../../../../bootstrap/region-file/schema.ts';
 import { parseWalSettings } from '../../../../wal/settings.ts';
 import { endsTheSame } from '../killed-anywhere.ts';
@@ -132,8 +132,8 @@ describe('what is wrong between the keys', () => {
 
 it('a host’s answer about its archive is read, and a damaged mark is none', () => {
   const answer = (archive: string) => ({ code: 0, stderr: '', stdout: `data absent\narchive ${Buffer.from(archive).toString('base64')}\nruns /a\nend\n` }); // prettier-ignore
-  const good = readFacts(answer('{"systemId":"7","id":"abc"}\n'), 'postgresql');
+  const good = parseHostFacts(answer('{"systemId":"7","id":"abc"}\n'), 'postgresql');
   expect(good.host).toMatchObject({ archive: { systemId: '7', id: 'abc' }, runnablePrograms: ['/a'] });
   for (const bad of ['', '{', '{"systemId":7}'])
-    expect(readFacts(answer(bad), 'postgresql').host.archive).toBeUndefined();
+    expect(parseHostFacts(answer(bad), 'postgresql').host.archive).toBeUndefined();
 });

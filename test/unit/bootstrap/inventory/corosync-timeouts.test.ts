@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
 import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
-import { describeCorosyncTimeouts, listCorosyncTimeouts } from '../../../../bootstrap/inventory/corosync-timeouts.ts';
-import { readSchedulingDelay } from '../../../../bootstrap/look/scheduling-delay.ts';
+import { deriveFailoverKeys, listCorosyncTimeouts } from '../../../../bootstrap/inventory/corosync-timeouts.ts';
+import { parseSchedulingDelay } from '../../../../bootstrap/look/scheduling-delay.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 import {
   needsSchedulingTest,
@@ -29,7 +29,7 @@ describe('Corosync’s timeouts', () => {
     'of a running cluster, %p, become keys of the region file that change nothing',
     (found) => {
       const { token = 3000, ...consensus } = found;
-      expect(listCorosyncTimeouts(specWith(describeCorosyncTimeouts(found)))).toEqual({ token, ...consensus });
+      expect(listCorosyncTimeouts(specWith(deriveFailoverKeys(found)))).toEqual({ token, ...consensus });
     },
   );
 
@@ -71,7 +71,7 @@ describe('a short token timeout', () => {
 
   it('is tested by a program whose end is seen', () => {
     const result = { code: 0, stdout: 'delay 12\nend\n', stderr: '' };
-    expect(readSchedulingDelay(result as never)).toBe(12);
-    expect(() => readSchedulingDelay({ ...result, stdout: 'delay 12\n' })).toThrow();
+    expect(parseSchedulingDelay(result as never)).toBe(12);
+    expect(() => parseSchedulingDelay({ ...result, stdout: 'delay 12\n' })).toThrow();
   });
 });

@@ -5,7 +5,7 @@ import { listDeviceFindings } from '../../../../bootstrap/preflight/findings/fen
 import { buildDesiredConfiguration } from '../../../../bootstrap/plan/cib/desired-configuration.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 import { listRegionFindings } from '../../../../bootstrap/preflight/preflight.ts';
-import { formatProbeScript, readProbe } from '../../../../bootstrap/look/probe.ts';
+import { formatProbeScript, parseProbeOutput } from '../../../../bootstrap/look/probe.ts';
 import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
 import { createSpawnExec } from '../../../../lib/host/processes/spawn.ts';
 import { endsTheSame } from '../killed-anywhere.ts';
@@ -169,7 +169,7 @@ timeout() { shift; "$@"; }
     const passwords = { ...all.passwords, fencing: { vcenter: 'geheim', 'ipmi-db1': 'x' } };
     const script = formatProbeScript({ ...all, passwords });
     const calls = script.slice(script.indexOf('errors=$(mktemp)'));
-    const { fencing } = readProbe(
+    const { fencing } = parseProbeOutput(
       await createSpawnExec()({ argv: ['sh', '-s'], input: `${agents}tar= clone=\n${calls}` }),
     );
     expect(fencing).toEqual({

@@ -13,7 +13,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { formatLookScript } from '../../../../bootstrap/look/look-script.ts';
-import { readFacts } from '../../../../bootstrap/look/facts-reader.ts';
+import { parseHostFacts } from '../../../../bootstrap/look/facts-reader.ts';
 import { hashText } from '../../../../lib/host/files/transfer.ts';
 import { quoted } from '../../../../lib/host/processes/shell.ts';
 import { aContext } from '../pretend-hosts.ts';
@@ -51,7 +51,7 @@ function look(): { seconds: number; stdout: string } {
   return { seconds: (performance.now() - startedMs) / 1000, stdout };
 }
 
-const facts = ({ stdout }: { stdout: string }) => readFacts({ code: 0, stderr: '', stdout }, 'postgresql').host;
+const facts = ({ stdout }: { stdout: string }) => parseHostFacts({ code: 0, stderr: '', stdout }, 'postgresql').host;
 
 function program(name: string, text: string): void {
   mkdirSync(join(folder, 'bin'), { recursive: true });

@@ -2,9 +2,9 @@ import { createServer } from 'node:net';
 import { describe, expect, it } from '@jest/globals';
 import {
   runPythonArgv,
-  describeFirstRing,
+  buildFirstRingTest,
   formatPortTest,
-  readPortResults,
+  parsePortResults,
 } from '../../../../bootstrap/look/port-test.ts';
 import { localExec } from '../../../../lib/host/processes/local.ts';
 import { aFile, aSpec } from '../pretend-hosts.ts';
@@ -22,10 +22,10 @@ async function freePort(): Promise<number> {
 async function tried(seconds: number, nodes: readonly string[]) {
   const both = ['db1', 'db2'].map((name, i) => ({ name, address: `127.77.0.${i + 1}` }));
   const postgres = { ...aSpec().postgres, port: await freePort() };
-  const ring = describeFirstRing({ nodes: both, postgres });
+  const ring = buildFirstRingTest({ nodes: both, postgres });
   const one = async (name: string) => {
     const input = formatPortTest(ring, name, { token: 'this-run', seconds });
-    return readPortResults(ring, await localExec({ argv: runPythonArgv, input }));
+    return parsePortResults(ring, await localExec({ argv: runPythonArgv, input }));
   };
   return Promise.all(nodes.map(one));
 }
@@ -44,7 +44,7 @@ describe('the ports between two nodes', () => {
   });
 
   it('are those of pcsd, Corosync and PostgreSQL', () => {
-    expect(describeFirstRing(aSpec({ ...aFile })).ports.map(({ kind, port }) => `${kind} ${port}`)).toEqual([
+    expect(buildFirstRingTest(aSpec({ ...aFile })).ports.map(({ kind, port }) => `${kind} ${port}`)).toEqual([
       'tcp 2224',
       'udp 5405',
       'tcp 5432',

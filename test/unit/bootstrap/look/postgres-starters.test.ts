@@ -1,8 +1,8 @@
 import { spawnSync } from 'node:child_process';
 import { expect, test } from '@jest/globals';
-import { readScriptOutput } from '../../../../bootstrap/inventory/script-output.ts';
+import { parseScriptOutput } from '../../../../bootstrap/inventory/script-output.ts';
 import {
-  readStarters,
+  parseStarters,
   starterScript,
   selectStartersForData,
   starterVariables,
@@ -19,7 +19,7 @@ const shown = (id: string, command: string, environment = ''): string =>
 
 function read(units: string, ...lines: readonly string[]): readonly PostgresStarter[] {
   const stdout = [`starters ${Buffer.from(units).toString('base64')}`, '', ...lines, 'end', ''].join('\n');
-  return readStarters(readScriptOutput({ code: 0, stdout, stderr: '' }));
+  return parseStarters(parseScriptOutput({ code: 0, stdout, stderr: '' }));
 }
 const found = (units: string, ...lines: readonly string[]) =>
   selectStartersForData(read(units, ...lines), data).map(({ what }) => what);
@@ -67,5 +67,5 @@ test('the script runs where there is no systemd', () => {
   const input = `${ownerShellFunctions}${variables}${starterScript}\necho end\n`;
   const { status, stdout } = spawnSync('sh', ['-s'], { input, encoding: 'utf8' });
   expect(status).toBe(0);
-  expect(() => readStarters(readScriptOutput({ code: 0, stdout, stderr: '' }))).not.toThrow();
+  expect(() => parseStarters(parseScriptOutput({ code: 0, stdout, stderr: '' }))).not.toThrow();
 });

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { describe, expect, it } from '@jest/globals';
-import { readSettingCheck, formatSettingTest } from '../../../../bootstrap/look/setting-test.ts';
+import { parseSettingCheck, formatSettingTest } from '../../../../bootstrap/look/setting-test.ts';
 import { listSettingFindings } from '../../../../bootstrap/preflight/findings/settings/settings.ts';
 import { formatMessage } from '../../../../bootstrap/messages/messages.ts';
 import { createSpawnExec } from '../../../../lib/host/processes/spawn.ts';
@@ -19,7 +19,7 @@ describe('the answer of a server about settings', () => {
   const stdout = [...refused, 'known work_mem shared_buffers ', 'missing pg_cron', 'end', ''].join('\n');
 
   it('becomes findings with the position in the region file, the error and the nearest name', () => {
-    const answer = readSettingCheck({ code: 0, stdout, stderr: '' });
+    const answer = parseSettingCheck({ code: 0, stdout, stderr: '' });
     const context = having({ work_men: '1MB', shared_buffers: '1 GiB', shared_preload_libraries: 'pg_cron' });
     const findings = listSettingFindings(context, { db1: answer }, (path) => `line of ${path}`);
     expect(findings.map((one) => formatMessage(one).says)).toEqual([
@@ -34,7 +34,7 @@ const installed = existsSync('/usr/lib/postgresql/15/bin/postgres');
 
 (installed ? describe : describe.skip)('PostgreSQL 15 on this host', () => {
   const ask = async (settings: Readonly<Record<string, string>>) =>
-    readSettingCheck(await createSpawnExec()({ argv: ['sh', '-s'], input: formatSettingTest(having(settings)) }));
+    parseSettingCheck(await createSpawnExec()({ argv: ['sh', '-s'], input: formatSettingTest(having(settings)) }));
 
   it('accepts good settings without a data directory', async () => {
     const good = { shared_buffers: '1GB', log_line_prefix: "%m it's \\ ", 'my.own': 'x', shared_preload_libraries: 'plpgsql' };

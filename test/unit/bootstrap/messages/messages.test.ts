@@ -8,7 +8,7 @@ import { formatNewAccessFile } from '../../../../bootstrap/access/region-rules.t
 import { formatServerSettings } from '../../../../bootstrap/files/server-settings.ts';
 import { formatRolesSql } from '../../../../bootstrap/files/roles.ts';
 import { aContext, aFile, aSpec, PretendHosts } from '../pretend-hosts.ts';
-import { readConfigText } from '../../../../lib/postgres/settings/config-text.ts';
+import { parseConfigText } from '../../../../lib/postgres/settings/config-text.ts';
 import { listSecrets } from '../../../../bootstrap/apply/side-effects.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 
@@ -54,7 +54,7 @@ describe('files of the server', () => {
   it('have the settings of the region file instead of those of cfha, quoted as the server reads them', () => {
     const settings = { wal_keep_size: '2GB', log_line_prefix: "%m it's \\ " };
     const text = formatServerSettings(aSpec({ postgres: { ...aFile.postgres, settings } }), layout);
-    expect(readConfigText(text).filter(({ name }) => name in settings)).toMatchObject([
+    expect(parseConfigText(text).filter(({ name }) => name in settings)).toMatchObject([
       { name: 'wal_keep_size', value: '2GB' },
       { name: 'log_line_prefix', value: "%m it's \\ " },
     ]);

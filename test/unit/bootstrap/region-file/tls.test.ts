@@ -8,7 +8,7 @@ import { formatServerSettings } from '../../../../bootstrap/files/server-setting
 import { buildDesiredConfiguration } from '../../../../bootstrap/plan/cib/desired-configuration.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 import { parseRegionFile } from '../../../../bootstrap/region-file/region-file.ts';
-import { readConfigText } from '../../../../lib/postgres/settings/config-text.ts';
+import { parseConfigText } from '../../../../lib/postgres/settings/config-text.ts';
 import { aContext, aFile, aSpec } from '../pretend-hosts.ts';
 
 let folder: string;
@@ -67,7 +67,7 @@ describe('a region with TLS', () => {
 
   it('has the certificate outside the data directory, and standbys that verify the primary', () => {
     const settings = Object.fromEntries(
-      readConfigText(formatServerSettings(spec, context.layout)).map(({ name, value }) => [name, value]),
+      parseConfigText(formatServerSettings(spec, context.layout)).map(({ name, value }) => [name, value]),
     );
     const [ca, pem] = ['/var/lib/postgresql/.cfha/ca.pem', '/var/lib/postgresql/.cfha/server.pem'];
     expect(settings).toMatchObject({ ssl: 'on', ssl_cert_file: pem, ssl_key_file: pem, ssl_ca_file: ca });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
-import { readCorosyncConf } from '../../../../lib/pacemaker/corosync-conf.ts';
+import { parseCorosyncConf } from '../../../../lib/pacemaker/corosync-conf.ts';
 
 // As pcs 0.11 writes it for two nodes.
 const pair = `totem {
@@ -32,7 +32,7 @@ quorum {
 
 describe('corosync.conf', () => {
   it('is read as pcs writes it', () => {
-    expect(readCorosyncConf(pair)).toEqual({
+    expect(parseCorosyncConf(pair)).toEqual({
       name: 'dc1',
       nodes: [
         { name: 'db1', address: '10.77.0.11' },
@@ -49,17 +49,17 @@ describe('corosync.conf', () => {
     ['which more nodes may ask for', 'wait_for_all: 1', { twoNode: false, waitForAll: true }],
     ['a comment says nothing', '# two_node: 1', { twoNode: false, waitForAll: false }],
   ])('votes: %s', (_, line, votes) => {
-    expect(readCorosyncConf(pair.replace('two_node: 1', line))).toMatchObject(votes);
+    expect(parseCorosyncConf(pair.replace('two_node: 1', line))).toMatchObject(votes);
   });
 
   it('of any text is read without an error', () => {
-    fc.assert(fc.property(fc.string(), (text) => void readCorosyncConf(text)));
+    fc.assert(fc.property(fc.string(), (text) => void parseCorosyncConf(text)));
   });
 
   it('that is cut off anywhere, or none, is read without a failure, and never with votes it does not have', () => {
     for (let end = 0; end < pair.indexOf('two_node: 1'); end += 1)
-      expect(readCorosyncConf(pair.slice(0, end))).toMatchObject({ twoNode: false, waitForAll: false });
+      expect(parseCorosyncConf(pair.slice(0, end))).toMatchObject({ twoNode: false, waitForAll: false });
     for (const text of ['}}}}', 'quorum {{\n}', '\u0000\n'.repeat(9), 'two_node: 1', 'quorum {\n'.repeat(1000)])
-      expect(readCorosyncConf(text)).toMatchObject({ name: '', nodes: [], twoNode: false });
+      expect(parseCorosyncConf(text)).toMatchObject({ name: '', nodes: [], twoNode: false });
   });
 });

@@ -5,7 +5,7 @@ import { findNodeLayout } from '../../../../bootstrap/inventory/node-layout.ts';
 import { findCibDifferences, listEditCommands } from '../../../../bootstrap/plan/cib/configuration-differences.ts';
 import { buildDesiredConfiguration } from '../../../../bootstrap/plan/cib/desired-configuration.ts';
 import { regionFileSchema } from '../../../../bootstrap/region-file/schema.ts';
-import { emptyConfiguration, readConfiguration } from '../../../../lib/pacemaker/cib/configuration.ts';
+import { emptyConfiguration, parseCibConfiguration } from '../../../../lib/pacemaker/cib/configuration.ts';
 import { selectDialect } from '../../../../lib/pacemaker/dialect.ts';
 import { createCibEditor } from '../../../../lib/pacemaker/pcs.ts';
 import { recordedRegion, spoiled } from '../../../record/region.ts';
@@ -31,11 +31,11 @@ describe.each(readdirSync(folder))('pcs %s, recorded,', (release) => {
   });
 
   it('made of them what is wanted', () => {
-    expect(findCibDifferences(wanted, readConfiguration(read('region.xml')))).toEqual([]);
+    expect(findCibDifferences(wanted, parseCibConfiguration(read('region.xml')))).toEqual([]);
   });
 
   it('was given the commands that repair a region', () => {
-    const found = readConfiguration(spoiled(read('region.xml')));
+    const found = parseCibConfiguration(spoiled(read('region.xml')));
     const commands = listEditCommands(findCibDifferences(wanted, found), editor).map((argv) => argv.join(' '));
     expect(commands).toEqual(lines('repair.txt'));
   });
@@ -72,7 +72,7 @@ describe('the dialect', () => {
   });
 
   it('is not seen in what is read', () => {
-    const found = readConfiguration(`<cib><configuration>
+    const found = parseCibConfiguration(`<cib><configuration>
       <crm_config><cluster_property_set id="a"><nvpair id="b" name="fencing-enabled" value="true"/></cluster_property_set></crm_config>
       <resources/><constraints><rsc_colocation id="c" rsc="v" with-rsc="p" with-rsc-role="Master" score="INFINITY"/></constraints>
       </configuration></cib>`);

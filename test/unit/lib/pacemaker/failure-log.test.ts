@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import { formatActionResult } from '../../../../agent/stderr-summary.ts';
-import { findLastFailure, readLastFailure } from '../../../../lib/pacemaker/failure-log.ts';
+import { readLastLoggedFailure, parseLastFailure } from '../../../../lib/pacemaker/failure-log.ts';
 
 const log = 'x'.repeat(200);
 const printed = formatActionResult({
@@ -25,15 +25,15 @@ describe("Pacemaker's log", () => {
   ])('of release %s tells the whole text of a reason that was cut', (...[, operation]) => {
     expect(printed).toContain('… cfha explain\n');
     const text = `${logged(operation)}\nJan 03 13:46:31.000 db1 pacemaker-controld [2163] (log) \tnotice: Result of start\n`;
-    expect(readLastFailure(text, 'postgresql')).toBe(
+    expect(parseLastFailure(text, 'postgresql')).toBe(
       `Jan 03 13:46:30 start: [SERVER_DIED] the server did not start: ${log} (stopped waiting)`,
     );
-    expect(readLastFailure(text, 'other')).toBeUndefined();
+    expect(parseLastFailure(text, 'other')).toBeUndefined();
   });
 
   it('of another resource whose name begins alike tells nothing', () => {
     const text = logged((line) => `postgresql_two_start_0[1] error output [ ${line} ]`);
-    expect(readLastFailure(text, 'postgresql')).toBeUndefined();
+    expect(parseLastFailure(text, 'postgresql')).toBeUndefined();
   });
 
   it('tells nothing where there is none, or a link, or a directory', () => {
@@ -44,9 +44,9 @@ describe("Pacemaker's log", () => {
         logged((line) => `postgresql_start_0[1] error output [ ${line} ]`),
       );
       symlinkSync(join(folder, 'log'), join(folder, 'link'));
-      expect(findLastFailure('postgresql', join(folder, 'log'))).toContain('[SERVER_DIED]');
+      expect(readLastLoggedFailure('postgresql', join(folder, 'log'))).toContain('[SERVER_DIED]');
       for (const file of [join(folder, 'link'), folder, join(folder, 'none')])
-        expect(findLastFailure('postgresql', file)).toBeUndefined();
+        expect(readLastLoggedFailure('postgresql', file)).toBeUndefined();
     } finally {
       rmSync(folder, { recursive: true });
     }

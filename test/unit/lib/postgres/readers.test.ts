@@ -2,14 +2,14 @@ import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
 import { OperationalError } from '../../../../lib/host/processes/exec.ts';
 import { selectLaterLsn, formatLsnDigits, parseLsn } from '../../../../lib/postgres/wal/lsn.ts';
-import { readPidFile } from '../../../../lib/postgres/server/pidfile.ts';
+import { parsePidFile } from '../../../../lib/postgres/server/pidfile.ts';
 import { readServerStatus } from '../../../../lib/postgres/server/queries.ts';
 
 const whole = '4711\n/var/lib/pgsql/data\n1790000000\n5432\n/var/run/postgresql\n*\n  1056777         4\nready   \n';
 
 describe('postmaster.pid', () => {
   it('is read line by line', () => {
-    expect(readPidFile(whole)).toEqual({
+    expect(parsePidFile(whole)).toEqual({
       pid: 4711,
       dataDirectory: '/var/lib/pgsql/data',
       startedAt: 1790000000,
@@ -21,16 +21,16 @@ describe('postmaster.pid', () => {
 
   it('truncated anywhere, has no other pid and no other directory', () => {
     for (let n = 0; n < whole.length; n++) {
-      const read = readPidFile(whole.slice(0, n));
+      const read = parsePidFile(whole.slice(0, n));
       if (n > '4711\n'.length && read !== undefined) expect(read.pid).toBe(4711);
       if (read !== undefined) expect('/var/lib/pgsql/data'.startsWith(read.dataDirectory)).toBe(true);
     }
   });
 
   it('of a standalone backend, of pid 1 or of garbage, names no postmaster', () => {
-    expect(readPidFile(whole.replace('4711', '-4711'))).toBeUndefined();
-    expect(readPidFile(whole.replace('4711', '1'))).toBeUndefined();
-    fc.assert(fc.property(fc.string(), (text) => readPidFile(text) === undefined || /^\s*\d+\s*\n\s*\//.test(text)));
+    expect(parsePidFile(whole.replace('4711', '-4711'))).toBeUndefined();
+    expect(parsePidFile(whole.replace('4711', '1'))).toBeUndefined();
+    fc.assert(fc.property(fc.string(), (text) => parsePidFile(text) === undefined || /^\s*\d+\s*\n\s*\//.test(text)));
   });
 });
 

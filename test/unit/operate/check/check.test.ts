@@ -5,7 +5,7 @@ import type { FactsOutsideCib } from '../../../../operate/status/region-status.t
 import { judgeRegion } from '../../../../operate/status/region-status.ts';
 import { findOptionProblem } from '../../../../operate/check/command.ts';
 import { formatAllResults, formatCheckResult, judgeMeasurement } from '../../../../operate/check/result.ts';
-import { readServerFigures } from '../../../../operate/check/server-figures.ts';
+import { parseServerFigures } from '../../../../operate/check/server-figures.ts';
 import { services, type Service, type ServiceName } from '../../../../operate/check/services.ts';
 import { isExceeded, parseThreshold } from '../../../../operate/check/threshold.ts';
 import type { View } from '../../../../lib/pacemaker/cib/region-view.ts';
@@ -93,8 +93,8 @@ describe('cfha check', () => {
   });
 
   it('reads only complete figures of the server', () => {
-    expect(readServerFigures({ connections: 5, max_connections: 97, archives: true, waiting: 0, fails: false })).toMatchObject({ connections: 5, waitingFiles: 0 });
-    expect(readServerFigures({ connections: '5' })).toBeUndefined();
-    expect(readServerFigures(undefined)).toBeUndefined();
+    expect(parseServerFigures({ connections: 5, max_connections: 97, archives: true, waiting: 0, fails: false })).toMatchObject({ connections: 5, waitingFiles: 0 });
+    expect(parseServerFigures({ connections: '5' })).toBeUndefined();
+    expect(parseServerFigures(undefined)).toBeUndefined();
   }); // prettier-ignore
 });

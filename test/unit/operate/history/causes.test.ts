@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals';
 import { findHistoryEntries } from '../../../../operate/history/entries.ts';
-import { readLoggedEvents, type LoggedEvent } from '../../../../operate/history/signs.ts';
+import { parseLoggedEvents, type LoggedEvent } from '../../../../operate/history/signs.ts';
 
 const of = (
   kind: 'promoted' | 'lost' | 'resigned' | 'found primary' | 'in standby',
@@ -66,7 +66,7 @@ it('three promotions within seconds are three entries', () => {
     of('resigned', 9, 'db2'),
     of('promoted', 12),
   ];
-  const entries = findHistoryEntries(readLoggedEvents([], { resource: 'postgresql', vip: undefined }, signs));
+  const entries = findHistoryEntries(parseLoggedEvents([], { resource: 'postgresql', vip: undefined }, signs));
   expect(entries.map(({ node }) => node)).toEqual(['db1', 'db2', 'db1']);
 });
 
@@ -87,6 +87,6 @@ it.each([
   const clone = (atMs: number) => ({ kind: 'message', node: 'db2', code: 'CLONING', text: 'no data', atMs }) as const;
   const text = `Setting postgresql-status[${streaming}]: HS:alone -> HS:async`;
   const line = { atMs: 20_000, program: 'pacemaker-attrd', node: 'db1', text };
-  const signs = readLoggedEvents([line], { resource: 'postgresql', vip: undefined }, [clone(0), clone(40_000)]);
+  const signs = parseLoggedEvents([line], { resource: 'postgresql', vip: undefined }, [clone(0), clone(40_000)]);
   expect(findHistoryEntries(signs)).toHaveLength(count);
 });

@@ -7,11 +7,11 @@ import { formatReason } from '../../../../agent/reasons.ts';
 import { describeEvidence, type DivergenceEvidence } from '../../../../agent/rules/rejoin/divergence.ts';
 import type { Command, Result } from '../../../../lib/host/processes/exec.ts';
 import { createSpawnExec } from '../../../../lib/host/processes/spawn.ts';
-import { readClusterLog } from '../../../../lib/pacemaker/cluster-log.ts';
+import { parseClusterLog } from '../../../../lib/pacemaker/cluster-log.ts';
 import { historyCommand } from '../../../../operate/history/command.ts';
 import { findHistoryEntries } from '../../../../operate/history/entries.ts';
-import { buildHistoryScript, readNodeRecords } from '../../../../operate/history/node-script.ts';
-import { readLoggedEvents } from '../../../../operate/history/signs.ts';
+import { buildHistoryScript, parseNodeRecords } from '../../../../operate/history/node-script.ts';
+import { parseLoggedEvents } from '../../../../operate/history/signs.ts';
 import { parseSince } from '../../../../operate/history/since.ts';
 
 const record = (story: string, node: string): string =>
@@ -84,7 +84,7 @@ describe('the history of a region', () => {
 
   it('names the administrator who asked for a switchover, and the loss that the former primary proves', () => {
     const line = (node: string, atMs: number, text: string) => ({ node, atMs, text, program: text.startsWith('confirmed') ? 'cfha' : 'controld' });
-    const signs = readLoggedEvents(
+    const signs = parseLoggedEvents(
       [
         line('db1', 0, 'Result of promote operation for pg on db1: ok'),
         line('db2', 100_000, 'confirmed by anna on db2: db2 is promoted when it has all WAL of db1'),
@@ -106,7 +106,7 @@ describe('the history of a region', () => {
     const findLoss = (evidence: DivergenceEvidence) => {
       const text = formatReason({ code: 'UNLOCKED', evidence: describeEvidence(evidence) });
       const line = (atMs: number, node: string, words: string) => ({ node, atMs, text: words, program: 'controld' });
-      const signs = readLoggedEvents(
+      const signs = parseLoggedEvents(
         [
           line(0, 'db1', 'Result of promote operation for pg on db1: ok'),
           line(90_000, 'db2', 'Node db1 state is now lost'),
@@ -139,8 +139,8 @@ describe('the history of a region', () => {
   });
 
   it('reads no other text as records', () => {
-    fc.assert(fc.property(fc.string(), (text) => readNodeRecords(text) === undefined));
-    const records = (text: string) => readNodeRecords(plug.db2.replace('@log\n', () => `@log\n${text}\n`));
+    fc.assert(fc.property(fc.string(), (text) => parseNodeRecords(text) === undefined));
+    const records = (text: string) => parseNodeRecords(plug.db2.replace('@log\n', () => `@log\n${text}\n`));
     fc.assert(fc.property(fc.string(), (text) => records(text)?.lines.length === records('')?.lines.length));
   });
 });
@@ -160,7 +160,7 @@ describe('the times of pacemaker.log', () => {
     ['Dec  1 12:00:00', '2026-12-24T00:00:00Z', 'unknown', '2026-12-01T17:00:00.000Z'],
   ] as const)('%s, read at %s (%s)', (...[time, now, clock, expected]) => {
     const text = `${time} db1 pacemaker-controld  [70] (f) \tnotice: text`;
-    const [line] = readClusterLog(text, { nowMs: Date.parse(now), ...clocks[clock] });
+    const [line] = parseClusterLog(text, { nowMs: Date.parse(now), ...clocks[clock] });
     expect(new Date(line?.atMs ?? 0).toISOString()).toBe(expected);
   });
 });

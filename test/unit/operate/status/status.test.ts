@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
 import type { ChangePhase } from '../../../../operate/status/ongoing-change.ts';
 import { formatStatusJson } from '../../../../operate/observation/status-json.ts';
-import { readExitReason } from '../../../../operate/status/exit-reason.ts';
+import { parseExitReason } from '../../../../operate/status/exit-reason.ts';
 import { judgeRegion, type FactsOutsideCib } from '../../../../operate/status/region-status.ts';
 import type { FenceEvent } from '../../../../lib/pacemaker/fence-history.ts';
 import type { View } from '../../../../lib/pacemaker/cib/region-view.ts';
@@ -241,5 +241,5 @@ describe('what an agent told', () => {
     ['no code', undefined, 'no code'],
     ['an [array', undefined, 'an [array'],
     [`[LOCKED] ${'x'.repeat(118)}`, 'LOCKED', `${'x'.repeat(118)}…`],
-  ])('%s', (text, code, words) => expect(readExitReason(text)).toEqual({ code, words }));
+  ])('%s', (text, code, words) => expect(parseExitReason(text)).toEqual({ code, words }));
 });

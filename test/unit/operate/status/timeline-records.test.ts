@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import { readPrimaryTimeline, findStalePromotions } from '../../../../operate/status/timeline-records.ts';
+import { parsePrimaryTimeline, findStalePromotions } from '../../../../operate/status/timeline-records.ts';
 import type { View } from '../../../../lib/pacemaker/cib/region-view.ts';
 
 const system = '7714121712478175704';
@@ -46,7 +46,7 @@ describe('the records of promotions', () => {
   });
 
   it('are compared with a primary’s server alone', () => {
-    expect(readPrimaryTimeline({ timeline: 3, system })).toEqual({ timeline: 3, system });
-    for (const none of [undefined, {}, { timeline: '3', system }]) expect(readPrimaryTimeline(none)).toBeUndefined();
+    expect(parsePrimaryTimeline({ timeline: 3, system })).toEqual({ timeline: 3, system });
+    for (const none of [undefined, {}, { timeline: '3', system }]) expect(parsePrimaryTimeline(none)).toBeUndefined();
   });
 });

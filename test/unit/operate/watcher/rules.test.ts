@@ -4,7 +4,7 @@ import {
   findDelayedFenceTarget,
   findReasonNotToReport,
   findReasonNotToAct,
-  readLinkChange,
+  parseLinkChange,
 } from '../../../../operate/watcher/rules.ts';
 
 const healthy = { online: true, standby: false, attributes: {}, failures: 0, failing: false, monitored: true };
@@ -77,5 +77,5 @@ it.each([
   // A second ring may still work.
   ['  [KNET  ] link: host: 1 link: 0 is down', undefined],
 ])('the line "%s" of Corosync reports: %s', (line, change) => {
-  expect(readLinkChange(line)).toBe(change);
+  expect(parseLinkChange(line)).toBe(change);
 });

@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { describe, expect, it } from '@jest/globals';
-import { findTarProblem, listingArgv } from '../../../../sites/commands/failback-tar-check.ts';
+import { findTarProblem, listTarMembersArgv } from '../../../../sites/commands/failback-tar-check.ts';
 
 /** Makes a tar of members that no honest tar has, and returns what tar lists of it. */
 function listingOf(members: readonly object[]): string {
@@ -17,7 +17,7 @@ with tarfile.open(fileobj=out, mode='w:gz', format=tarfile.GNU_FORMAT) as tar:
 sys.stdout.buffer.write(out.getvalue())`;
   const tar = spawnSync('python3', ['-c', make, JSON.stringify(members)], { maxBuffer: 64 * 1024 * 1024 });
   if (tar.status !== 0) throw new Error(tar.stderr.toString());
-  const [program, ...argv] = listingArgv;
+  const [program, ...argv] = listTarMembersArgv;
   const listed = spawnSync(program, argv, { input: tar.stdout, encoding: 'utf8', env: { LC_ALL: 'C', PATH: process.env['PATH'] } }); // prettier-ignore
   if (listed.status !== 0) throw new Error(listed.stderr);
   return listed.stdout;

@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals';
 import { parse } from 'yaml';
-import { formatImportedConfig, readSysconfig } from '../../../../sites/config/import-sysconfig.ts';
+import { formatImportedConfig, parseSysconfig } from '../../../../sites/config/import-sysconfig.ts';
 import { pairSchema } from '../../../../sites/config/schema.ts';
 
 const file = `# reference architecture, 5.1.2
@@ -21,7 +21,7 @@ const found = {
 };
 
 it('becomes a file that passes the checks', () => {
-  const read = readSysconfig(file);
+  const read = parseSysconfig(file);
   expect(read.problems).toEqual([]);
   const spec = pairSchema.parse(parse(formatImportedConfig(read, found)));
   expect(spec).toMatchObject({
@@ -34,7 +34,7 @@ it('becomes a file that passes the checks', () => {
 });
 
 it('writes ? for an unknown value, and the checks refuse it', () => {
-  const text = formatImportedConfig(readSysconfig(file), {
+  const text = formatImportedConfig(parseSysconfig(file), {
     ...found,
     addresses: { first: undefined, second: '10.2.0.1' },
   });
@@ -48,5 +48,5 @@ it.each([
   ['COLOUR=red', 'line 1: COLOUR is not used by cfha, and is ignored'],
   ['', 'PRIMARY_HOST is missing'],
 ])('%s is said, and nothing is run', (line, problem) => {
-  expect(readSysconfig(line).problems).toContainEqual(expect.stringContaining(problem));
+  expect(parseSysconfig(line).problems).toContainEqual(expect.stringContaining(problem));
 });

@@ -6,14 +6,14 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { askVoter } from '../../../../sites/lease/voter-client.ts';
 import { limitConnections } from '../../../../sites/lease/connections.ts';
-import { deriveVoterKey, readWitnessAddress, createWitnessSecret } from '../../../../sites/lease/voter-keys.ts';
+import { deriveVoterKey, parseWitnessAddress, createWitnessSecret } from '../../../../sites/lease/voter-keys.ts';
 import { serveVoter, serveVoterWhenAddressExists, type VoterOptions } from '../../../../sites/lease/voter-service.ts';
 import { emptyVoterRecord, type LeaseRequest, type VoterAnswer } from '../../../../sites/lease/voter.ts';
 import {
   voterAnswerSchema,
   formatGreeting,
   parseVoterRecord,
-  readGreeting,
+  parseGreeting,
   formatVoterRecord,
   signLine,
   verifyLine,
@@ -131,7 +131,7 @@ it('a voter waits for its address, and logs that once', async () => {
 describe('the secret of a witness', () => {
   const own = createWitnessSecret(secret, here);
   it('has its own key, and no other', () => {
-    expect(readWitnessAddress(own)).toBe(here);
+    expect(parseWitnessAddress(own)).toBe(here);
     expect(deriveVoterKey(own, here)).toEqual(keyOf(here));
     expect(deriveVoterKey(own, there)).toBeUndefined();
     expect(own).not.toContain(secret);
@@ -141,7 +141,7 @@ describe('the secret of a witness', () => {
     const forged = signLine({ ...terms, key: keyOf(here, own) }, { nonce: number, request: toWireRequest(request) });
     expect(verifyRequest({ key: keyOf(there), voter: there, nonce: number }, forged)).toBeUndefined();
   });
-  it('of the sites is not taken for one', () => expect(readWitnessAddress(secret)).toBeUndefined());
+  it('of the sites is not taken for one', () => expect(parseWitnessAddress(secret)).toBeUndefined());
 });
 
 describe('a voter over the network', () => {
@@ -182,7 +182,7 @@ describe('a voter over the network', () => {
     await serve(here, async (port) => {
       const socket = connect(port, here).setEncoding('utf8');
       const [hello] = (await once(socket, 'data')) as [string];
-      const given = readGreeting(hello.trim());
+      const given = parseGreeting(hello.trim());
       const nonce = 'nonce' in given ? given.nonce : '';
       const line = signLine({ key: keyOf(here), voter: here, direction: 'request', site: 'first', nonce }, { nonce: number, request: toWireRequest(request) }); // prettier-ignore
       let said = '';

@@ -16,7 +16,7 @@ import {
   type LeaseRequest,
 } from '../../../../sites/lease/voter.ts';
 import { requestTimeoutMs } from '../../../../sites/lease/majority.ts';
-import { readGreeting, signLine, toWireRequest } from '../../../../sites/lease/protocol.ts';
+import { parseGreeting, signLine, toWireRequest } from '../../../../sites/lease/protocol.ts';
 import { OperationalError } from '../../../../lib/host/processes/exec.ts';
 
 const leaseMs = 3000;
@@ -128,7 +128,7 @@ describe('the service', () => {
       const say = async (operation: LeaseRequest['operation'], afterMs: number): Promise<string> => {
         const socket = connect(port, '127.0.0.1').setEncoding('utf8');
         const [hello] = (await once(socket, 'data')) as [string];
-        const given = readGreeting(hello.trim());
+        const given = parseGreeting(hello.trim());
         const nonce = 'nonce' in given ? given.nonce : '';
         await sleep(afterMs);
         const terms = { key, voter: host, direction: 'request', site: 'first', nonce } as const;

@@ -12,12 +12,12 @@ import {
 } from '../../../../sites/rules/job-rules.ts';
 import { formatLogLine } from '../../../../sites/rules/log-line.ts';
 import { findFailoverObstacle, planRejoin, findSwitchoverObstacle } from '../../../../sites/rules/role-change.ts';
-import { countsFailures } from '../../../../sites/rules/look-schedule.ts';
+import { isFailureCountDue } from '../../../../sites/rules/look-schedule.ts';
 import { decideSiteSteps } from '../../../../sites/rules/situations.ts';
 import {
-  hasOtherSiteLaterEpoch,
-  hasOtherSiteLaterTimeline,
-  isHolder,
+  isSupersededByOtherSite,
+  isOtherPrimaryPromotedLater,
+  holdsLastEpoch,
   isRogue,
   formatOtherRogueWarning,
 } from '../../../../sites/rules/step-down.ts';
@@ -120,7 +120,7 @@ describe('a later primary there', () => {
   const alone: Facts = { ...aPrimary, reports: undefined, other: promoted };
 
   it('without witnesses has a later timeline, or is the first site with the same one', () => {
-    const there = (changes: Partial<Facts>) => hasOtherSiteLaterTimeline({ ...alone, ...changes });
+    const there = (changes: Partial<Facts>) => isOtherPrimaryPromotedLater({ ...alone, ...changes });
     expect([there({}), there({ timeline: 2 }), there({ timeline: 2, site: 'second' })]).toEqual([true, false, true]);
     expect([there({ timeline: 3, site: 'second' }), there({ timeline: undefined })]).toEqual([false, true]);
     expect([there({ reports: free }), there({ other: silent }), there({ systemId: '8' })]).toEqual([false, false, false]);
@@ -130,7 +130,7 @@ describe('a later primary there', () => {
 
   it('with witnesses has a later epoch, and answers', () => {
     const later = allSay({ epoch: 2, holder: 'second', waitMs: 0 });
-    const there = (changes: Partial<Facts>) => hasOtherSiteLaterEpoch({ ...alone, reports: later, ...changes });
+    const there = (changes: Partial<Facts>) => isSupersededByOtherSite({ ...alone, reports: later, ...changes });
     expect([there({}), there({ reports: free }), there({ reports: undefined }), there({ other: silent })]).toEqual([true, false, false, false]);
   });
 
@@ -143,7 +143,7 @@ describe('a later primary there', () => {
   });
 
   it('is none for the holder of the last epoch', () => {
-    const holds = (changes: Partial<Facts>) => isHolder({ ...aPrimary, ...changes });
+    const holds = (changes: Partial<Facts>) => holdsLastEpoch({ ...aPrimary, ...changes });
     expect([holds({}), holds({ site: 'second' }), holds({ state: state(2) }), holds({ reports: undefined })]).toEqual([true, false, false, false]);
   });
 }); // prettier-ignore
@@ -201,12 +201,12 @@ it('a line of the log has the month of the reference', () => {
 });
 
 it('a look counts failures from nine tenths of an interval on', () => {
-  const counted = (beganMs: number) => countsFailures({ interval: 1, failures: 1 }, { beganMs, countedMs: 0 });
+  const counted = (beganMs: number) => isFailureCountDue({ interval: 1, failures: 1 }, { beganMs, countedMs: 0 });
   expect([counted(899), counted(900)]).toEqual([false, true]);
 });
 
 describe('the files of a host', () => {
-  const wanted = { cfha: '/c', service: 'pg', guarded: true, cron: false };
+  const wanted = { cfha: '/c', service: 'pg', hasWitnesses: true, cron: false };
   const paths = (files: ReturnType<typeof listHostFiles>) => files.map(({ path }) => path.slice(path.lastIndexOf('/') + 1));
   const common = ['cfha-global-prune.service', 'cfha-global-prune.timer', 'cfha-global'];
 

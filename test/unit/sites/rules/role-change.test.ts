@@ -2,7 +2,7 @@ import { describe, expect, it } from '@jest/globals';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { readRewindDryRun, listOwnSegments } from '../../../../sites/commands/rejoin.ts';
+import { parseRewindDryRun, listNonRecycledSegments } from '../../../../sites/commands/rejoin.ts';
 import type { Facts } from '../../../../sites/rules/facts.ts';
 import { findFailoverObstacle, findSwitchoverObstacle, planRejoin } from '../../../../sites/rules/role-change.ts';
 import { segment } from '../../wal/archive-of.ts';
@@ -120,7 +120,7 @@ describe('failover, by an administrator', () => {
 });
 
 it('pg_rewind says what it would do', () => {
-  const said = (stderr: string, code = 0) => readRewindDryRun({ code, stdout: '', stderr });
+  const said = (stderr: string, code = 0) => parseRewindDryRun({ code, stdout: '', stderr });
   expect(said('pg_rewind: servers diverged at WAL location 0/5000148 on timeline 1\npg_rewind: rewinding')).toEqual({ at: 0x5000148n, timeline: 1, text: '0/5000148' }); // prettier-ignore
   expect(said('pg_rewind: no rewind required')).toBe('not needed');
   expect(said('pg_rewind: error: target server needs to use either data checksums', 1)).toBeUndefined();
@@ -135,7 +135,7 @@ it('WAL is kept, and not what waits under a later name for WAL to come', () => {
   put('000000020000000000000003', segment('a')); // recycled
   put('000000020000000000000004', Buffer.alloc(1 << 20)); // a new file
   put('00000002.history', Buffer.from('1\t0/1'));
-  expect(listOwnSegments(folder).toSorted()).toEqual([
+  expect(listNonRecycledSegments(folder).toSorted()).toEqual([
     '000000010000000000000001',
     '000000020000000000000001',
     '000000020000000000000002',

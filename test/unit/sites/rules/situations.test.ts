@@ -2,7 +2,7 @@ import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
 import type { Facts } from '../../../../sites/rules/facts.ts';
 import { answerTimeoutMs } from '../../../../sites/site/local-server.ts';
-import { countsFailures, calculateNextLookMs } from '../../../../sites/rules/look-schedule.ts';
+import { isFailureCountDue, calculateNextLookMs } from '../../../../sites/rules/look-schedule.ts';
 import { findSituation, type Situation } from '../../../../sites/rules/classification.ts';
 import { decideSiteSteps, rulesBySituation } from '../../../../sites/rules/situations.ts';
 import { leaseDurationMs, holderLeaseMs } from '../../../../sites/lease/majority.ts';
@@ -147,8 +147,8 @@ describe('the next look', () => {
   const usable = holderLeaseMs(leaseDurationMs(slow));
   const after = (facts: Facts) => ({ facts, steps: decideSiteSteps(facts).steps });
   const promoting = after({ ...aStandby, other: silent, state: { ...aStandby.state, failures: 1 }, reports: allSay({ epoch: 1, holder: 'first', waitMs: 0 }) }); // prettier-ignore
-  const pause = (last: ReturnType<typeof after> | undefined, failover = slow, guarded = true) =>
-    calculateNextLookMs(failover, last, { beganMs: 5000, countedMs: 5000, guarded }) - 5000;
+  const pause = (last: ReturnType<typeof after> | undefined, failover = slow, hasWitnesses = true) =>
+    calculateNextLookMs(failover, last, { beganMs: 5000, countedMs: 5000, hasWitnesses }) - 5000;
   it.each([
     ['of a primary', after(aPrimary)],
     ['of one that did not answer', after({ ...aPrimary, server: 'hung' })],
@@ -185,14 +185,14 @@ describe('a standby that is woken', () => {
   });
   it('looks again when its interval has passed, counted from the last one', () => {
     const slow = { interval: 60, failures: 2 };
-    const looks = { beganMs: 80_000, countedMs: 70_000, guarded: true };
-    expect(countsFailures(slow, looks)).toBe(false);
+    const looks = { beganMs: 80_000, countedMs: 70_000, hasWitnesses: true };
+    expect(isFailureCountDue(slow, looks)).toBe(false);
     expect(calculateNextLookMs(slow, { facts: failing, steps: [] }, looks)).toBe(130_000);
-    expect(countsFailures(slow, { beganMs: 130_000, countedMs: 70_000 })).toBe(true);
-    expect(countsFailures(slow, { beganMs: 5000, countedMs: -Infinity })).toBe(true);
+    expect(isFailureCountDue(slow, { beganMs: 130_000, countedMs: 70_000 })).toBe(true);
+    expect(isFailureCountDue(slow, { beganMs: 5000, countedMs: -Infinity })).toBe(true);
     // The site could not look for a long time: it does not try again without a pause.
-    for (const guarded of [true, false])
-      expect(calculateNextLookMs(slow, undefined, { beganMs: 900_000, countedMs: 0, guarded })).toBeGreaterThan(
+    for (const hasWitnesses of [true, false])
+      expect(calculateNextLookMs(slow, undefined, { beganMs: 900_000, countedMs: 0, hasWitnesses })).toBeGreaterThan(
         902_000,
       );
   });

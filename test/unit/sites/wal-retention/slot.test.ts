@@ -7,7 +7,7 @@ import {
   summarizeRetention,
   retentionSql,
   formatRetention,
-  readRetainedWal,
+  parseRetainedWal,
   formatSlotSql,
   type RetainedWal,
 } from '../../../../sites/wal-retention/policy.ts';
@@ -86,20 +86,20 @@ describe('what is said of it', () => {
 
 describe('the question', () => {
   const row = { limit_mb: '4096', most_mb: '1024', in_recovery: false, redo: '0/1E00000', checkpoint: '0/1F00000', is_foreign: false, wal_end: '0/3200000', flushed: '0/3100000', slot_name: 'cfha_global', kept_from: '0/A00000', wal_status: 'reserved' }; // prettier-ignore
-  it('is read', () => expect(readRetainedWal(row)).toEqual(aPrimary));
+  it('is read', () => expect(parseRetainedWal(row)).toEqual(aPrimary));
   it('knows none, and no limit', () => {
     const none = { slot_name: null, kept_from: null, wal_status: null, limit_mb: '-1', flushed: null };
-    expect(readRetainedWal({ ...row, ...none })).toEqual({ ...aPrimary, limit: undefined, flushed: undefined, slot: undefined }); // prettier-ignore
-    expect(readRetainedWal({ ...row, kept_from: null, wal_status: 'lost' }).slot).toEqual(lost);
+    expect(parseRetainedWal({ ...row, ...none })).toEqual({ ...aPrimary, limit: undefined, flushed: undefined, slot: undefined }); // prettier-ignore
+    expect(parseRetainedWal({ ...row, kept_from: null, wal_status: 'lost' }).slot).toEqual(lost);
   });
   it.each(['limit_mb', 'most_mb', 'in_recovery', 'redo', 'checkpoint', 'wal_end', 'flushed', 'kept_from'])('names what is garbage: %s', (name) => {
     for (const value of ['garbage', '0/', 7, {}, 'x'.repeat(1_000_000)])
-      expect(() => readRetainedWal({ ...row, [name]: value })).toThrow(`for ${name}`);
+      expect(() => parseRetainedWal({ ...row, [name]: value })).toThrow(`for ${name}`);
   }); // prettier-ignore
   it('never takes a torn row for an answer', () => {
     for (const name of ['limit_mb', 'most_mb', 'in_recovery', 'redo', 'checkpoint', 'wal_end'])
-      expect(() => readRetainedWal({ ...row, [name]: undefined })).toThrow(OperationalError);
-    expect(() => readRetainedWal(undefined)).toThrow(OperationalError);
+      expect(() => parseRetainedWal({ ...row, [name]: undefined })).toThrow(OperationalError);
+    expect(() => parseRetainedWal(undefined)).toThrow(OperationalError);
   });
   it('quotes the name of the other site', () => expect(retentionSql("o'brien")).toContain("= 'o''brien'"));
   it('creates a slot that retains WAL at once, and drops it', () => {

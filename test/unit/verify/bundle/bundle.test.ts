@@ -3,7 +3,7 @@ import { describe, expect, it } from '@jest/globals';
 import type { HistoryEntry } from '../../../../operate/history/entries.ts';
 import { selectLogSpans } from '../../../../verify/bundle/contents.ts';
 import { createBundleScript } from '../../../../verify/bundle/node-script.ts';
-import { listConfiguredSecrets, readSecretFile, redactSecrets } from '../../../../verify/bundle/secrets.ts';
+import { listConfiguredSecrets, parseSecretFile, redactSecrets } from '../../../../verify/bundle/secrets.ts';
 import { formatTar } from '../../../../verify/bundle/tar.ts';
 import { facts } from '../pretend-nodes.ts';
 
@@ -43,7 +43,7 @@ describe('a report', () => {
   });
 
   it('has no known secret, wherever it occurs', () => {
-    const known = [...readSecretFile('# comment\n*:5432:*:replicator:co\\:lon\n'), ...readSecretFile('fence me\n')];
+    const known = [...parseSecretFile('# comment\n*:5432:*:replicator:co\\:lon\n'), ...parseSecretFile('fence me\n')];
     expect(known).toEqual(['co:lon', 'fence me']);
     expect(redactSecrets('argv co:lon, fence%20me', known)).toBe('argv ***, ***');
     expect(

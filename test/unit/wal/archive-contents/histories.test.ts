@@ -11,7 +11,7 @@ import {
 import { parseHistoryFile } from '../../../../lib/postgres/wal/timeline-history.ts';
 import {
   pgControlBytes,
-  readControlPositions,
+  parseControlPositions,
   type ControlPositions,
 } from '../../../../lib/postgres/data/control-file.ts';
 import { nodeFileSystem } from '../../../../wal/disk.ts';
@@ -27,12 +27,12 @@ afterEach(() => remove(at));
 
 const file = (timeline: number): string => `0000000${timeline}.history`;
 const archived = (timeline: number, text: string): void => writeFileSync(join(at.directory, file(timeline)), text);
-const standing: ControlPositions = {
+const controlPositions: ControlPositions = {
   checkpoint: { timeline: 1, at: 0x3000060n },
   minRecovery: { timeline: 1, at: 0x3000100n },
 };
-const starting: RequestingServer = { standing, serves: false, primary: undefined };
-const serving: RequestingServer = { ...starting, serves: true };
+const starting: RequestingServer = { controlPositions, hasStarted: false, primary: undefined };
+const serving: RequestingServer = { ...starting, hasStarted: true };
 const primary = { systemId: '7', timeline: 1, end: 0x5000000n, ancestors: [] };
 const against = (timeline: number, requester = starting) => findReasonToWithhold(timeline, requester, { disk: nodeFileSystem, directory: at.directory }); // prettier-ignore
 
@@ -82,7 +82,7 @@ describe('a standby that starts', () => {
       expect(against(2)).toBe('it is not a valid timeline history');
     }
     archived(2, '1\t0/2000000\tx\n');
-    expect(against(2, { ...starting, standing: undefined })).toBeUndefined();
+    expect(against(2, { ...starting, controlPositions: undefined })).toBeUndefined();
     archived(2, `${'#'.repeat(1 << 20)}\n1\t0/2000000\tx\n`); // no more than a million bytes are read
     expect(against(2)).toBe('it is not a valid timeline history');
   });
@@ -118,12 +118,12 @@ it('reads where data stand from the control file of a known version', () => {
   bytes.writeUInt32LE(1300, 8);
   bytes.writeBigUInt64LE(0x3000060n, 32);
   bytes.writeUInt32LE(1, 48);
-  expect(readControlPositions(bytes)).toEqual({ checkpoint: { timeline: 1, at: 0x3000060n }, minRecovery: undefined });
+  expect(parseControlPositions(bytes)).toEqual({ checkpoint: { timeline: 1, at: 0x3000060n }, minRecovery: undefined });
   bytes.writeBigUInt64LE(0x3000100n, 136);
   bytes.writeUInt32LE(1, 144);
-  expect(readControlPositions(bytes)).toEqual(standing);
+  expect(parseControlPositions(bytes)).toEqual(controlPositions);
   bytes.writeUInt32LE(9999, 8);
-  expect([readControlPositions(bytes), readControlPositions(Buffer.alloc(8))]).toEqual([undefined, undefined]);
+  expect([parseControlPositions(bytes), parseControlPositions(Buffer.alloc(8))]).toEqual([undefined, undefined]);
 });
 
 it('the primary’s line goes through a variable unchanged, and garbage is none', () => {
@@ -136,7 +136,7 @@ it('the primary’s line goes through a variable unchanged, and garbage is none'
   expect(formatTimelineHistory(line)).toBe('7 3 0/5000000 1@0/3000000 2@0/4000000');
   expect(parseTimelineHistory(formatTimelineHistory(line))).toEqual(line);
   for (const text of ['', 'x', '7 3', '7 3 0/5 1@x', '7 3 0/5 1']) expect(parseTimelineHistory(text)).toBeUndefined();
-  expect(findTimelineMismatch({ timeline: 2, ancestors: [] }, { ...standing, minRecovery: undefined })).toMatch(
+  expect(findTimelineMismatch({ timeline: 2, ancestors: [] }, { ...controlPositions, minRecovery: undefined })).toMatch(
     /does not descend from timeline 1/,
   );
   expect(

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import { OperationalError } from '../../../../../lib/host/processes/exec.ts';
-import { readConfiguration } from '../../../../../lib/pacemaker/cib/configuration.ts';
+import { parseCibConfiguration } from '../../../../../lib/pacemaker/cib/configuration.ts';
 import { selectDialect } from '../../../../../lib/pacemaker/dialect.ts';
 import * as pcs from '../../../../../lib/pacemaker/pcs.ts';
 
@@ -11,7 +11,7 @@ const xml = `<cib><configuration><crm_config><cluster_property_set id="a"><nvpai
 
 describe('a configuration', () => {
   it('is read from the CIB', () => {
-    expect(readConfiguration(xml)).toEqual({
+    expect(parseCibConfiguration(xml)).toEqual({
       properties: { 'stonith-enabled': 'true' },
       levels: [],
       resourceDefaults: {},
@@ -31,9 +31,9 @@ describe('a configuration', () => {
 
   it('is not read from garbage or half of one', () => {
     for (let length = 0; length < xml.length; length += 7) {
-      expect(() => readConfiguration(xml.slice(0, length))).toThrow(OperationalError);
+      expect(() => parseCibConfiguration(xml.slice(0, length))).toThrow(OperationalError);
     }
-    expect(() => readConfiguration('<cib/>')).toThrow(OperationalError);
+    expect(() => parseCibConfiguration('<cib/>')).toThrow(OperationalError);
   });
 });
 

@@ -2,7 +2,7 @@ import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
 import { OperationalError } from '../../../../../lib/host/processes/exec.ts';
 import { findInstanceRole } from '../../../../../lib/pacemaker/cib/operations.ts';
-import { readCluster, readNodesAttributes } from '../../../../../lib/pacemaker/cib/state.ts';
+import { parseCluster, parseNodesAttributes } from '../../../../../lib/pacemaker/cib/state.ts';
 
 const state = (uname: string, rest: string, flags = 'in_ccm="true" crmd="online" join="member"') =>
   `<node_state id="1" uname="${uname}" ${flags} expected="member">${rest}</node_state>`;
@@ -15,7 +15,7 @@ const transient =
 const cib = (states: string) => `<cib have-quorum="1"><configuration><nodes>
   <node id="1" uname="DB1"><instance_attributes id="x"><nvpair id="y" name="pg-data-status" value="LATEST"/></instance_attributes></node>
   <node id="2" uname="db2"/></nodes></configuration><status>${states}</status></cib>`;
-const read = (stdout: string) => readCluster({ code: 0, stdout, stderr: '' }, 'pg');
+const read = (stdout: string) => parseCluster({ code: 0, stdout, stderr: '' }, 'pg');
 
 describe('the CIB', () => {
   it('tells nodes, attributes of both lifetimes and roles', () => {
@@ -76,7 +76,7 @@ describe('the CIB', () => {
   });
 
   it('of another node is read as far as it tells attributes, and refused if it is anything else', () => {
-    const of = (stdout: string, code = 0) => readNodesAttributes({ code, stdout, stderr: '' });
+    const of = (stdout: string, code = 0) => parseNodesAttributes({ code, stdout, stderr: '' });
     const nodes = /<nodes>.*<\/nodes>/s.exec(cib(''))?.[0] ?? '';
     expect(of(nodes)).toEqual({ db1: { 'pg-data-status': 'LATEST' }, db2: {} });
     for (const text of ['', '<cib/>', nodes.slice(0, -9), 'Call failed'])
@@ -110,7 +110,7 @@ describe('the CIB', () => {
     for (let n = 0; n < text.length; n += 7) expect(() => read(text.slice(0, n))).toThrow(OperationalError);
     fc.assert(fc.property(fc.string(), (garbage) => expect(() => read(garbage)).toThrow(OperationalError)));
     expect(() => read('<other/>')).toThrow('not a CIB');
-    expect(() => readCluster({ code: 102, stdout: '', stderr: 'Connection refused\n' }, 'pg')).toThrow(
+    expect(() => parseCluster({ code: 102, stdout: '', stderr: 'Connection refused\n' }, 'pg')).toThrow(
       'Connection refused',
     );
   });

@@ -6,18 +6,18 @@ import {
   isFencingEnabled,
   isSameValue,
   isTrue,
-  readBoolean,
-  readRole,
-  readScore,
-  readSeconds,
+  parseBoolean,
+  parseRole,
+  parseScore,
+  parseDurationSeconds,
 } from '../../../../../lib/pacemaker/cib/values.ts';
 import { normalizePropertyNames } from '../../../../../lib/pacemaker/dialect.ts';
 
 describe('values as Pacemaker reads them', () => {
   it('booleans', () => {
-    for (const word of ['true', 'on', 'yes', 'y', '1', 'TRUE', 'On', 'YES']) expect([word, readBoolean(word)]).toEqual([word, true]);
-    for (const word of ['false', 'off', 'no', 'n', '0', 'False', 'OFF', 'nO']) expect([word, readBoolean(word)]).toEqual([word, false]);
-    for (const word of ['', 'maybe', '2', ' true', undefined]) expect([readBoolean(word), isTrue(word), isTrue(word, true)]).toEqual([undefined, false, true]);
+    for (const word of ['true', 'on', 'yes', 'y', '1', 'TRUE', 'On', 'YES']) expect([word, parseBoolean(word)]).toEqual([word, true]);
+    for (const word of ['false', 'off', 'no', 'n', '0', 'False', 'OFF', 'nO']) expect([word, parseBoolean(word)]).toEqual([word, false]);
+    for (const word of ['', 'maybe', '2', ' true', undefined]) expect([parseBoolean(word), isTrue(word), isTrue(word, true)]).toEqual([undefined, false, true]);
   }); // prettier-ignore
 
   it.each([
@@ -41,7 +41,7 @@ describe('values as Pacemaker reads them', () => {
     ['', undefined],
     [undefined, undefined],
   ])('the time %s', (text, seconds) => {
-    expect(readSeconds(text)).toBe(seconds);
+    expect(parseDurationSeconds(text)).toBe(seconds);
   });
 
   it.each([
@@ -56,11 +56,11 @@ describe('values as Pacemaker reads them', () => {
     ['much', undefined],
     [undefined, undefined],
   ])('the score %s', (text, score) => {
-    expect(readScore(text)).toBe(score);
+    expect(parseScore(text)).toBe(score);
   });
 
   it('roles of all releases', () => {
-    expect(['Master', 'promoted', 'Slave', 'Unpromoted', 'stopped', 'Started', 'x'].map(readRole)).toEqual(
+    expect(['Master', 'promoted', 'Slave', 'Unpromoted', 'stopped', 'Started', 'x'].map(parseRole)).toEqual(
       ['Promoted', 'Promoted', 'Unpromoted', 'Unpromoted', 'Stopped', 'Started', undefined],
     );
   }); // prettier-ignore

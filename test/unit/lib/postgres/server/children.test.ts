@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import { hasTitle, measureRestoreMs } from '../../../../../lib/postgres/server/children.ts';
+import { hasProcessTitle, measureRestoreCommandMs } from '../../../../../lib/postgres/server/children.ts';
 
 const wal = '000000010000000000000003';
 
@@ -16,7 +16,7 @@ describe('the title of a process of the server', () => {
     ['postgres: checkpointer', false],
     ['startup', false],
     ['sh -c postgres: startup', false],
-  ])('%j: startup %s', (title, is) => expect(hasTitle('startup', title)).toBe(is));
+  ])('%j: startup %s', (title, is) => expect(hasProcessTitle('startup', title)).toBe(is));
 
   it.each([
     ['postgres: archiver', true],
@@ -24,9 +24,9 @@ describe('the title of a process of the server', () => {
     [`postgres: main: archiver last was ${wal}`, true],
     ['postgres: archiver failed on 00000002.history', true],
     ['postgres: archiver shop [local] idle', false],
-  ])('%j: archiver %s', (title, is) => expect(hasTitle('archiver', title)).toBe(is));
+  ])('%j: archiver %s', (title, is) => expect(hasProcessTitle('archiver', title)).toBe(is));
 
   it('a process that is no postmaster has no restore_command', () => {
-    expect(measureRestoreMs({ pid: process.pid })).toBeUndefined();
+    expect(measureRestoreCommandMs({ pid: process.pid })).toBeUndefined();
   });
 });

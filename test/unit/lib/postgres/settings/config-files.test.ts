@@ -1,10 +1,14 @@
 import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
-import { readConfigFiles, readServerOptions, UnreadableSettings, type ConfigReader } from '../../../../../lib/postgres/settings/config-files.ts'; // prettier-ignore
-import { readConfigText } from '../../../../../lib/postgres/settings/config-text.ts';
-import { limitNames, readInteger, readRecordedLimits } from '../../../../../lib/postgres/settings/standby-limits.ts';
+import { readConfigFiles, parseServerOptions, UnreadableSettings, type ConfigReader } from '../../../../../lib/postgres/settings/config-files.ts'; // prettier-ignore
+import { parseConfigText } from '../../../../../lib/postgres/settings/config-text.ts';
+import {
+  limitNames,
+  parseIntegerSetting,
+  parseRecordedLimits,
+} from '../../../../../lib/postgres/settings/standby-limits.ts';
 
-const value = (text: string) => readConfigText(text)[0]?.value;
+const value = (text: string) => parseConfigText(text)[0]?.value;
 
 describe('a line of a configuration file', () => {
   it.each([
@@ -26,14 +30,14 @@ describe('a line of a configuration file', () => {
   ])('%j has the value %j', (...[line, read]) => expect(value(line)).toBe(read)); // prettier-ignore
 
   it('has a number and a case-insensitive name', () =>
-    expect(readConfigText("\n\nRecovery_Target = 'immediate'\n")).toEqual([
+    expect(parseConfigText("\n\nRecovery_Target = 'immediate'\n")).toEqual([
       { name: 'recovery_target', value: 'immediate', line: 3 },
     ]));
 
   it('is read in linear time for any content', () => {
     const long = [' ', '=', "'", 'a', '\\', '#', 'a ', "''", 'a='].map((part) => `a${part.repeat(100_000)}!`);
     const startedMs = performance.now();
-    for (const line of long) readConfigText(line);
+    for (const line of long) parseConfigText(line);
     expect(performance.now() - startedMs).toBeLessThan(10_000);
   });
 });
@@ -91,7 +95,7 @@ describe('the options of a server', () => {
     ['-p 5433 -N20 -i -h x', { port: '5433', max_connections: '20' }],
     ['-c', {}],
   ])('%s', (...[options, wanted]) => {
-    const found = readServerOptions(options, 'start_opt');
+    const found = parseServerOptions(options, 'start_opt');
     expect(Object.fromEntries(Object.entries(found).map(([name, source]) => [name, source.value]))).toEqual(wanted);
   });
 });
@@ -107,7 +111,7 @@ describe('the limits of a primary', () => {
   const printed = (text: string) => ({ code: 0, stdout: text, stderr: '' });
 
   it('are those of its control file', () => {
-    expect(readRecordedLimits(printed(lines.join('\n')))).toEqual({
+    expect(parseRecordedLimits(printed(lines.join('\n')))).toEqual({
       max_connections: 300,
       max_worker_processes: 8,
       max_wal_senders: 10,
@@ -118,7 +122,7 @@ describe('the limits of a primary', () => {
 
   it('are known all or not', () => {
     for (const left of limitNames.keys())
-      expect(() => readRecordedLimits(printed(lines.filter((_, n) => n !== left).join('\n')))).toThrow(
+      expect(() => parseRecordedLimits(printed(lines.filter((_, n) => n !== left).join('\n')))).toThrow(
         'pg_controldata',
       );
   });
@@ -132,6 +136,6 @@ describe('the limits of a primary', () => {
     ['many', undefined],
   ])('%s is %p', (...[text, wanted]) =>
     // prettier-ignore
-    expect(readInteger(text)).toBe(wanted),
+    expect(parseIntegerSetting(text)).toBe(wanted),
   );
 });
