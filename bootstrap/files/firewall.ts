@@ -1,5 +1,6 @@
 // Creates the firewall script of a node. The script opens the ports of the cluster and of PostgreSQL for the region's addresses, and closes
 // them for all others. The script does not change rules for other ports.
+import { dirname } from 'node:path';
 import { allAddresses, isInNetwork, parseAddressRange, type Family } from '../../lib/host/network/address.ts';
 import { listNodeSourceAddresses, listSecondRing } from '../inventory/virtual-ips.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
@@ -180,6 +181,9 @@ ${check('ipv6')}
 }`;
 }
 
+/** The rules that the script has added. A rule of firewalld has no name, so only this list identifies those of an earlier region file. */
+const addedRulesFile = '/var/lib/cfha/firewalld-rules';
+
 // firewalld stores permanent rules itself, and rejects everything that a zone does not allow.
 function formatFirewalldFunctions(all: readonly PortOpening[]): string {
   const rules = families.flatMap((family) =>
@@ -190,18 +194,26 @@ function formatFirewalldFunctions(all: readonly PortOpening[]): string {
       ),
     ),
   );
-  const each = (what: string) => rules.map((rule) => `  firewall-cmd -q --permanent --${what}-rich-rule='${rule}'`);
   return `
+wanted() {
+  cat <<'RULES'
+${rules.join('\n')}
+RULES
+}
+each() { while read -r rule; do firewall-cmd -q --permanent "--$1-rich-rule=$rule" </dev/null || return 1; done; }
 stop() {
-${each('remove').join('\n')}
+  { wanted; [ ! -e ${addedRulesFile} ] || cat ${addedRulesFile}; } | sort -u | each remove
+  rm -f ${addedRulesFile}
   firewall-cmd -q --reload
 }
 start() {
-${each('add').join('\n')}
+  mkdir -p ${dirname(addedRulesFile)}
+  wanted >${addedRulesFile}
+  wanted | each add
   firewall-cmd -q --reload
 }
 check() {
-${each('query').join(' &&\n')}
+  wanted | cmp -s - ${addedRulesFile} && wanted | each query
 }`;
 }
 

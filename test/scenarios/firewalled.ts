@@ -1,8 +1,9 @@
 // A region whose nodes had firewalls that drop everything but ssh: cfha opens what is needed, for those who need it.
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { offered } from './packaged.ts';
 import type { RegionCase } from '../suite/on-testbed.ts';
+import { adminAddress } from '../testbed/layout.ts';
 import { untilHealthy, type Stage } from './stage.ts';
 import { expect, waitUntil } from './waiting.ts';
 
@@ -64,8 +65,20 @@ function scenario(program: Program): RegionCase {
       await atBoot(stage, first);
       const check = await stage.on('admin', [stage.cfha, 'bootstrap', path, '--check']);
       expect(check.code === 0, `--check: exit code ${String(check.code)}\n${check.stdout}${check.stderr}`);
+      await admitAndRemoveClient(stage, path);
     },
   };
+}
+
+/** A network that leaves the region file must lose its rule. */
+async function admitAndRemoveClient(stage: Stage, path: string): Promise<void> {
+  const without = readFileSync(path, 'utf8');
+  for (const text of [without.replace('clients: [', `$&${adminAddress}/32, `), without]) {
+    writeFileSync(path, text);
+    await stage.must('admin', [stage.cfha, 'bootstrap', path], { timeoutMs: 600_000 });
+    const isAdmitted = await reaches(stage, 'admin', 5432);
+    expect(isAdmitted === (text !== without), `the client is ${isAdmitted ? 'still' : 'not'} admitted`);
+  }
 }
 
 /** The rules are loaded again, with the administrator's own. */

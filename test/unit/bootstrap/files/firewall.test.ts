@@ -24,7 +24,7 @@ describe('the firewall', () => {
     const more = [{ address: '10.77.0.100', prefix: 24 }];
     const postgres = { ...aFile.postgres, clients: ['10.77.0.0/24'], access: [{ database: 'all', role: 'all', address: 'all' }] };
     const spec = aSpec({ nodes, vip: { address: 'fd00:77::100', prefix: 64, more }, postgres, firewall: { program: 'firewalld' } });
-    const added = [...formatFirewallScript(spec, 'firewalld').matchAll(/--add-rich-rule='rule family="(.*?)" source address="(.*?)" port port="(.*?)" protocol="(.*?)" accept'/g)];
+    const added = [...formatFirewallScript(spec, 'firewalld').matchAll(/^rule family="(.*?)" source address="(.*?)" port port="(.*?)" protocol="(.*?)" accept$/gm)];
     expect(added.map((match) => match.slice(1).join(' '))).toEqual([
       ...['ipv4 10.77.0.100 5432 tcp', 'ipv4 10.77.0.0/24 5432 tcp', 'ipv4 0.0.0.0/0 5432 tcp', 'ipv6 fd00:77::/64 2224 tcp'],
       ...['ipv6 fd00:77::11 5404-5412 udp', 'ipv6 fd00:77::12 5404-5412 udp', 'ipv6 fd00:77::/64 5432 tcp', 'ipv6 ::/0 5432 tcp'],
