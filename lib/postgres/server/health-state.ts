@@ -84,6 +84,10 @@ const maxMessageAgeSeconds = 30;
 
 const utcFormat = `'YYYY-MM-DD HH24:MI:SS.US"+00:00"'`;
 
+/** Returns SQL for the bytes of this server's WAL after an LSN; null if the LSN is null, which `greatest` alone would turn into 0. */
+const bytesAfterSql = (lsn: string): string =>
+  `case when ${lsn} is not null then greatest(pg_wal_lsn_diff(coalesce(written, received), ${lsn}), 0) end`;
+
 export const healthStateSql = `with s as (select pg_is_in_recovery() as in_recovery, pg_last_wal_replay_lsn() as replayed,
  greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn()) as received,
  case when not pg_is_in_recovery() then pg_current_wal_lsn() end as written,
@@ -104,7 +108,7 @@ export const healthStateSql = `with s as (select pg_is_in_recovery() as in_recov
  to_char(pg_last_xact_replay_timestamp() at time zone 'UTC', ${utcFormat}) as replayed_at,
  case when in_recovery then pg_is_wal_replay_paused() else false end as replay_paused,
  (select coalesce(json_agg(json_build_array(usename, application_name, client_addr, state, sync_state, sync_priority,
-   greatest(pg_wal_lsn_diff(coalesce(written, received), flush_lsn), 0), greatest(pg_wal_lsn_diff(coalesce(written, received), replay_lsn), 0),
+   ${bytesAfterSql('flush_lsn')}, ${bytesAfterSql('replay_lsn')},
    extract(epoch from replay_lag)) order by application_name, pid), '[]')::text from pg_stat_replication
    where pid not in (select active_pid from pg_replication_slots where slot_type = 'logical' and active)) as standbys,
  (select coalesce(json_agg(json_build_array(slot_name, active, wal_status is not distinct from 'lost',
