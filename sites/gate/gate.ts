@@ -63,7 +63,7 @@ export async function closeGate(site: Pick<Site, 'exec' | 'spec'>): Promise<void
 
 /**
  * Opens the gate. With `until`, the gate closes by itself at `until.untilMs` (monotonic clock, ms). Returns false if less than 50 ms are
- * left, or if nft was too slow.
+ * left, or if nft failed or was too slow.
  */
 export async function openGate(
   { exec, spec }: Pick<Site, 'exec' | 'spec'>,
@@ -77,10 +77,10 @@ export async function openGate(
   }
   const forMs = until.untilMs - until.now();
   if (forMs < 50) return false;
-  await exec({ argv: nftArgv, input: buildGateOpening(port, forMs), timeoutMs: nftTimeoutMs });
+  const { code } = await exec({ argv: nftArgv, input: buildGateOpening(port, forMs), timeoutMs: nftTimeoutMs });
   // The timeout after which the kernel closes the gate starts only when nft runs. After a slow nft call the gate could stay open beyond the
   // lease, so the gate is closed again.
-  if (until.now() <= until.untilMs - forMs + forMs / 6) {
+  if (code === 0 && until.now() <= until.untilMs - forMs + forMs / 6) {
     writeGateRecord({ open: true, untilMs: until.untilMs });
     return true;
   }
