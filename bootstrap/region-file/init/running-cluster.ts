@@ -160,7 +160,9 @@ function deriveReplicationKeys({ database: { attributes }, replicationVip }: Reg
 }
 
 function isColocatedWithPrimary({ constraints }: Configuration, id: string): boolean {
-  return constraints.some((c) => c['constraint'] === 'colocation' && c['rsc'] === id);
+  return constraints.some(
+    (c) => c['constraint'] === 'colocation' && c['rsc'] === id && c['with-rsc-role'] === 'Promoted',
+  );
 }
 
 function deriveServerKeys({ attributes }: NamedResource): object {
