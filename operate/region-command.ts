@@ -97,3 +97,8 @@ export function describeStandbyStopWait(view: View, name: string): string {
     ? `commits wait a few seconds, until the primary has recorded ${name} as disconnected`
     : 'not at all';
 }
+
+/** Returns how long clients wait for a planned change of the primary. With more than two nodes, the standbys may hold an election first. */
+export function describeRoleChangeWait({ nodes }: View): string {
+  return `${nodes.length > 2 ? 'up to about ten seconds' : 'about two seconds'}, and must reconnect`;
+}

@@ -1,5 +1,6 @@
 // cfha standby and unstandby: stop and start PostgreSQL on a node for maintenance.
 import {
+  describeRoleChangeWait,
   describeStandbyStopWait,
   endCommand,
   refusePlan,
@@ -47,7 +48,7 @@ function planStandby(view: View, node: NodeView | undefined, name: string): Comm
       `${view.nodes.length > 2 ? 'a standby' : next.name} becomes the primary with all WAL of ${node.name}`,
       stops,
     ],
-    wait: 'about two seconds, and must reconnect',
+    wait: describeRoleChangeWait(view),
   };
 }
 

@@ -28,7 +28,7 @@ export function addMigrateCommand(program: Argv, { terminal, exitWith }: Command
         .epilogue(
           formatExitCodes({
             0: 'done, or nothing to do',
-            1: 'failed; the old agent is in place again',
+            1: 'failed; the old agent is in place again, or the message asks you to run the command again',
             2: 'refused; nothing was changed',
           }),
         ),

@@ -4,6 +4,7 @@ import { findMaintenanceObjection } from '../status/pause-text.ts';
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import { readPromotionObstacle } from '../status/standby-obstacle.ts';
 import {
+  describeRoleChangeWait,
   endCommand,
   firstDefined,
   refusePlan,
@@ -111,7 +112,7 @@ function buildSwitchoverPlan(view: View, old: string, target: string): CommandPl
       `${target} is promoted when it has all WAL of ${old}; otherwise ${old} is the primary again`,
       `${view.vip?.address ?? 'the virtual IP'} moves to ${target}`,
     ],
-    wait: 'about two seconds, and must reconnect',
+    wait: describeRoleChangeWait(view),
   };
 }
 
