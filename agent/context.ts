@@ -17,7 +17,7 @@ import { listGroups, type User } from '../lib/host/identity.ts';
 import { localNameArgv } from '../lib/pacemaker/attributes.ts';
 import { advertisedActions } from '../meta/actions.ts';
 import {
-  calculateMarginMs,
+  calculateTimeoutMarginMs,
   readAgentCall,
   readParameters,
   isReplicated,
@@ -25,7 +25,7 @@ import {
   type Environment,
 } from './invocation.ts';
 import type { Action } from './decide.ts';
-import { findMissingData, buildDataPaths } from '../lib/postgres/data/data-directory.ts';
+import { classifyMissingData, buildDataPaths } from '../lib/postgres/data/data-directory.ts';
 import { hasRejoinJob } from './records/rejoin-job.ts';
 import { findOtherTmpdirOwner } from './records/tmpdir-owner.ts';
 import type { NodeFacts } from './rules/validate.ts';
@@ -58,8 +58,8 @@ export function timeLeftMs(context: Pick<ActionContext, 'deadline'>): number {
 }
 
 /**
- * Returns Pacemaker's call as typed values, and an error message for each invalid parameter. In the call, an invalid parameter has its
- * default value.
+ * Returns Pacemaker's call as typed values, and an error message for each invalid parameter. In the returned call, an invalid parameter has
+ * its default value.
  */
 export async function readActionCall(
   action: string,
@@ -80,8 +80,8 @@ function readServerMajorVersion(pgdata: string): number | undefined {
 }
 
 /**
- * Returns the node's name, which Pacemaker passes to every action. If an administrator runs the agent by hand in a replication mode,
- * crm_node returns the name.
+ * Returns the node's name, which Pacemaker passes to every action. If an administrator runs the agent by hand in a replication mode, the
+ * function gets the name from crm_node.
  */
 async function readNodeName(env: Environment, call: Pick<AgentCall, 'parameters'>, exec: Exec): Promise<string> {
   const passedName = env['OCF_RESKEY_CRM_meta_on_node'];
@@ -95,7 +95,7 @@ function selectDefaultTimeoutMs(action: string): number {
 
 /** Returns the time at which the agent must end, by the same clock as `startedMs`. */
 export function calculateDeadline(call: AgentCall, startedMs: number): number {
-  return startedMs + call.timeoutMs - calculateMarginMs(call);
+  return startedMs + call.timeoutMs - calculateTimeoutMarginMs(call);
 }
 
 /** Returns the environment for Pacemaker's command-line tools: the variables that the tools read, and a PATH that finds the tools. */
@@ -111,12 +111,13 @@ export function buildPacemakerEnvironment(env: Environment): Record<string, stri
   };
 }
 
+/** Returns the facts about this node's users and files that `validateAction` checks. */
 export function readNodeFacts(call: AgentCall, user: User | undefined, callerUid: number): NodeFacts {
   const p = call.parameters;
   return {
     user,
     callerUid,
-    mayLackData: () => isReplicated(call) && user !== undefined && canLackData(call, user),
+    mayLackData: () => isReplicated(call) && user !== undefined && isMissingDataAllowed(call, user),
     isProgram: isExecutableFile,
     isPrivate: (file) => user !== undefined && asServiceUser(user, () => isPrivateFile(file, user.uid)),
     tmpdirOwner: () => (user === undefined ? undefined : findOtherTmpdirOwner({ call, user })),
@@ -137,11 +138,14 @@ function readFileFacts({ config, pgdata }: AgentCall['parameters'], user: User):
   };
 }
 
-/** Returns true if a missing or incomplete data directory is not an error: a rejoin is under way, or the next start may run one. */
-function canLackData({ resource, parameters: { pgdata, rejoin } }: AgentCall, user: User): boolean {
+/**
+ * Returns true if a missing or incomplete data directory is not an error: a rejoin is under way, or the next start is allowed to rejoin
+ * this node.
+ */
+function isMissingDataAllowed({ resource, parameters: { pgdata, rejoin } }: AgentCall, user: User): boolean {
   if (hasRejoinJob(resource)) return true;
   // A data directory on a newly mounted volume may still belong to root.
   return asPathOwner(`${pgdata}/PG_VERSION`, user, () => {
-    return exists(buildDataPaths(pgdata).complete) || (rejoin.length > 0 && findMissingData(pgdata) !== undefined);
+    return exists(buildDataPaths(pgdata).complete) || (rejoin.length > 0 && classifyMissingData(pgdata) !== undefined);
   });
 }

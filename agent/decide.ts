@@ -5,7 +5,7 @@ import { classifyServer, type Snapshot } from './snapshot.ts';
 import { replicatedTable, singleServerTable, type TableAction } from './table.ts';
 import { handleNotification } from './rules/notify.ts';
 
-/** The actions that need a decision. Other actions, such as `meta-data`, need no rule. */
+/** The OCF actions that a rule decides. The agent answers other actions, such as `meta-data`, without a rule. */
 export type Action = TableAction | 'notify';
 
 export function decide(action: Action, snapshot: Snapshot, call: AgentCall): Decision {

@@ -1,5 +1,5 @@
 // A rule returns a decision: steps to execute, followed by another look or by an exit code.
-import type { ExitName } from '../meta/exit-codes.ts';
+import type { ExitCodeName } from '../meta/exit-codes.ts';
 import type { AgentCall } from './invocation.ts';
 import type { Reason } from './reasons.ts';
 import type { Snapshot } from './snapshot.ts';
@@ -7,12 +7,12 @@ import type { Step } from './steps.ts';
 
 export type Decision = {
   readonly steps: readonly Step[];
-  readonly then: 'look again' | ExitName;
+  readonly then: 'look again' | ExitCodeName;
   /**
-   * How the action ends if the next look decides the same steps again, because they had no effect. Without this field, the action then
-   * fails.
+   * How the action ends if the next look decides the same steps again, because the steps had no effect. Without this field, such a
+   * repetition fails the action.
    */
-  readonly otherwise?: { readonly exit: ExitName; readonly because: Reason };
+  readonly otherwise?: { readonly exit: ExitCodeName; readonly because: Reason };
   /** The reason for the exit code. After a failure Pacemaker shows this text as the exit reason. */
   readonly because?: Reason;
 };
@@ -24,12 +24,12 @@ export type RuleArguments = { readonly snapshot: Snapshot; readonly call: AgentC
 export type Rule = (snapshot: Snapshot, call: AgentCall) => Decision;
 
 /** Decides to end the action without a step. */
-export function exit(then: ExitName, because?: Reason): Decision {
+export function exit(then: ExitCodeName, because?: Reason): Decision {
   return { steps: [], then, ...(because === undefined ? {} : { because }) };
 }
 
 /** Decides to carry out the steps and then end the action. */
-export function exitAfter(then: ExitName, steps: readonly Step[], because?: Reason): Decision {
+export function exitAfter(then: ExitCodeName, steps: readonly Step[], because?: Reason): Decision {
   return { ...exit(then, because), steps };
 }
 

@@ -17,6 +17,7 @@ import {
 import { describeStep, type Step } from './steps.ts';
 import type { TableAction } from './table.ts';
 
+/** What `cfha explain` reports about one node: the state of its server, the outcome of each action, and whether it can be promoted. */
 export type Explanation = {
   readonly resource: string;
   readonly node: string;
@@ -74,7 +75,7 @@ function selectApplicableLines(lines: readonly ConditionalLine[]): readonly stri
   return lines.filter(([applies]) => applies).map(([, line]) => line);
 }
 
-function listSenders(snapshot: Snapshot) {
+function listWalSenders(snapshot: Snapshot) {
   return getServerStatus(snapshot)?.senders ?? [];
 }
 
@@ -85,7 +86,7 @@ function describeSnapshot(snapshot: Snapshot, call: AgentCall): readonly string[
     [postmaster === undefined, 'no postmaster runs in the data directory'],
     [postmaster !== undefined, `postmaster ${String(postmaster?.pid)} (${postmaster?.status ?? 'no status yet'})`],
     [isUnresponsive, `the server does not answer: ${describeServerFailure(snapshot)}`],
-    ...listSenders(snapshot).map((row): ConditionalLine => [
+    ...listWalSenders(snapshot).map((row): ConditionalLine => [
       true,
       `${row.applicationName} streams from this node: ${row.state ?? '?'}, ${row.syncState ?? '?'}`,
     ]),
@@ -99,9 +100,9 @@ function describeSnapshot(snapshot: Snapshot, call: AgentCall): readonly string[
 function findPromotionObjections(snapshot: Snapshot, call: AgentCall): readonly string[] {
   if (!isReplicated(call)) return [`rep_mode=${call.parameters.rep_mode} has no promoted role`];
   const primary = findPromotedNode(snapshot);
-  const refused = findPromotionRefusal(snapshot, call);
+  const refused = simulatePromotionRefusal(snapshot, call);
   return [
-    ...(refused === undefined ? [] : [...findServerObjections(snapshot), `the agent would refuse: ${refused}`]),
+    ...(refused === undefined ? [] : [...findServerStateObjections(snapshot), `the agent would refuse: ${refused}`]),
     ...selectApplicableLines([
       [isBanned({ snapshot, call }), 'the promotion score of this node is -INFINITY'],
       [
@@ -113,7 +114,7 @@ function findPromotionObjections(snapshot: Snapshot, call: AgentCall): readonly 
   ];
 }
 
-function findServerObjections(snapshot: Snapshot): readonly string[] {
+function findServerStateObjections(snapshot: Snapshot): readonly string[] {
   const state = classifyServer(snapshot);
   return selectApplicableLines([
     [state !== 'standby' && state !== 'primary', `the server is ${state}`],
@@ -124,15 +125,15 @@ function findServerObjections(snapshot: Snapshot): readonly string[] {
 /**
  * The maximum number of looks that the simulation of a promotion runs. A real promotion reaches the step `promote server` in fewer looks.
  */
-const maxLooks = 5;
+const maxSimulatedLooks = 5;
 
 /**
  * Returns why the agent would refuse a promotion now; undefined if it would promote. The function simulates the looks of a promotion, and
  * assumes that every write of an attribute succeeds.
  */
-function findPromotionRefusal(before: Snapshot, call: AgentCall): string | undefined {
+function simulatePromotionRefusal(before: Snapshot, call: AgentCall): string | undefined {
   let snapshot = before;
-  for (let look = 0; look < maxLooks; look++) {
+  for (let look = 0; look < maxSimulatedLooks; look++) {
     const decision = decideAtDeadline(
       'promote',
       { ...snapshot, peerRecords: simulatePeerRecords(snapshot, before, call) },
@@ -140,7 +141,7 @@ function findPromotionRefusal(before: Snapshot, call: AgentCall): string | undef
     );
     if (decision.then !== 'look again') return describeRefusal(decision);
     if (decision.steps.some(({ do: what }) => what === 'promote server' || what === 'start server')) return undefined;
-    const next = decision.steps.reduce((seen, step) => applyStep(seen, step, call), snapshot);
+    const next = decision.steps.reduce((seen, step) => simulateStep(seen, step, call), snapshot);
     if (next === snapshot) return decision.otherwise && formatReason(decision.otherwise.because);
     snapshot = next;
   }
@@ -152,14 +153,14 @@ function describeRefusal({ then, because }: Decision): string | undefined {
 }
 
 /** Returns the snapshot as it would be after a step. */
-function applyStep(snapshot: Snapshot, step: Step, call: AgentCall): Snapshot {
+function simulateStep(snapshot: Snapshot, step: Step, call: AgentCall): Snapshot {
   if (step.do === 'set attribute') return applyAttributeChange(snapshot, call, step);
   return step.do === 'remove file' && step.file.startsWith('xlog_note') ? { ...snapshot, notes: [] } : snapshot;
 }
 
 /**
- * Returns the data status of each node as the other members' CIBs have it. If a member's CIB was not queried, or the simulation has changed
- * the value, the function uses this node's CIB.
+ * Returns, for each other member, the data status of each node in that member's copy of the CIB. If a member's CIB was not queried, or the
+ * simulation has changed the value, the function uses this node's CIB.
  */
 function simulatePeerRecords(now: Snapshot, before: Snapshot, call: AgentCall): NonNullable<Snapshot['peerRecords']> {
   const recorded = (snapshot: Snapshot, node: string) => readAttribute(snapshot, call, { node, key: 'dataStatus' });

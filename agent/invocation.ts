@@ -18,6 +18,7 @@ export type Notification = {
   readonly promoted: readonly string[];
 };
 
+/** One call of the agent by Pacemaker, parsed from the environment variables: the resource, its parameters and the time-out. */
 export type AgentCall = {
   /** The name of the resource without its instance number: `postgresql` for `postgresql:1`. */
   readonly resource: string;
@@ -38,7 +39,7 @@ export type AgentCall = {
   readonly thorough: boolean;
   readonly timeoutMs: number;
   readonly notification: Notification | undefined;
-  /** True if Pacemaker reports that no other instance runs. A demotion may then remove PGSQL.lock. */
+  /** True if Pacemaker reports that no other instance runs. A demotion is then allowed to remove PGSQL.lock. */
   readonly alone: boolean;
 };
 
@@ -67,10 +68,13 @@ export function readParameters(env: Environment): {
 }
 
 const readMetaVariable = (env: Environment, key: string): string | undefined => env[`OCF_RESKEY_CRM_meta_${key}`];
-const splitNames = (text: string | undefined): readonly string[] =>
+const splitNodeNames = (text: string | undefined): readonly string[] =>
   (text ?? '').toLowerCase().split(/\s+/).filter(Boolean);
 
-/** Returns the call without the node's name, because finding the name may need a run of crm_node. */
+/**
+ * Parses Pacemaker's call from the environment variables. The result lacks the node's name, because finding the name may need a run of
+ * crm_node.
+ */
 export function readAgentCall(
   env: Environment,
   parameters: ParameterValues,
@@ -82,23 +86,24 @@ export function readAgentCall(
     instance,
     parameters,
     stateFolder: env['CFPGSQL_STATE'] ?? '/var/lib/cfha/cfpgsql',
-    members: splitNames(parameters.node_list),
-    probe: parseNumber(readMetaVariable(env, 'interval')) === 0,
-    promotable: readMetaVariable(env, 'promotable') === 'true' || parseNumber(readMetaVariable(env, 'master_max')) > 0,
+    members: splitNodeNames(parameters.node_list),
+    probe: parseNumberOrZero(readMetaVariable(env, 'interval')) === 0,
+    promotable:
+      readMetaVariable(env, 'promotable') === 'true' || parseNumberOrZero(readMetaVariable(env, 'master_max')) > 0,
     thorough: (env['OCF_CHECK_LEVEL'] ?? env['OCF_RESKEY_OCF_CHECK_LEVEL']) === '10',
-    timeoutMs: parseNumber(readMetaVariable(env, 'timeout')) || defaultTimeoutMs,
+    timeoutMs: parseNumberOrZero(readMetaVariable(env, 'timeout')) || defaultTimeoutMs,
     notification: readNotification(env),
     alone: readUnpromotedNodes(env) === ' ',
   };
 }
 
 /** Returns how many ms before Pacemaker's time-out the agent ends. After a time-out Pacemaker shows no exit reason. */
-export function calculateMarginMs({ timeoutMs }: Pick<AgentCall, 'timeoutMs'>): number {
+export function calculateTimeoutMarginMs({ timeoutMs }: Pick<AgentCall, 'timeoutMs'>): number {
   return Math.min(3000, timeoutMs / 10);
 }
 
-/** Returns 0 for a missing or invalid number: for Pacemaker's own keys both mean "not set". */
-function parseNumber(text: string | undefined): number {
+/** Returns 0 for a missing or invalid number: in Pacemaker's meta-attributes, 0 and a missing value both mean "not set". */
+function parseNumberOrZero(text: string | undefined): number {
   return Math.max(0, Number(text ?? '0')) || 0;
 }
 
@@ -116,9 +121,9 @@ function readNotification(env: Environment): Notification | undefined {
   return {
     type,
     operation,
-    promoting: splitNames(readMetaVariable(env, 'notify_promote_uname')),
-    demoting: splitNames(readMetaVariable(env, 'notify_demote_uname')),
-    promoted: splitNames(
+    promoting: splitNodeNames(readMetaVariable(env, 'notify_promote_uname')),
+    demoting: splitNodeNames(readMetaVariable(env, 'notify_demote_uname')),
+    promoted: splitNodeNames(
       readMetaVariable(env, 'notify_master_uname') ?? readMetaVariable(env, 'notify_promoted_uname'),
     ),
   };

@@ -1,6 +1,6 @@
-// The loop of an action: look, decide, act, and look again until the decision is an exit code. A rule never loops itself: to wait or retry,
+// The loop of an action: look, decide, act, and look again until the decision is an exit code. A rule contains no loop: to wait or retry,
 // it returns `look again`.
-import type { ExitName } from '../meta/exit-codes.ts';
+import type { ExitCodeName } from '../meta/exit-codes.ts';
 import type { AgentCall } from './invocation.ts';
 import { decide, type Action } from './decide.ts';
 import type { Decision } from './decision.ts';
@@ -20,7 +20,7 @@ export interface NodeInterface {
 }
 
 /** The exit code of an action, and its reason. */
-export type ActionResult = { readonly exit: ExitName; readonly because?: Reason };
+export type ActionResult = { readonly exit: ExitCodeName; readonly because?: Reason };
 
 /** A request of the loop to its caller: take a snapshot, log a decision, or execute a step. */
 export type LoopRequest =
@@ -32,7 +32,10 @@ export type LoopRequest =
 export type LoopReply = Snapshot | Reason | undefined;
 
 /** Runs the loop of one action as a generator of requests. The caller may stop after any request, to simulate an agent that is killed. */
-export function* generateRequests(action: Action, call: AgentCall): Generator<LoopRequest, ActionResult, LoopReply> {
+export function* generateLoopRequests(
+  action: Action,
+  call: AgentCall,
+): Generator<LoopRequest, ActionResult, LoopReply> {
   let before: readonly Step[] = [];
   for (;;) {
     const snapshot = (yield { turn: 'look' }) as Snapshot;
@@ -53,7 +56,7 @@ export function* generateRequests(action: Action, call: AgentCall): Generator<Lo
 
 /** Runs one action until it has an exit code. */
 export async function runAction(action: Action, call: AgentCall, nodeInterface: NodeInterface): Promise<ActionResult> {
-  const turns = generateRequests(action, call);
+  const turns = generateLoopRequests(action, call);
   let next = turns.next();
   while (next.done !== true) next = turns.next(await answerRequest(next.value, nodeInterface));
   return next.value;

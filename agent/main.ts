@@ -1,4 +1,4 @@
-// The main program of cfpgsql, the resource agent. No other file of the agent uses `process`.
+// The main program of cfpgsql, the resource agent. No other file of the agent uses the global `process` of Node.js.
 import { monotonicMs } from '../lib/host/clock.ts';
 import { readFileOwner } from '../lib/host/files/disk.ts';
 import { findUser, type User } from '../lib/host/identity.ts';
@@ -11,8 +11,8 @@ import { formatMetadata } from '../meta/metadata-xml.ts';
 import { findPrefetchedCib } from './prefetch.ts';
 import type { AgentCall, Environment } from './invocation.ts';
 import type { Action } from './decide.ts';
-import { adoptEarlierRewind } from './records/earlier-rewind.ts';
-import { readRejoinJob, removeRejoinJob, writeRejoinJob } from './records/rejoin-job.ts';
+import { migrateLegacyRewindRecord } from './records/earlier-rewind.ts';
+import { readRejoinJobRecord, removeRejoinJobRecord, writeRejoinJobRecord } from './records/rejoin-job.ts';
 import { formatActionResult, formatStderrLine } from './stderr-summary.ts';
 import { isServerAlive } from './look/files.ts';
 import { selectQueries } from './look/required-queries.ts';
@@ -20,7 +20,7 @@ import { writeRejoinProgress } from './act/rejoin-progress.ts';
 import type { Reason } from './reasons.ts';
 import { validateAction, type ValidationFailure } from './rules/validate.ts';
 import { runAction, type ActionResult, type NodeInterface } from './loop.ts';
-import { withoutUnitVariables } from './act/server-environment.ts';
+import { withoutAgentOnlyVariables } from './act/server-environment.ts';
 import {
   readActionCall,
   calculateDeadline,
@@ -45,6 +45,7 @@ export async function main(args: readonly string[]): Promise<number> {
 const writeLogLine: WriteLogLine = (severity, text) =>
   process.stderr.write(cleanLines(formatStderrLine(`${severity.toUpperCase()}: `, text)));
 
+/** Selects by the command-line arguments: the background job of a rejoin, an OCF action, or the usage message. */
 async function handleCall([argument, ...more]: readonly string[], started: number): Promise<ActionResult> {
   if (argument === 'rejoin' && more.length === 1) return runBackgroundRejoin(more.join(), started);
   return argument === undefined || more.length > 0
@@ -52,6 +53,7 @@ async function handleCall([argument, ...more]: readonly string[], started: numbe
     : handleAction(argument, started);
 }
 
+/** Answers `meta-data` and `methods` directly, and passes every other action to `performAction`. */
 async function handleAction(argument: string, started: number): Promise<ActionResult> {
   const environment = process.env;
   if (argument === 'meta-data')
@@ -84,14 +86,14 @@ const maxRejoinMs = 14 * 86_400_000;
 
 /** Runs the action `start` in a systemd unit, without a time limit for its steps, so that a rejoin can take hours. docs/decisions/0010. */
 async function runBackgroundRejoin(resource: string, started: number): Promise<ActionResult> {
-  const record = readRejoinJob(resource);
+  const record = readRejoinJobRecord(resource);
   if (record === undefined) return { exit: 'generic', because: { code: 'USAGE' } };
   const environment = { ...process.env, ...record.environment };
   const end = await performAction('start', { environment, started, job: true }).catch((bug: unknown): ActionResult => {
     return { exit: 'generic', because: { code: 'BUG', message: String(bug) } };
   });
-  if (end.exit === 'success') removeRejoinJob(resource);
-  else writeRejoinJob(resource, { ...record, failed: end.because ?? { code: 'NOT_RUNNING', action: 'start' } });
+  if (end.exit === 'success') removeRejoinJobRecord(resource);
+  else writeRejoinJobRecord(resource, { ...record, failed: end.because ?? { code: 'NOT_RUNNING', action: 'start' } });
   return end;
 }
 
@@ -104,6 +106,7 @@ type ActionOptions = {
   readonly job?: true;
 };
 
+/** Reads Pacemaker's call, validates the parameters and this node, and then runs the action. */
 async function performAction(
   action: string,
   { environment, started, isStatusAction, job }: ActionOptions,
@@ -116,47 +119,47 @@ async function performAction(
     call,
     user: user ?? findDataOwner(call.parameters),
     exec,
-    environment: () => withoutUnitVariables(environment),
+    environment: () => withoutAgentOnlyVariables(environment),
     prefetched,
     ...calculateDeadlines(call, started, job),
   };
   const nodeInterface =
-    isRecurringMonitor(action, baseContext, isStatusAction) && problems.length === 0
+    canStartLookEarly(action, baseContext, isStatusAction) && problems.length === 0
       ? startFirstLook(createNodeInterface({ ...baseContext, action: 'monitor' }, writeLogLine))
       : undefined;
   if (nodeInterface === undefined) prefetched?.discard();
   else await yieldToEventLoop();
-  const problem = findCallProblem(action, problems, { call, user });
-  if (problem === undefined) return performValidAction(action, baseContext, { isStatusAction, nodeInterface });
+  const problem = findValidationFailure(action, problems, { call, user });
+  if (problem === undefined) return performValidatedAction(action, baseContext, { isStatusAction, nodeInterface });
   await nodeInterface?.look().catch(() => undefined); // so that no child process outlives the agent
   return { exit: problem.exit, because: problem.reason };
 }
 
-type ValidActionOptions = {
+type ValidatedActionOptions = {
   readonly isStatusAction: boolean | undefined;
   readonly nodeInterface: NodeInterface | undefined;
 };
 
-async function performValidAction(
+async function performValidatedAction(
   action: string,
   baseContext: Omit<ActionContext, 'action'>,
-  { isStatusAction, nodeInterface }: ValidActionOptions,
+  { isStatusAction, nodeInterface }: ValidatedActionOptions,
 ): Promise<ActionResult> {
   if (action === 'validate-all') return { exit: 'success' };
-  if (!isAction(action)) return { exit: 'unimplemented', because: { code: 'UNKNOWN_ACTION', action } };
+  if (!isRuleAction(action)) return { exit: 'unimplemented', because: { code: 'UNKNOWN_ACTION', action } };
   const context = { ...baseContext, action };
   if (isStatusAction === true) return { exit: isServerAlive(context) ? 'success' : 'notRunning' };
-  if (action === 'start') await adoptEarlierRewind(context);
+  if (action === 'start') await migrateLegacyRewindRecord(context);
   const end = await runAction(action, context.call, nodeInterface ?? createNodeInterface(context, writeLogLine));
   if (context.job === true) await writeRejoinProgress(context, undefined);
   return end;
 }
 
 /**
- * Returns true for a recurring monitor that queries the CIB. The first look of such a monitor starts while its parameters are validated,
- * because a look changes nothing. docs/decisions/0011.
+ * Returns true for a recurring monitor that queries the CIB. Such a monitor starts its first look while the parameters are still being
+ * validated. That is safe, because a look changes nothing. docs/decisions/0011.
  */
-function isRecurringMonitor(action: string, { call }: Pick<ActionContext, 'call'>, isStatusAction = false): boolean {
+function canStartLookEarly(action: string, { call }: Pick<ActionContext, 'call'>, isStatusAction = false): boolean {
   return action === 'monitor' && !isStatusAction && !call.probe && selectQueries(action, call).cluster;
 }
 
@@ -181,7 +184,7 @@ function calculateDeadlines(
  * Returns the first failed check of the parameters or of this node; undefined if all checks pass. A stop ignores wrong parameters: if a
  * typing error made a stop fail, the node would be fenced.
  */
-function findCallProblem(
+function findValidationFailure(
   action: string,
   problems: readonly string[],
   { call, user }: { call: AgentCall; user: User | undefined },
@@ -193,6 +196,6 @@ function findCallProblem(
     : validateAction(action, call, readNodeFacts(call, user, getCallerUid()));
 }
 
-function isAction(action: string): action is Action {
+function isRuleAction(action: string): action is Action {
   return isActionName(action) && !['meta-data', 'methods', 'validate-all', 'status'].includes(action);
 }

@@ -1,4 +1,5 @@
-// Reads the output of the CIB query that the launcher has started while the executable was loading (meta/launcher.ts).
+// Reads the output of the CIB query that the launcher (meta/launcher.ts) has started. The query runs while the agent's executable is
+// loading.
 import { fstatSync } from 'node:fs';
 import { Socket } from 'node:net';
 import type { Result } from '../lib/host/processes/exec.ts';

@@ -3,71 +3,72 @@
 import { defectReportAdvice } from '../meta/defect-report.ts';
 import type { reasons } from './reasons.ts';
 
-const correctParameter =
+const wrongParameterRemedy =
   'Correct the parameter in the message (`pcs resource update`, [parameters.md](parameters.md)).';
-const callWithAction = 'Call the agent with one action. `cfpgsql methods` lists the actions.';
-const setNodeList = 'Set node_list to the names that `crm_node -l` prints.';
-const provideFile =
+const usageRemedy = 'Call the agent with one action. `cfpgsql methods` lists the actions.';
+const nodeListRemedy = 'Set node_list to the names that `crm_node -l` prints.';
+const missingFileRemedy =
   'On that node, provide the user, file or directory in the message (install, mount or `chown`), then `cfha cleanup`.';
-const readAboutMissingPrimary =
-  'See [No primary, and each node is out](operations.md#no-primary-and-each-node-is-out).';
-const readAboutFormerPrimary = 'See [A former primary does not start](operations.md#a-former-primary-does-not-start).';
-const removeForeignHistory =
+const missingPrimaryRemedy = 'See [No primary, and each node is out](operations.md#no-primary-and-each-node-is-out).';
+const formerPrimaryRemedy = 'See [A former primary does not start](operations.md#a-former-primary-does-not-start).';
+const foreignHistoryRemedy =
   'Move the named `.history` file and the WAL of its timeline out of the archive, then `cfha cleanup`. A copy of this database was promoted with the same archive (a trial restore, a promotion by hand): give each copy its own archive. `cfha wal restore` withholds such files from standbys ([WAL archive](wal.md#timelines-that-are-not-the-primarys)).';
-const readServerLog = "Read the server's own log (`PGDATA/log`). The usual causes are a full disk and a wrong setting.";
-const readClusterLog = 'Run `crm_mon -1` and read the log of pacemaker-based: Pacemaker did not answer the agent.';
-const waitForElection = 'Nothing: an election takes three monitors of the standby.';
-const waitForRejoin =
+const serverFailureRemedy =
+  "Read the server's own log (`PGDATA/log`). The usual causes are a full disk and a wrong setting.";
+const pacemakerFailureRemedy =
+  'Run `crm_mon -1` and read the log of pacemaker-based: Pacemaker did not answer the agent.';
+const runningElectionRemedy = 'Nothing: an election takes three monitors of the standby.';
+const runningRejoinRemedy =
   'Nothing: `cfha status` shows the progress, and `journalctl -u cfpgsql-rejoin-postgresql` shows the log.';
-const repeatStep = 'Run the step in the message by hand, to see why it fails.';
+const failedStepRemedy = 'Run the step in the message by hand, to see why it fails.';
 
 /** The remedy for each message code, in Markdown. */
 export const remedies: Readonly<Record<keyof typeof reasons, string>> = {
-  PARAMETERS_WRONG: correctParameter,
-  USAGE: callWithAction,
-  UNKNOWN_ACTION: callWithAction,
-  REP_MODE_UNKNOWN: correctParameter,
-  DEMOTE_TO_UNKNOWN: correctParameter,
-  PASSWORD_WITHOUT_USER: correctParameter,
-  MASTER_IP_REQUIRED: correctParameter,
-  SLOT_NAME_WRONG: correctParameter,
-  EXTERNAL_NEEDS_SYNC: correctParameter,
-  EXTERNAL_NO_QUORUM: correctParameter,
-  PROMOTABLE_SLAVE: correctParameter,
-  NOT_PROMOTABLE_CLONE: correctParameter,
-  SOCKETDIR_REQUIRED: correctParameter,
+  PARAMETERS_WRONG: wrongParameterRemedy,
+  USAGE: usageRemedy,
+  UNKNOWN_ACTION: usageRemedy,
+  REP_MODE_UNKNOWN: wrongParameterRemedy,
+  DEMOTE_TO_UNKNOWN: wrongParameterRemedy,
+  PASSWORD_WITHOUT_USER: wrongParameterRemedy,
+  MASTER_IP_REQUIRED: wrongParameterRemedy,
+  SLOT_NAME_WRONG: wrongParameterRemedy,
+  EXTERNAL_NEEDS_SYNC: wrongParameterRemedy,
+  EXTERNAL_NO_QUORUM: wrongParameterRemedy,
+  PROMOTABLE_SLAVE: wrongParameterRemedy,
+  NOT_PROMOTABLE_CLONE: wrongParameterRemedy,
+  SOCKETDIR_REQUIRED: wrongParameterRemedy,
   SLOT_NAMES_WRONG:
     'Shorten `replication_slot_name` or the node names. A slot name consists of both, must be unique, and is limited to 63 bytes.',
   TMPDIR_TAKEN:
     'Give the resource its own `tmpdir`. If the other resource was renamed or removed: run the `rm` command from the message on each node, then `pcs resource cleanup`.',
-  NODE_LIST_REQUIRED: setNodeList,
-  NODE_NOT_LISTED: setNodeList,
-  NODES_UNKNOWN: setNodeList,
+  NODE_LIST_REQUIRED: nodeListRemedy,
+  NODE_NOT_LISTED: nodeListRemedy,
+  NODES_UNKNOWN: nodeListRemedy,
   PASSFILE_UNUSABLE: '`chown postgres: FILE; chmod 600 FILE`.',
-  NO_SUCH_USER: provideFile,
-  PROGRAM_MISSING: provideFile,
-  CONFIG_MISSING: provideFile,
-  DATA_NOT_WRITABLE: provideFile,
-  DIRECTORY_NOT_MADE: provideFile,
+  NO_SUCH_USER: missingFileRemedy,
+  PROGRAM_MISSING: missingFileRemedy,
+  CONFIG_MISSING: missingFileRemedy,
+  DATA_NOT_WRITABLE: missingFileRemedy,
+  DIRECTORY_NOT_MADE: missingFileRemedy,
   NOT_ALLOWED: 'Call the agent as root, as Pacemaker does, or as the user `pgdba`.',
   VERSION_UNSUPPORTED:
     'Upgrade with `pg_upgrade`: replication needs PostgreSQL 13 or later. `rep_mode=none` accepts any version.',
   ROGUE_PRIMARY:
     'Find what started or promoted PostgreSQL there: a unit enabled at boot (`cfha verify --static`: `OTHER_STARTERS`), an administrator, a `recovery_target_action`. Pacemaker stops the server, and starts it as a standby within about a minute (failure-timeout 60 s), if the parameter `rejoin` allows that. If the recorded promotion is wrong (restored backup, renamed node), `cfha verify` reports `TIMELINE_RECORDS` with the command that corrects the record.',
-  ROGUE_TIMELINE: readAboutMissingPrimary,
-  INCOMPLETE: readAboutMissingPrimary,
-  COMPLETE: readAboutMissingPrimary,
-  ISOLATED: readAboutMissingPrimary,
-  COMPARE_FIRST: readAboutMissingPrimary,
+  ROGUE_TIMELINE: missingPrimaryRemedy,
+  INCOMPLETE: missingPrimaryRemedy,
+  COMPLETE: missingPrimaryRemedy,
+  ISOLATED: missingPrimaryRemedy,
+  COMPARE_FIRST: missingPrimaryRemedy,
   TAKEN_BACK:
     'Nothing: the promotion failed before the server became a primary, and the other nodes have their former data status again. The exit reason of `promote` has the cause.',
   TIMELINE_UNRECORDED:
     'Nothing, unless the next monitor repeats the message. A repeated message means that Pacemaker accepts no attributes: read the lines of pacemaker-attrd and the CIB manager in its log.',
   TAKEOVER_UNRECORDED:
     'Nothing, unless the next probe repeats the message. Treat a repeated message as `TIMELINE_UNRECORDED`, then run `cfha cleanup NODE` for a new probe.',
-  LOCKED: readAboutFormerPrimary,
-  DIVERGED: readAboutFormerPrimary,
-  FOREIGN_DATA: readAboutFormerPrimary,
+  LOCKED: formerPrimaryRemedy,
+  DIVERGED: formerPrimaryRemedy,
+  FOREIGN_DATA: formerPrimaryRemedy,
   REWINDING:
     'Nothing: the node becomes a standby. TMPDIR/kept has the diverged WAL of the node and a list of the transactions (`record.json`).',
   REJOIN_FAILED:
@@ -77,15 +78,15 @@ export const remedies: Readonly<Record<keyof typeof reasons, string>> = {
   UNLOCKED: 'Nothing: a former primary starts again. The message has the evidence.',
   ARCHIVE_SILENT:
     'Repair the archive: the server continues without it ([why](decisions/0015-recovery-without-its-archive.md)). A standby uses the archive again after `cfha restart NODE`.',
-  FOREIGN_HISTORY: removeForeignHistory,
-  HISTORY_ASIDE: removeForeignHistory,
+  FOREIGN_HISTORY: foreignHistoryRemedy,
+  HISTORY_ASIDE: foreignHistoryRemedy,
   COPY_FAILS:
     'Repair the named page or file on the primary (`pg_amcheck`, a restore of the table, `chown postgres:`), then `cfha rejoin NODE --clone`. The agent stopped trying after two base backups failed with the same error. If another node becomes the primary, the agent tries again automatically.',
   STOP_RELEASED:
     'Run `cfha wal status`: the archive might have a gap, at which recovery from an earlier base backup would stop. To close the gap, switch back to this node (`cfha switchover --to NODE`) before a rewind or clone removes its `pg_wal`; or take a new base backup. The shutdown was clean, but the agent ended a WAL receiver outside the cluster after 5 s, or the archiver after 10 s. This node archives its remaining WAL only as the primary, and the new primary archives from its promotion on.',
-  UNANSWERED: readServerLog,
-  SERVER_DIED: readServerLog,
-  NOT_RUNNING: readServerLog,
+  UNANSWERED: serverFailureRemedy,
+  SERVER_DIED: serverFailureRemedy,
+  NOT_RUNNING: serverFailureRemedy,
   TABLESPACE_MISSING:
     '`install -d -o postgres -m 700 DIRECTORY` on that node (on the intended volume), then `cfha cleanup`. Create the directory on every node before `CREATE TABLESPACE`: a standby without the directory stops (`cfha verify`: `TABLESPACES`).',
   SYNC_NAMES_UNREAD:
@@ -113,11 +114,11 @@ export const remedies: Readonly<Record<keyof typeof reasons, string>> = {
     'Nothing: these sessions ran queries on a standby during its promotion, and blocked WAL replay (`max_standby_streaming_delay`).',
   MONITOR_SQL_FAILED: 'Run the query of monitor_sql by hand: the server accepts connections, but the query fails.',
   MONITOR_BLIND: '`grant pg_monitor to USER`, on the primary.',
-  CLUSTER_UNREADABLE: readClusterLog,
-  ATTRIBUTE_NOT_WRITTEN: readClusterLog,
-  COUNTING: waitForElection,
-  POSITIONS_CHANGED: waitForElection,
-  ELECTED: waitForElection,
+  CLUSTER_UNREADABLE: pacemakerFailureRemedy,
+  ATTRIBUTE_NOT_WRITTEN: pacemakerFailureRemedy,
+  COUNTING: runningElectionRemedy,
+  POSITIONS_CHANGED: runningElectionRemedy,
+  ELECTED: runningElectionRemedy,
   OUTVOTED:
     "Nothing if the other node is promoted. If the other node cannot be promoted, decide whether to use this node's older data.",
   OUT_OF_DATE:
@@ -126,8 +127,8 @@ export const remedies: Readonly<Record<keyof typeof reasons, string>> = {
     'Nothing: the message states the possible loss. In asynchronous mode the loss in bytes is known only with `maximum_lag_on_failover`, because only then does the primary record its position.',
   SETTLING:
     'Nothing: commits wait for a standby again. The standby counts as synchronous when it has all earlier commits.',
-  REJOINING: waitForRejoin,
-  CLONING: waitForRejoin,
+  REJOINING: runningRejoinRemedy,
+  CLONING: runningRejoinRemedy,
   CLONE_REFUSED:
     'Remove the obstacle in the message (make room on the file system of PGDATA, or clone the node by hand as for `DIVERGED`), then `cfha cleanup`.',
   DATA_MISSING:
@@ -162,7 +163,7 @@ export const remedies: Readonly<Record<keyof typeof reasons, string>> = {
   STOP_ESCALATED:
     'Look for clients or a checkpoint that delayed the stop. stop_escalate_in_slave and the timeout of stop set the limit.',
   DEADLINE: 'Raise the timeout of the operation if the step needs more time on this node.',
-  STEP_FAILED: repeatStep,
-  NO_PROGRESS: repeatStep,
+  STEP_FAILED: failedStepRemedy,
+  NO_PROGRESS: failedStepRemedy,
   BUG: `The agent has a defect. ${defectReportAdvice} [Report a defect](install.md#report-a-defect) has the commands.`,
 };

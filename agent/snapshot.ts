@@ -11,10 +11,11 @@ import type { DivergenceEvidence } from './rules/rejoin/divergence.ts';
 import type { Cluster } from '../lib/pacemaker/cib/state.ts';
 
 /** The server's answer to the agent's query, or the error. */
-export type ServerSession =
+export type StatusQueryResult =
   | { readonly answer: ServerStatus; readonly monitorSqlFailure?: string | undefined }
   | { readonly failure: SessionFailure };
 
+/** The state of the background job that rewinds or clones this node. */
 export type RejoinJob =
   | { readonly state: 'runs' }
   /** The job has failed or was killed. `atMs`: the time when the job failed or, if it was killed, when it started, in ms since 1970. */
@@ -25,7 +26,7 @@ export type PreservedWal = {
   readonly complete: boolean;
   /** True after a complete rewind. */
   readonly rewound: boolean;
-  /** The error of pg_rewind, if another attempt would fail too. */
+  /** The error of pg_rewind, if the failure is permanent. */
   readonly noRewind: string | undefined;
 };
 
@@ -44,6 +45,7 @@ export type FailedBackup = {
   readonly byConsent: boolean;
 };
 
+/** The size and tablespaces of the primary's data, and whether this node can take a base backup. `unknown`: why the query has failed. */
 export type BackupSource =
   | {
       readonly bytes: number;
@@ -81,11 +83,12 @@ export type PublishedHistory = { readonly lineage: TimelineHistory; readonly sum
  */
 export type HistoryComparison = PublishedHistory & { readonly sums: Readonly<Record<string, string | undefined>> };
 
+/** The result of one look: all facts that a rule gets about the server, its files and the cluster. */
 export type Snapshot = {
   /** The running postmaster of the data directory; undefined if there is none. */
   readonly postmaster: { readonly pid: number; readonly status: PostmasterStatus | undefined } | undefined;
   /** The server's answer to the status query, or the error. Undefined: not queried. */
-  readonly session: ServerSession | undefined;
+  readonly session: StatusQueryResult | undefined;
   /** PostgreSQL removes standby.signal at a promotion, so the file shows the role if the server does not answer. */
   readonly standbySignal: boolean;
   /** True if pg_control shows a clean shutdown. Undefined: not queried. */

@@ -11,7 +11,7 @@ import { isReplicated, type AgentCall, type Environment } from './invocation.ts'
 import { createNodeInterface } from './node-interface.ts';
 import { validateAction } from './rules/validate.ts';
 
-/** The result of a monitor of a healthy standby, and of a healthy primary. */
+/** The exit code of a monitor of a healthy server: `success` for a standby, `promoted` for a primary. */
 export type SteadyExit = 'success' | 'promoted';
 
 /**
@@ -35,8 +35,8 @@ export async function findSteadyExit(environment: Environment, exec: Exec): Prom
 }
 
 /**
- * Returns true for a recurring monitor in a replication mode whose look has no side effect, so that the agent can repeat the look. A custom
- * monitor_sql might write data.
+ * Returns true for a recurring monitor in a replication mode with the default monitor_sql. The agent may have to repeat the watcher's look,
+ * and a custom monitor_sql might write data.
  */
 function isLookRepeatable(call: AgentCall): boolean {
   return !call.probe && isReplicated(call) && call.parameters.monitor_sql === declared.monitor_sql.default;

@@ -1,4 +1,4 @@
-// The changes that the agent can make, as data. A step leaves nothing to decide, and can be repeated without harm.
+// The changes that the agent can make, as data. Executing a step needs no further decision, and a step can be repeated without harm.
 import type { AttributeKey } from '../meta/attributes.ts';
 
 /**
@@ -81,8 +81,8 @@ export type Step =
     }
   | { readonly do: 'rewind'; readonly folder: string }
   /**
-   * Takes a base backup into a sibling of the data directory. Renames that directory when the backup is complete and flushed. `bytes`: the
-   * approximate size of the backup.
+   * Takes a base backup into a sibling of the data directory. Renames that directory when the backup is complete and flushed with fsync.
+   * `bytes`: the approximate size of the backup.
    */
   | {
       readonly do: 'take base backup';

@@ -30,12 +30,12 @@ async function runAndPublishFailure<T>(job: Job, name: JobName, work: () => Prom
 
 export async function takeBackup(job: Job, isFull = false): Promise<0> {
   const { full_days: fullDays } = getBackupSettings(job);
-  await expectCurrentData(job);
+  await expectPrimaryOrStreamingStandby(job);
   await runAndPublishFailure(job, 'backup', async () => {
     const { tool, backups, lineage } = await openBackupStore(job);
     job.progress('taking a base backup');
-    // Half a day is subtracted from full_days, because the last full backup ended at a later time of day than this backup starts. Otherwise
-    // the next full backup would come a day late.
+    // Backups start at the same hour each day, but the age of a full backup counts from its end. Half a day is subtracted from full_days,
+    // or each full backup would come a day late.
     await tool.take(
       isFull ? undefined : selectParentBackup(backups, lineage, timeOfDayMs() - (fullDays - 0.5) * dayMs),
       lineage,
@@ -53,10 +53,10 @@ export async function takeBackup(job: Job, isFull = false): Promise<0> {
 }
 
 /**
- * Throws unless this node runs the primary or a streaming standby. A backup of a disconnected standby or of a rogue primary has old data,
- * but would count as new and make good backups expire.
+ * Throws unless this node runs the primary or a streaming standby. A backup of a disconnected standby, or of a primary that the cluster has
+ * not promoted, has old data. Such a backup would count as new, and make good backups expire.
  */
-async function expectCurrentData({ settings, cluster }: Job): Promise<void> {
+async function expectPrimaryOrStreamingStandby({ settings, cluster }: Job): Promise<void> {
   const server = await queryServerStatus(settings.data);
   const isPromoted = cluster === undefined || findPrimaryNode(cluster.view) === cluster.node;
   if (server === undefined || !(server.inRecovery ? server.walReceiver : isPromoted))
@@ -141,12 +141,12 @@ function checkBackupAge(newest: Backup | undefined): readonly Finding[] {
 }
 
 /**
- * Runs a restore proof. Throws if no marker has been archived after a backup yet; with `isScheduled` (a run of the timer), returns 0 in
- * that case.
+ * Runs a restore proof (a trial restore). If no marker has been archived after a backup yet, throws, or returns 0 if the timer has started
+ * the run (`isScheduled`).
  */
 export async function proveBackup(job: Job, isScheduled = false): Promise<0> {
   getBackupSettings(job);
-  await expectCurrentData(job);
+  await expectPrimaryOrStreamingStandby(job);
   const plan = await runAndPublishFailure(job, 'proof', () => writeMarker(job).then(() => planProof(job)));
   if (plan === undefined && isScheduled) return 0;
   if (plan === undefined)
@@ -158,7 +158,10 @@ export async function proveBackup(job: Job, isScheduled = false): Promise<0> {
   return 0;
 }
 
-/** Runs the steps that are due on this node: marker, backup and restore proof. If a step fails, the later steps still run. */
+/**
+ * Runs the steps that are due on this node: writing a marker, taking and checking a backup, and the restore proof. If a step fails, the
+ * later steps still run.
+ */
 export async function runDueWork(job: Job): Promise<0> {
   if (job.cluster === undefined)
     throw new OperationalError('the cluster does not answer, so the role of this node is unknown. See cfha status');

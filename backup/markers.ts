@@ -1,5 +1,5 @@
-// Writes and reads markers: rows that the primary inserts each hour, and whose WAL it archives at once. If restored data contain the newest
-// marker, they also contain all earlier commits.
+// Writes and reads markers. A marker is a row that the primary inserts each hour; the primary then archives that row's WAL at once. If
+// restored data contain the newest marker, they also contain all earlier commits.
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../lib/host/clock.ts';

@@ -17,7 +17,7 @@ import { withWorkDirectory } from './work-directory.ts';
 export type ProofPlan = { readonly store: BackupStore; readonly backup: Backup; readonly marker: Marker };
 
 /**
- * The maximum age of the marker for a restore proof. A restore to an older marker proves nothing about the current archive. The limit
+ * The maximum age of the marker for a restore proof. A restore to an older marker would not show that archiving still works. The limit
  * allows several hours, because the primary writes no marker while it takes a backup.
  */
 const maxMarkerAgeMs = 12 * 3_600_000;

@@ -13,16 +13,16 @@ import { isServerReady } from '../lib/jobs/server.ts';
 import { controlDataArgv, parseControlData } from '../lib/postgres/data/controldata.ts';
 import { quoteConfigValue } from '../lib/postgres/settings/config-text.ts';
 import { parseRecordedLimits } from '../lib/postgres/settings/standby-limits.ts';
-import { buildHistoryName } from '../lib/postgres/wal/timeline-history.ts';
+import { buildHistoryFileName } from '../lib/postgres/wal/timeline-history.ts';
 import type { Backup } from '../wal/archive-contents/backups.ts';
 import { buildTargetSetting, type RestoreTarget } from './rules/target.ts';
-import { fetchHistory, type BackupStore } from './store.ts';
+import { fetchTimelineHistory, type BackupStore } from './store.ts';
 import { expectFreeSpace, withTemporaryDirectory, writePrivateFile } from './work-directory.ts';
 import { listSegmentRuns } from '../lib/postgres/wal/segment-runs.ts';
 import { hasMarker, type Marker } from './markers.ts';
 
-/** `data`: a directory that does not exist yet. */
-export type Recovery = {
+/** The plan of one restore. `data`: the data directory to create, which must not exist yet. */
+export type RecoveryPlan = {
   readonly store: BackupStore;
   readonly backup: Backup;
   readonly target: RestoreTarget;
@@ -31,14 +31,14 @@ export type Recovery = {
   readonly marker: Marker | undefined;
 };
 
-export const restoredPort = 5439;
+export const restoredServerPort = 5439;
 
 /**
  * These settings stay in postgresql.auto.conf, so the server is also isolated if an administrator starts it with the region's configuration
  * files.
  */
 const isolationSettings = {
-  ...{ listen_addresses: '', port: restoredPort, external_pid_file: '' },
+  ...{ listen_addresses: '', port: restoredServerPort, external_pid_file: '' },
   ...{ archive_mode: 'off', synchronous_standby_names: '', primary_conninfo: '' },
   ...{ max_logical_replication_workers: 0, shared_preload_libraries: '', shared_buffers: '128MB' },
 };
@@ -52,9 +52,9 @@ const formatSettings = (settings: Settings): string =>
 /**
  * Calls `use` while the restored server accepts connections, then shuts the server down. Throws the server's error if the recovery fails.
  */
-export async function withRestoredServer<T>(job: Job, recovery: Recovery, use: () => Promise<T>): Promise<T> {
-  await prepareData(job, recovery);
-  await expectFirstSegments(job, recovery);
+export async function withRestoredServer<T>(job: Job, recovery: RecoveryPlan, use: () => Promise<T>): Promise<T> {
+  await prepareDataDirectory(job, recovery);
+  await expectTimelineStartsArchived(job, recovery);
   return withTemporaryDirectory(async (folder) => {
     writePrivateFile(join(folder, 'pg_hba.conf'), 'local all postgres peer\n');
     writePrivateFile(
@@ -91,7 +91,7 @@ export async function withRestoredServer<T>(job: Job, recovery: Recovery, use: (
   });
 }
 
-async function prepareData(job: Job, { store: { tool, lineage }, backup, data }: Recovery): Promise<void> {
+async function prepareDataDirectory(job: Job, { store: { tool, lineage }, backup, data }: RecoveryPlan): Promise<void> {
   expectFreeSpace(dirname(data), backup.bytes);
   job.progress(`copying the backup ${backup.id}`);
   await tool.fetch(backup, data);
@@ -106,15 +106,18 @@ async function prepareData(job: Job, { store: { tool, lineage }, backup, data }:
     join(data, 'postgresql.auto.conf'),
     `# cfha backup restore: this copy must not act as the region.\n${formatSettings(isolationSettings)}`,
   );
-  const history = lineage.timeline === 1 ? undefined : await fetchHistory(job, tool, lineage.timeline);
-  if (history !== undefined) writePrivateFile(join(data, 'pg_wal', buildHistoryName(lineage.timeline)), history);
+  const history = lineage.timeline === 1 ? undefined : await fetchTimelineHistory(job, tool, lineage.timeline);
+  if (history !== undefined) writePrivateFile(join(data, 'pg_wal', buildHistoryFileName(lineage.timeline)), history);
 }
 
 /**
- * Throws if the archive lacks the first segment of a timeline after the backup. PostgreSQL would then continue on the previous, abandoned
- * timeline, and report no error.
+ * Throws if the archive lacks the first segment of a timeline that started after the backup. Without that segment, PostgreSQL would
+ * continue on the previous, abandoned timeline, and report no error.
  */
-async function expectFirstSegments(job: Job, { store: { tool, lineage }, backup, data }: Recovery): Promise<void> {
+async function expectTimelineStartsArchived(
+  job: Job,
+  { store: { tool, lineage }, backup, data }: RecoveryPlan,
+): Promise<void> {
   const { systemId, segmentBytes } = parseControlData(
     await tryProgram(job, controlDataArgv(locateProgram(job, 'pg_ctl'), data)),
   );
@@ -134,7 +137,11 @@ async function expectFirstSegments(job: Job, { store: { tool, lineage }, backup,
   }
 }
 
-async function buildRecoverySettings(job: Job, { store, target, data }: Recovery, folder: string): Promise<Settings> {
+async function buildRecoverySettings(
+  job: Job,
+  { store, target, data }: RecoveryPlan,
+  folder: string,
+): Promise<Settings> {
   const limits = parseRecordedLimits(await tryProgram(job, controlDataArgv(locateProgram(job, 'pg_ctl'), data)));
   return {
     ...{ ...limits, max_replication_slots: 100, wal_log_hints: 'on', autovacuum: 'off', hot_standby: 'off' },
@@ -145,8 +152,8 @@ async function buildRecoverySettings(job: Job, { store, target, data }: Recovery
       log_line_prefix: '',
       log_timezone: 'UTC',
     },
-    // PostgreSQL treats every exit code from 1 to 125 as the end of the archive. The backup tools report a missing file only with exit code
-    // 1, so the command turns every other failure into 255, which aborts the recovery.
+    // PostgreSQL treats every exit code of restore_command from 1 to 125 as the end of the archive. The backup tools report a missing file
+    // only with exit code 1, so the command turns every other failure into 255, which aborts the recovery.
     restore_command: `${formatCommandLine(store.tool.fetchWalArgv('%f', '%p', data))} || exit $(($? == 1 ? 1 : 255))`,
     ...{
       ...buildTargetSetting(target),

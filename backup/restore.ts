@@ -9,7 +9,7 @@ import { listConnectionOptions, queryServer } from '../lib/jobs/server.ts';
 import { readText, requireRow } from '../lib/postgres/client/row.ts';
 import { controlDataArgv, wasShutDownCleanly } from '../lib/postgres/data/controldata.ts';
 import { findNewestMarker, writeMarker } from './markers.ts';
-import { restoredPort, withRestoredServer, type Recovery } from './recovery.ts';
+import { restoredServerPort, withRestoredServer, type RecoveryPlan } from './recovery.ts';
 import { selectBackup, type RestoreTarget } from './rules/target.ts';
 import { getBackupSettings, openBackupStore, type BackupStore } from './store.ts';
 import { withWorkDirectory } from './work-directory.ts';
@@ -38,7 +38,7 @@ export async function restoreIntoDirectory(job: Job, request: RestoreRequest, in
     return end;
   });
   job.print(
-    `${into} has ${reached.says}\nTo read it, as postgres: ${pgctl} -D ${into} start; psql -p ${restoredPort}`,
+    `${into} has ${reached.says}\nTo read it, as postgres: ${pgctl} -D ${into} start; psql -p ${restoredServerPort}`,
     { ...reached, directory: into },
   );
   return 0;
@@ -60,10 +60,11 @@ export async function restoreTemporarily(job: Job, request: RestoreRequest): Pro
   return 0;
 }
 
+/** Returns the path of a work directory for restored data: in `backup.scratch`, or else in the service user's home directory. */
 export const buildScratchPath = (job: Job, name: string): string =>
   join(getBackupSettings(job).scratch ?? job.home, name);
 
-async function planRecovery(job: Job, { target, from, timeline }: RestoreRequest, work: string): Promise<Recovery> {
+async function planRecovery(job: Job, { target, from, timeline }: RestoreRequest, work: string): Promise<RecoveryPlan> {
   // Writing a marker makes the primary archive its last commits. An error is only reported, because a broken primary must not prevent the
   // restore.
   await writeMarker(job).catch((error: unknown) =>
@@ -97,7 +98,7 @@ function requireBackup({ backups, lineage }: BackupStore, { target, from }: Omit
   return backup;
 }
 
-async function queryRecoveryEnd({ data, backup }: Recovery) {
+async function queryRecoveryEnd({ data, backup }: RecoveryPlan) {
   const sql = `select pg_last_wal_replay_lsn()::text as lsn, coalesce(pg_last_xact_replay_timestamp()::text, '') as at`;
   const row = requireRow((await queryServer(data, sql))[0]);
   const [lsn, at] = [readText(row, 'lsn'), readText(row, 'at')];

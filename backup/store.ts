@@ -1,4 +1,4 @@
-// Opens the backups of a region: the tool that the region file names, its backups, and the timeline that a restore must reach.
+// Selects the backup tool that the region file names, lists its backups, and finds the timeline that a restore must reach.
 import { join } from 'node:path';
 import { readText } from '../lib/host/files/disk.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
@@ -6,7 +6,7 @@ import type { Job } from '../lib/jobs/job.ts';
 import { formatLastOutputLines, tryProgram } from '../lib/jobs/programs.ts';
 import { queryServerStatus } from '../lib/jobs/server.ts';
 import type { BackupSettings } from '../lib/jobs/settings.ts';
-import { buildHistoryName, parseHistoryFile } from '../lib/postgres/wal/timeline-history.ts';
+import { buildHistoryFileName, parseHistoryFile } from '../lib/postgres/wal/timeline-history.ts';
 import type { Backup } from '../wal/archive-contents/backups.ts';
 import type { Lineage } from './rules/target.ts';
 import { openBarman } from './tools/barman.ts';
@@ -26,14 +26,14 @@ export function getBackupSettings({ settings: { backup } }: Job): BackupSettings
 }
 
 /**
- * Returns the backup tool, its backups and the history of `timeline`. The default is the primary's timeline, if this node runs the primary
- * or a streaming standby. On other nodes the default is the newest timeline in the archive.
+ * Returns the backup tool, its backups and the history of `timeline`. `timeline` defaults to the primary's timeline if this node runs the
+ * primary or a streaming standby. On other nodes the default is the newest timeline in the archive.
  */
 export async function openBackupStore(job: Job, timeline?: number): Promise<BackupStore> {
   const tool = openTool(job);
   const backups = await tool.list();
   const wanted = timeline ?? (await findPrimaryTimeline(job)) ?? (await findNewestTimeline(job, { tool, backups }));
-  const history = wanted === 1 ? '' : await fetchHistory(job, tool, wanted);
+  const history = wanted === 1 ? '' : await fetchTimelineHistory(job, tool, wanted);
   if (history === undefined)
     throw new OperationalError(`the archive has no history file for timeline ${wanted}. See cfha backup list`);
   return { tool, backups, lineage: { timeline: wanted, ancestors: parseHistoryFile(history) } };
@@ -56,16 +56,16 @@ async function findPrimaryTimeline({ settings }: Job): Promise<number | undefine
 
 async function findNewestTimeline(job: Job, { tool, backups }: Omit<BackupStore, 'lineage'>): Promise<number> {
   let newest = Math.max(1, ...backups.map(({ timeline }) => timeline));
-  while ((await fetchHistory(job, tool, newest + 1)) !== undefined) newest += 1;
+  while ((await fetchTimelineHistory(job, tool, newest + 1)) !== undefined) newest += 1;
   return newest;
 }
 
 /**
  * Returns the text of a timeline history file; undefined if there is none. If the archive lacks the file, the function reads it from
- * pg_wal, because the timeline may be older than the archive.
+ * pg_wal, because the timeline may have started before archiving was turned on.
  */
-export function fetchHistory(job: Job, tool: BackupTool, timeline: number): Promise<string | undefined> {
-  const name = buildHistoryName(timeline);
+export function fetchTimelineHistory(job: Job, tool: BackupTool, timeline: number): Promise<string | undefined> {
+  const name = buildHistoryFileName(timeline);
   return withTemporaryDirectory(async (folder) => {
     const result = await tryProgram(job, tool.fetchWalArgv(name, join(folder, name), job.settings.data));
     if (result.code !== 0 && result.code !== 1)

@@ -11,8 +11,8 @@ import { formatSize } from '../lib/host/size-text.ts';
 const removeTree = (path: string) => rm(path, { recursive: true, force: true, maxRetries: 20 });
 
 /**
- * Calls `work` with an empty directory, which is removed afterwards. The caller holds a lock, so an existing directory is left from a
- * killed run, and is removed first.
+ * Calls `work` with an empty directory, which is removed afterwards. An existing directory is removed first: the caller holds a lock, so
+ * that directory can only be left over from a killed run.
  */
 export async function withWorkDirectory<T>(path: string, work: (path: string) => Promise<T>): Promise<T> {
   await removeTree(path);

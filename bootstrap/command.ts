@@ -3,7 +3,7 @@ import { hostname, userInfo } from 'node:os';
 import { dirname, resolve } from 'node:path';
 import type { ExitCode } from './apply/run-result.ts';
 import { bootstrapRegion } from './run.ts';
-import type { Adoption } from './context.ts';
+import type { AdoptionMode } from './context.ts';
 import { createPrinter, type PrinterOutput } from './apply/printer.ts';
 import { fingerprintFile, readSmallFile } from '../lib/host/files/transfer.ts';
 import { findOwnExecutable } from '../lib/host/processes/own-executable.ts';
@@ -17,7 +17,7 @@ export type BootstrapOptions = {
   readonly removeForeign: boolean;
   readonly json: boolean;
   readonly accept: readonly string[];
-  readonly adoption?: Adoption;
+  readonly adoption?: AdoptionMode;
   readonly replace?: string | undefined;
 };
 
@@ -25,17 +25,17 @@ export type BootstrapOptions = {
  * The process that runs the command: its output, processor architecture, privileges and process id, and whether an administrator
  * interrupted it.
  */
-export type BootstrapTerminal = Pick<PrinterOutput, 'out' | 'err'> & {
+export type BootstrapProcess = Pick<PrinterOutput, 'out' | 'err'> & {
   readonly arch: string;
   readonly root: boolean;
   readonly pid: number;
   readonly stopping: () => boolean;
 };
 
-/** Reads the region file, builds the region or compares it with that file, and returns the exit code. */
+/** Reads the region file and builds the region. With --plan or --check, only compares the region with the file. Returns the exit code. */
 export async function bootstrapCommand(
   { file, plan, check, restart, switchover = false, removeForeign, json, accept, adoption, replace }: BootstrapOptions,
-  terminal: BootstrapTerminal,
+  terminal: BootstrapProcess,
 ): Promise<ExitCode> {
   const printer = createPrinter({ ...terminal, json });
   const read = readSmallFile(resolve(file));

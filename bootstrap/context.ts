@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { hashText, type FileDestination } from '../lib/host/files/transfer.ts';
 import { formatNewAccessFile } from './access/region-rules.ts';
-import { listArchiveFiles } from './files/wal-archive.ts';
+import { listArchiveConfigFiles } from './files/wal-archive.ts';
 import { buildLauncherScript } from '../meta/launcher.ts';
 import type { Dialect } from '../lib/pacemaker/dialect.ts';
 import { listFenceDevices, fencePasswordPath, fencePasswordScriptPath } from './inventory/fence-devices.ts';
@@ -27,6 +27,7 @@ import { usesTls, type RegionSpec } from './region-file/schema.ts';
 import { listMonitoringFiles } from './files/monitoring.ts';
 import { listJobFiles, listPoolerFiles, listWatcherFiles } from './files/jobs.ts';
 
+/** A file that bootstrap must put on a node: path, owner, mode and content. */
 export type WantedFile = FileDestination & {
   readonly content: string;
   readonly sha256: string;
@@ -36,8 +37,9 @@ export type WantedFile = FileDestination & {
 
 export type CfhaExecutable = { readonly path: string; readonly bytes: number; readonly sha256: string };
 
-export type Adoption = 'adopt' | 'release';
+export type AdoptionMode = 'adopt' | 'release';
 
+/** The input that all goals of a region share. The context does not change during a run. */
 export type RegionContext = {
   readonly spec: RegionSpec;
   readonly layout: NodeLayout;
@@ -73,7 +75,7 @@ export type RegionContext = {
    * `adopt`: bootstrap takes over a running cluster that it has not built. `release`: bootstrap restores the configuration that the cluster
    * had before the adoption.
    */
-  readonly adoption?: Adoption | undefined;
+  readonly adoption?: AdoptionMode | undefined;
   /** The name of the lost node that a new machine replaces (--replace). `layout.first` is then another node. */
   readonly replaced?: string | undefined;
   /** The settings of `cfha wal`, and the systemd service and timer that prune the WAL archive. */
@@ -96,8 +98,7 @@ type RegionContextInput = Pick<
 export function buildRegionContext({ certificates = {}, ...given }: RegionContextInput): RegionContext {
   const { spec, layout, passwords } = given;
   const { replication, port } = spec.postgres;
-  // The database field is *, because the entry of the password file serves both pg_rewind (which connects to a database) and replication
-  // connections.
+  // The database field of the password file is `*`, so that one entry serves both pg_rewind and replication connections.
   const pgpass = [String(port), '*', replication.user, passwords.replication].map(escapePassfileField).join(':');
   return {
     ...given,
@@ -141,7 +142,7 @@ export function buildRegionContext({ certificates = {}, ...given }: RegionContex
       }),
     ],
     certificateFiles: listCertificateFiles(given, certificates),
-    archiveFiles: listArchiveFiles(spec, layout).map(withSizeAndHash),
+    archiveFiles: listArchiveConfigFiles(spec, layout).map(withSizeAndHash),
     monitoringFiles: listMonitoringFiles(spec, given.executable.sha256).map(withSizeAndHash),
     jobFiles: [
       ...listJobFiles(spec, layout, given.executable.sha256),

@@ -1,11 +1,12 @@
 // The options of one run of `cfha bootstrap`, and the state that its preflight and its goals share.
 import type { Log } from '../lib/host/log.ts';
-import type { Adoption, RegionContext, CfhaExecutable } from './context.ts';
+import type { AdoptionMode, RegionContext, CfhaExecutable } from './context.ts';
 import type { Hosts } from './hosts/connections.ts';
 import type { Printer } from './apply/printer.ts';
 import type { RegionFile } from './region-file/region-file.ts';
 import type { SideEffects } from './apply/goal-loop.ts';
 
+/** The options of one run of `cfha bootstrap` or `cfha adopt`. */
 export type BootstrapRequest = {
   /** The region file: its name for messages, its text, and the directory to which its paths are relative. */
   readonly file: { readonly name: string; readonly text: string; readonly folder: string };
@@ -18,7 +19,7 @@ export type BootstrapRequest = {
   /** Whether bootstrap removes the PostgreSQL settings and the pg_hba.conf lines that an administrator has added (--remove-foreign). */
   readonly removeForeign: boolean;
   /** Whether the run adopts a running cluster, or releases it (`cfha adopt`); undefined for `cfha bootstrap`. */
-  readonly adoption: Adoption | undefined;
+  readonly adoption: AdoptionMode | undefined;
   /** The name of the lost node that a new machine replaces (--replace). */
   readonly replaced: string | undefined;
   /** The user, host, process id and start time of this run. A concurrent run prints this text in the message HOST_LOCKED. */

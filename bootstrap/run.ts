@@ -18,12 +18,12 @@ import {
   needsSchedulingTest,
   listSchedulingFindings,
 } from './preflight/findings/node-differences.ts';
-import { listAuthorityFindings, listCertificateFindings } from './preflight/findings/certificates.ts';
+import { listMissingCaFindings, listCertificateFindings } from './preflight/findings/certificates.ts';
 import { listClearTextFindings, listClientNameFindings, listWeakAccessFindings } from './preflight/findings/access.ts';
-import { listAgentKeyFindings } from './preflight/findings/agent.ts';
+import { listAgentSettingFindings } from './preflight/findings/agent.ts';
 import { listHostFindings } from './preflight/findings/hosts.ts';
 import { listSettingLineFindings } from './preflight/findings/settings/setting-lines.ts';
-import { listSettingUseFindings } from './preflight/findings/settings/setting-use.ts';
+import { listSettingTooLowFindings } from './preflight/findings/settings/setting-use.ts';
 import { listSettingFindings } from './preflight/findings/settings/settings.ts';
 import { connectHosts, type Hosts } from './hosts/connections.ts';
 import { surveyAndInstall } from './apply/package-installation.ts';
@@ -34,7 +34,7 @@ import { listGoals } from './plan/plan.ts';
 import { isRegionBuilt, listRegionFindings, type PreflightInput } from './preflight/preflight.ts';
 import { reachGoals } from './apply/goal-loop.ts';
 import { parseRegionFile, type RegionFile } from './region-file/region-file.ts';
-import { isDriftNote, isNote, isAcceptable, type Message } from './messages/messages.ts';
+import { isDriftNote, isNote, isPreflightWarningCode, type Message } from './messages/messages.ts';
 import { createSideEffects, listSecrets } from './apply/side-effects.ts';
 import { timeOfDayMs } from '../lib/host/clock.ts';
 import { openLogFile, discardingLog } from '../lib/host/log.ts';
@@ -56,7 +56,7 @@ export async function bootstrapRegion(request: BootstrapRequest): Promise<ExitCo
   }
   const hosts = connectHosts(read.spec, request.file.folder);
   try {
-    return await surveyAndRun(request, read, hosts);
+    return await surveyAndBootstrap(request, read, hosts);
   } finally {
     await hosts.close();
   }
@@ -65,7 +65,7 @@ export async function bootstrapRegion(request: BootstrapRequest): Promise<ExitCo
 function findOptionProblems({ acceptedCodes, replaced }: BootstrapRequest, nodes: readonly string[]) {
   return [
     ...acceptedCodes
-      .filter((code) => !isAcceptable(code))
+      .filter((code) => !isPreflightWarningCode(code))
       .map((given) => ({ path: '--accept', given, expected: 'the code of a warning (docs/messages.md)' })),
     ...(replaced === undefined || nodes.includes(replaced)
       ? []
@@ -73,7 +73,7 @@ function findOptionProblems({ acceptedCodes, replaced }: BootstrapRequest, nodes
   ];
 }
 
-async function surveyAndRun(
+async function surveyAndBootstrap(
   request: BootstrapRequest,
   { spec, passwords, certificates, locateKey }: RegionFile,
   hosts: Hosts,
@@ -89,7 +89,7 @@ async function surveyAndRun(
   const findings = [
     ...(request.executable === undefined ? [{ code: 'NOT_BUILT' } as const] : []),
     ...Object.entries(surveys).flatMap(([host, one]) => listHostFindings(host, one, { spec, arch: request.arch })),
-    ...listAgentKeyFindings(spec),
+    ...listAgentSettingFindings(spec),
     ...listNodeDifferenceFindings(spec, usable, selectServerVersion(spec, usable)),
   ];
   const context = buildContextFromSurveys(
@@ -125,14 +125,14 @@ async function surveyAndRun(
     listNodesWithReplacedLast(context).flatMap(({ name }) => (usable.some(({ host }) => host === name) ? name : [])),
   );
   try {
-    return await runPreflight({ request, locateKey, certificates, context, hosts, world, log }, findings);
+    return await runPreflightAndGoals({ request, locateKey, certificates, context, hosts, world, log }, findings);
   } finally {
     await log.close();
   }
 }
 
 /** Runs the preflight. If the preflight passes, prints the plan or changes the nodes; otherwise nothing is changed. */
-async function runPreflight(run: BootstrapRunContext, before: readonly Message[]): Promise<ExitCode> {
+async function runPreflightAndGoals(run: BootstrapRunContext, before: readonly Message[]): Promise<ExitCode> {
   const { request, context, hosts, world } = run;
   const accepted = [...request.acceptedCodes, ...context.spec.accept];
   const result = await world.look();
@@ -218,10 +218,10 @@ async function collectFindings(
     ...listClockFindings(offsets),
     ...listSchedulingFindings(context.spec, delays),
     ...listCertificateFindings(context, { certificates, at: new Date(timeOfDayMs()), locateKey }),
-    ...listAuthorityFindings(context, certificates, facts),
+    ...listMissingCaFindings(context, certificates, facts),
     ...listSettingFindings(context, settings, locateKey),
     ...listSettingLineFindings(context, facts, locateKey),
-    ...listSettingUseFindings(context, facts, locateKey),
+    ...listSettingTooLowFindings(context, facts, locateKey),
     ...listWeakAccessFindings(context.spec, locateKey),
     ...listClearTextFindings(context, facts),
     ...listClientNameFindings(context.spec, facts, locateKey),
@@ -243,7 +243,7 @@ async function probeRunningCluster(
   const machine = facts.hosts[replaced];
   if (machine === undefined || isRegionCluster(context, machine.corosync)) return { probes: {}, ports: {} };
   const { probes, ports } = await probeAndCheckPorts(context, hosts, facts);
-  // Only the ports of the new machine count. On the remaining nodes Corosync occupies its UDP port and does not answer the test.
+  // Only connections to the new machine are evaluated. On the remaining nodes Corosync occupies its UDP port and does not answer the test.
   const inbound = Object.entries(ports).map(
     ([from, all]) =>
       [from, all === undefined || 'untried' in all ? all : all.filter(({ to }) => to === replaced)] as const,
@@ -273,7 +273,7 @@ export type ClassifiedFindings = {
 
 function classifyFindings(findings: readonly Message[], codes: readonly string[]): ClassifiedFindings {
   const problems = findings.filter((message) => !isNote(message));
-  const isAccepted = ({ code }: Message) => isAcceptable(code) && codes.includes(code);
+  const isAccepted = ({ code }: Message) => isPreflightWarningCode(code) && codes.includes(code);
   return {
     blocking: problems.filter((message) => !isAccepted(message)),
     accepted: problems.filter(isAccepted),

@@ -54,8 +54,8 @@ async function warmUpMonitors(nodes: readonly string[]): Promise<void> {
   const codes: number[] = [];
   for (const node of nodes) {
     process.env['OCF_RESKEY_CRM_meta_on_node'] = node;
-    // The first monitor queries the CIB. The second monitor reads the CIB from file descriptor 3, as if the launcher script had
-    // started it. During the build, scripts/build.ts writes the CIB to that descriptor.
+    // The first monitor queries the CIB. The second monitor reads the CIB from file descriptor 3, as if the launcher script had started
+    // cibadmin in advance. During the build, scripts/build.ts writes the CIB to that descriptor.
     if (codes.length > 0) process.env[prefetchVariableName] = '3 0';
     codes.push(await agent(['monitor']));
   }

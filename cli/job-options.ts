@@ -1,5 +1,5 @@
 // The options and exit codes that `cfha backup`, `cfha maintenance` and `cfha scan` share.
-import type { Job, JobCall } from '../lib/jobs/job.ts';
+import type { Job, JobInvocation } from '../lib/jobs/job.ts';
 import type { CommandContext } from './context.ts';
 
 export const jobOptions = {
@@ -15,7 +15,7 @@ export const jobExitCodes = { 0: 'done', 1: 'failed or refused', 2: 'invalid opt
 
 export async function runJobCommand(
   { output, exitWith }: CommandContext,
-  call: JobCall,
+  call: JobInvocation,
   work: (job: Job) => Promise<number>,
 ): Promise<void> {
   const { runJob } = await import('../lib/jobs/job.ts');

@@ -38,8 +38,8 @@ export async function main(): Promise<number> {
 }
 
 /**
- * Returns the command's arguments. If cfha was started under the name of one of the scripts of CloudForms' reference architecture, the
- * arguments become `sites JOB`.
+ * Returns the command's arguments. cfha can be started under the name of a script of CloudForms' reference architecture. `sites` and the
+ * name of the matching job are then put before the arguments.
  */
 function resolveArguments(name: string, args: readonly string[]): readonly string[] {
   const job = findJobByScriptName(basename(name));

@@ -1,5 +1,5 @@
-// Connects to the nodes for commands that only read. With a region file, all nodes are reached over ssh. Without a region file, only this
-// host is read.
+// Connects to the nodes for commands that change nothing, such as `cfha history`. With a region file, all nodes are reached over ssh.
+// Without a region file, commands run only on this host.
 import { hostname } from 'node:os';
 import { dirname, resolve } from 'node:path';
 import type { Command, Result } from '../lib/host/processes/exec.ts';

@@ -1,8 +1,9 @@
-// Lets commands such as `cfha status` print from an archive of `cfha report` instead of querying a running region.
+// Lets commands such as `cfha status` print their saved output from the tar file that `cfha report` writes, instead of querying a running
+// region.
 import type { Output } from '../lib/host/terminal.ts';
 import type { SavedOutputOptions, ReportedCommand } from '../verify/bundle/answers.ts';
 
-type FileOptions = Omit<SavedOutputOptions, 'file'> & { readonly file: string | undefined };
+type ReportArchiveOptions = Omit<SavedOutputOptions, 'file'> & { readonly file: string | undefined };
 
 /**
  * Prints the command's output that is saved in the archive, and returns the saved exit code. Returns undefined unless the file name ends in
@@ -10,7 +11,7 @@ type FileOptions = Omit<SavedOutputOptions, 'file'> & { readonly file: string | 
  */
 export async function printFromReportArchive(
   command: ReportedCommand,
-  { file = '', ...options }: FileOptions,
+  { file = '', ...options }: ReportArchiveOptions,
   output: Output,
 ): Promise<number | undefined> {
   if (!/\.(tar\.gz|tgz)$/.test(file)) return undefined;

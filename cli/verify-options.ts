@@ -1,7 +1,7 @@
 // Options of `cfha verify`, for a region and for a pair of sites.
 import type { Argv } from 'yargs';
 
-export function addReportOptions<T>(command: Argv<T>) {
+export function addStaticAndReportOptions<T>(command: Argv<T>) {
   return command
     .option('static', { type: 'boolean', default: false, describe: 'Run the static checks only; nothing is changed' })
     .option('all', { type: 'boolean', default: false, describe: 'Print passed checks, too (--static)' })
@@ -37,7 +37,7 @@ export function addDrillOptions<T>(command: Argv<T>) {
     });
 }
 
-/** Returns the seconds of a text such as 30s or 2min; NaN if the text is no duration. */
+/** Returns the seconds of a text such as 30s or 2min; NaN if the text is not a duration. */
 export function parseSeconds(text: string): number {
   const [, number, unit] = /^(\d+(?:\.\d+)?)(s|min)?$/.exec(text) ?? [];
   return Number(number ?? NaN) * (unit === 'min' ? 60 : 1);

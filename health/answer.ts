@@ -39,12 +39,12 @@ export function buildHealthAnswer(
     ...buildPatroniServerFields(checkResult, checkResult.failure?.code),
     writable: isWritable(checkResult),
     gate: checkResult.gateOpen ? 'open' : 'closed',
-    ...describeLag(checkResult.state),
+    ...buildLagField(checkResult.state),
   };
   return { status: rejection === undefined ? 200 : 503, body };
 }
 
-function describeLag(state: HealthState | undefined) {
+function buildLagField(state: HealthState | undefined) {
   if (state?.inRecovery !== true) return {};
   return { lag: { bytes: state.lagBytes ?? null, seconds: state.lagSeconds ?? null } };
 }
@@ -56,6 +56,7 @@ export function isWritable(checkResult: HealthCheckResult): boolean {
 
 const primaryRequest: RoleRequest = { asks: 'role', primary: true, standby: undefined };
 
+/** Why a request gets HTTP status 503. `reason`: a code for programs. `says`: the message for an administrator. */
 type Rejection = { readonly reason: string; readonly says: string };
 const buildRejection = (reason: string, says: string): Rejection => ({ reason, says });
 

@@ -14,21 +14,21 @@ export type ClusterFacts = {
 export type EndpointAddress = { readonly host: string; readonly port: number; readonly encrypted?: boolean };
 
 /**
- * Returns the body of /cluster, which lists the region's members. Without a status record, the members are the local server and the
- * standbys that stream from it.
+ * Returns the body of /cluster, which lists the region's members. If cfha-status.service has written no status of the region, the members
+ * are the local server and the standbys that stream from it.
  */
 export function buildPatroniCluster({ state, record }: ClusterFacts, own: EndpointAddress) {
   const region = selectRegion(record);
   if (region === undefined) return { members: listLocalMembers(state, own) };
   return {
-    members: region.nodes.map((node) => describeMember(node, region, { state, own })),
+    members: region.nodes.map((node) => buildPatroniMember(node, region, { state, own })),
     ...(region.maintenance && { pause: true }),
-    ...(region.switchover !== null && { scheduled_switchover: describeSwitchover(region) }),
+    ...(region.switchover !== null && { scheduled_switchover: buildScheduledSwitchover(region) }),
     scope: region.name,
   };
 }
 
-function describeSwitchover({ switchover, nodes }: RegionRecord) {
+function buildScheduledSwitchover({ switchover, nodes }: RegionRecord) {
   const from = nodes.find(({ role }) => role === 'primary')?.name;
   return {
     at: switchover?.at,
@@ -37,7 +37,7 @@ function describeSwitchover({ switchover, nodes }: RegionRecord) {
   };
 }
 
-function describeMember(
+function buildPatroniMember(
   node: NodeRecord,
   region: RegionRecord,
   { state, own }: { readonly state: HealthState | undefined; readonly own: EndpointAddress },

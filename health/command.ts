@@ -22,7 +22,7 @@ import { healthHbaLine, healthRole, proveWriteFunction } from '../lib/postgres/s
 import { query } from '../lib/postgres/client/session.ts';
 import { createHealthServer } from './server.ts';
 import { buildServeUnit, buildStatusUnit, statusUnitFile, statusUnitName, unitFile, unitName } from './systemd-unit.ts';
-import { watchServer } from './watch.ts';
+import { createServerChecker } from './watch.ts';
 import type { Output } from '../lib/host/terminal.ts';
 import {
   findInvalidTlsOption,
@@ -51,9 +51,9 @@ export type ServeOptions = TlsFiles & {
 /**
  * The time limits for checking PostgreSQL, in ms. With these limits every request is answered within a second, even if PostgreSQL hangs.
  */
-const checkLimits = { limitMs: 700, freshMs: 150, proofMs: 5000 };
+const serverCheckTimings = { limitMs: 700, freshMs: 150, proofMs: 5000 };
 
-/** A host counts as a cluster node if this program is installed. */
+/** The path of Pacemaker's cibadmin. A host counts as a cluster node if cibadmin is installed. */
 const cibadminFile = '/usr/sbin/cibadmin';
 
 const isPort = (value: number): boolean => Number.isInteger(value) && value > 0 && value < 65536;
@@ -81,11 +81,11 @@ export async function serveCommand(options: ServeOptions, isGateOpen: () => bool
     return 2;
   }
   const tls = readTlsIdentity(options);
-  if ('problem' in tls) return refuseTlsFiles(tls.problem, name, output);
+  if ('problem' in tls) return printTlsProblem(tls.problem, name, output);
   return serveUntilStopped({ ...options, user: name }, { isGateOpen, tls }, output);
 }
 
-function refuseTlsFiles(problem: string, user: string, { err }: Output): 2 {
+function printTlsProblem(problem: string, user: string, { err }: Output): 2 {
   err(`cfha serve: ${problem}. Specify PEM files that the user ${user} can read\n`);
   return 2;
 }
@@ -98,12 +98,12 @@ async function serveUntilStopped(
   output: Output,
 ): Promise<number> {
   const { socket: host, serverPort: port, allow } = options;
-  const target = buildHealthTarget(options.user, getOwnIdentity(), options);
-  const watched = watchServer({
+  const target = buildConnectionTarget(options.user, getOwnIdentity(), options);
+  const watched = createServerChecker({
     target,
     gate: () => Promise.resolve(isGateOpen()),
     record: () => readStatusRecord(monotonicMs()) ?? buildMissingRecordProblem(),
-    ...checkLimits,
+    ...serverCheckTimings,
   });
   const server = createHealthServer(watched.find, allow === '' ? undefined : parseAllowedNetworks(allow), tls.identity);
   if (server instanceof TlsServer)
@@ -128,7 +128,8 @@ async function serveUntilStopped(
 
 /**
  * Returns the substitute for a missing status record: a problem if cfha-status.service is installed, otherwise undefined. A host with that
- * unit belongs to a region. Without the substitute, the endpoint would treat the host as a site of a pair, which has no cluster.
+ * unit belongs to a region. Without the substitute, the endpoint would assume that the host has no cluster, like a site of a pair, and
+ * would report no cluster problem.
  */
 function buildMissingRecordProblem() {
   return isMissing(statusUnitFile)
@@ -136,9 +137,13 @@ function buildMissingRecordProblem() {
     : { at: 0, problem: `${statusUnitName} has written no status since the boot` };
 }
 
-type Identity = { readonly uid: number; readonly gid: number };
+type UserAndGroupIds = { readonly uid: number; readonly gid: number };
 
-function buildHealthTarget(user: string, as: Identity, { socket: host, serverPort: port, database }: ServeOptions) {
+function buildConnectionTarget(
+  user: string,
+  as: UserAndGroupIds,
+  { socket: host, serverPort: port, database }: ServeOptions,
+) {
   return { host, port, database, user, as, owner: user !== healthRole, application: 'cfha serve' };
 }
 
@@ -157,14 +162,14 @@ async function chooseHealthUser(options: ServeOptions, { err }: Output): Promise
 }
 
 /** Returns why the role cfha_health cannot be used; undefined if it can. */
-async function findHealthRoleProblem(user: Identity, options: ServeOptions): Promise<string | undefined> {
-  const target = { ...buildHealthTarget(healthRole, user, options), timeoutMs: 3000 };
-  const [answer] = await query(target, (rows) => (rows.length === 0 ? isReadySql : undefined));
+async function findHealthRoleProblem(user: UserAndGroupIds, options: ServeOptions): Promise<string | undefined> {
+  const target = { ...buildConnectionTarget(healthRole, user, options), timeoutMs: 3000 };
+  const [answer] = await query(target, (rows) => (rows.length === 0 ? testWritePrivilegeSql : undefined));
   if (answer !== undefined && 'failure' in answer) return answer.failure.message;
   return answer?.rows[0]?.['ready'] === true ? undefined : `the role is not allowed to call ${proveWriteFunction}`;
 }
 
-const isReadySql = `select coalesce(has_function_privilege(to_regprocedure('${proveWriteFunction}'), 'execute'), false) as ready`;
+const testWritePrivilegeSql = `select coalesce(has_function_privilege(to_regprocedure('${proveWriteFunction}'), 'execute'), false) as ready`;
 
 function listenOnPort(server: Server, { address, port }: ServeOptions): Promise<string | undefined> {
   return new Promise((resolve) => {
@@ -174,8 +179,8 @@ function listenOnPort(server: Server, { address, port }: ServeOptions): Promise<
 }
 
 /**
- * Installs and starts the systemd unit. Exit code 0: the unit runs; 1: systemctl has failed; 2: the user is not root, or cfha runs from
- * source.
+ * Installs and starts the systemd unit. Exit code 0: the unit runs; 1: systemctl has failed; 2: the user is not root, or cfha runs from its
+ * source files instead of the built executable.
  */
 export async function serveInstallCommand(options: ServeOptions, output: Output): Promise<number> {
   const executable = findOwnExecutable();
@@ -186,7 +191,7 @@ export async function serveInstallCommand(options: ServeOptions, output: Output)
   if (options.user === '') await createHealthUser();
   const user = await chooseHealthUser(options, output);
   const problem = await findTlsProblem(options, user);
-  if (problem !== undefined) return refuseTlsFiles(problem, user, output);
+  if (problem !== undefined) return printTlsProblem(problem, user, output);
   return installUnits(executable, { ...options, user }, output);
 }
 

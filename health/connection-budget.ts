@@ -1,8 +1,10 @@
-// Limits the number of HTTP connections in total and per address, so that one address cannot use up all of them. If a client opens too many
-// connections, or sends its requests too slowly, its own oldest connections are closed. https://nodejs.org/api/net.html#class-netblocklist
+// Limits the number of HTTP connections in total and per address, so that one client cannot use up all connections. If a client opens too
+// many connections, or sends its requests too slowly, its own oldest connections are closed.
+// https://nodejs.org/api/net.html#class-netblocklist
 import { BlockList, type Socket } from 'node:net';
 import { isLoopback, findAddressFamily, parseAddressRange } from '../lib/host/network/address.ts';
 
+/** Tracks the open HTTP connections, and enforces the limits on their number. */
 export type ConnectionBudget = {
   /** Accepts a new connection, or closes it. */
   readonly admit: (socket: Socket) => void;
@@ -44,7 +46,7 @@ export function createConnectionBudget({ ofAll, ofAddress, allow }: ConnectionLi
   };
   return {
     admit: (socket) => {
-      const address = removeIpv6Prefix(socket.remoteAddress);
+      const address = removeIpv4MappingPrefix(socket.remoteAddress);
       if (!isAllowedAddress(address, allow) || !hasRoom(address)) return void socket.destroy();
       held.set(socket, { socket, address, answers: false });
       socket.once('close', () => held.delete(socket));
@@ -55,8 +57,8 @@ export function createConnectionBudget({ ofAll, ofAddress, allow }: ConnectionLi
 }
 
 /**
- * Returns true if two sockets have the same client address and port. With TLS, requests do not arrive on the socket object that `admit` has
- * received.
+ * Returns true if two sockets have the same client address and port. Comparing the objects is not enough: with TLS, `admit` gets the TCP
+ * socket, but requests arrive on the TLS socket that wraps it.
  */
 const isSameConnection = (a: Socket, b: Socket): boolean =>
   a.remotePort === b.remotePort && a.remoteAddress === b.remoteAddress;
@@ -76,7 +78,7 @@ function isAllowedAddress(address: string, allow: BlockList | undefined): boolea
 }
 
 /** Removes the prefix `::ffff:` that a dual-stack socket adds to an IPv4 address. */
-const removeIpv6Prefix = (address = ''): string => address.replace(/^::ffff:(?=\d+\.)/, '');
+const removeIpv4MappingPrefix = (address = ''): string => address.replace(/^::ffff:(?=\d+\.)/, '');
 
 /** Returns the networks in a list such as `10.0.0.0/24,fd00::5`; undefined if the list is invalid. */
 export function parseAllowedNetworks(text: string): BlockList | undefined {

@@ -10,22 +10,22 @@ export function buildNodeStatusBody(checkResult: HealthCheckResult, host: string
   const { node = host, status = null } = selectRegion(record) ?? {};
   return {
     node,
-    server: describeServer(checkResult, node),
+    server: buildServerFields(checkResult, node),
     region: status,
     cluster_problem: record !== undefined && 'problem' in record ? record.problem : null,
   };
 }
 
-function describeServer(checkResult: HealthCheckResult, node: string) {
+function buildServerFields(checkResult: HealthCheckResult, node: string) {
   const { state, failure, gateOpen } = checkResult;
   return {
-    ...(state === undefined ? { role: null, lag_bytes: null, warnings: [] } : describeState(state, node)),
+    ...(state === undefined ? { role: null, lag_bytes: null, warnings: [] } : buildRoleLagAndWarnings(state, node)),
     failure: failure?.says ?? null,
     writable: gateOpen && isWritable(checkResult),
   };
 }
 
-function describeState(state: HealthState, node: string) {
+function buildRoleLagAndWarnings(state: HealthState, node: string) {
   const role = state.inRecovery ? 'standby' : 'primary';
   return { role, lag_bytes: state.lagBytes ?? null, warnings: findServerWarnings(state, node) };
 }

@@ -13,8 +13,8 @@ export type StandbyCondition = {
   /** True if the standby must stream. */
   readonly streams?: true;
   /**
-   * The name of a Patroni tag that the request requires the standby to have. cfha does not support tags, so a standby answers such a
-   * request with 503.
+   * The name of the Patroni tag in the request's parameter `tag_NAME`. cfha does not support tags, so a standby answers such a request with
+   * 503.
    */
   readonly tag?: string;
   /** The `sync_state` that the standby must have. */
@@ -37,30 +37,30 @@ export type HealthRequest =
 /** An HTTP status, and a body that becomes JSON. */
 export type HealthAnswer = { readonly status: number; readonly body: unknown };
 
-const primary: RoleRequest = { asks: 'role', primary: true, standby: undefined };
-const standby: RoleRequest = { asks: 'role', primary: false, standby: {} };
+const primaryRequest: RoleRequest = { asks: 'role', primary: true, standby: undefined };
+const standbyRequest: RoleRequest = { asks: 'role', primary: false, standby: {} };
 
-const buildSyncRequest = (acceptsPrimary: boolean, sync: SyncState): RoleRequest => ({
+const buildSyncStateRequest = (acceptsPrimary: boolean, sync: SyncState): RoleRequest => ({
   ...{ asks: 'role', primary: acceptsPrimary },
   standby: { sync },
 });
 
 const requestsByPath: Readonly<Record<string, HealthRequest>> = {
-  '/': primary,
-  '/primary': primary,
-  '/read-write': primary,
-  '/leader': primary,
-  '/master': primary,
-  '/standby': standby,
-  '/replica': standby,
+  '/': primaryRequest,
+  '/primary': primaryRequest,
+  '/read-write': primaryRequest,
+  '/leader': primaryRequest,
+  '/master': primaryRequest,
+  '/standby': standbyRequest,
+  '/replica': standbyRequest,
   '/read-only': { asks: 'role', primary: true, standby: {} },
-  '/sync': buildSyncRequest(false, 'sync'),
-  '/synchronous': buildSyncRequest(false, 'sync'),
-  '/quorum': buildSyncRequest(false, 'quorum'),
-  '/async': buildSyncRequest(false, 'async'),
-  '/asynchronous': buildSyncRequest(false, 'async'),
-  '/read-only-sync': buildSyncRequest(true, 'sync'),
-  '/read-only-quorum': buildSyncRequest(true, 'quorum'),
+  '/sync': buildSyncStateRequest(false, 'sync'),
+  '/synchronous': buildSyncStateRequest(false, 'sync'),
+  '/quorum': buildSyncStateRequest(false, 'quorum'),
+  '/async': buildSyncStateRequest(false, 'async'),
+  '/asynchronous': buildSyncStateRequest(false, 'async'),
+  '/read-only-sync': buildSyncStateRequest(true, 'sync'),
+  '/read-only-quorum': buildSyncStateRequest(true, 'quorum'),
   '/readiness': { asks: 'role', primary: true, standby: { streams: true } },
   // Always 503: cfha has no equivalent of Patroni's standby leader, which replicates from another cluster.
   '/standby-leader': { asks: 'role', primary: false, standby: undefined },
@@ -82,12 +82,14 @@ export function parseHealthRequest(url: string): HealthRequest | HealthAnswer {
   const { path, query } = splitUrl(url);
   const healthRequest = Object.hasOwn(requestsByPath, path) ? requestsByPath[path] : undefined;
   if (healthRequest === undefined)
-    return buildBadRequest(404, `unknown path: use one of ${Object.keys(requestsByPath).join(', ')}`);
-  // Only paths that accept a standby read the query string. The other paths ignore it, because a load balancer might add the same query
-  // string to every request.
+    return buildBadRequestAnswer(404, `unknown path: use one of ${Object.keys(requestsByPath).join(', ')}`);
+  // The query string is read only for paths on which a standby can get status 200. The other paths ignore it, because a load balancer might
+  // add the same query string to every request.
   if (healthRequest.asks !== 'role' || healthRequest.standby === undefined) return healthRequest;
-  const condition = parseCondition([...new URLSearchParams(query)], healthRequest.standby);
-  return typeof condition === 'string' ? buildBadRequest(400, condition) : { ...healthRequest, standby: condition };
+  const condition = parseStandbyCondition([...new URLSearchParams(query)], healthRequest.standby);
+  return typeof condition === 'string'
+    ? buildBadRequestAnswer(400, condition)
+    : { ...healthRequest, standby: condition };
 }
 
 function splitUrl(url: string): { readonly path: string; readonly query: string } {
@@ -98,7 +100,7 @@ function splitUrl(url: string): { readonly path: string; readonly query: string 
 }
 
 /** Returns `condition` extended by the query parameters, or an error message about the first invalid parameter. */
-function parseCondition(
+function parseStandbyCondition(
   parameters: readonly (readonly [string, string])[],
   condition: StandbyCondition,
 ): StandbyCondition | string {
@@ -130,15 +132,15 @@ function parseParameter(name: string, value: string): StandbyCondition | string 
   );
 }
 
-export function buildBadRequest(status: number, says: string): HealthAnswer {
+export function buildBadRequestAnswer(status: number, says: string): HealthAnswer {
   return { status, body: { ok: false, reason: 'BAD_REQUEST', says } };
 }
 
-const unitBytes: Readonly<Record<string, number>> = { B: 1, kB: 1024, MB: 1024 ** 2, GB: 1024 ** 3, TB: 1024 ** 4 };
+const bytesByUnit: Readonly<Record<string, number>> = { B: 1, kB: 1024, MB: 1024 ** 2, GB: 1024 ** 3, TB: 1024 ** 4 };
 
 function parseLag(text: string): MaximumLag | undefined {
   const [, digits = '', unit = 'B'] = /^(\d{1,12})(s|B|kB|MB|GB|TB)?$/.exec(text) ?? [];
   if (digits === '') return undefined;
   if (unit === 's') return { unit: 'seconds', atMost: Number(digits) };
-  return { unit: 'bytes', atMost: Number(digits) * (unitBytes[unit] ?? 1) };
+  return { unit: 'bytes', atMost: Number(digits) * (bytesByUnit[unit] ?? 1) };
 }

@@ -17,19 +17,19 @@ export function buildPatroniServerFields({ state, record }: ClusterFacts, failur
   return {
     ...(state === undefined
       ? { state: failureStates[failure ?? ''] ?? 'unknown', role: 'unknown' }
-      : describeRunningServer(state)),
-    ...describeOwnNode(selectRegion(record)),
+      : buildRunningServerFields(state)),
+    ...buildOwnNodeFields(selectRegion(record)),
     cfha: { version: programVersion },
   };
 }
 
-function describeRunningServer({ server, wal, inRecovery, standbys, lagBytes }: HealthState) {
+function buildRunningServerFields({ server, wal, inRecovery, standbys, lagBytes }: HealthState) {
   return {
     ...{ state: 'running', role: inRecovery ? 'replica' : 'primary' },
     ...{ postmaster_start_time: server.started, server_version: server.version, timeline: server.timeline },
-    xlog: describeWal(wal, inRecovery),
+    xlog: buildXlogFields(wal, inRecovery),
     ...(lagBytes !== undefined && { replication_state: 'streaming' }),
-    ...(standbys.length > 0 && { replication: standbys.map(describeConnection) }),
+    ...(standbys.length > 0 && { replication: standbys.map(buildReplicationEntry) }),
     ...(server.restartPending && { pending_restart: true }),
     database_system_identifier: server.system,
   };
@@ -40,7 +40,7 @@ export function findOwnNode(region: RegionRecord | undefined): NodeRecord | unde
   return region?.nodes.find(({ name }) => isSameNode(name, region.node));
 }
 
-function describeOwnNode(region: RegionRecord | undefined) {
+function buildOwnNodeFields(region: RegionRecord | undefined) {
   if (region === undefined) return { patroni: { version: reportedPatroniVersion } };
   const sync = findOwnNode(region)?.sync;
   return {
@@ -51,7 +51,7 @@ function describeOwnNode(region: RegionRecord | undefined) {
   };
 }
 
-function describeWal({ written, received, replayed, replayedAt, replayPaused }: WalPositions, inRecovery: boolean) {
+function buildXlogFields({ written, received, replayed, replayedAt, replayPaused }: WalPositions, inRecovery: boolean) {
   if (!inRecovery) return { location: written };
   return {
     received_location: received,
@@ -61,7 +61,7 @@ function describeWal({ written, received, replayed, replayedAt, replayPaused }: 
   };
 }
 
-function describeConnection({ user, name, address, state, sync, priority }: ConnectedStandby) {
+function buildReplicationEntry({ user, name, address, state, sync, priority }: ConnectedStandby) {
   return {
     usename: user,
     application_name: name,

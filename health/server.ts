@@ -15,7 +15,7 @@ import { cleanLine } from '../lib/host/foreign-text.ts';
 import { createConnectionBudget, type ConnectionLimits } from './connection-budget.ts';
 import { buildHealthAnswer, type HealthCheckResult } from './answer.ts';
 import { formatMetrics, metricsContentType } from './metrics/text.ts';
-import { buildBadRequest, parseHealthRequest, type HealthAnswer, type HealthRequest } from './paths.ts';
+import { buildBadRequestAnswer, parseHealthRequest, type HealthAnswer, type HealthRequest } from './paths.ts';
 import { maxHeaderSize, allowedMethods, refuseRequest } from './invalid-request.ts';
 import type { TlsIdentity } from './tls-files.ts';
 import { buildNodeStatusBody } from './node-status.ts';
@@ -26,7 +26,7 @@ const serverOptions = {
   ...{ connectionsCheckingInterval: 1000, requireHostHeader: false },
 };
 
-/** The limits for connections, in total and per address. A load balancer needs far fewer connections than these limits. */
+/** The limits for connections, in total and per address. Both limits are far above what a load balancer needs. */
 const maxConnections = 512;
 const maxConnectionsPerAddress = 32;
 
@@ -34,7 +34,7 @@ const maxConnectionsPerAddress = 32;
 const maxBodyBytes = 4096;
 
 /** A client's connection is closed if the client has not read its answer within this time. */
-const answerTimeoutMs = 5000;
+const sendTimeoutMs = 5000;
 
 /** Returns an HTTP server that calls `checkServer` for each valid request. `checkServer` must have its own timeout. */
 export function createHealthServer(
@@ -47,7 +47,7 @@ export function createHealthServer(
   server.on('request', (request, response) => {
     const { socket } = request;
     connections.begin(socket);
-    limitBody(request);
+    discardRequestBody(request);
     const send = (answer: TextAnswer): void => {
       sendAnswer(request, response, answer);
       enforceSendTimeout(socket, response, connections.end);
@@ -64,19 +64,19 @@ export function createHealthServer(
 
 function createEncryptedServer(identity: TlsIdentity): Server {
   const tls = { ...identity, requestCert: identity.ca !== undefined, handshakeTimeout: serverOptions.headersTimeout };
-  // After a failed handshake no answer can be sent.
+  // After a failed TLS handshake no HTTP answer can be sent, so the socket is only closed.
   return createHttpsServer({ ...serverOptions, ...tls }).prependListener('tlsClientError', (_, socket) =>
     socket.destroy(),
   );
 }
 
 /**
- * Calls `done` when the answer has been passed to the kernel. Closes the connection if that takes longer than `answerTimeoutMs`. Most
- * answers are sent immediately.
+ * Calls `done` when the answer has been passed to the kernel. Closes the connection if that takes longer than `sendTimeoutMs`. No timer
+ * is started if the whole answer has been passed to the kernel already.
  */
 function enforceSendTimeout(socket: Socket, response: ServerResponse, done: (socket: Socket) => void): void {
   if (response.writableLength === 0) return done(socket);
-  const deadline = setTimeout(() => socket.destroy(), answerTimeoutMs);
+  const deadline = setTimeout(() => socket.destroy(), sendTimeoutMs);
   response.once('close', () => {
     clearTimeout(deadline);
     done(socket);
@@ -84,7 +84,7 @@ function enforceSendTimeout(socket: Socket, response: ServerResponse, done: (soc
 }
 
 /** Discards the body of a request, and closes the connection if the body is too long. */
-function limitBody(request: IncomingMessage): void {
+function discardRequestBody(request: IncomingMessage): void {
   if (!request.rawHeaders.some((name) => /^(content-length|transfer-encoding)$/i.test(name))) return;
   let bytes = 0;
   request.on('data', (data: Buffer) => {
@@ -115,19 +115,22 @@ async function answerRequest(
   checkServer: () => Promise<HealthCheckResult>,
 ): Promise<TextAnswer> {
   if (!allowedMethods.includes(method))
-    return formatJsonAnswer(buildBadRequest(405, `method not allowed: use one of ${allowedMethods.join(', ')}`));
+    return formatJsonAnswer(buildBadRequestAnswer(405, `method not allowed: use one of ${allowedMethods.join(', ')}`));
   const healthRequest = parseHealthRequest(url);
   if ('status' in healthRequest) return formatJsonAnswer(healthRequest);
   const checkResult = await checkServer();
-  const known = formattedAnswers.get(checkResult) ?? new Map<string, TextAnswer>();
+  const known = answerCache.get(checkResult) ?? new Map<string, TextAnswer>();
   const answer = known.get(url) ?? formatAnswer(healthRequest, checkResult, socket);
-  if (known.size < maxFormattedAnswers) formattedAnswers.set(checkResult, known.set(url, answer));
+  if (known.size < maxCachedAnswers) answerCache.set(checkResult, known.set(url, answer));
   return answer;
 }
 
-/** Caches the formatted answers for each check result, by URL. Formatting /metrics costs more than sending it. */
-const formattedAnswers = new WeakMap<HealthCheckResult, Map<string, TextAnswer>>();
-const maxFormattedAnswers = 32;
+/**
+ * Caches the formatted answers for each check result, by URL. The cache saves CPU time, because formatting /metrics takes longer than
+ * sending it.
+ */
+const answerCache = new WeakMap<HealthCheckResult, Map<string, TextAnswer>>();
+const maxCachedAnswers = 32;
 
 function formatAnswer(healthRequest: HealthRequest, checkResult: HealthCheckResult, socket: Socket): TextAnswer {
   const own = { host: hostname(), port: socket.localPort ?? 0, encrypted: socket instanceof TLSSocket };

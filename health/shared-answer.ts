@@ -1,4 +1,5 @@
-// Shares one run of a function between simultaneous callers, with a time limit for each caller. While a run hangs, no second run starts.
+// Shares one run of a function between simultaneous callers, with a time limit for each caller. While one run of the function hangs, no
+// second run starts.
 
 export type TimedResult<T> = { readonly value: T } | { readonly sinceMs: number };
 

@@ -2,7 +2,7 @@
 import { statusRecordDirectory } from '../lib/pacemaker/status-record.ts';
 import { formatExecStart } from '../lib/host/processes/shell.ts';
 import { basename } from 'node:path';
-import { buildReaderSandbox, buildUnprivilegedSandbox } from '../lib/host/unit-sandbox.ts';
+import { buildClusterReaderSandbox, buildUnprivilegedSandbox } from '../lib/host/unit-sandbox.ts';
 
 export const unitName = 'cfha-serve.service';
 export const unitFile = `/etc/systemd/system/${unitName}`;
@@ -12,8 +12,8 @@ export const statusUnitFile = `/etc/systemd/system/${statusUnitName}`;
 /**
  * Returns the text of cfha-serve.service. `user` is cfha_health, or PostgreSQL's service user (postgres) if PostgreSQL rejects the role
  * cfha_health. Every distribution's pg_hba.conf admits the service user over the Unix socket, and that user may also use the reserved
- * connection slots. The sandbox removes that user's other rights: the endpoint cannot write files or gain privileges. The endpoint also
- * cannot read /home, /root or PostgreSQL's log.
+ * connection slots. The unit's systemd sandbox restricts what the endpoint can do as that user: the endpoint cannot write files or gain
+ * privileges. The endpoint also cannot read /home, /root or PostgreSQL's log.
  */
 export function buildServeUnit({ user, argv }: { user: string; argv: readonly string[] }): string {
   return `# Written by cfha serve --install. Each call replaces this file.
@@ -51,7 +51,7 @@ Restart=always
 RestartSec=5
 SyslogIdentifier=cfha-status
 TimeoutStopSec=10
-${buildReaderSandbox(basename(statusRecordDirectory))}MemoryMax=256M
+${buildClusterReaderSandbox(basename(statusRecordDirectory))}MemoryMax=256M
 TasksMax=64
 
 [Install]

@@ -1,7 +1,7 @@
 // Checks the PostgreSQL server: queries it in a persistent session, tests whether the postmaster answers, and reads the site's gate.
 // Simultaneous requests share one check.
 import { createPersistentSession, type PersistentSession } from '../lib/postgres/client/persistent-session.ts';
-import { probeServer } from '../lib/postgres/server/ssl-probe.ts';
+import { probeWithSslRequest } from '../lib/postgres/server/ssl-probe.ts';
 import type { SessionFailure } from '../lib/postgres/client/failure.ts';
 import type { ConnectionTarget } from '../lib/postgres/client/session.ts';
 import type { StatusRecord } from '../lib/pacemaker/status-record.ts';
@@ -14,9 +14,9 @@ import {
   type HealthState,
 } from '../lib/postgres/server/health-state.ts';
 
-export type ServerWatch = { readonly find: () => Promise<HealthCheckResult>; readonly end: () => void };
+export type ServerChecker = { readonly find: () => Promise<HealthCheckResult>; readonly end: () => void };
 
-export type WatchOptions = {
+export type ServerCheckerOptions = {
   readonly target: Omit<ConnectionTarget, 'timeoutMs'>;
   /** Returns true if this site's gate is open. Clients are allowed to use the site's primary only while the gate is open. */
   readonly gate: () => Promise<boolean>;
@@ -30,33 +30,43 @@ export type WatchOptions = {
   readonly proofMs: number;
 };
 
-/** The time after which a check that hangs is abandoned and repeated. A session to a server that was replaced may hang forever. */
+/**
+ * The time after which a check that hangs is abandoned and repeated. Without this limit, a query could wait forever on a connection to a
+ * server that no longer exists.
+ */
 const maxCheckMs = 10_000;
 
 /** The size limit of one query result. On a primary with 100 standbys, the result is about 20 kB. */
 const maxAnswerBytes = 256 * 1024;
 
 /**
- * The settings of the session that checks PostgreSQL. With synchronous_commit=local, the test write waits for no standby. The check reads
- * default_transaction_read_only, so the session must not set it.
+ * The settings of the session that checks PostgreSQL. With synchronous_commit=local, the test write waits for no standby. The session must
+ * not set default_transaction_read_only, because the check needs the server's own value of that setting.
  */
-const watchSessionSettings = { synchronous_commit: 'local', default_transaction_read_only: undefined };
+const healthSessionSettings = { synchronous_commit: 'local', default_transaction_read_only: undefined };
 
-const getTimeMs = (): number => performance.now();
+const getMonotonicMs = (): number => performance.now();
 
-export function watchServer({ target, gate, record, limitMs, freshMs, proofMs }: WatchOptions): ServerWatch {
+export function createServerChecker({
+  target,
+  gate,
+  record,
+  limitMs,
+  freshMs,
+  proofMs,
+}: ServerCheckerOptions): ServerChecker {
   const session = createPersistentSession({
     ...target,
-    settings: watchSessionSettings,
+    settings: healthSessionSettings,
     timeoutMs: maxCheckMs,
     maxBytes: maxAnswerBytes,
   });
   const querySession = shareConcurrentCalls(
     createStateAndWriteCheck(session, { proofMs, proofSql: selectTestWriteSql(target.user) }),
-    getTimeMs,
+    getMonotonicMs,
   );
-  const probePostmaster = shareConcurrentCalls(() => probeServer(target, maxCheckMs), getTimeMs);
-  const readGate = shareConcurrentCalls(gate, getTimeMs);
+  const probePostmaster = shareConcurrentCalls(() => probeWithSslRequest(target, maxCheckMs), getMonotonicMs);
+  const readGate = shareConcurrentCalls(gate, getMonotonicMs);
   const find = async (): Promise<HealthCheckResult> => {
     const [queried, postmaster, open] = await Promise.all([
       querySession(limitMs),
@@ -72,7 +82,7 @@ export function watchServer({ target, gate, record, limitMs, freshMs, proofMs }:
       ...own,
     };
   };
-  return { find: cacheResult(find, freshMs, getTimeMs), end: session.end };
+  return { find: cacheResult(find, freshMs, getMonotonicMs), end: session.end };
 }
 
 /** Returns the value of a promise; undefined if the promise is rejected. */
@@ -114,19 +124,19 @@ function createStateAndWriteCheck(
   };
   const proof = async (state: HealthState): Promise<ServerCheckResult> => {
     const answer = await session.ask(proofSql);
-    if ('failure' in answer) return { ...failed(convertFailure(answer.failure)), state };
-    lastTestWriteMs = getTimeMs();
+    if ('failure' in answer) return { ...failed(toHealthFailure(answer.failure)), state };
+    lastTestWriteMs = getMonotonicMs();
     return { state, written: true, failure: undefined };
   };
   return async () => {
     const answer = await session.ask(healthStateSql);
-    if ('failure' in answer) return failed(convertFailure(answer.failure));
+    if ('failure' in answer) return failed(toHealthFailure(answer.failure));
     const state = readHealthState(answer.rows[0]);
     if (state.inRecovery || !state.mayWrite) {
       lastTestWriteMs = -Infinity;
       return { state, written: false, failure: undefined };
     }
-    return getTimeMs() - lastTestWriteMs < proofMs ? { state, written: true, failure: undefined } : proof(state);
+    return getMonotonicMs() - lastTestWriteMs < proofMs ? { state, written: true, failure: undefined } : proof(state);
   };
 }
 
@@ -140,6 +150,6 @@ const failureCodes: Readonly<Record<SessionFailure['kind'], HealthFailure['code'
   failed: 'FAILED',
 };
 
-function convertFailure({ kind, message }: SessionFailure): HealthFailure {
+function toHealthFailure({ kind, message }: SessionFailure): HealthFailure {
   return { code: failureCodes[kind], says: message.split('\n')[0]?.slice(0, 200) ?? '' };
 }

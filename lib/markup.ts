@@ -16,7 +16,7 @@ export function escapeMarkup(text: string): string {
 
 type MarkupAttributes = Readonly<Record<string, string | number>>;
 
-/** Returns an XML element. `inner`: its content, in which text is escaped already. */
+/** Returns an XML element. `inner`: the content, which the caller must have escaped. */
 export function formatElement(name: string, attributes: MarkupAttributes, ...inner: readonly string[]): string {
   const pairs = Object.entries(attributes).map(([key, value]) => ` ${key}="${escapeMarkup(String(value))}"`);
   return inner.length === 0 ? `<${name}${pairs.join('')}/>` : `<${name}${pairs.join('')}>${inner.join('')}</${name}>`;

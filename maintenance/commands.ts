@@ -13,19 +13,19 @@ import { listAgedObjects, measureRelations } from './look/relations.ts';
 import { listAdvice, type Advice } from './rules/advice.ts';
 import { blockedSessionObstacle, findObstacle } from './rules/governor.ts';
 import { formatTaskName, planTasks, type Task } from './rules/tasks.ts';
-import { runGoverned, runTask, type Governor } from './task-run.ts';
+import { runGovernedStatement, runTask, type Governor } from './task-run.ts';
 
-const getLimits = ({ settings }: Job) => settings.maintenance ?? maintenanceSchema.parse({});
+const getMaintenanceSettings = ({ settings }: Job) => settings.maintenance ?? maintenanceSchema.parse({});
 const isPrimaryNode = async ({ settings }: Job): Promise<boolean> =>
   (await queryServerStatus(settings.data))?.inRecovery === false;
 
-async function expectPrimary(job: Job): Promise<void> {
+async function requirePrimary(job: Job): Promise<void> {
   if (!(await isPrimaryNode(job)))
     throw new OperationalError('this node is not the primary. Run the command on the primary, which cfha status shows');
 }
 
 async function readPlan(job: Job) {
-  const [facts, { tables }] = [await measureRelations(job.settings.data), getLimits(job)];
+  const [facts, { tables }] = [await measureRelations(job.settings.data), getMaintenanceSettings(job)];
   return {
     tasks: planTasks(facts, tables),
     advice: listAdvice(await listAgedObjects(job.settings.data), facts.tables, tables),
@@ -40,7 +40,7 @@ const formatAdvice = ({ code, says, todo }: Advice): string =>
 
 /** Prints the tasks and the advice. Returns exit code 3 if there is advice for an administrator, otherwise 0. */
 export async function printPlan(job: Job): Promise<0 | 3> {
-  await expectPrimary(job);
+  await requirePrimary(job);
   const { tasks, advice } = await readPlan(job);
   job.print(
     [
@@ -54,7 +54,7 @@ export async function printPlan(job: Job): Promise<0 | 3> {
 
 /** Runs the tasks once. Returns exit code 3 if a task has failed or could not start, otherwise 0. */
 export async function maintainOnce(job: Job): Promise<0 | 3> {
-  await expectPrimary(job);
+  await requirePrimary(job);
   await dropInvalidIndexes(job);
   const { tasks, advice } = await readPlan(job);
   const failed: Task[] = [];
@@ -78,7 +78,7 @@ async function dropInvalidIndexes(job: Job): Promise<void> {
   const governor: Governor = async (pid) => ((await isBlockingSession(data, pid)) ? blockedSessionObstacle : undefined);
   const uninterrupted = { ...job, signal: new AbortController().signal };
   for (const index of await dropLeftoverIndexes(data, (session, sql) =>
-    runGoverned(uninterrupted, { session, sql }, governor),
+    runGovernedStatement(uninterrupted, { session, sql }, governor),
   ))
     job.print(cleanLine(`dropped ${index}, the invalid index of an interrupted rebuild`), { dropped: index });
 }
@@ -87,11 +87,11 @@ async function dropInvalidIndexes(job: Job): Promise<void> {
 function runTasks(job: Job, tasks: readonly Task[], onFailure: (task: Task) => void): Promise<string | undefined> {
   return withSession({ data: job.settings.data, timeoutMs: 10_000 }, async (session) => {
     const measure = createLoadMeter(session, job.settings.standbys);
-    const governor: Governor = async (pid) => findObstacle(await measure(pid), getLimits(job));
+    const governor: Governor = async (pid) => findObstacle(await measure(pid), getMaintenanceSettings(job));
     for (const task of tasks) {
       const obstacle = await governor(0);
       if (obstacle !== undefined) return obstacle;
-      if (!(await runAndReport(job, task, governor))) {
+      if (!(await runAndReportTask(job, task, governor))) {
         onFailure(task);
         await dropInvalidIndexes(job);
       }
@@ -102,7 +102,7 @@ function runTasks(job: Job, tasks: readonly Task[], onFailure: (task: Task) => v
 }
 
 /** Runs one task and prints its result. Returns true if the task has succeeded. */
-async function runAndReport(job: Job, task: Task, governor: Governor): Promise<boolean> {
+async function runAndReportTask(job: Job, task: Task, governor: Governor): Promise<boolean> {
   job.progress(formatTask(task));
   const [name, beganMs] = [cleanLine(formatTaskName(task)), monotonicMs()];
   try {
@@ -120,25 +120,28 @@ async function runAndReport(job: Job, task: Task, governor: Governor): Promise<b
   }
 }
 
-/** How often the service checks whether this node is the primary, in ms. A new primary starts to drop invalid indexes within this time. */
-const roleIntervalMs = 10_000;
+/**
+ * How often the service checks whether this node is the primary, in ms. After a promotion, the service starts to drop invalid indexes
+ * within this time.
+ */
+const roleCheckIntervalMs = 10_000;
 const hourMs = 3_600_000;
 /**
- * A failed or stopped task is retried only after this multiple of `maintenance.interval`, because a stopped rebuild has to start again from
- * the beginning.
+ * The delay before a failed or stopped task is retried, as a multiple of `maintenance.interval`. The delay is long because a stopped
+ * rebuild has to start again from the beginning.
  */
 const retryDelayIntervals = 12;
 
 /** Repeats the maintenance until a signal stops the service. */
 export async function maintainContinuously(job: Job): Promise<0> {
-  const intervalMs = getLimits(job).interval * 1000;
+  const intervalMs = getMaintenanceSettings(job).interval * 1000;
   // The earliest time (monotonic clock, ms) at which each round, task or log message is due again, by name.
   const nextDueMs = new Map<string, number>();
   const isDue = (name: string): boolean => monotonicMs() >= (nextDueMs.get(name) ?? 0);
   const postpone = (name: string, ms: number): void => void nextDueMs.set(name, monotonicMs() + ms);
   const logHourly = (text: string): void => {
-    // The message's key omits numbers, because sizes and ages change between rounds. Digits inside a name, as in metrics_01, stay in the
-    // key.
+    // Messages that differ only in their numbers share one key in `nextDueMs`, because sizes and ages change between rounds. Digits inside
+    // a name, as in metrics_01, stay in the key.
     const name = text.replaceAll(/\b\d[\d.]*/g, '');
     if (!isDue(name)) return;
     job.progress(text);
@@ -147,8 +150,8 @@ export async function maintainContinuously(job: Job): Promise<0> {
   let canRebuildIndexes = false;
   const runRound = async (): Promise<void> => {
     if (!(await isPrimaryNode(job))) return;
-    // An old transaction prevents dropping an invalid index, and would make each further rebuild fail too. So rebuilds are postponed, while
-    // vacuums and advice continue.
+    // A long-running transaction can block the drop of an invalid index, and would make each further rebuild fail too. So after a failed
+    // drop the rebuilds are postponed, while vacuums and advice continue.
     if (isDue('rebuilds'))
       canRebuildIndexes = await dropInvalidIndexes(job).then(
         () => true,
@@ -173,7 +176,7 @@ export async function maintainContinuously(job: Job): Promise<0> {
   };
   while (!job.signal.aborted) {
     await runRound().catch((error: unknown) => logHourly(describeError(error)));
-    await sleep(Math.min(intervalMs, roleIntervalMs), undefined, { signal: job.signal }).catch(() => undefined);
+    await sleep(Math.min(intervalMs, roleCheckIntervalMs), undefined, { signal: job.signal }).catch(() => undefined);
   }
   return 0;
 }

@@ -6,17 +6,17 @@ import type { Session } from '../lib/postgres/client/session.ts';
 import { emptyIndexBytes, quoteRelation, type Relation } from './rules/tasks.ts';
 
 /** The application_name of the session that runs a task. */
-export const workerName = 'cfha maintenance';
+export const taskApplicationName = 'cfha maintenance';
 
 /**
- * The lock_timeout of a task. The value exceeds any usual deadlock_timeout, after which PostgreSQL cancels a blocking autovacuum. While a
- * task waits for a lock, it blocks no reader or writer.
+ * The lock_timeout of a task. The value exceeds any usual deadlock_timeout, so PostgreSQL has time to cancel an autovacuum that blocks the
+ * task. While a task waits for a lock, it blocks no reader or writer.
  */
 export const lockTimeout = '15s';
 
-// `rebuilding`: the OID of the index's table. The column is set until the rebuild has finished or its invalid indexes are dropped.
+// `rebuilding`: the OID of the index's table. The value becomes null when the rebuild has finished or has been cleaned up.
 // `spared`: the table's indexes that were invalid before the rebuild. cfha did not create those indexes, and does not drop them.
-const createSql = formatCreateTableSql(
+const createRecordsTableSql = formatCreateTableSql(
   'indexes (database text, name text, bytes_per_row float8, rebuilding oid, spared oid[], primary key (database, name))',
 );
 
@@ -29,12 +29,12 @@ const recordsSchema = z.array(
     spared: z.string(),
   }),
 );
-const readRecords = async (data: string) => recordsSchema.parse(await readJobTable(data, 'indexes'));
+const readIndexRecords = async (data: string) => recordsSchema.parse(await readJobTable(data, 'indexes'));
 
 /** Returns a function that finds the bytes per row of an index after its last rebuild. */
 export async function readRebuiltIndexSizes(data: string): Promise<(index: Relation) => number | undefined> {
   const sizes = new Map(
-    (await readRecords(data)).map(({ database, name, bytes_per_row: bytes }) => [database + name, bytes]),
+    (await readIndexRecords(data)).map(({ database, name, bytes_per_row: bytes }) => [database + name, bytes]),
   );
   return (index) => sizes.get(index.database + quoteRelation(index)) ?? undefined;
 }
@@ -43,11 +43,11 @@ export async function readRebuiltIndexSizes(data: string): Promise<(index: Relat
  * Records in cfha_jobs.indexes that the rebuild of an index starts. The record precedes the rebuild in the WAL, so every server that has
  * the invalid index also has the record.
  */
-export async function recordRebuild(data: string, index: Relation, { query }: Session): Promise<void> {
+export async function recordRebuildStart(data: string, index: Relation, { query }: Session): Promise<void> {
   const sql =
     'select indrelid, array(select indexrelid from pg_index where indrelid = i.indrelid and not indisvalid)::text as spared from pg_index i where indexrelid = $1';
   const { indrelid, spared } = requireRow((await query(sql, [index.oid]))[0]);
-  await queryServer(data, createSql);
+  await queryServer(data, createRecordsTableSql);
   await queryServer(
     data,
     'insert into cfha_jobs.indexes values ($1, $2, null, $3, $4) on conflict (database, name) do update set rebuilding = $3, spared = $4',
@@ -74,12 +74,12 @@ export async function recordRebuiltIndexSize(data: string, index: Relation, { qu
 }
 
 // https://www.postgresql.org/docs/current/sql-reindex.html#SQL-REINDEX-CONCURRENTLY
-const leftoversSql = `select nspname, relname from pg_index join pg_class c on c.oid = indexrelid join pg_namespace n on n.oid = relnamespace
+const leftoverIndexesSql = `select nspname, relname from pg_index join pg_class c on c.oid = indexrelid join pg_namespace n on n.oid = relnamespace
  where indrelid = $1 and not indisvalid and relname ~ '_cc(new|old)[0-9]*$' and indexrelid <> all ($2::oid[])`;
 
 /**
- * Drops the invalid indexes of interrupted rebuilds, and returns their names. Otherwise every write would keep updating such an index. The
- * caller holds the maintenance lock, so any session named `workerName` is left from a killed run, and is terminated.
+ * Drops the invalid indexes of interrupted rebuilds, and returns their names. An invalid index that stays would still be updated by every
+ * write. The caller holds the maintenance lock, so any session named `taskApplicationName` is left from a killed run, and is terminated.
  */
 export async function dropLeftoverIndexes(
   data: string,
@@ -88,15 +88,15 @@ export async function dropLeftoverIndexes(
   await queryServer(
     data,
     'select pg_terminate_backend(pid) from pg_stat_activity where application_name = $1 and usename = current_user',
-    [workerName],
+    [taskApplicationName],
   );
   const dropped: string[] = [];
-  for (const { database, name, rebuilding, spared } of (await readRecords(data)).filter(
+  for (const { database, name, rebuilding, spared } of (await readIndexRecords(data)).filter(
     (one) => one.rebuilding !== null,
   )) {
     if ((await listDatabases(data)).includes(database))
       await withSession({ data, database, settings: { lock_timeout: lockTimeout } }, async (session) => {
-        for (const row of await session.query(leftoversSql, [rebuilding, spared])) {
+        for (const row of await session.query(leftoverIndexesSql, [rebuilding, spared])) {
           const index = quoteRelation({ schema: readText(row, 'nspname'), name: readText(row, 'relname') });
           await run(session, `drop index concurrently if exists ${index}`);
           dropped.push(index);

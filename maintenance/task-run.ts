@@ -6,7 +6,7 @@ import { maxProgramHours } from '../lib/jobs/programs.ts';
 import { queryServer, withSession } from '../lib/jobs/server.ts';
 import { readCount, readText, requireRow } from '../lib/postgres/client/row.ts';
 import type { Session } from '../lib/postgres/client/session.ts';
-import { lockTimeout, recordRebuiltIndexSize, recordRebuild, workerName } from './index-records.ts';
+import { lockTimeout, recordRebuiltIndexSize, recordRebuildStart, taskApplicationName } from './index-records.ts';
 import { formatTaskSql, type Task } from './rules/tasks.ts';
 
 /** Returns why no task is allowed to run now, or undefined. `pid`: the backend of the running task; 0 if no task runs. */
@@ -15,7 +15,11 @@ export type Governor = (pid: number) => Promise<string | undefined>;
 const [checkIntervalMs, progressIntervalMs] = [100, 30_000];
 
 /** The settings of a task's session: no parallel workers, and VACUUM is throttled like autovacuum. */
-const workerSettings = { lock_timeout: lockTimeout, max_parallel_maintenance_workers: '0', vacuum_cost_delay: '2ms' };
+const taskSessionSettings = {
+  lock_timeout: lockTimeout,
+  max_parallel_maintenance_workers: '0',
+  vacuum_cost_delay: '2ms',
+};
 
 /** Runs a task, and returns the bytes freed on the disk. Throws if the task fails, or if the governor stops the task. */
 export function runTask(job: Job, task: Task, governor: Governor): Promise<number> {
@@ -23,13 +27,13 @@ export function runTask(job: Job, task: Task, governor: Governor): Promise<numbe
   const request = {
     data,
     database: task.database,
-    application: workerName,
-    settings: workerSettings,
+    application: taskApplicationName,
+    settings: taskSessionSettings,
     timeoutMs: maxProgramHours * 3_600_000,
   };
   return withSession(request, async (session) => {
-    if (task.action === 'reindex') await recordRebuild(data, task, session);
-    await runGoverned(job, { session, sql: formatTaskSql(task) }, governor);
+    if (task.action === 'reindex') await recordRebuildStart(data, task, session);
+    await runGovernedStatement(job, { session, sql: formatTaskSql(task) }, governor);
     return task.action === 'reindex' ? task.bytes - (await recordRebuiltIndexSize(data, task, session)) : 0;
   });
 }
@@ -38,7 +42,7 @@ export function runTask(job: Job, task: Task, governor: Governor): Promise<numbe
  * Runs a statement, and terminates its session as soon as the governor finds an obstacle. Throws the statement's error, or an error with
  * that obstacle.
  */
-export async function runGoverned(
+export async function runGovernedStatement(
   job: Job,
   { session, sql }: { readonly session: Session; readonly sql: string },
   governor: Governor,

@@ -24,12 +24,15 @@ export const advertisedActions = [
   { name: 'methods', timeout: 5 },
 ] as const satisfies readonly AdvertisedAction[];
 
-/** The timeout that the reference architecture sets for every operation. The agent advertises up to 120 s. */
+/**
+ * The timeout that CloudForms' reference architecture sets for every operation. No longer timeout is required, although the agent
+ * advertises up to 120 s.
+ */
 const referenceTimeoutSeconds = 60;
 
 /**
- * Returns the shortest safe timeout of an operation in seconds; 0 for an unknown operation. With `role`: the timeout of that role's
- * monitor.
+ * Returns the shortest safe timeout of an operation in seconds; 0 for an unknown operation. A defined `role` selects the primary's monitor
+ * instead of the standby's.
  */
 export function findRequiredTimeoutSeconds(name: string, role: string | undefined): number {
   const fitting = advertisedActions.filter((action) => action.name === name);

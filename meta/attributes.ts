@@ -1,5 +1,5 @@
 // The agent's node attributes in Pacemaker. Scripts and monitoring systems read the names, lifetimes and values that ClusterLabs' pgsql
-// agent uses, so new information goes into new attributes, never into new values.
+// agent uses. New information therefore goes into new attributes, never into new values of the pgsql agent's attributes.
 
 /**
  * `reboot`: Pacemaker deletes the attribute when the node leaves the cluster. `forever`: the attribute is stored in the cluster
@@ -130,7 +130,7 @@ export const attributes = {
   },
 } as const satisfies Record<string, AttributeDeclaration>;
 
-/** The key by which this program refers to a node attribute. The function `name` of its declaration builds the name in Pacemaker. */
+/** The key by which this program refers to a node attribute. `attributes[key].name(resource)` returns the attribute's name in Pacemaker. */
 export type AttributeKey = keyof typeof attributes;
 
 /** Returns true if commits wait for a standby whose attribute `dataStatus` has this value. */
@@ -138,5 +138,5 @@ export function isSynchronousStatus(dataStatus: string | undefined): boolean {
   return dataStatus === 'STREAMING|SYNC' || dataStatus === 'STREAMING|QUORUM';
 }
 
-/** The values of the promotion score: banned, candidate, and elected or primary. */
+/** The promotion score of a node. -INFINITY: the node must not be promoted. 100: a candidate. 1000: the elected node or the primary. */
 export type PromotionScore = '-INFINITY' | '100' | '1000';

@@ -14,5 +14,5 @@ export const exitCodes = {
   failedPromoted: { code: 9, recovery: 'soft', means: 'failed in the promoted role' },
 } as const satisfies Record<string, { code: number; recovery: 'none' | 'soft' | 'hard' | 'fatal'; means: string }>;
 
-/** The name of an exit code. Only this file has the numbers. */
-export type ExitName = keyof typeof exitCodes;
+/** The name of an exit code. The agent's code uses these names, and `exitCodes` maps them to numbers. */
+export type ExitCodeName = keyof typeof exitCodes;

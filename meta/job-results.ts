@@ -24,10 +24,10 @@ export const maxJobAgeSeconds = { backup: 1.5 * day, proof: 9 * day } as const;
 export const buildJobAttributeName = (job: JobName): string => `cfha-${job}`;
 
 /**
- * The attribute with the time when bootstrap installed the backup timer on a node. If a job has never finished, its age counts from this
- * time.
+ * The attribute with the time when bootstrap installed the backup timer on a node. If a job has never finished, `maxJobAgeSeconds` is
+ * measured from this time.
  */
-export const backupStartAttribute = 'cfha-backup-since';
+export const backupTimerInstallAttribute = 'cfha-backup-since';
 
 export function formatJobResult({ endedAt, succeededAt, problem }: JobResult): string {
   return `${endedAt} ${succeededAt} ${problem === undefined ? 'ok' : `failed: ${problem}`}`;
@@ -62,6 +62,8 @@ export function findNewestJobResult(
  * backups.
  */
 export function findBackupTimerInstallTime(nodes: readonly NodeAttributes[]): number | undefined {
-  const times = nodes.flatMap(({ attributes }) => /^\d{1,11}$/.exec(attributes[backupStartAttribute] ?? '') ?? []);
+  const times = nodes.flatMap(
+    ({ attributes }) => /^\d{1,11}$/.exec(attributes[backupTimerInstallAttribute] ?? '') ?? [],
+  );
   return times.length === 0 ? undefined : Math.min(...times.map(Number));
 }

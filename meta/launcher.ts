@@ -1,4 +1,4 @@
-// The script that Pacemaker calls as the resource agent. docs/decisions/0011 has the measured times.
+// The script that Pacemaker calls as the resource agent. docs/decisions/0011 has measurements of the agent's start-up time.
 import { exitCodes } from './exit-codes.ts';
 import { watcherReplyTimeoutSeconds, locateMonitorChannel, watcherDirectory } from './watcher.ts';
 
@@ -9,8 +9,8 @@ import { watcherReplyTimeoutSeconds, locateMonitorChannel, watcherDirectory } fr
 export const prefetchVariableName = 'CFPGSQL_ASKED';
 
 /**
- * The part of the script that exits at once for a notification for which the agent would do nothing (selectNotifyQueries). In a failover,
- * clients wait for most of these notifications. A call without the node's name is always passed to the agent.
+ * The part of the script that exits at once if the agent would ignore the notification (see `selectNotifyQueries`). This shortens a
+ * failover, because Pacemaker waits for most of these notifications. A call without the node's name is always passed to the agent.
  */
 const notificationFilter = `has_this_node() { [[ " $* " == *" $OCF_RESKEY_CRM_meta_on_node "* ]]; }
 case $1/\${OCF_RESKEY_CRM_meta_on_node:+$OCF_RESKEY_CRM_meta_notify_type-$OCF_RESKEY_CRM_meta_notify_operation} in
@@ -25,16 +25,16 @@ case $1/\${OCF_RESKEY_CRM_meta_on_node:+$OCF_RESKEY_CRM_meta_notify_type-$OCF_RE
 esac`;
 
 /**
- * The launcher asks the watcher only if the monitor's timeout is at least this long. The agent's margin before that timeout
- * (calculateMarginMs) is then at least twice the wait for the watcher's reply.
+ * The launcher asks the watcher only if the monitor's timeout is at least this long. The agent reserves a margin at the end of that timeout
+ * (`calculateTimeoutMarginMs`). With this minimum, the margin is at least twice as long as the wait for the watcher's reply.
  */
 const minTimeoutForWatcherMs = 20_000 * watcherReplyTimeoutSeconds;
 
 /**
  * Returns the bash script that is installed as the resource agent. The script runs the executable by `exec`, under the name cfpgsql. For a
- * recurring monitor the script first asks the watcher, if one runs. Then the script starts the query of this node's CIB (cibadmin(8)). That
- * query runs while the executable starts, and takes half as long as that start. A link to the executable also works as the agent, but is
- * slower than this script.
+ * recurring monitor the script first asks the watcher for the result, if the watcher runs. Then the script starts the query of this node's
+ * CIB (cibadmin(8)). That query runs while the executable starts, and takes half as long as that start. A link to the executable also works
+ * as the agent, but is slower than this script.
  */
 export function buildLauncherScript(executable: string, directory = watcherDirectory): string {
   const { requests, replies, program } = locateMonitorChannel(directory, '${OCF_RESOURCE_INSTANCE%%:*}');

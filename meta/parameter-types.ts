@@ -50,5 +50,5 @@ function createChoiceParser<const W extends string>(...words: readonly W[]): (ra
   return (raw) => words.find((word) => word === raw);
 }
 
-export type TypeName = keyof typeof parameterTypes;
-export type ParameterValue<T extends TypeName> = NonNullable<ReturnType<(typeof parameterTypes)[T]['read']>>;
+export type ParameterTypeName = keyof typeof parameterTypes;
+export type ParameterValue<T extends ParameterTypeName> = NonNullable<ReturnType<(typeof parameterTypes)[T]['read']>>;

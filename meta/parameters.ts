@@ -1,9 +1,9 @@
-// Every parameter of the resource. A parameter that also exists in ClusterLabs' pgsql agent has the same name, type and default as there.
-// Metadata, validation, docs/parameters.md and the arguments of `pcs resource create` are generated from this declaration.
-import type { TypeName, ParameterValue } from './parameter-types.ts';
+// Every parameter of the resource. A parameter that also exists in ClusterLabs' pgsql agent has the same name, type and default in both
+// agents. Metadata, validation, docs/parameters.md and the arguments of `pcs resource create` are generated from this declaration.
+import type { ParameterTypeName, ParameterValue } from './parameter-types.ts';
 
 export type ParameterDeclaration = {
-  readonly type: TypeName;
+  readonly type: ParameterTypeName;
   /** The default as text, as Pacemaker passes values. `$pgdata` stands for the value of that parameter. */
   readonly default: string;
   readonly short: string;

@@ -1,4 +1,4 @@
-// Version and git commit of this build. scripts/build.ts sets them. A program that runs from source has neither.
+// Version and git commit of this build. scripts/build.ts sets both values. A program that runs from source reports placeholders.
 declare const CFHA_VERSION: string | undefined;
 declare const CFHA_COMMIT: string | undefined;
 

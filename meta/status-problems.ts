@@ -188,7 +188,7 @@ export const statusWarnings = {
   ],
 } as const satisfies Readonly<Record<string, ProblemText>>;
 
-/** A warning of `cfha status`. CERTIFICATE_EXPIRES is a problem if a standby verifies the certificate, and otherwise a warning. */
+/** A warning of `cfha status`. CERTIFICATE_EXPIRES is a `Problem` if a standby verifies the certificate, and otherwise a `Warning`. */
 export type Warning = Omit<Problem, 'code'> & { readonly code: keyof typeof statusWarnings | 'CERTIFICATE_EXPIRES' };
 
 /**

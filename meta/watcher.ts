@@ -4,14 +4,14 @@
 export const watcherName = 'cfha-watcher';
 
 /** The explanation for a failure that Pacemaker shows as `asyncmon` and "Simulated failure". */
-export const asyncFailureExplanation = `the postmaster has died (journalctl -u ${watcherName}), or an administrator ran crm_resource --fail`;
+export const asyncmonFailureExplanation = `the postmaster has died (journalctl -u ${watcherName}), or an administrator ran crm_resource --fail`;
 
 /** The RuntimeDirectory of the watcher's unit. Only root may enter the directory. */
 export const watcherDirectory = `/run/${watcherName}`;
 
-/** The files through which the launcher passes a monitor to the watcher. docs/decisions/0030. */
+/** The files through which the launcher asks the watcher for the result of a monitor operation (docs/decisions/0030). */
 export type MonitorChannel = {
-  /** A pipe with one line for each monitor: a ticket that starts with the launcher's pid. */
+  /** A pipe with one line for each monitor: a request ID (ticket) that starts with the launcher's pid. */
   readonly requests: string;
   /**
    * A pipe with one line for each request: the ticket, and either an exit code or the word `agent`, which means that the agent must run.
@@ -26,5 +26,5 @@ export function locateMonitorChannel(directory: string, resource: string): Monit
   return { requests: `${path}.requests`, replies: `${path}.replies`, program: `${path}.program` };
 }
 
-/** The launcher waits this long for a reply, and then starts the agent. */
+/** The launcher waits this long for the watcher's reply, and then starts the agent. */
 export const watcherReplyTimeoutSeconds = 1;

@@ -11,7 +11,7 @@ import type { CommandStep, CommandPlan, CommandProgress, RegionCommand } from '.
 import { parseRegionView, type View } from '../lib/pacemaker/cib/region-view.ts';
 import { readPoolers } from '../lib/postgres/client/pooler.ts';
 import { isPromotionPlan } from './history/signs.ts';
-import { checkpointBeforePause, createPoolerSwitch } from './switchover/pooler-pause.ts';
+import { checkpointBeforePause, createPoolerPauseToggle } from './switchover/pooler-pause.ts';
 
 export type RegionCommandOptions = {
   readonly resource: string | undefined;
@@ -57,8 +57,8 @@ export function calculateConstraintExpiry(): Date {
 
 const pollIntervalMs = 250;
 /**
- * The poll interval while poolers are paused. The interval is shorter than `pollIntervalMs`, because the poolers are resumed only after a
- * poll.
+ * The poll interval while poolers are paused. Clients wait until a poll finds the new primary, so this interval is shorter than
+ * `pollIntervalMs`.
  */
 const pausedPollIntervalMs = 100;
 
@@ -75,10 +75,10 @@ export async function performRegionCommand(
     const plan = command.plan(before);
     printer.plan(plan);
     if (!('plan' in plan)) return 'nothing' in plan ? 0 : 2;
-    const present = options.yes ? before : await askForConsent(command, plan, { options, world, printer });
+    const present = options.yes ? before : await confirmAndRereadRegion(command, plan, { options, world, printer });
     if (present === undefined) return 2;
-    await recordConsent(plan.plan, world);
-    return await performWithPoolers(command, present, { options, world, printer });
+    await logConfirmedPlan(plan.plan, world);
+    return await performStepsWithPoolerPause(command, present, { options, world, printer });
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
     world.err(`cfha: ${error.message}\n`);
@@ -90,7 +90,7 @@ export async function performRegionCommand(
  * Asks the administrator to confirm the plan, and returns the state of the region after the answer. Returns undefined without a
  * confirmation, or if the region has changed so that the plan would now differ.
  */
-async function askForConsent(
+async function confirmAndRereadRegion(
   command: RegionCommand,
   plan: CommandPlan,
   { options, world }: CommandRunContext,
@@ -112,7 +112,7 @@ async function readRegionIfPlanUnchanged(
 }
 
 /** Logs the administrator and the confirmed plan in the journal of this host, for `cfha history`. A failure to log is ignored. */
-async function recordConsent(plan: readonly string[], { exec, caller }: CommandRunContext['world']): Promise<void> {
+async function logConfirmedPlan(plan: readonly string[], { exec, caller }: CommandRunContext['world']): Promise<void> {
   const line = plan.find(isPromotionPlan) ?? plan[0] ?? '';
   if (caller !== undefined)
     await exec({
@@ -137,7 +137,7 @@ type CommandRunContext = {
 };
 
 /** Runs the steps of a command. The connection poolers are paused at most once, and are resumed at the end, even after an error. */
-async function performWithPoolers(
+async function performStepsWithPoolerPause(
   command: RegionCommand,
   before: View,
   context: CommandRunContext,
@@ -149,7 +149,7 @@ async function performWithPoolers(
   await checkpointBeforePause(before, context.world.exec, context.printer.poolers);
   const present = await readRegionIfPlanUnchanged(command, command.plan(before), context);
   if (present === undefined) return 2;
-  const setPaused = createPoolerSwitch(poolers, context.world.exec, context.printer.poolers);
+  const setPaused = createPoolerPauseToggle(poolers, context.world.exec, context.printer.poolers);
   let isPaused = !context.world.stopping();
   const beforeStep: StepPreparation = async (view, progress) => {
     await setPaused((isPaused &&= pausesPoolers(view, progress)));
@@ -179,7 +179,7 @@ async function performSteps(
     printer.step(step);
     if (step.do === 'end') return step.code === 1 && world.stopping() ? 130 : step.code;
     if (step.do === 'run') {
-      await runStep(step, world.exec);
+      await executeRunStep(step, world.exec);
       progress = { ...progress, done: [...progress.done, step.mark] };
       since = monotonicMs();
     } else await new Promise((resolve) => setTimeout(resolve, waitMs));
@@ -195,7 +195,10 @@ function updateAwaitedState(step: CommandStep, before: AwaitedState, now: number
   return waitsFor !== '' && waitsFor === before.for ? before : { for: waitsFor, at: now };
 }
 
-/** Returns undefined while the cluster does not answer. The caller then keeps polling until the command's time limit expires. */
+/**
+ * Returns the state of the region; undefined while the cluster does not answer. The caller then keeps polling until the command's time
+ * limit expires.
+ */
 async function readRegionIfAnswering(exec: Exec, resource: string | undefined): Promise<View | undefined> {
   try {
     return await readRegion(exec, resource);
@@ -205,7 +208,7 @@ async function readRegionIfAnswering(exec: Exec, resource: string | undefined): 
   }
 }
 
-async function runStep({ argv, says }: Extract<CommandStep, { do: 'run' }>, exec: Exec): Promise<void> {
+async function executeRunStep({ argv, says }: Extract<CommandStep, { do: 'run' }>, exec: Exec): Promise<void> {
   const { code, stderr, failure } = await exec({ argv, timeoutMs: 60_000 });
   if (code !== 0)
     throw new OperationalError(

@@ -29,7 +29,7 @@ const decisionParameters: readonly ParameterName[] = [
 
 /** Returns the facts as one line of JSON, with LSNs such as `0/3000060`. */
 export function formatDecisionFacts(snapshot: Snapshot, call: AgentCall): string {
-  // Omitted: PostgreSQL's settings, which may contain a password, and the time limit of the action.
+  // The output omits PostgreSQL's settings, which might contain a password, and the time limit of the action.
   const { session, cluster, configured: _settings, remainingMs: _deadline, ...finds } = snapshot;
   const given = decisionParameters.map((name) => [name, String(call.parameters[name])] as const);
   const facts = {

@@ -41,7 +41,7 @@ export async function explainCommand(options: ExplainOptions, env: Environment, 
     lastStepMs: monotonicMs(),
   };
   const context = { action: 'monitor', call, user, exec, deadline: calculateDeadline(call, monotonicMs()) } as const;
-  const snapshot = await takeStartSnapshot(context, memory);
+  const snapshot = await takeSnapshotWithStartChecks(context, memory);
   if (options.facts) {
     out(`${formatDecisionFacts(snapshot, call)}\n`);
     return 0;
@@ -117,7 +117,7 @@ ${next.join('')}${failure === undefined ? '' : `\nLast failure in Pacemaker's lo
 }
 
 /** Returns the state of this node, including the checks of the data directory that the action `start` performs. */
-async function takeStartSnapshot(context: ActionContext, memory: ActionCache): Promise<Snapshot> {
+async function takeSnapshotWithStartChecks(context: ActionContext, memory: ActionCache): Promise<Snapshot> {
   const starting: ActionContext = { ...context, action: 'start' };
   const seen = await takeSnapshot(context, memory);
   return addStartFacts(starting, { ...seen, ...(await readRejoinFacts(starting, seen.postmaster !== undefined)) });

@@ -28,7 +28,10 @@ import { quorumRemedy } from '../meta/status-problems.ts';
 
 const promotionLimitSeconds = 120;
 
-/** `loss`: the accepted loss, a number of bytes or `all`; undefined if none is accepted. */
+/**
+ * Returns the command `cfha failover`, which promotes the node `to`. `loss`: the accepted loss, a number of bytes or `all`; undefined if
+ * none is accepted.
+ */
 export function promoteWithoutPrimary(to: string, loss: string | undefined): RegionCommand {
   return {
     plan: (view) => planFailover(view, to, loss),
@@ -51,7 +54,7 @@ function refuseIfPrimaryExists(primary: NodeView | undefined, to: string): Comma
     : refusePlan(`${primary.name} is the primary`, `cfha switchover --to ${to}`);
 }
 
-function describeSlotLoss(view: View, node: NodeView | undefined, loss: string | undefined): readonly string[] {
+function describeDroppedSlots(view: View, node: NodeView | undefined, loss: string | undefined): readonly string[] {
   const slots = listLogicalSlots(view, node);
   return loss !== 'all' || slots.length === 0
     ? []
@@ -75,7 +78,7 @@ function buildFailoverPlan(view: View, node: NodeView | undefined, loss: string 
     plan: [
       ...losses.map((line) => `may be lost: ${line}`),
       ...(loss === undefined ? [] : [`accepted loss: ${loss === 'all' ? 'any' : `${loss} bytes`}`]),
-      ...describeSlotLoss(view, node, loss),
+      ...describeDroppedSlots(view, node, loss),
       `${name} is promoted`,
     ],
     wait: 'until the promotion (clients cannot write now)',
@@ -104,8 +107,8 @@ function listFailoverRefusals(view: View, node: NodeView | undefined, to: string
 }
 
 /**
- * Returns messages about the WAL that a promotion of `node` might lose. If the node is recorded as out of date, the first message reports
- * that.
+ * Returns messages about the WAL that a promotion of `node` might lose. If the node's data status is out of date, the first message reports
+ * this status.
  */
 export function findPossibleLosses(view: View, node: NodeView | undefined): readonly string[] {
   if (node === undefined) return [];

@@ -1,7 +1,7 @@
 // Queries the PostgreSQL server of this node, with the agent's connection parameters.
 import { readActionCall, type ActionContext } from '../agent/context.ts';
 import { readOwnPidFile } from '../agent/look/files.ts';
-import { buildServerTarget } from '../agent/look/local-connection.ts';
+import { buildAgentConnectionTarget } from '../agent/look/local-connection.ts';
 import { monotonicMs } from '../lib/host/clock.ts';
 import type { Exec } from '../lib/host/processes/exec.ts';
 import { findUser } from '../lib/host/identity.ts';
@@ -23,7 +23,10 @@ export function queryInContext(
   statements: readonly string[],
   settings: SessionSettings = {},
 ): Promise<readonly QueryResult[]> {
-  return query({ ...buildServerTarget(context, readOwnPidFile(context)), settings }, (rows) => statements[rows.length]);
+  return query(
+    { ...buildAgentConnectionTarget(context, readOwnPidFile(context)), settings },
+    (rows) => statements[rows.length],
+  );
 }
 
 /** Returns the context in which the agent would run a monitor on this node; undefined if the service user does not exist. */

@@ -9,7 +9,7 @@ import {
   type NodeView,
   type View,
 } from '../lib/pacemaker/cib/region-view.ts';
-import { predictReaction, type ServerStates } from './status/pause-end.ts';
+import { predictReactionToResume, type ServerStates } from './status/pause-end.ts';
 import { formatEndMaintenanceCommand, isManualMaintenance, formatLocalTime } from './status/pause-text.ts';
 import {
   endCommand,
@@ -52,7 +52,7 @@ function planPause(view: View, { until, why }: Pause): CommandPlan {
       `Pacemaker neither monitors, starts, stops nor fences anything until ${formatLocalTime(until)}${present}: ${why}`,
       'PostgreSQL and the virtual IP keep running; Pacemaker ignores failures, and no standby is promoted',
       'the pause ends automatically, even if this node is off; cfha resume ends it earlier',
-      ...describeUnreachedNodes(view),
+      ...describeNodesMissingNewEndTime(view),
     ],
     wait: 'not at all',
   };
@@ -62,7 +62,7 @@ function planPause(view: View, { until, why }: Pause): CommandPlan {
  * During a network split, each partition has its own copy of the CIB. Returns a warning about offline nodes, which do not receive the new
  * end time of the pause.
  */
-function describeUnreachedNodes({ pause: present, nodes }: View): readonly string[] {
+function describeNodesMissingNewEndTime({ pause: present, nodes }: View): readonly string[] {
   const names = nodes
     .filter(({ online }) => !online)
     .map(({ name }) => name)
@@ -113,7 +113,7 @@ function finishPauseCommand(view: View, before: View, result: string): CommandSt
     );
   const lost = view.nodes.filter(({ name, online }) => !online && findNode(before, name)?.online === true);
   if (lost.length === 0)
-    return endCommand(0, `${result}; to end the pause: cfha resume`, ...describeUnreachedNodes(before));
+    return endCommand(0, `${result}; to end the pause: cfha resume`, ...describeNodesMissingNewEndTime(before));
   const names = lost.map(({ name }) => name).join(', ');
   return endCommand(
     1,
@@ -125,8 +125,8 @@ function finishPauseCommand(view: View, before: View, result: string): CommandSt
 }
 
 /**
- * Returns the next step that begins the pause. Maintenance options without a time rule are deleted first: they would override the pause,
- * even with the value false.
+ * Returns the next step that begins the pause. Any maintenance-mode option without a time rule is deleted from the CIB first. Such an
+ * option would override the pause, even with the value false.
  */
 function beginPause({ before, done, stopping }: CommandProgress, wanted: Pause): CommandStep {
   if (stopping) return endCommand(1, 'interrupted; the region is not paused');
@@ -149,7 +149,7 @@ function planResume(view: View, servers: ServerStates): CommandPlan {
       `if the maintenance is finished: ${formatEndMaintenanceCommand(view)}`,
     );
   if (view.pause === undefined) return { nothing: 'the region is not paused' };
-  const changes = predictReaction(view, servers);
+  const changes = predictReactionToResume(view, servers);
   if ('refused' in changes) return changes;
   return {
     plan: ['Pacemaker monitors PostgreSQL and the virtual IP again, and reacts to failures', ...changes.lines],

@@ -26,7 +26,7 @@ export type CommandProgress = {
   readonly done: readonly string[];
   /** Milliseconds since the last `run` step. */
   readonly sinceMs: number;
-  /** Milliseconds without progress: the time since the text `for` of the `wait` step last changed. */
+  /** Milliseconds without progress: the time since the description of the awaited state (`for` in a `wait` step) last changed. */
   readonly quietMs: number;
   /** The present time, in milliseconds since 1970. */
   readonly nowMs: number;
@@ -50,10 +50,11 @@ export function refuseIf(holds: boolean, because: string, todo: string): Command
 }
 
 /** Returns a step that runs a program. Afterwards `mark` is added to `CommandProgress.done`. */
-export function runStep(mark: string, says: string, argv: Argv): CommandStep {
+export function buildRunStep(mark: string, says: string, argv: Argv): CommandStep {
   return { do: 'run', mark, says, argv };
 }
 
+/** Returns the step that prints `says` and ends the command with this exit code. */
 export function endCommand(code: 0 | 1, ...says: readonly string[]): CommandStep {
   return { do: 'end', code, says };
 }
@@ -78,7 +79,7 @@ const waitLimitSeconds = 120;
 
 /**
  * Returns a step that waits for `awaitedState`. After Ctrl-C or after 120 s, returns a step that fails the command. `timeoutAdvice` is
- * printed in the second case.
+ * printed only after the 120 s.
  */
 export function waitUntilLimit(
   { sinceMs, stopping }: CommandProgress,

@@ -117,12 +117,15 @@ function nextRejoinStep(view: View, progress: CommandProgress, work: ConsentedRe
   const before = findNode(progress.before, work.name);
   // If a rejoin is under way already, the command only waits for its end.
   if (isRejoining(progress.before, before)) return waitForStreaming(view, progress, work.name);
-  if (!progress.done.includes('word')) return recordConsent(view, work);
+  if (!progress.done.includes('word')) return buildConsentStep(view, work);
   const runs = before?.role !== undefined;
   return (runs ? restartServer : clearFailures)(view, progress, work) ?? waitForStreaming(view, progress, work.name);
 }
 
-export function recordConsent(view: View, { name, consent }: Pick<ConsentedRejoin, 'name' | 'consent'>): CommandStep {
+export function buildConsentStep(
+  view: View,
+  { name, consent }: Pick<ConsentedRejoin, 'name' | 'consent'>,
+): CommandStep {
   const says = `record the consent for ${getNodeName(findNode(view, name))}: ${consent}`;
   return { do: 'run', mark: 'word', says, argv: consentArgv(view, name, consent) };
 }
@@ -154,17 +157,17 @@ function restartServer(
       last: endCommand(1, `cancelled: PostgreSQL did not stop on ${name}`),
     });
   if (!done.includes('leave')) return stopServerTemporarily(view, getNodeName(node), until);
-  if (node?.role === undefined) return allowStart(view, progress, name);
+  if (node?.role === undefined) return nextStepToAllowStart(view, progress, name);
   return progress.stopping || isStalled(progress)
     ? { do: 'run', mark: 'cancel', says: 'remove the constraint', argv: removeConstraintArgv }
     : { do: 'wait', for: `PostgreSQL has stopped on ${name}`, seconds: stallSeconds };
 }
 
 /**
- * Removes the constraint that keeps PostgreSQL stopped, but first clears any failure on the node. Otherwise Pacemaker would wait for
- * failure-timeout before it starts PostgreSQL.
+ * Returns the step that removes the constraint that keeps PostgreSQL stopped. Any failure on the node is cleared first. Otherwise Pacemaker
+ * would wait for failure-timeout before it starts PostgreSQL.
  */
-function allowStart(view: View, progress: CommandProgress, name: string): CommandStep {
+function nextStepToAllowStart(view: View, progress: CommandProgress, name: string): CommandStep {
   const hasFailed = (findNode(view, name)?.failures ?? 0) > 0;
   const says = `allow PostgreSQL to start on ${name}`;
   return (
@@ -177,7 +180,7 @@ function allowStart(view: View, progress: CommandProgress, name: string): Comman
   );
 }
 
-/** Clears the failures of the node, so that Pacemaker starts PostgreSQL again. */
+/** Returns the step that clears the node's failures, so that Pacemaker starts PostgreSQL again; undefined once that step has run. */
 export function clearFailures(
   view: View,
   { done }: CommandProgress,
@@ -210,7 +213,7 @@ export function waitForStreaming(view: View, progress: CommandProgress, name: st
         name,
         last: endCommand(1, `${name} does not stream`, 'see cfha status for the remedy'),
       })
-    : { do: 'wait', for: describeAwaitedStream(view, name, progress), seconds: stallSeconds };
+    : { do: 'wait', for: describeWaitForStreaming(view, name, progress), seconds: stallSeconds };
 }
 
 function endIfFailed(node: NodeView | undefined, { done, sinceMs }: CommandProgress): CommandStep | undefined {
@@ -226,14 +229,17 @@ function isStalled({ quietMs }: CommandProgress): boolean {
   return quietMs >= stallSeconds * 1000;
 }
 
-function describeAwaitedStream(view: View, name: string, { nowMs }: CommandProgress): string {
-  // A changed text counts as progress, so the time is rounded down to 5 s. The text then changes about as often as the node attribute.
+function describeWaitForStreaming(view: View, name: string, { nowMs }: CommandProgress): string {
+  // Each change of the returned text counts as progress, and the text depends on the time. The time is rounded down to 5 s, so that the
+  // text changes about as often as the rejoin's node attribute.
   const now = new Date(nowMs - (nowMs % 5000));
   const found = listRejoins(view, now).find(({ node }) => isSameNode(node, name));
   return found === undefined ? `${name} streams` : `${name} streams: ${formatRejoinProgress(found)}`;
 }
 
-/** Deletes the administrator's consent, which applies to one rejoin only. */
+/**
+ * Returns the step that deletes the administrator's consent, or `last` if there is none to delete. A consent applies to one rejoin only.
+ */
 function deleteConsent(
   view: View,
   { done }: CommandProgress,

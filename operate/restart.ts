@@ -27,12 +27,14 @@ import {
   type CommandProgress,
   type RegionCommand,
   refuseIf,
-  runStep,
+  buildRunStep,
 } from './region-command.ts';
 
 const statusAdvice = 'see cfha status for the remedy';
 
-/** `id`: a number that identifies this restart request, such as the current time. */
+/**
+ * Returns the command `cfha restart` for the node `name`. `id`: a number that identifies this restart request, such as the current time.
+ */
 export function restartPostgres(name: string, id: number): RegionCommand {
   return {
     plan: (view) => planRestart(view, findNode(view, name), name),
@@ -53,7 +55,7 @@ function listRestartRefusals(view: View, node: NodeView): (CommandPlan | undefin
   return [
     maintenance && refusePlan(maintenance.says, maintenance.todo),
     refuseIf(
-      !isReplicated(view),
+      !usesReplication(view),
       'the agent restarts PostgreSQL only with rep_mode=async or rep_mode=sync',
       `pcs resource restart ${view.clone}`,
     ),
@@ -71,7 +73,7 @@ function listRestartRefusals(view: View, node: NodeView): (CommandPlan | undefin
   ];
 }
 
-function isReplicated({ parameters }: View): boolean {
+function usesReplication({ parameters }: View): boolean {
   return parameters['rep_mode'] === 'async' || parameters['rep_mode'] === 'sync';
 }
 
@@ -104,18 +106,22 @@ function nextRestartStep(view: View, progress: CommandProgress, request: Restart
   if (done.includes('request')) return waitForRestart(view, progress, request);
   return stopping
     ? endCommand(1, 'interrupted; nothing was changed')
-    : runStep('request', `request the restart on ${getNodeName(node)}`, restartRequestArgv(view, node, request.id));
+    : buildRunStep(
+        'request',
+        `request the restart on ${getNodeName(node)}`,
+        restartRequestArgv(view, node, request.id),
+      );
 }
 
 function waitForRestart(view: View, progress: CommandProgress, { name, id }: RestartRequest): CommandStep {
   const node = findNode(view, name);
   const state = getAttribute(view, node, 'restart');
-  if (state === id && (progress.stopping || progress.sinceMs > requestLimitMs))
-    return runStep('withdraw', 'withdraw the request', restartRequestArgv(view, node, undefined));
+  if (state === id && (progress.stopping || progress.sinceMs > requestPickupTimeoutMs))
+    return buildRunStep('withdraw', 'withdraw the request', restartRequestArgv(view, node, undefined));
   const successor = findNewPrimary(view, progress.before, name);
   if (successor !== undefined)
     return endCommand(1, `PostgreSQL did not start on ${name}: ${successor.name} is the primary`, statusAdvice);
-  return state === `${id} done` && hasPrimaryAndStandbys(view, progress.before)
+  return state === `${id} done` && hasReplicationRecovered(view, progress.before)
     ? endCommand(0, describeSuccess(view, getNodeName(node)))
     : waitUntilLimit(progress, `PostgreSQL has restarted on ${name} and all standbys stream`, statusAdvice);
 }
@@ -130,10 +136,10 @@ function findNewPrimary(view: View, before: View, name: string): NodeView | unde
  * The time limit for the agent to accept a restart request. The next monitor reads the request, if monitors run and the agent's version
  * supports restarts.
  */
-const requestLimitMs = 60_000;
+const requestPickupTimeoutMs = 60_000;
 
 /** Returns true if there is a primary, and every standby that streamed before the restart streams again. */
-function hasPrimaryAndStandbys(view: View, before: View): boolean {
+function hasReplicationRecovered(view: View, before: View): boolean {
   const standbys = before.nodes.filter((node) => isStreaming(before, node));
   return (
     isPrimary(view, findPrimaryNode(view)) && standbys.every(({ name }) => isStreaming(view, findNode(view, name)))

@@ -59,7 +59,8 @@ async function queryNodeServer(node: string, context: ActionContext): Promise<Se
 }
 
 /**
- * Adds to a standby's state whether the standby streams. Only the primary reports that, so on any other node `state` is returned unchanged.
+ * Adds to a standby's state whether the standby streams. Only the primary reports which standbys stream. If this node is not the primary,
+ * `state` is returned unchanged.
  */
 function addStreamingState(state: ServerState, node: string, local: LocalReplication | undefined): ServerState {
   if (state.role !== 'standby' || local?.role !== 'primary') return state;

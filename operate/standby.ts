@@ -27,7 +27,10 @@ function findSuccessor(view: View, without: string): NodeView | undefined {
   return view.nodes.find((node) => node.name !== without && isStreaming(view, node));
 }
 
-/** Stops PostgreSQL on a node; if the node is the primary, a standby is promoted. */
+/**
+ * Returns the command that puts a node into Pacemaker's standby mode, which stops PostgreSQL on the node. If the node is the primary, a
+ * standby is promoted.
+ */
 export function putIntoStandby(name: string): RegionCommand {
   return {
     plan: (view) => planStandby(view, findNode(view, name), name),
@@ -53,7 +56,8 @@ function planStandby(view: View, node: NodeView | undefined, name: string): Comm
 }
 
 function nextStandbyStep(view: View, progress: CommandProgress, name: string): CommandStep {
-  if (!progress.done.includes('standby')) return setStandbyStep('standby', getNodeName(findNode(view, name)), 'on');
+  if (!progress.done.includes('standby'))
+    return buildStandbyModeStep('standby', getNodeName(findNode(view, name)), 'on');
   const primary = findPrimaryNode(view);
   const node = findNode(view, name);
   if (node?.standby === true && !isPostgresRunning(node) && isPrimary(view, primary))
@@ -65,7 +69,7 @@ function nextStandbyStep(view: View, progress: CommandProgress, name: string): C
   );
 }
 
-/** Starts PostgreSQL on a node again, as a standby. */
+/** Returns the command that takes a node out of Pacemaker's standby mode, so that PostgreSQL starts on the node again. */
 export function endStandby(name: string): RegionCommand {
   return {
     plan: (view) => planStandbyEnd(view, findNode(view, name), name),
@@ -81,14 +85,14 @@ function planStandbyEnd(view: View, node: NodeView | undefined, name: string): C
 
 function nextStandbyEndStep(view: View, progress: CommandProgress, name: string): CommandStep {
   const node = findNode(view, name);
-  if (!progress.done.includes('unstandby')) return setStandbyStep('unstandby', getNodeName(node), 'off');
+  if (!progress.done.includes('unstandby')) return buildStandbyModeStep('unstandby', getNodeName(node), 'off');
   if (isStreaming(view, node)) return endCommand(0, `${name} streams from ${getNodeName(findPrimaryNode(view))}`);
   if (isPrimary(view, node)) return endCommand(0, `${name} is the primary`);
   const now = getAttribute(view, node, 'status') === 'STOP' ? 'PostgreSQL is stopped' : 'it does not stream';
   return waitUntilLimit(progress, `${name} streams`, `${now}; see cfha status for the remedy`);
 }
 
-function setStandbyStep(mark: 'standby' | 'unstandby', node: string, value: 'on' | 'off'): CommandStep {
+function buildStandbyModeStep(mark: 'standby' | 'unstandby', node: string, value: 'on' | 'off'): CommandStep {
   const what = value === 'on' ? '--update=on' : '--delete';
   return {
     do: 'run',

@@ -3,9 +3,9 @@ import { readParameters } from '../agent/invocation.ts';
 import { OperationalError, type Exec } from '../lib/host/processes/exec.ts';
 import { createSpawnExec } from '../lib/host/processes/spawn.ts';
 import { fenceHistoryArgv, parseFenceHistory } from '../lib/pacemaker/fence-history.ts';
-import { checkReplacementSpace } from '../lib/postgres/data/data-directory.ts';
+import { inspectDataDirectoryParent } from '../lib/postgres/data/data-directory.ts';
 import { readLocalName } from '../lib/pacemaker/attributes.ts';
-import { addNodeReports } from './observation/node-reports.ts';
+import { addPeerProblemWarnings } from './observation/node-reports.ts';
 import { readOwnServer } from './observation/own-server.ts';
 import { readFenceProof } from './recorder/fence-proof.ts';
 import { formatStatus } from './status/status-text.ts';
@@ -49,7 +49,7 @@ export async function statusCommand(
 /** Returns the result of `collectStatusFacts`, with warnings about the problems that other nodes have published. */
 export async function collectRegionFacts(view: View, exec: Exec): Promise<FactsOutsideCib> {
   const [own, node] = await Promise.all([collectStatusFacts(view, exec), readLocalName(exec)]);
-  return addNodeReports(view, own, node);
+  return addPeerProblemWarnings(view, own, node);
 }
 
 /** Returns the status of a region, from the CIB and from PostgreSQL on this node. */
@@ -60,7 +60,7 @@ export async function readRegionStatus(view: View, exec: Exec): Promise<RegionSt
 /** Reads the facts of the status that are not in the CIB. Each query has its own time limit. */
 export async function collectStatusFacts(view: View, exec: Exec): Promise<FactsOutsideCib> {
   const [own, history, servers, silent] = await Promise.all([
-    measureReplication(view, exec),
+    collectPostgresFacts(view, exec),
     exec({ argv: fenceHistoryArgv, timeoutMs: answerLimitMs }),
     view.maintenance ? readServerStates(view, exec) : undefined,
     findUnresponsiveNodes(view, exec),
@@ -77,17 +77,17 @@ export async function collectStatusFacts(view: View, exec: Exec): Promise<FactsO
   };
 }
 
-async function measureReplication(view: View, exec: Exec): Promise<Omit<FactsOutsideCib, 'fencing' | 'now'>> {
+async function collectPostgresFacts(view: View, exec: Exec): Promise<Omit<FactsOutsideCib, 'fencing' | 'now'>> {
   const context = await createMonitorContext(view, exec);
   if (context === undefined) return { local: undefined, lags: [] };
   const { isHung, ...own } = await readOwnServer(context);
   const node = findNode(view, context.call.node);
   const silent = isHung && node?.role !== undefined ? { [node.name]: 'a local query timed out' } : {};
-  const warnings = [...own.warnings, ...findDeliveryWarning(context.call.node)];
+  const warnings = [...own.warnings, ...findEventDeliveryWarning(context.call.node)];
   return { ...own, silent, warnings, lags: await measureStandbyLags(view, own.local, context) };
 }
 
-function findDeliveryWarning(node: string): readonly Warning[] {
+function findEventDeliveryWarning(node: string): readonly Warning[] {
   const says = `${node} cannot deliver its events to the receiver (monitoring.events)`;
   return exists(deliveryFailureFile)
     ? [{ code: 'EVENTS_WAIT', node, says, todo: `journalctl -t cfha-status, on ${node}` }]
@@ -100,7 +100,7 @@ function findCloneObstacle({ parameters }: View): string | undefined {
     Object.fromEntries(Object.entries(parameters).map(([name, value]) => [`OCF_RESKEY_${name}`, value])),
   ).parameters;
   try {
-    return rejoin.includes('clone') ? checkReplacementSpace(pgdata).obstacle : undefined;
+    return rejoin.includes('clone') ? inspectDataDirectoryParent(pgdata).obstacle : undefined;
   } catch {
     return undefined;
   }

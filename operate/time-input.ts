@@ -30,7 +30,8 @@ const startTimePattern = /^(?:(\d{4}-\d\d-\d\d)[ T])?((?:[01]\d|2[0-3]):[0-5]\d(
 export function parseStartTime(text: string, now: number): number | undefined {
   const [, date, time = '', utc] = startTimePattern.exec(text) ?? [];
   const dayAt = (at: number) => (utc === undefined ? formatLocalTime(at) : new Date(at).toISOString()).slice(0, 10);
-  // The candidates are half a day apart, because with daylight saving time a day has 23 to 25 hours.
+  // Without a date, today and tomorrow are tried. The steps are half a day, because a step of 24 hours could skip or repeat a date when
+  // daylight saving time changes.
   const days =
     date === undefined ? [0, 0.5, 1, 1.5].map((later) => dayAt(now + later * dayMs)) : [date].filter(isCalendarDate);
   const times = days.map((day) => Date.parse(`${day}T${time}${utc === undefined ? '' : 'Z'}`));

@@ -1,7 +1,7 @@
 // cfha unlock: start a former primary that PGSQL.lock keeps stopped. To accept a loss, an administrator must give its exact number of
 // bytes.
 import { describeDivergedWal } from './status/refused-start.ts';
-import { recordConsent, waitForStreaming, listRejoinRefusals, clearFailures } from './rejoin.ts';
+import { buildConsentStep, waitForStreaming, listRejoinRefusals, clearFailures } from './rejoin.ts';
 import {
   endCommand,
   firstDefined,
@@ -20,7 +20,7 @@ import {
   type View,
 } from '../lib/pacemaker/cib/region-view.ts';
 
-/** `accept`: the accepted loss in bytes; undefined if none is accepted. */
+/** Returns the command `cfha unlock` for the node `name`. `accept`: the accepted loss in bytes; undefined if none is accepted. */
 export function unlockNode(name: string, accept: string | undefined): RegionCommand {
   return {
     plan: (view) => planUnlock(view, findNode(view, name), { name, accept }),
@@ -32,13 +32,17 @@ type UnlockRequest = { readonly name: string; readonly accept: string | undefine
 
 function planUnlock(view: View, node: NodeView | undefined, { name, accept }: UnlockRequest): CommandPlan {
   if (node?.role !== undefined) return { nothing: `PostgreSQL runs on ${name}: there is no lock` };
-  return firstDefined(...listRejoinRefusals(view, node, name)) ?? planRejoinByEvidence(view, node, accept);
+  return firstDefined(...listRejoinRefusals(view, node, name)) ?? planUnlockByRecordedDivergence(view, node, accept);
 }
 
-function planRejoinByEvidence(view: View, node: NodeView | undefined, accept: string | undefined): CommandPlan {
+function planUnlockByRecordedDivergence(
+  view: View,
+  node: NodeView | undefined,
+  accept: string | undefined,
+): CommandPlan {
   const [name, primary] = [getNodeName(node), getNodeName(findPrimaryNode(view))];
   const [what, bytes = ''] = getAttribute(view, node, 'evidence')?.split(' ') ?? [];
-  if (what !== 'diverged') return planComparison(view, node, accept);
+  if (what !== 'diverged') return planWalComparison(view, node, accept);
   const [loss = ''] = describeDivergedWal(view, node);
   if (accept === undefined)
     return refusePlan(
@@ -61,7 +65,7 @@ function planRejoinByEvidence(view: View, node: NodeView | undefined, accept: st
 }
 
 /** Returns the plan for a node without a recorded divergence: its agent compares the WAL again, and removes the lock if nothing is lost. */
-function planComparison(view: View, node: NodeView | undefined, accept: string | undefined): CommandPlan {
+function planWalComparison(view: View, node: NodeView | undefined, accept: string | undefined): CommandPlan {
   const [name, primary] = [getNodeName(node), getNodeName(findPrimaryNode(view))];
   const why = /^unknown (.*)$/.exec(getAttribute(view, node, 'evidence') ?? '')?.[1];
   if (accept !== undefined) return refusePlan(`no loss is known on ${name}`, `compare again: cfha unlock ${name}`);
@@ -76,7 +80,7 @@ function planComparison(view: View, node: NodeView | undefined, accept: string |
 
 function nextUnlockStep(view: View, progress: CommandProgress, { name, accept }: UnlockRequest): CommandStep {
   if (accept !== undefined && !progress.done.includes('word'))
-    return recordConsent(view, { name, consent: `rewind,clone accept ${accept}` });
+    return buildConsentStep(view, { name, consent: `rewind,clone accept ${accept}` });
   const last = clearFailures(view, progress, { name }) ?? waitForStreaming(view, progress, name);
   return last.do === 'end' && last.code === 0 && accept === undefined
     ? endCommand(

@@ -18,14 +18,16 @@ export type Components = Readonly<{
   packages: readonly Component[];
 }>;
 
-/** The licences in the file LICENSE of Node.js, which covers its libraries too. */
+/** The licences of Node.js and of its bundled libraries, as listed in the file LICENSE of Node.js. */
 const nodeLicences =
   'MIT AND Apache-2.0 AND BlueOak-1.0.0 AND BSD-2-Clause AND BSD-3-Clause AND ISC AND Unicode-3.0 AND Zlib';
 
-/** The entries of `process.versions` that are not libraries: Node.js itself, its interfaces, and the data of ICU. */
+/** The entries of `process.versions` that are not libraries: Node.js itself, its ABI versions, and the data of ICU. */
 const nonLibraryVersionKeys = ['node', 'modules', 'napi', 'cldr', 'tz', 'unicode'];
 
-/** Returns the running Node.js, and the npm packages in these folders. Throws if a package lacks its licence. */
+/**
+ * Returns name, version and licence of the running Node.js and of the npm packages in these folders. Throws if a package lacks its licence.
+ */
 export function readComponents(packageFolders: readonly string[]): Components {
   const notice = readFileSync(join(realpathSync(process.execPath), '../../LICENSE'), 'utf8');
   const libraries = Object.entries(process.versions).flatMap(([name, version = '']) =>

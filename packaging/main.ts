@@ -4,9 +4,9 @@ import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs'
 import { basename, join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { buildRecordName, findBuildFolder, type Architecture } from './build-record.ts';
-import { makeOfflineArchive } from './offline-archive.ts';
+import { buildOfflineArchive } from './offline-archive.ts';
 import type { PackageKind, Release } from './package-contents.ts';
-import { makeDeb, makeRpm, type ToolOptions } from './package-tools.ts';
+import { buildDeb, buildRpm, type ToolOptions } from './package-tools.ts';
 import { prepareSources, readBuildRecord } from './package-tree.ts';
 import { isCheckedOutUnchanged, readRelease, repositoryFolder } from './repository.ts';
 
@@ -22,7 +22,7 @@ const usageText = `scripts/package [deb] [rpm] [x64] [arm64] [--sign KEY] [--pac
   --quick      compress less, for tests`;
 
 const distFolder = join(repositoryFolder, 'dist');
-const packageBuilders = { deb: makeDeb, rpm: makeRpm } as const;
+const packageBuilders = { deb: buildDeb, rpm: buildRpm } as const;
 const packageKinds: readonly PackageKind[] = ['deb', 'rpm'];
 const architectures: readonly Architecture[] = ['x64', 'arm64'];
 
@@ -61,25 +61,26 @@ function parsePackageOptions(args: readonly string[]): PackageOptions | undefine
   };
 }
 
-function ensureExecutable(architecture: Architecture): void {
+/** Builds the cfha executable, unless the existing build is from the checked-out commit and no tracked file has changed. */
+function buildExecutableIfStale(architecture: Architecture): void {
   const isBuilt = existsSync(join(repositoryFolder, findBuildFolder(architecture), buildRecordName));
   if (isBuilt && isCheckedOutUnchanged(readBuildRecord(architecture).commit)) return;
   execFileSync(process.execPath, [join(repositoryFolder, 'scripts/build.ts'), architecture], { stdio: 'inherit' });
 }
 
-/** Builds the packages in the folder `work`, with `key` also the signed archive, and returns their paths. */
-function makePackageFiles(
+/** Builds the packages in the folder `work`. If `key` is set, also builds the signed tar file. Returns the paths of all built files. */
+function buildPackageFiles(
   { release, kinds, compression, key, ...options }: PackageOptions,
   work: string,
 ): readonly string[] {
   const packages = options.architectures.flatMap((architecture) => {
-    ensureExecutable(architecture);
+    buildExecutableIfStale(architecture);
     const own = join(work, architecture);
     mkdirSync(own);
     const sources = prepareSources(release, architecture, own);
     return kinds.map((kind) => packageBuilders[kind](sources, { work: own, compression }));
   });
-  return key === undefined ? packages : [...packages, ...makeOfflineArchive(packages, { release, key, work })];
+  return key === undefined ? packages : [...packages, ...buildOfflineArchive(packages, { release, key, work })];
 }
 
 function buildIntoDistFolder(options: PackageOptions): void {
@@ -87,7 +88,7 @@ function buildIntoDistFolder(options: PackageOptions): void {
   mkdirSync(distFolder, { recursive: true });
   const work = mkdtempSync(join(distFolder, '.package-'));
   try {
-    for (const file of makePackageFiles(options, work)) {
+    for (const file of buildPackageFiles(options, work)) {
       const to = join(distFolder, basename(file));
       renameSync(file, to);
       process.stdout.write(`${to}\n`);

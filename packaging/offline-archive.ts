@@ -1,4 +1,4 @@
-// Builds one signed archive for hosts without Internet access: the packages, their checksums, and the page about the installation.
+// Builds one signed archive for hosts without Internet access: the packages, their checksums, and docs/install.md.
 import { execFileSync } from 'node:child_process';
 import { hash } from 'node:crypto';
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -10,7 +10,7 @@ import { repositoryFolder } from './repository.ts';
 export type ArchiveOptions = Readonly<{ release: Release; key: string; work: string }>;
 
 /** Builds cfha-VERSION.tar and its detached signature, and returns both paths. */
-export function makeOfflineArchive(
+export function buildOfflineArchive(
   packages: readonly string[],
   { release, key, work }: ArchiveOptions,
 ): readonly string[] {

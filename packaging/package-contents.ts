@@ -8,9 +8,9 @@ export type PackagedFile = Readonly<{ path: string; from: string; mode: number }
 
 /** The folders from which the files come, besides the repository. */
 export type SourceFolders = Readonly<{
-  /** The folder with the executable and the agent. */
+  /** The folder with the executable and the launcher script. */
   build: string;
-  /** The folder with the files of `generatedNames`. */
+  /** The folder with the files of `generatedFileNames`. */
   generated: string;
   /** The folder with the output of scripts/share/main.ts. */
   share: string;
@@ -18,7 +18,7 @@ export type SourceFolders = Readonly<{
   listFiles: (folder: string) => readonly string[];
 }>;
 
-export const generatedNames = {
+export const generatedFileNames = {
   notices: 'THIRD-PARTY-NOTICES',
   sbom: 'sbom.cdx.json',
   copyright: 'copyright',
@@ -44,7 +44,7 @@ export function listPackagedFiles(
     { path: agentPath, from: `${build}/launcher`, mode: 0o755 },
     place('packaging/logrotate.conf', '/etc/logrotate.d/cfha'),
     ...placeNames(share, '/usr/share'),
-    ...placeNames(generated, '/usr/share/cfha', [generatedNames.notices, generatedNames.sbom]),
+    ...placeNames(generated, '/usr/share/cfha', [generatedFileNames.notices, generatedFileNames.sbom]),
     ...placeNames('docs/monitoring', '/usr/share/cfha/monitoring'),
     ...placeNames('packaging/ansible/roles', '/usr/share/ansible/roles'),
     ...placeNames('.', documentsFolder, ['README.md', 'CHANGELOG.md', 'CONTRIBUTING.md', 'SECURITY.md']),
@@ -54,7 +54,7 @@ export function listPackagedFiles(
   return [
     // Debian's zsh reads site-functions only below /usr/local.
     ...common.map((file) => ({ ...file, path: file.path.replace('/zsh/site-functions/', '/zsh/vendor-completions/') })),
-    ...placeNames(generated, documentsFolder, [generatedNames.copyright, generatedNames.changelog]),
+    ...placeNames(generated, documentsFolder, [generatedFileNames.copyright, generatedFileNames.changelog]),
     place('packaging/lintian-overrides', '/usr/share/lintian/overrides/cfha'),
   ];
 }
@@ -80,7 +80,7 @@ export type Release = Readonly<{ version: string; committed: Date; packager: str
 export type ReleaseVersion = Readonly<{
   /** The version in package.json. */
   version: string;
-  /** The packaged commit; undefined if that commit has the tag of the release. */
+  /** The packaged commit of a build between releases; undefined if the commit has the git tag of the release. */
   since?: Readonly<{ committed: Date; commit: string }> | undefined;
 }>;
 

@@ -19,7 +19,7 @@ export type ToolOptions = Readonly<{ work: string; compression: keyof typeof com
 
 const architectureNames = { x64: { deb: 'amd64', rpm: 'x86_64' }, arm64: { deb: 'arm64', rpm: 'aarch64' } } as const;
 
-function runTool([program = '', ...args]: readonly string[], { committed }: Release): void {
+function runPackagingTool([program = '', ...args]: readonly string[], { committed }: Release): void {
   const env = { ...process.env, SOURCE_DATE_EPOCH: String(committed.getTime() / 1000), LC_ALL: 'C' };
   execFileSync(program, args, { env, stdio: ['ignore', 'ignore', 'pipe'] });
 }
@@ -29,7 +29,7 @@ function setFileTimes(tree: string, { committed }: Release): void {
 }
 
 /** Builds the .deb, and returns its path. */
-export function makeDeb(
+export function buildDeb(
   { release, files: { deb: files }, ...sources }: PackageSources,
   { work, compression }: ToolOptions,
 ): string {
@@ -50,12 +50,15 @@ export function makeDeb(
   writeFileSync(join(tree, 'DEBIAN/prerm'), prermScript, { mode: 0o755 });
   setFileTimes(tree, release);
   const path = join(work, `cfha_${release.version}_${architecture}.deb`);
-  runTool(['dpkg-deb', '--root-owner-group', ...compressions[compression].deb, '--build', tree, path], release);
+  runPackagingTool(
+    ['dpkg-deb', '--root-owner-group', ...compressions[compression].deb, '--build', tree, path],
+    release,
+  );
   return path;
 }
 
 /** Builds the .rpm, and returns its path. */
-export function makeRpm(
+export function buildRpm(
   { release, licence, files: { rpm: files }, ...sources }: PackageSources,
   { work, compression }: ToolOptions,
 ): string {
@@ -75,7 +78,7 @@ export function makeRpm(
     clamp_mtime_to_source_date_epoch: '1',
   };
   const options = Object.entries(defines).flatMap(([macro, value]) => ['--define', `${macro} ${value}`]);
-  runTool(
+  runPackagingTool(
     [
       'rpmbuild',
       '-bb',

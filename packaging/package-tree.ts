@@ -8,7 +8,7 @@ import { readComponents } from './components.ts';
 import { formatDebianChangelog } from './deb.ts';
 import { combineLicences, formatCopyrightFile, formatThirdPartyNotices } from './notices.ts';
 import {
-  generatedNames,
+  generatedFileNames,
   listPackagedFiles,
   type PackagedFile,
   type PackageKind,
@@ -40,10 +40,10 @@ export function prepareSources(release: Release, architecture: Architecture, wor
   const record = readBuildRecord(architecture);
   const components = readComponents(record.packageFolders.map((folder) => join(repositoryFolder, folder)));
   const contents = {
-    [generatedNames.notices]: formatThirdPartyNotices(components),
-    [generatedNames.sbom]: formatSbom({ version, committed, record, components }),
-    [generatedNames.copyright]: formatCopyrightFile(components, committed.getUTCFullYear()),
-    [generatedNames.changelog]: gzipSync(formatDebianChangelog(release), { level: 9 }),
+    [generatedFileNames.notices]: formatThirdPartyNotices(components),
+    [generatedFileNames.sbom]: formatSbom({ version, committed, record, components }),
+    [generatedFileNames.copyright]: formatCopyrightFile(components, committed.getUTCFullYear()),
+    [generatedFileNames.changelog]: gzipSync(formatDebianChangelog(release), { level: 9 }),
   };
   for (const [name, content] of Object.entries(contents)) writeFileSync(join(work, name), content);
   const share = join(work, 'share');
@@ -58,7 +58,7 @@ export function prepareSources(release: Release, architecture: Architecture, wor
   };
 }
 
-/** Returns the files below a folder, relative to it. Python's caches, which a run of the Ansible role leaves, are left out. */
+/** Returns the files below a folder, relative to it. Skips the `__pycache__` folders that a run of the Ansible role creates. */
 function listFiles(folder: string): readonly string[] {
   const root = resolve(repositoryFolder, folder);
   return readdirSync(root, { recursive: true, withFileTypes: true })

@@ -16,7 +16,10 @@ function formatFileEntry(file: PackagedFile): string {
   return `${selectFileDirective(file)}%attr(${file.mode.toString(8).padStart(4, '0')}, root, root) ${file.path}`;
 }
 
-/** rpm itself marks the files below /usr/share/doc and /usr/share/man as documentation. */
+/**
+ * Returns `%config`, `%license` or no directive for a file. `%doc` is not needed: rpm adds it for files below /usr/share/doc and
+ * /usr/share/man.
+ */
 function selectFileDirective(file: PackagedFile): string {
   if (isConfigurationFile(file)) return '%config(noreplace) ';
   return /\/(LICENSE|THIRD-PARTY-NOTICES)$/.test(file.path) ? '%license ' : '';

@@ -94,8 +94,8 @@ async function bundlePrograms(outdir: string): Promise<BuildRecord> {
     define: {
       // The bundle is CommonJS, which lacks import.meta.url. yargs needs that value.
       'import.meta.url': 'cfhaUrl',
-      // The package pg calls `new Response` to detect Cloudflare. The real class would load Node's fetch implementation, and add 48 ms to
-      // each start.
+      // The package pg calls `new Response` to detect Cloudflare. The build replaces the class by undefined, because the real class would
+      // load Node's fetch implementation, and add 48 ms to each start.
       Response: 'undefined',
       CFHA_VERSION: JSON.stringify(version),
       CFHA_COMMIT: JSON.stringify(commit),
@@ -111,10 +111,10 @@ async function bundlePrograms(outdir: string): Promise<BuildRecord> {
     }),
     build({ ...options, entryPoints: { cfha: join(repositoryFolder, 'cli/main.ts') }, plugins: [lazyCryptoPlugin] }),
   ]);
-  return { commit, ...describeBundles(results.flatMap(({ metafile }) => Object.entries(metafile.outputs))) };
+  return { commit, ...collectBundleMetadata(results.flatMap(({ metafile }) => Object.entries(metafile.outputs))) };
 }
 
-function describeBundles(outputs: readonly [string, Metafile['outputs'][string]][]): Omit<BuildRecord, 'commit'> {
+function collectBundleMetadata(outputs: readonly [string, Metafile['outputs'][string]][]): Omit<BuildRecord, 'commit'> {
   const sources = outputs.flatMap(([, { inputs }]) => Object.entries(inputs));
   const hashes = outputs.map(
     ([path]) => [basename(path), hash('sha256', readFileSync(join(repositoryFolder, path)))] as const,
@@ -126,7 +126,8 @@ function describeBundles(outputs: readonly [string, Metafile['outputs'][string]]
 }
 
 function stripExecutable({ path, strip }: TargetNode, to: string): void {
-  // Node.js leaves arbitrary bytes in the section .comment when it adds the program, and rpmlint cannot read those bytes.
+  // Node.js leaves arbitrary bytes in the section .comment when it embeds cfha's code in the executable, and rpmlint cannot read those
+  // bytes.
   execFileSync(strip, ['--remove-section=.comment', '-o', to, path], { stdio: 'inherit' });
   if (architecture !== 'x64') return;
   const bytes = readFileSync(to);

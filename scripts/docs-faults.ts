@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { formatAnchor } from '../operate/messages/documented-message.ts';
 import { staticChecks } from '../verify/static/checks.ts';
 import { regionDrills } from '../verify/region/drills/order.ts';
-import { faultGroups, type FaultCover } from './faults.ts';
+import { faultGroups, type FaultCoverage } from './faults.ts';
 
 export type FormatTable = (head: readonly string[], rows: readonly (readonly string[])[]) => string;
 
@@ -16,7 +16,7 @@ function replaceSection(page: string, name: string, text: string): string {
   return `${before}${begin}\n${text}\n${end}${after}`;
 }
 
-const requiredFactLabels = {
+const checkInputLabels = {
   configuration: 'a CIB',
   status: 'a CIB with status',
   nodes: 'the nodes',
@@ -25,7 +25,7 @@ const requiredFactLabels = {
 
 function formatChecksTable(table: FormatTable): string {
   const rows = staticChecks.map(({ code, severity, asks, says, source, remedy }) => [
-    ...[formatAnchor(code), severity, requiredFactLabels[asks], says, source, remedy].map((cell) =>
+    ...[formatAnchor(code), severity, checkInputLabels[asks], says, source, remedy].map((cell) =>
       cell.replaceAll('|', '\\|'),
     ),
   ]);
@@ -49,7 +49,7 @@ export function formatVerifyPage(table: FormatTable): string {
   return replaceSection(replaceSection(page, 'checks', formatChecksTable(table)), 'drills', formatDrillsTable(table));
 }
 
-function formatFaultCover(answer: FaultCover): string {
+function formatFaultCoverage(answer: FaultCoverage): string {
   if ('drill' in answer) return `drill [\`${answer.drill}\`](verify.md)`;
   return 'check' in answer
     ? `check \`${answer.check}\``
@@ -61,7 +61,7 @@ export function formatFaultsPage(table: FormatTable): string {
     const rows = faults.map(({ n, fault, answers, without }) => [
       String(n),
       fault,
-      [...answers.map(formatFaultCover), ...(without === undefined ? [] : [`_${without}_`])].join('; '),
+      [...answers.map(formatFaultCoverage), ...(without === undefined ? [] : [`_${without}_`])].join('; '),
     ]);
     return `## ${title}\n\n${table(['', 'fault', 'covered by'], rows)}`;
   });

@@ -54,7 +54,7 @@ ${formatTable(['alert', 'severity', 'meaning', 'condition and duration', 'drill'
  * Returns the rule file. Strings are quoted as JSON, which is valid YAML.
  * https://prometheus.io/docs/prometheus/latest/configuration/alerting_rules/
  */
-export function formatRuleFile(): string {
+export function formatPrometheusRules(): string {
   const rules = Object.entries(alerts).flatMap(([name, { severity, seconds, when, says, code }]) => [
     `      - alert: ${name}`,
     `        expr: ${JSON.stringify(when)}`,

@@ -10,6 +10,7 @@ export const dynamicTags = {
   pltRelocations: 23,
 } as const;
 
+/** A program header. `at`: the header's own offset in the file. `offset`, `address`, `size`: its fields p_offset, p_vaddr and p_filesz. */
 export type Segment = Readonly<{
   at: number;
   type: number;

@@ -1,26 +1,27 @@
-// Lists the faults that a region can have. Each entry names the drills, checks and tests that cover the fault, or why it is not covered.
-// docs/faults.md is generated from this list.
-export type FaultCover =
+// Lists the faults that a region can have. Each entry names the drills, checks and tests that cover the fault, or gives the reason why none
+// does. docs/faults.md is generated from this list.
+/** A drill, a static check or a test that covers a fault. `says`: text from the test's file that identifies the test. */
+export type FaultCoverage =
   { readonly drill: string } | { readonly check: string } | { readonly test: string; readonly says: string };
 
 export type Fault = {
   readonly n: number;
   readonly fault: string;
-  readonly answers: readonly FaultCover[];
+  readonly answers: readonly FaultCoverage[];
   /** Why the fault is not covered, or only in part. */
   readonly without?: string;
 };
 
-const drill = (name: string): FaultCover => ({ drill: name });
-const check = (code: string): FaultCover => ({ check: code });
-const test = (file: string, says: string): FaultCover => ({ test: `test/${file}`, says });
-type CoverageArguments = readonly [answers: readonly FaultCover[], without?: string];
+const drill = (name: string): FaultCoverage => ({ drill: name });
+const check = (code: string): FaultCoverage => ({ check: code });
+const test = (file: string, says: string): FaultCoverage => ({ test: `test/${file}`, says });
+type CoverageArguments = readonly [answers: readonly FaultCoverage[], without?: string];
 const fault = (n: number, title: string, ...[answers, without]: CoverageArguments): Fault => ({
   ...{ n, fault: title, answers },
   ...(without === undefined ? {} : { without }),
 });
 
-const simulationTest = (says: string): FaultCover => test('simulation/schedule.ts', says);
+const simulationTest = (says: string): FaultCoverage => test('simulation/schedule.ts', says);
 
 const processFaults: readonly Fault[] = [
   fault(1, 'the primary’s postmaster is killed (SIGKILL)', [

@@ -3,7 +3,7 @@
 // library, and this script writes a replacement for that function into the executable. docs/decisions/0001-one-sealed-executable.md
 import { executeFlag, loadSegmentType, parseElf, dynamicTags, type ElfFile } from './elf.ts';
 
-const atomicDependency = { library: 'libatomic.so.1', symbol: '__atomic_compare_exchange' };
+const libatomicDependency = { library: 'libatomic.so.1', symbol: '__atomic_compare_exchange' };
 
 // bool __atomic_compare_exchange(size_t size, void *at, void *expected, void *desired, int, int), for size 8:
 // every caller in Node 26 (V8's tables of code pointers) uses that size. Another size ends the process with SIGILL.
@@ -30,15 +30,16 @@ const jumpSlotRelocation = 7;
 export function removeLibatomic(elf: Buffer): void {
   const file = parseElf(elf);
   const needed = file.entries.filter((entry) => entry.tag === dynamicTags.needed);
-  const index = needed.findIndex((entry) => file.text(entry.value) === atomicDependency.library);
+  const index = needed.findIndex((entry) => file.text(entry.value) === libatomicDependency.library);
   const [entry, other] = [needed[index], needed[index + 1]];
   if (entry === undefined) return;
   if (elf.readUInt16LE(18) !== 62)
-    throw new Error(`${atomicDependency.library} is needed, but the executable is not for x86-64`);
-  if (other === undefined) throw new Error(`no library is needed after ${atomicDependency.library}`);
+    throw new Error(`${libatomicDependency.library} is needed, but the executable is not for x86-64`);
+  if (other === undefined) throw new Error(`no library is needed after ${libatomicDependency.library}`);
   redirectAtomicCalls(file, writeReplacementCode(file));
   replaceVersionRequirement(file);
-  // libatomic's DT_NEEDED entry is overwritten with the name of another required library. The loader loads that library once.
+  // libatomic's DT_NEEDED entry is overwritten with the name of another required library. The duplicate entry is harmless: the loader loads
+  // each library only once.
   elf.writeBigUInt64LE(BigInt(other.value), entry.at + 8);
 }
 
@@ -67,10 +68,10 @@ function redirectAtomicCalls(file: ElfFile, address: number): void {
   const readSymbolName = (at: number): string =>
     text(elf.readUInt32LE(fileOffset(readTag(dynamicTags.symbols)) + elf.readUInt32LE(at + 12) * 24));
   const ours = all.filter(
-    (at) => elf.readUInt32LE(at + 8) === jumpSlotRelocation && readSymbolName(at) === atomicDependency.symbol,
+    (at) => elf.readUInt32LE(at + 8) === jumpSlotRelocation && readSymbolName(at) === libatomicDependency.symbol,
   );
   const [at] = ours;
-  if (at === undefined) throw new Error(`${atomicDependency.symbol} is not called as expected`);
+  if (at === undefined) throw new Error(`${libatomicDependency.symbol} is not called as expected`);
   elf.writeBigUInt64LE(BigInt(address), fileOffset(word(at)));
   elf.writeBigUInt64LE(0n, at + 8); // R_X86_64_NONE
 }
@@ -83,11 +84,11 @@ function replaceVersionRequirement({ elf, fileOffset, readTag, text }: ElfFile):
   let at = fileOffset(readTag(versionNeedsTag));
   const records = [at];
   for (let next = elf.readUInt32LE(at + 12); next > 0; next = elf.readUInt32LE(at + 12)) records.push((at += next));
-  const isAtomic = (record: number): boolean => text(elf.readUInt32LE(record + 4)) === atomicDependency.library;
+  const isAtomic = (record: number): boolean => text(elf.readUInt32LE(record + 4)) === libatomicDependency.library;
   const [ours, other] = [records.find(isAtomic), records.find((record) => !isAtomic(record))];
   if (ours === undefined || other === undefined) throw new Error('the versions of the libraries are not as expected');
   if (elf.readUInt16LE(ours + 2) !== 1)
-    throw new Error(`more than one version of ${atomicDependency.library} is needed`);
+    throw new Error(`more than one version of ${libatomicDependency.library} is needed`);
   elf.copy(elf, ours + 4, other + 4, other + 8);
   const [ourVersion, otherVersion] = [ours + elf.readUInt32LE(ours + 8), other + elf.readUInt32LE(other + 8)];
   elf.copy(elf, ourVersion, otherVersion, otherVersion + 4); // hash

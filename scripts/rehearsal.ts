@@ -1,5 +1,5 @@
-// The build runs the agent once before it makes the start-up snapshot (cli/entry.ts). This file simulates what the agent then needs: a data
-// directory, a postmaster, a PostgreSQL that answers two queries, and a cibadmin.
+// The build runs the agent's monitor before it takes the start-up snapshot (cli/entry.ts). That run is called the rehearsal. This file
+// simulates what the agent then needs: a data directory, a postmaster, a PostgreSQL that answers two queries, and a cibadmin.
 // https://www.postgresql.org/docs/current/protocol-message-formats.html
 import { spawn } from 'node:child_process';
 import { copyFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -73,18 +73,18 @@ function formatCib(): string {
     ([name, { reboot }]) =>
       `<node_state uname="${name}" in_ccm="true" crmd="online" join="member" expected="member">
 <transient_attributes>${pairs(reboot)}</transient_attributes>
-<lrm><lrm_resources><lrm_resource id="pgsql">${formatOperations(name)}</lrm_resource></lrm_resources></lrm></node_state>`,
+<lrm><lrm_resources><lrm_resource id="pgsql">${formatOperationHistory(name)}</lrm_resource></lrm_resources></lrm></node_state>`,
   );
   return `<cib have-quorum="1"><configuration><crm_config/><nodes>${configured.join('')}</nodes></configuration>
 <status>${states.join('')}</status></cib>\n`;
 }
 
-function formatOperations(node: string): string {
+function formatOperationHistory(node: string): string {
   const done = node === 'primary' ? ['start', 'promote'] : ['start'];
   return done.map((name, n) => `<lrm_rsc_op operation="${name}" call-id="${n + 1}" rc-code="0"/>`).join('');
 }
 
-const columnTypes = { string: 25, boolean: 16, number: 23, object: 25 } as const; // text, bool, int4
+const typeOidsByJsType = { string: 25, boolean: 16, number: 23, object: 25 } as const; // text, bool, int4
 
 function formatProtocolMessage(type: string, ...parts: readonly Buffer[]): Buffer {
   const body = Buffer.concat(parts);
@@ -110,7 +110,7 @@ function formatQueryAnswer(row: ServerRow): readonly Buffer[] {
       encodeText(name),
       int32(0),
       int16(0),
-      int32(columnTypes[typeof value as keyof typeof columnTypes]),
+      int32(typeOidsByJsType[typeof value as keyof typeof typeOidsByJsType]),
       int16(-1),
       int32(-1),
       int16(0),
@@ -130,8 +130,8 @@ function formatQueryAnswer(row: ServerRow): readonly Buffer[] {
 }
 
 /**
- * Serves one client of the simulated PostgreSQL: answers the startup message and the query, then closes. The code assumes that each message
- * arrives in one piece.
+ * Serves one client of the simulated PostgreSQL: answers the startup message and the query, then closes the connection. The code assumes
+ * that each message arrives in one piece.
  */
 function answerClient(socket: Socket, row: ServerRow): void {
   socket.once('data', () => {

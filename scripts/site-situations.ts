@@ -1,16 +1,17 @@
-// Generates docs/site-situations.md: runs the site rules on simulated sites, and draws the transitions between situations.
+// Generates docs/site-situations.md: runs the site rules on simulated sites, and draws the transitions between situations. A situation is
+// the state of both sites, as one site sees it.
 import type { Facts, Step } from '../sites/rules/facts.ts';
 import { findSituation, type Situation } from '../sites/rules/classification.ts';
 import { decideSiteSteps, rulesBySituation } from '../sites/rules/situations.ts';
 import { allSay, aPrimary, aStandby, silent } from '../test/unit/sites/pretend-sites.ts';
-import { formatDiagram, type Edge } from './state-diagrams.ts';
+import { formatMermaidDiagram, type Edge } from './state-diagrams.ts';
 import type { FormatTable } from './docs-faults.ts';
 
 /** An event that changes what a site observes, such as the loss of the other site. */
 type SiteEvent = Readonly<{ label: string; changes: Partial<Facts> }>;
 /**
  * The initial state of a simulated site, and the events that happen to that site. After each event the site runs its look-decide-act loop
- * `maxLooks` times.
+ * `looksPerEvent` times.
  */
 type Scenario = readonly [site: Facts, ...events: readonly SiteEvent[]];
 
@@ -74,7 +75,7 @@ function applyStep(facts: Facts, step: Step): Facts {
   }
 }
 
-const maxLooks = 5;
+const looksPerEvent = 5;
 const describeSteps = (steps: readonly Step[]): string =>
   [...new Set(steps.map((step) => step.do))].filter((words) => words !== 'save state' && words !== 'wait').join(', ');
 
@@ -91,7 +92,7 @@ function simulateScenario([site, ...events]: Scenario, examples: Map<Situation, 
   enter(site, '');
   for (const { label, changes } of [createEvent('', {}), ...events]) {
     enter({ ...facts, ...changes }, label);
-    for (let look = 0; look < maxLooks; look++) {
+    for (let look = 0; look < looksPerEvent; look++) {
       const { steps } = decideSiteSteps(facts);
       enter(steps.reduce(applyStep, facts), describeSteps(steps) || 'counted');
     }
@@ -99,7 +100,7 @@ function simulateScenario([site, ...events]: Scenario, examples: Map<Situation, 
   return edges;
 }
 
-const formatCells = (facts: Facts): readonly string[] => {
+const formatStepAndLogCells = (facts: Facts): readonly string[] => {
   const { steps, log } = decideSiteSteps(facts);
   return [
     steps.map((step) => step.do).join(', ') || 'none',
@@ -111,7 +112,7 @@ const formatCells = (facts: Facts): readonly string[] => {
 export function formatSituationsPage(formatTable: FormatTable): string {
   const examples = new Map<Situation, Facts>();
   const [withWitnesses = '', without = ''] = [scenariosWithWitnesses, scenariosWithoutWitnesses].map((scenarios) =>
-    formatDiagram(scenarios.flatMap((scenario) => simulateScenario(scenario, examples))),
+    formatMermaidDiagram(scenarios.flatMap((scenario) => simulateScenario(scenario, examples))),
   );
   const missing = Object.keys(rulesBySituation).filter((name) => !examples.has(name as Situation));
   if (missing.length > 0)
@@ -136,6 +137,6 @@ ${without}
 
 ${formatTable(
   ['situation', 'steps', 'log'],
-  [...examples].map(([name, facts]) => [name, ...formatCells(facts)]),
+  [...examples].map(([name, facts]) => [name, ...formatStepAndLogCells(facts)]),
 )}`;
 }

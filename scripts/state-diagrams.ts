@@ -7,19 +7,19 @@ import { aCall, aSnapshotOfEachState, PretendRegion } from '../test/unit/agent/p
 
 export type Edge = Readonly<{ from: string; to: string; label: string }>;
 
-const formatId = (name: string): string => name.replaceAll(' ', '_');
+const formatMermaidId = (name: string): string => name.replaceAll(' ', '_');
 
 /** Returns a Mermaid state diagram. Edges between the same two states become one arrow. `notes` adds a second line of text to a state. */
-export function formatDiagram(edges: readonly Edge[], notes: Readonly<Record<string, string>> = {}): string {
+export function formatMermaidDiagram(edges: readonly Edge[], notes: Readonly<Record<string, string>> = {}): string {
   const states = [...new Set(edges.flatMap(({ from, to }) => [from, to]))];
   const arrows = new Map<string, Set<string>>();
   for (const { from, to, label } of edges) {
-    const arrow = `${formatId(from)} --> ${formatId(to)}`;
+    const arrow = `${formatMermaidId(from)} --> ${formatMermaidId(to)}`;
     arrows.set(arrow, (arrows.get(arrow) ?? new Set()).add(label));
   }
   const lines = [
-    ...states.map((name) => `${formatId(name)} : ${name}`),
-    ...states.flatMap((name) => (notes[name] === undefined ? [] : [`${formatId(name)} : ${notes[name]}`])),
+    ...states.map((name) => `${formatMermaidId(name)} : ${name}`),
+    ...states.flatMap((name) => (notes[name] === undefined ? [] : [`${formatMermaidId(name)} : ${notes[name]}`])),
     ...[...arrows].map(([arrow, labels]) => `${arrow} : ${[...labels].join(', ')}`),
   ];
   return `\`\`\`mermaid\nstateDiagram-v2\n${lines.map((line) => `  ${line}\n`).join('')}\`\`\`\n`;
@@ -47,7 +47,10 @@ async function simulateAction(
   return { states, code: exitCodes[exit].code };
 }
 
-/** Returns the diagram of PostgreSQL's states and of the agent's actions that change them. The region is healthy and has rep_mode=async. */
+/**
+ * Returns the diagram of PostgreSQL's states and of the agent's actions that change them. The simulated region is healthy and has
+ * rep_mode=async.
+ */
 export async function drawAgentDiagram(): Promise<string> {
   const edges: Edge[] = [];
   const notes: Record<string, string> = {};
@@ -60,5 +63,5 @@ export async function drawAgentDiagram(): Promise<string> {
     const different = new Set((await Promise.all(codes)).map(({ code }) => code));
     notes[state] = `monitor returns ${[...different].join(' or ')}`;
   }
-  return formatDiagram(edges, notes);
+  return formatMermaidDiagram(edges, notes);
 }

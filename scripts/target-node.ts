@@ -15,7 +15,7 @@ export type TargetNode = Readonly<{
 
 const repositoryFolder = join(import.meta.dirname, '..');
 
-/** The command that runs an arm64 program on another architecture, with Debian's libraries for cross-compilers. */
+/** The command that runs an arm64 program on another architecture, with the arm64 libraries of Debian's cross-compilation packages. */
 export const arm64Emulator = ['qemu-aarch64', '-L', '/usr/aarch64-linux-gnu'] as const;
 
 /** Returns the Node.js binary for `architecture`, which is a value of `process.arch`. `scratch` is an empty folder for a download. */

@@ -55,7 +55,7 @@ export async function removeCommand(
   const cfha = findOwnExecutable();
   if (cfha === undefined || !terminal.root)
     return printRefusal(terminal, 'remove needs root and the built executable: run sudo cfha sites remove');
-  if (!(await askToContinue(yes, terminal, removalConsequences))) return 2;
+  if (!(await askToContinue(yes, terminal, removalWarningText))) return 2;
   return runReportingErrors(terminal, async () => {
     const exec = createSpawnExec();
     const dropSlot = async (): Promise<void> => {
@@ -74,7 +74,10 @@ export async function removeCommand(
   });
 }
 
-/** Prints the secret for one witness to standard output. The command runs on a site, which has the sites' common secret. */
+/**
+ * Prints the secret for one witness to standard output. The command must run on a site, because it derives that secret from the secret that
+ * both sites share.
+ */
 export function witnessSecretCommand(host: string, options: ConfigOption, terminal: CommandTerminal): number {
   const found = readPairHost(options, terminal);
   if (found === undefined) return 2;
@@ -90,7 +93,7 @@ export function witnessSecretCommand(host: string, options: ConfigOption, termin
   return 0;
 }
 
-const removalConsequences = `This host leaves the pair: cfha no longer promotes it, and all clients can reach its PostgreSQL port, even on a standby.
+const removalWarningText = `This host leaves the pair: cfha no longer promotes it, and all clients can reach its PostgreSQL port, even on a standby.
 PostgreSQL and its data stay as they are. Run the command on the other hosts of the pair as well.`;
 
 export async function statusCommand(

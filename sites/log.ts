@@ -12,7 +12,7 @@ export function createFileLog(name: string, folder = logFolder): LogSink {
     try {
       appendToLog(`${folder}/${name}.log`, formatLogLine(line, new Date()));
     } catch {
-      // the caller prints the line as well, so it is not lost
+      // the caller also prints the line to the terminal, so a failed write does not lose it
     }
   };
 }

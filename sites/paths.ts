@@ -2,7 +2,10 @@
 export const stateFolder = '/var/lib/cfha';
 export const stateFile = `${stateFolder}/global.json`;
 export const voterFile = `${stateFolder}/global-keeper.json`;
-/** This file exists while pg_rewind runs, and remains after an interruption. The data are then inconsistent and need a base backup. */
+/**
+ * This file exists while pg_rewind runs, and remains after an interruption. After such an interruption the data are inconsistent, and a
+ * base backup must replace them.
+ */
 export const rewindMarkFile = `${stateFolder}/global-rewinding`;
 /** The lock file of a site. A program takes this lock before changing the site, so that only one program changes the site at a time. */
 export const lockFile = '/run/cfha-global/lock';

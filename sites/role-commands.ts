@@ -1,6 +1,6 @@
 // The commands that change the role of a site: `cfha sites rejoin`, `failover` and `switchover`.
 // This file also has the internal commands that the other site calls over ssh.
-import { parseBackupDescription, receiveBackup, requireBackupFolder } from './commands/failback-folder.ts';
+import { parseBackupDescription, receiveBackup, prepareBackupFolder } from './commands/failback-folder.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { getStandardInput } from '../lib/host/files/open-file.ts';
 import { wakeWatch } from './site/saved-state.ts';
@@ -12,7 +12,7 @@ import { handOverPrimary, rejoinOtherSite, switchOverToSite, resumeAsPrimary } f
 import { runAtSite, type ConfigOption } from './site-command.ts';
 import { askToContinue, type Terminal } from '../lib/host/terminal.ts';
 
-type RoleTerminal = Terminal & { readonly root: boolean };
+type RoleCommandTerminal = Terminal & { readonly root: boolean };
 
 const logName = 'cfha-global';
 
@@ -20,7 +20,8 @@ const logName = 'cfha-global';
 type SiteWork = (site: Site) => Promise<number>;
 
 /**
- * Wraps `work` so that it runs with the site's lock. The watch renews no lease meanwhile, so an open gate closes when the lease expires.
+ * Wraps `work` so that it runs with the site's lock. While `work` holds the lock, the watch cannot renew the lease, so an open gate closes
+ * when the lease expires.
  */
 function wrapWithSiteLock(name: string, work: SiteWork): SiteWork {
   return async (site) => {
@@ -43,7 +44,7 @@ function wrapWithSiteLock(name: string, work: SiteWork): SiteWork {
 
 export async function rejoinCommand(
   { clone, yes, ...options }: ConfigOption & { clone: boolean; yes: boolean },
-  terminal: RoleTerminal,
+  terminal: RoleCommandTerminal,
 ): Promise<number> {
   const what =
     'This site becomes a standby of the other site. Changes that only this site has are lost from the database; their WAL is preserved next to the data directory.';
@@ -57,7 +58,7 @@ export async function rejoinCommand(
 
 export async function failoverCommand(
   { acceptLoss, yes, ...options }: ConfigOption & { acceptLoss: boolean; yes: boolean },
-  terminal: RoleTerminal,
+  terminal: RoleCommandTerminal,
 ): Promise<number> {
   const choice = { acceptLoss, stopping: terminal.stopping };
   const what = `This standby becomes the primary. Changes that the other site has not sent are lost.
@@ -75,7 +76,7 @@ Without witnesses, first make sure that the other site is off. If the other site
 
 export async function switchoverCommand(
   { yes, ...options }: ConfigOption & { yes: boolean },
-  terminal: RoleTerminal,
+  terminal: RoleCommandTerminal,
 ): Promise<number> {
   const what =
     'The primary closes its port and stops, then this site is promoted. Clients wait a few seconds. No data are lost.';
@@ -95,7 +96,7 @@ export async function switchoverCommand(
  */
 export function receiveBackupCommand(
   { bytes, about, ...options }: ConfigOption & { bytes: number | undefined; about: string | undefined },
-  terminal: RoleTerminal,
+  terminal: RoleCommandTerminal,
 ): Promise<number> {
   return runAtSite(options, terminal, {
     log: logName,
@@ -105,15 +106,22 @@ export function receiveBackupCommand(
       const described = about === undefined ? undefined : parseBackupDescription(about);
       if (described === undefined && bytes === undefined)
         throw new OperationalError('receive-backup needs the option --bytes or --about');
-      if (described === undefined) requireBackupFolder(spec, bytes ?? 0);
+      if (described === undefined) prepareBackupFolder(spec, bytes ?? 0);
       else await receiveBackup(spec, described, getStandardInput());
       return 0;
     },
   });
 }
 
-/** Runs a part of a switchover for the other site: `hand-over` stops this primary, and `take-back` starts this primary again. */
-export function switchoverStepCommand(name: string, options: ConfigOption, terminal: RoleTerminal): Promise<number> {
+/**
+ * Runs the primary's part of a switchover, which the standby site requests over ssh: `hand-over` stops this primary, and `take-back` starts
+ * this primary again.
+ */
+export function switchoverStepCommand(
+  name: string,
+  options: ConfigOption,
+  terminal: RoleCommandTerminal,
+): Promise<number> {
   const work = wrapWithSiteLock(name, (site) =>
     name === 'hand-over' ? handOverPrimary(site, terminal.out) : resumeAsPrimary(site),
   );

@@ -10,6 +10,7 @@ import { watchSite } from './site/watch.ts';
 import { timeOfDayMs } from '../lib/host/clock.ts';
 import { runAtSite, readPairHost, printRefusal, type ConfigOption, type CommandTerminal } from './site-command.ts';
 
+/** Runs the command of one systemd unit of the pair. `name`: `watch`, `keeper` (the voter), `prune`, or the gate's command. */
 export async function serviceCommand(name: string, options: ConfigOption, terminal: CommandTerminal): Promise<number> {
   return name === 'keeper'
     ? runReportingErrors(terminal, () => serveOwnVoter(options, terminal))

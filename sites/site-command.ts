@@ -30,14 +30,14 @@ export function printRefusal({ err }: Pick<CommandTerminal, 'err'>, text: string
   return 2;
 }
 
-/** Runs a command that needs root and one of the two sites. Returns the command's exit code. Errors are printed and logged. */
+/** Runs a command that must run as root on one of the two sites. Returns the command's exit code. Errors are printed and logged. */
 export async function runAtSite(
   options: ConfigOption,
   terminal: CommandTerminal,
   { log, work }: { log: string; work: (site: Site) => Promise<number> },
 ): Promise<number> {
   return runReportingErrors(terminal, async () => {
-    const site = await findSite(options, terminal, log);
+    const site = await loadOwnSite(options, terminal, log);
     if (site === undefined) return 2;
     try {
       return await work(site);
@@ -50,7 +50,7 @@ export async function runAtSite(
 }
 
 /** Returns the site that this host is. If this host is no site, or the caller is not root, prints the reason and returns undefined. */
-async function findSite(options: ConfigOption, terminal: CommandTerminal, name: string): Promise<Site | undefined> {
+async function loadOwnSite(options: ConfigOption, terminal: CommandTerminal, name: string): Promise<Site | undefined> {
   const found = readPairHost(options, terminal);
   if (found === undefined) return undefined;
   const { site, spec } = found;

@@ -35,9 +35,10 @@ export function expectOnlineAndUnpaused({ nodes, maintenance }: View): void {
   if (maintenance) throw new OperationalError('the region is paused. End the pause: cfha resume');
 }
 
-const isStopped = ({ nodes }: View): boolean =>
+const isRegionStopped = ({ nodes }: View): boolean =>
   nodes.every(({ online, role, pendingOperation }) => online && role === undefined && pendingOperation === undefined);
-const changeCloneArgv = ({ clone }: View, ...options: readonly string[]): Argv => [
+/** Returns a `crm_resource` command for Pacemaker's clone resource of PostgreSQL. */
+const cloneResourceArgv = ({ clone }: View, ...options: readonly string[]): Argv => [
   'crm_resource',
   `--resource=${clone}`,
   ...options,
@@ -50,9 +51,9 @@ export function createRegionStopStep(region: ConnectedRegion, on: string): Step 
     await runOn(
       region,
       on,
-      changeCloneArgv(view, '--meta', '--set-parameter=target-role', '--parameter-value=Stopped'),
+      cloneResourceArgv(view, '--meta', '--set-parameter=target-role', '--parameter-value=Stopped'),
     );
-    await waitUntil(region, 'PostgreSQL is stopped on all nodes', async () => isStopped(await readView(region)));
+    await waitUntil(region, 'PostgreSQL is stopped on all nodes', async () => isRegionStopped(await readView(region)));
   });
 }
 
@@ -67,7 +68,7 @@ export function createStepWhileStopped(
 ): Step {
   return createStep(says, async () => {
     const view = await readView(region);
-    if (!isStopped(view) || view.meta['target-role'] !== 'Stopped')
+    if (!isRegionStopped(view) || view.meta['target-role'] !== 'Stopped')
       throw new OperationalError(
         'the region was started in the middle of the procedure, or a node is offline. See cfha status',
       );
@@ -77,7 +78,7 @@ export function createStepWhileStopped(
 
 export function createRegionStartStep(region: ConnectedRegion, on: string): Step {
   return createStep('start PostgreSQL: clients can connect again', async () => {
-    await runOn(region, on, changeCloneArgv(await readView(region), '--meta', '--delete-parameter=target-role'));
+    await runOn(region, on, cloneResourceArgv(await readView(region), '--meta', '--delete-parameter=target-role'));
     await waitUntil(region, 'a node is the primary and clients can connect', () =>
       readView(region).then(
         (view) => isPrimary(view, findPrimaryNode(view)) && (view.vip === undefined || view.vip.on !== undefined),
@@ -86,7 +87,10 @@ export function createRegionStartStep(region: ConnectedRegion, on: string): Step
   });
 }
 
-/** Returns the steps that make `first` the primary, and clone it into the empty data directories of the other nodes. */
+/**
+ * Returns the steps that make the node `first` the primary, and copy its data by base backups into the empty data directories of the other
+ * nodes.
+ */
 export function listStartAndCloneSteps(
   region: ConnectedRegion,
   first: string,
@@ -103,7 +107,7 @@ export function listStartAndCloneSteps(
       for (const node of listNodes(region))
         await runAsPostgres(region, node, ['rm', '-rf', '--', `${installation.data}.cfpgsql-new`]);
       await setResourcePaths(region, view, { ...installation, on: first });
-      await runOn(region, first, changeCloneArgv(view, '--cleanup'));
+      await runOn(region, first, cloneResourceArgv(view, '--cleanup'));
     }),
     createRegionStartStep(region, first),
     ...others.map((node) =>
@@ -153,11 +157,12 @@ async function setResourcePaths(
       ]);
 }
 
+/** Lets the agent fill the node's data directory with a base backup of the primary, and waits until the node streams. */
 async function cloneNode(region: ConnectedRegion, node: string): Promise<void> {
   const before = await readView(region);
   if (!isStreaming(before, findNode(before, node)))
     await runOn(region, node, setAttributeArgv(before, node, ['rejoinConsent', 'clone']));
-  await runOn(region, node, changeCloneArgv(before, '--cleanup', `--node=${node}`));
+  await runOn(region, node, cloneResourceArgv(before, '--cleanup', `--node=${node}`));
   await runOn(region, node, setStandbyArgv(node, undefined));
   await waitUntil(region, `${node} streams`, async () => {
     const view = await readView(region);

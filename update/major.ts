@@ -7,7 +7,7 @@ import { listStartAndCloneSteps, createStepWhileStopped } from './cluster-steps.
 import { createStep, type Procedure, type Step } from './procedure.ts';
 import { clientArgv, readNodeControlData, runAsPostgres, runOn, scriptArgv, type ConnectedRegion } from './region.ts';
 import {
-  copyNodeFiles,
+  copyConfigurationFiles,
   expectNoPromotion,
   listStoppingSteps,
   locateNextData,
@@ -15,8 +15,8 @@ import {
 } from './replacement.ts';
 import { describeError } from '../lib/jobs/job.ts';
 
-// The file cfha-archive.json moves last, so a directory with that file is complete.
-const moveArchive = `move() {
+// The function moves cfha-archive.json last. So if the target directory has that file, the whole WAL archive has been moved.
+const moveArchiveShellFunction = `move() {
   mkdir -p "$2"; find "$1" -mindepth 1 -maxdepth 1 ! -name 'before-*' ! -name 'abandoned-*' ! -name lost+found ! -name .snapshot ! -name cfha-archive.json -exec mv -t "$2" -- {} +
   [ ! -e "$1/cfha-archive.json" ] || mv "$1/cfha-archive.json" "$2"
 }; umask 077`;
@@ -28,9 +28,9 @@ export const upgradeScripts = {
   // but has changed no linked file. So the script renames pg_control back.
   prepare: `rm -rf -- "$2" "$1/standby.signal" "\${1:?}"/pg_replslot/*; mkdir -m 700 "$2"
 [ -e "$1/global/pg_control" ] || mv "$1/global/pg_control.old" "$1/global/pg_control"`,
-  setArchiveAside: `${moveArchive}; [ -e "$1/before-$2/cfha-archive.json" ] || move "$1" "$1/before-$2"`,
-  abandonArchive: `${moveArchive}; [ ! -e "$1/before-$2/cfha-archive.json" ] || move "$1" "$1/abandoned-$2"`,
-  returnArchive: `${moveArchive}; [ ! -e "$1/before-$2" ] || { move "$1/before-$2" "$1"; rmdir "$1/before-$2"; }`,
+  setArchiveAside: `${moveArchiveShellFunction}; [ -e "$1/before-$2/cfha-archive.json" ] || move "$1" "$1/before-$2"`,
+  abandonArchive: `${moveArchiveShellFunction}; [ ! -e "$1/before-$2/cfha-archive.json" ] || move "$1" "$1/abandoned-$2"`,
+  returnArchive: `${moveArchiveShellFunction}; [ ! -e "$1/before-$2" ] || { move "$1/before-$2" "$1"; rmdir "$1/before-$2"; }`,
 } as const;
 
 async function upgradeData(
@@ -45,7 +45,7 @@ async function upgradeData(
     successor,
     upgradeArgv({ data: old, programs: from.bindir }, { bindir: to.bindir, data }, '--link'),
   );
-  await copyNodeFiles(region, procedure, data);
+  await copyConfigurationFiles(region, procedure, data);
 }
 
 /**
@@ -110,7 +110,7 @@ function listArchiveSteps(
       ];
 }
 
-export function listMajorSteps(region: ConnectedRegion, procedure: Procedure): readonly Step[] {
+export function listMajorUpgradeSteps(region: ConnectedRegion, procedure: Procedure): readonly Step[] {
   const { primary, successor, from, to, stamp } = procedure;
   const [record, start, ...clones] = listStartAndCloneSteps(region, successor, to);
   return [

@@ -8,14 +8,14 @@ import { findNode, getAttribute, type View } from '../lib/pacemaker/cib/region-v
 import { readAgentParameters } from '../operate/status/agent-parameters.ts';
 import { findDamagedNodes } from '../operate/observation/job-findings.ts';
 import { expectOnlineAndUnpaused } from './cluster-steps.ts';
-import { listArchiveRollbackSteps, listMajorSteps } from './major.ts';
+import { listArchiveRollbackSteps, listMajorUpgradeSteps } from './major.ts';
 import { listRemainingSteps, readProcedure, type Procedure, type Step } from './procedure.ts';
 import { clientArgv, listNodes, readView, runAsPostgres, type Installation, type ConnectedRegion } from './region.ts';
 import {
   acceptStepName,
   runDirectoryScripts,
   expectRollbackPossible,
-  hasChangedData,
+  mightHaveChangedData,
   joinPromotionRecords,
   listAcceptSteps,
   listRollbackSteps,
@@ -51,7 +51,7 @@ export async function planProcedure(region: ConnectedRegion, request: ProcedureR
       request.back === true || request.accept === true,
       'no update or restore is in progress or waiting for --accept',
     );
-    return planForward(region, await beginProcedure(region, request), request);
+    return planForward(region, await planNewProcedure(region, request), request);
   }
   const { kind, undone, target } = recorded;
   refuseIf(
@@ -68,7 +68,7 @@ export async function planProcedure(region: ConnectedRegion, request: ProcedureR
   return planForward(region, recorded, request);
 }
 
-async function beginProcedure(region: ConnectedRegion, { target }: ProcedureRequest): Promise<Procedure> {
+async function planNewProcedure(region: ConnectedRegion, { target }: ProcedureRequest): Promise<Procedure> {
   const view = await readView(region);
   expectOnlineAndUnpaused(view);
   const { pgdata: data, pgctl, config, rejoin } = readAgentParameters(view);
@@ -147,8 +147,8 @@ async function findInstallation(region: ConnectedRegion, version: number): Promi
   return { data, bindir };
 }
 
-const listReplacingSteps = (region: ConnectedRegion, procedure: Procedure) =>
-  (procedure.kind === 'restore' ? listRestoreSteps : listMajorSteps)(region, procedure);
+const listDataReplacementSteps = (region: ConnectedRegion, procedure: Procedure) =>
+  (procedure.kind === 'restore' ? listRestoreSteps : listMajorUpgradeSteps)(region, procedure);
 
 async function planForward(
   region: ConnectedRegion,
@@ -163,7 +163,7 @@ async function planForward(
   );
   const isRestore = procedure.kind === 'restore';
   return {
-    ...{ procedure, steps: listReplacingSteps(region, procedure) },
+    ...{ procedure, steps: listDataReplacementSteps(region, procedure) },
     losses: [
       ...(isRestore
         ? [
@@ -212,7 +212,7 @@ async function planRollback(region: ConnectedRegion, recorded: Procedure): Promi
   return {
     procedure,
     steps,
-    losses: hasChangedData(procedure)
+    losses: mightHaveChangedData(procedure)
       ? [`The region loses all commits since the ${procedure.kind} of ${procedure.stamp}.`]
       : [],
   };
@@ -221,7 +221,7 @@ async function planRollback(region: ConnectedRegion, recorded: Procedure): Promi
 async function planAccept(region: ConnectedRegion, procedure: Procedure): Promise<ProcedurePlan> {
   refuseIf(
     procedure.kind === 'rolling update' ||
-      listRemainingSteps(procedure, listReplacingSteps(region, procedure)).length > 0,
+      listRemainingSteps(procedure, listDataReplacementSteps(region, procedure)).length > 0,
     `the ${procedure.kind} is unfinished. Continue it without --accept`,
   );
   expectStreaming(await readView(region));

@@ -6,7 +6,10 @@ import { OperationalError } from '../lib/host/processes/exec.ts';
 import { parseJson } from '../lib/json.ts';
 import { listNodes, runOn, scriptArgv, type ConnectedRegion } from './region.ts';
 
-/** `says` is unique in its procedure, and is the name under which the step is recorded. */
+/**
+ * One step of a procedure. `says` describes the step. The text must be unique in the procedure, because finished steps are recorded under
+ * this text.
+ */
 export type Step = { readonly says: string; readonly run: () => Promise<unknown> };
 
 export const createStep = (says: string, run: Step['run']): Step => ({ says, run });
@@ -21,8 +24,8 @@ const procedureSchema = z.object({
   primary: z.string(),
   successor: z.string(),
   /**
-   * The `timeline` attributes of all nodes at the start of the procedure. Every promotion changes this value, even one at a start of the
-   * region.
+   * The `timeline` attributes of all nodes at the start of the procedure. Every promotion changes this value, including the promotion when
+   * the region is started.
    */
   promotions: z.string(),
   from: installationSchema,
@@ -38,7 +41,7 @@ export type Procedure = Readonly<z.infer<typeof procedureSchema>>;
 
 const procedureFile = '/var/lib/cfha/procedure.json';
 
-export const recordScripts = {
+export const procedureFileScripts = {
   read: '[ ! -e "$1" ] || cat "$1"',
   write: 'mkdir -p "${1%/*}"; printf "%s\\n" "$2" >"$1.new"; sync "$1.new"; mv "$1.new" "$1"; sync "${1%/*}"',
   remove: 'rm -f "$1"',
@@ -49,7 +52,7 @@ const runOnFirstNode = (region: ConnectedRegion, script: string, ...words: reado
 
 /** Returns the procedure that is under way or waits for --accept; undefined if there is none. */
 export async function readProcedure(region: ConnectedRegion): Promise<Procedure | undefined> {
-  const text = await runOnFirstNode(region, recordScripts.read);
+  const text = await runOnFirstNode(region, procedureFileScripts.read);
   const { data } = procedureSchema.safeParse(parseJson(text));
   if (text !== '' && data === undefined)
     throw new OperationalError(
@@ -59,7 +62,7 @@ export async function readProcedure(region: ConnectedRegion): Promise<Procedure 
 }
 
 export const deleteProcedureFile = (region: ConnectedRegion): Promise<unknown> =>
-  runOnFirstNode(region, recordScripts.remove);
+  runOnFirstNode(region, procedureFileScripts.remove);
 
 export function listRemainingSteps({ done, undone }: Procedure, steps: readonly Step[]): readonly Step[] {
   return steps.filter(({ says }) => !(undone ?? done).includes(says));
@@ -70,7 +73,7 @@ export async function takeSteps(region: ConnectedRegion, procedure: Procedure, s
   const record = () =>
     runOnFirstNode(
       region,
-      recordScripts.write,
+      procedureFileScripts.write,
       JSON.stringify({ ...procedure, [procedure.undone === undefined ? 'done' : 'undone']: finished }),
     );
   await record();

@@ -8,9 +8,10 @@ import { OperationalError, type Argv } from '../lib/host/processes/exec.ts';
 import { maxProgramHours, formatLastOutputLines } from '../lib/jobs/programs.ts';
 import { parseRegionView, type View } from '../lib/pacemaker/cib/region-view.ts';
 import { queryCibArgv } from '../lib/pacemaker/cib/state.ts';
-import { buildPgOptions } from '../lib/postgres/client/session-settings.ts';
+import { formatPgOptionsAssignment } from '../lib/postgres/client/session-settings.ts';
 import { controlDataArgv, parseControlData, type ControlData } from '../lib/postgres/data/controldata.ts';
 
+/** A region file, the connections to its nodes, and the function that prints progress. */
 export type ConnectedRegion = {
   readonly spec: RegionSpec;
   readonly hosts: Hosts;
@@ -51,7 +52,15 @@ export const clientScript =
 
 /** Returns the command that runs a PostgreSQL client, such as psql, against the node's running server. */
 export function clientArgv({ data, bindir }: Installation, program: string, ...options: readonly string[]): Argv {
-  return scriptArgv(clientScript, data, 'env', buildPgOptions(), `${bindir}/${program}`, '--no-password', ...options);
+  return scriptArgv(
+    clientScript,
+    data,
+    'env',
+    formatPgOptionsAssignment(),
+    `${bindir}/${program}`,
+    '--no-password',
+    ...options,
+  );
 }
 
 /** Returns the state of the cluster from the first node that answers. */

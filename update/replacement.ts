@@ -49,7 +49,7 @@ export async function runDirectoryScripts(
 }
 
 /** Copies the successor's present configuration files into the new data directory. */
-export async function copyNodeFiles(
+export async function copyConfigurationFiles(
   region: ConnectedRegion,
   { successor, from }: Procedure,
   data: string,
@@ -70,8 +70,8 @@ export const joinPromotionRecords = (view: View): string =>
   view.nodes.map((node) => getAttribute(view, node, 'timeline')).join();
 
 /**
- * Throws if the region has had another primary, or has been restarted, since the procedure began. The new data might lack the commits since
- * that time.
+ * Throws if the region has had another primary, or has been restarted, since the procedure began. The new data might lack the commits that
+ * were made after such a change.
  */
 export function expectNoPromotion(view: View, { promotions }: Procedure): void {
   if (joinPromotionRecords(view) !== promotions)
@@ -103,17 +103,17 @@ export function createDirectorySwapStep(region: ConnectedRegion, procedure: Proc
 }
 
 /**
- * Throws if --back cannot use the former primary's data. Either another node has later data, or the archive now has the restored timeline,
- * which would prevent the former data from starting.
+ * Throws if --back cannot use the former primary's data. There are two causes. Another node might have later data. Or the WAL archive now
+ * has the restored timeline, which would prevent a server with the former data from starting.
  */
 export async function expectRollbackPossible(region: ConnectedRegion, procedure: Procedure, view: View): Promise<void> {
   const { kind, done, primary, from } = procedure;
   if (!done.includes(renameStepName)) {
-    if (hasChangedData(procedure) && getAttribute(view, findNode(view, primary), 'dataStatus') !== 'LATEST')
+    if (mightHaveChangedData(procedure) && getAttribute(view, findNode(view, primary), 'dataStatus') !== 'LATEST')
       throw new OperationalError(`${primary} no longer has the latest data. Run cfha switchover --to ${primary} first`);
   } else if (kind === 'restore') {
-    // The former data must not follow the restored timeline. Only `cfha wal restore` withholds that timeline, and only if pg_control shows
-    // WAL after the timeline's start.
+    // A server with the former data must not switch to the restored timeline during recovery. Only `cfha wal restore` hides that timeline
+    // from the server, and only if pg_control shows WAL after the timeline's start.
     const { state, timeline } = await readNodeControlData(region, primary, {
       ...from,
       data: locateFormerData(procedure),
@@ -125,7 +125,7 @@ export async function expectRollbackPossible(region: ConnectedRegion, procedure:
   }
 }
 
-export const hasChangedData = ({ done }: Procedure): boolean => done.includes(lastCheckStepName);
+export const mightHaveChangedData = ({ done }: Procedure): boolean => done.includes(lastCheckStepName);
 
 /** Returns the steps of --back. `more`: further steps that run while the region is stopped. */
 export function listRollbackSteps(
@@ -137,7 +137,7 @@ export function listRollbackSteps(
   const removeNext = createStep(`remove ${locateNextData(procedure)}`, () =>
     runAsPostgres(region, successor, ['rm', '-rf', '--', locateNextData(procedure)]),
   );
-  if (!hasChangedData(procedure)) return [removeNext, createRegionStartStep(region, primary)];
+  if (!mightHaveChangedData(procedure)) return [removeNext, createRegionStartStep(region, primary)];
   return [
     createRegionStopStep(region, primary),
     createStepWhileStopped(

@@ -1,11 +1,11 @@
-// The steps that reset a whole region to a restored point in time. Clients keep working until the backup is restored into a separate
-// directory.
+// The steps that reset a whole region to a restored point in time. The backup is first restored into a separate directory while clients
+// keep working. Only then is the region stopped.
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { getAttribute } from '../lib/pacemaker/cib/region-view.ts';
 import { listStartAndCloneSteps } from './cluster-steps.ts';
 import { createStep, type Procedure, type Step } from './procedure.ts';
 import { readNodeControlData, runAsPostgres, runOn, scriptArgv, type ConnectedRegion } from './region.ts';
-import { copyNodeFiles, listStoppingSteps, locateNextData, createDirectorySwapStep } from './replacement.ts';
+import { copyConfigurationFiles, listStoppingSteps, locateNextData, createDirectorySwapStep } from './replacement.ts';
 
 export function listRestoreSteps(region: ConnectedRegion, procedure: Procedure): readonly Step[] {
   const { successor, from, target } = procedure;
@@ -21,7 +21,7 @@ export function listRestoreSteps(region: ConnectedRegion, procedure: Procedure):
         );
       // If the present data directory is lost, the configuration files from the backup are used. Only postgresql.auto.conf is emptied: it
       // has the settings that `cfha backup restore` has added to isolate the restored server.
-      if (await exists(`${from.data}/postgresql.conf`)) await copyNodeFiles(region, procedure, next);
+      if (await exists(`${from.data}/postgresql.conf`)) await copyConfigurationFiles(region, procedure, next);
       else await runAsPostgres(region, successor, ['truncate', '--size=0', `${next}/postgresql.auto.conf`]);
     }),
     ...listStoppingSteps(region, procedure, async (view) => {

@@ -86,7 +86,7 @@ function listNodeSteps(
 }
 
 /** A reboot empties /run, so the node has rebooted when this file is gone. */
-const rebootMark = '/run/cfha-before-reboot';
+const rebootMarkerFile = '/run/cfha-before-reboot';
 
 async function rebootNode(region: ConnectedRegion, node: string): Promise<void> {
   await runOn(
@@ -94,12 +94,13 @@ async function rebootNode(region: ConnectedRegion, node: string): Promise<void> 
     node,
     scriptArgv(
       'touch "$1"; systemd-run --quiet --on-active=1 --timer-property=AccuracySec=1 systemctl reboot',
-      rebootMark,
+      rebootMarkerFile,
     ),
   );
   await waitUntil(
     region,
     `${node} has booted`,
-    async () => (await region.hosts.run(node, { argv: ['test', '!', '-e', rebootMark], timeoutMs: 20_000 })).code === 0,
+    async () =>
+      (await region.hosts.run(node, { argv: ['test', '!', '-e', rebootMarkerFile], timeoutMs: 20_000 })).code === 0,
   );
 }

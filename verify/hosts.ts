@@ -10,7 +10,7 @@ export type ReachableHosts = {
 };
 
 /** Returns a list of hosts that contains only this host. Throws `OperationalError` if this host is not a node of a running cluster. */
-export async function findLocalNode(): Promise<ReachableHosts> {
+export async function createLocalHosts(): Promise<ReachableHosts> {
   const { code, stdout } = await localExec({ argv: localNameArgv, timeoutMs: 10_000 });
   const name = stdout.trim();
   if (code !== 0 || name === '')

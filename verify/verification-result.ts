@@ -6,7 +6,7 @@ export type VerificationResult = {
   readonly subject: 'region' | 'pair';
   readonly checks: readonly JudgedCheck[];
   readonly drills: readonly DrillResult[];
-  /** Why no drill could run; undefined if the drills were not refused. */
+  /** Why no drill could run; undefined if the drills have started, or were not requested. */
   readonly refused: string | undefined;
   /** The differences between the state before and after the drills; undefined: the states were not compared. */
   readonly changed: readonly string[] | undefined;

@@ -5,11 +5,11 @@ import { becomeUser, findUser } from '../lib/host/identity.ts';
 import { readText } from '../lib/host/files/disk.ts';
 import { createSpawnExec } from '../lib/host/processes/spawn.ts';
 import { parseWalHeader, walHeaderBytes } from '../lib/postgres/wal/wal-header.ts';
-import { queryWalServer } from './server-query.ts';
+import { queryServerWalState } from './server-query.ts';
 import { readFirstBytes, nodeFileSystem } from './disk.ts';
 import { isSegmentFile, listArchive, type ArchiveListing } from './archive-contents/listing.ts';
 import { readArchiveMark } from './archive-contents/mark.ts';
-import type { WalServer } from './required-wal.ts';
+import type { ServerWalState } from './required-wal.ts';
 import { ExpectedError, formatError } from './outcome.ts';
 import { formatPruningJson, formatPruningText } from './pruning-text.ts';
 import { parseWalSettings, settingsFile, type WalSettings } from './settings.ts';
@@ -17,8 +17,8 @@ import { buildWalStatus, formatWalStatus } from './status.ts';
 import { initArchive, writeStandbyNote, planPruning, removeArchivedFiles } from './archive-changes.ts';
 import type { Output } from '../lib/host/terminal.ts';
 
-type ArchiveOptions = { readonly directory: string | undefined; readonly data: string | undefined };
-type ReportOptions = ArchiveOptions & { readonly json: boolean };
+type DirectoryOptions = { readonly directory: string | undefined; readonly data: string | undefined };
+type ReportOptions = DirectoryOptions & { readonly json: boolean };
 
 /**
  * Runs `cfha wal prune`. Exit code 0: the archive is pruned, or this node is not the primary. Exit code 1: an error, after which files may
@@ -29,8 +29,8 @@ export function walPruneCommand(
   output: Output,
 ): Promise<number> {
   return reportErrors('prune', output, async () => {
-    const settings = await becomeServiceUser(options);
-    const asked = await queryWalServer(settings);
+    const settings = await readSettingsAndSwitchUser(options);
+    const asked = await queryServerWalState(settings);
     if ('silent' in asked)
       throw new ExpectedError(
         `the PostgreSQL server on this node does not answer (${asked.silent}); nothing was removed`,
@@ -46,13 +46,17 @@ export function walPruneCommand(
   });
 }
 
-type ActiveSettings = WalSettings & { readonly directory: string };
+type SettingsWithDirectory = WalSettings & { readonly directory: string };
 type PruneOptionsAndOutput = {
   readonly options: { readonly dryRun: boolean; readonly json: boolean };
   readonly output: Output;
 };
 
-function pruneArchive(settings: ActiveSettings, server: WalServer, { options, output }: PruneOptionsAndOutput): number {
+function pruneArchive(
+  settings: SettingsWithDirectory,
+  server: ServerWalState,
+  { options, output }: PruneOptionsAndOutput,
+): number {
   const { directory } = settings;
   const pruning = planPruning(directory, server, settings);
   if ('refused' in pruning) throw new ExpectedError(`${pruning.refused}; nothing was removed`);
@@ -70,10 +74,10 @@ function reportNothingToDo({ json }: { json: boolean }, { out }: Output, says: s
 /** Runs `cfha wal status`. Exit code 0: the archive is healthy; 1: it cannot be read; 3: an administrator has to repair something. */
 export function walStatusCommand(options: ReportOptions, output: Output): Promise<number> {
   return reportErrors('status', output, async () => {
-    const settings = await becomeServiceUser(options);
+    const settings = await readSettingsAndSwitchUser(options);
     const { directory } = settings;
     readArchiveMark(nodeFileSystem, directory);
-    const asked = await queryWalServer(settings);
+    const asked = await queryServerWalState(settings);
     const listing = listArchive(directory);
     const { bavail, bsize } = statfsSync(directory);
     const status = buildWalStatus({
@@ -93,9 +97,9 @@ function findSegmentBytes(directory: string, { files }: ArchiveListing): number 
 }
 
 /** Runs `cfha wal init`. Exit code 0: the directory is now the archive of this database cluster; 1: after an error. */
-export function walInitCommand(options: ArchiveOptions, output: Output): Promise<number> {
+export function walInitCommand(options: DirectoryOptions, output: Output): Promise<number> {
   return reportErrors('init', output, async () => {
-    const { directory, data } = await becomeServiceUser(options);
+    const { directory, data } = await readSettingsAndSwitchUser(options);
     if (data === undefined)
       throw new ExpectedError(`no data directory is configured: set data = … in ${settingsFile}, or use --data`);
     const { mark, made } = initArchive(directory, data);
@@ -105,7 +109,7 @@ export function walInitCommand(options: ArchiveOptions, output: Output): Promise
 }
 
 /** Reads the settings, which the command's options override, and changes this process to the service user. */
-async function becomeServiceUser({ directory, data }: ArchiveOptions): Promise<ActiveSettings> {
+async function readSettingsAndSwitchUser({ directory, data }: DirectoryOptions): Promise<SettingsWithDirectory> {
   const file = parseWalSettings(readText(settingsFile) ?? '');
   const settings = { ...file, ...(data === undefined ? {} : { data }), directory: directory ?? file.directory };
   if (settings.directory === undefined)

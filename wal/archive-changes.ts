@@ -14,15 +14,15 @@ import {
 } from './disk.ts';
 import { listArchive, type WalFile } from './archive-contents/listing.ts';
 import { readArchiveMark, writeArchiveMark, type ArchiveMark } from './archive-contents/mark.ts';
-import type { WalServer } from './required-wal.ts';
+import type { ServerWalState } from './required-wal.ts';
 import { readStandbyNotes, removeNoteFile, writeNoteFile } from './archive-contents/standby-notes.ts';
 import { getErrorCode, ExpectedError } from './outcome.ts';
 import { selectFilesToPrune, type RetentionLimits, type Pruning } from './pruning.ts';
 import { readBackupCatalog } from './archive-contents/backups.ts';
 
 /**
- * The name of this node in the archive. The host name is enough, although Pacemaker may have another name for the node: the name only has
- * to be unique.
+ * The name of this node in the archive. The name only has to be unique among the nodes, so the host name is used even if Pacemaker's node
+ * name differs.
  */
 const nodeName = hostname();
 
@@ -30,13 +30,13 @@ const nodeName = hostname();
  * Writes this standby's note file into the archive. The primary reads the note before it prunes. The note has the LSN from which this
  * standby would need WAL after a restart.
  */
-export function writeStandbyNote(directory: string, { restart, systemId }: WalServer): void {
-  expectSameSystem(directory, systemId);
+export function writeStandbyNote(directory: string, { restart, systemId }: ServerWalState): void {
+  requireSameSystemId(directory, systemId);
   writeNoteFile(directory, { node: nodeName, from: restart, at: timeOfDayMs() });
 }
 
 /** Throws unless the directory is the archive of this database cluster. */
-export function expectSameSystem(directory: string, systemId: string): void {
+export function requireSameSystemId(directory: string, systemId: string): void {
   const mark = readArchiveMark(nodeFileSystem, directory);
   if (mark.systemId !== systemId)
     throw new ExpectedError(
@@ -45,24 +45,24 @@ export function expectSameSystem(directory: string, systemId: string): void {
 }
 
 /** Returns the files that this primary may remove from the archive. */
-export function planPruning(directory: string, server: WalServer, limits: RetentionLimits): Pruning {
-  expectSameSystem(directory, server.systemId);
+export function planPruning(directory: string, server: ServerWalState, limits: RetentionLimits): Pruning {
+  requireSameSystemId(directory, server.systemId);
   const found = {
     listing: listArchive(directory),
     catalog: readBackupCatalog(directory),
     server,
     notes: readStandbyNotes(directory),
     node: nodeName,
-    nowMs: readArchiveTime(directory),
+    nowMs: readEarlierClockMs(directory),
   };
   return selectFilesToPrune(found, limits);
 }
 
 /**
- * Returns the present time in ms since 1970, by the clock of the archive's file server or of this host, whichever is earlier. The earlier
- * time ensures that no file appears older than it is.
+ * Returns the present time in ms since 1970, by the clock of the archive's file server or of this host, whichever is earlier. With the
+ * earlier time, a wrong clock cannot make pruning remove a file too soon.
  */
-function readArchiveTime(directory: string): number {
+function readEarlierClockMs(directory: string): number {
   const probe = join(directory, `.clock.${nodeName}${unfinishedSuffix}`);
   replaceTextFile(nodeFileSystem, probe, '');
   try {
@@ -88,15 +88,15 @@ function removeIfPresent(path: string): void {
 }
 
 /**
- * Marks a directory as the archive of the database cluster in the data directory `data`. Does nothing for an archive that is marked
- * already.
+ * Marks a directory as the archive of the database cluster in the data directory `data`. An existing mark (cfha-archive.json) is only
+ * checked against that cluster's system identifier.
  */
 export function initArchive(directory: string, data: string): { mark: ArchiveMark; made: boolean } {
   const systemId = readSystemIdentifier(data);
   mkdirSync(directory, { recursive: true, mode: 0o700 });
   const found = findExistingMark(directory);
   if (found !== undefined) {
-    expectSameSystem(directory, systemId);
+    requireSameSystemId(directory, systemId);
     return { mark: found, made: false };
   }
   const mark = { systemId, id: randomBytes(8).toString('hex') };

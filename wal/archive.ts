@@ -9,7 +9,7 @@ import {
   findDifference,
   readFirstBytes,
   ignoreErrors,
-  readSize,
+  readFileSize,
   syncFile,
   unfinishedSuffix,
   type FileSystem,
@@ -24,20 +24,22 @@ export type ArchiveCommandArguments = {
   /** The name of the file in the archive, PostgreSQL's %f. */
   readonly name: string;
   readonly directory: string;
-  /** The host name and pid of the caller. Both are in the name of the unfinished copy, so that two callers do not use the same file. */
+  /**
+   * The host name and pid of the caller. The name of the temporary copy contains this value, so that two callers do not use the same file.
+   */
   readonly writer: string;
 };
 
 /**
- * Copies a file into the archive. Returns exit code 0 if the file is in the archive and on disk. After exit code 1, PostgreSQL retains the
- * file and tries again.
+ * Copies a file into the archive. Returns exit code 0 if the file is in the archive and has been flushed with fsync. After exit code 1,
+ * PostgreSQL retains the file and tries again.
  */
 export function archiveFile(request: ArchiveCommandArguments, disk: FileSystem): WalOutcome {
   try {
     const named = parseWalName(request.name);
     if (named === undefined) throw new ExpectedError(`${request.name} is not the name of a WAL file`);
     if (named.kind === 'history') queueInheritedSegments(request.path, request.directory, disk);
-    placeInArchive(request, readCheckedHeader(request, named, disk), disk);
+    placeInArchive(request, readAndVerifyHeader(request, named, disk), disk);
     return { code: 0 };
   } catch (error) {
     return { code: 1, says: `${request.name}: ${formatError(error)}` };
@@ -45,10 +47,10 @@ export function archiveFile(request: ArchiveCommandArguments, disk: FileSystem):
 }
 
 /**
- * Returns the header of a WAL segment; undefined for a file without one. Throws `ExpectedError` if the file and the archive have different
- * system identifiers.
+ * Returns the header of a WAL segment; undefined for a history file or a NAME.backup file. Throws `ExpectedError` if the file and the
+ * archive have different system identifiers.
  */
-function readCheckedHeader(
+function readAndVerifyHeader(
   { path, directory }: ArchiveCommandArguments,
   { kind }: WalName,
   disk: FileSystem,
@@ -61,7 +63,7 @@ function readCheckedHeader(
     throw new ExpectedError(
       `${directory} is the archive of system ${mark.systemId}, but this file is WAL of system ${header.systemId}: give each database cluster its own archive directory`,
     );
-  const bytes = readSize(disk, path);
+  const bytes = readFileSize(disk, path);
   if (bytes !== header.segmentBytes)
     throw new ExpectedError(`${path} has ${bytes} bytes instead of the ${header.segmentBytes} of a WAL segment`);
   return header;
@@ -74,8 +76,9 @@ function placeInArchive(request: ArchiveCommandArguments, header: WalHeader | un
   const part = join(directory, `.${name}.${writer}${unfinishedSuffix}`);
   try {
     copyBytes(disk, { from: path, to: part, flags: 'wx', sync: true });
-    // The name may exist by now: another caller was faster, or the NFS client has repeated a link request whose answer was lost.
-    if (!linkFile(disk, part, target) && !isArchivedAlready(request, header, disk))
+    // The target file may exist by now: another process has archived it meanwhile, or the NFS client has repeated a link request whose
+    // answer was lost.
+    if (!linkUnlessTargetExists(disk, part, target) && !isArchivedAlready(request, header, disk))
       throw new ExpectedError(`another process removed the file from ${directory} during the copy`);
   } finally {
     ignoreErrors(() => disk.unlinkSync(part));
@@ -84,7 +87,7 @@ function placeInArchive(request: ArchiveCommandArguments, header: WalHeader | un
 }
 
 /** Creates the hard link `to`. Returns false if that name exists. A link is used because rename(2) would replace an existing file. */
-function linkFile(disk: FileSystem, from: string, to: string): boolean {
+function linkUnlessTargetExists(disk: FileSystem, from: string, to: string): boolean {
   try {
     disk.linkSync(from, to);
     return true;

@@ -1,6 +1,7 @@
 // Reads the command lines of cfha wal archive and cfha wal restore.
 import { parseArgs } from 'node:util';
 
+/** A parsed call of `cfha wal archive %p %f` or `cfha wal restore %f %p`. */
 export type WalFileCommand = {
   readonly action: 'archive' | 'restore';
   readonly arguments: readonly [string, string];

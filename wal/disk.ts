@@ -69,13 +69,11 @@ export function readFirstBytes(disk: FileSystem, path: string, bytes: number): B
   });
 }
 
-export function readSize(disk: FileSystem, path: string): number {
+export function readFileSize(disk: FileSystem, path: string): number {
   return withOpenFile(disk, [path], (handle) => disk.fstatSync(handle).size);
 }
 
-/**
- * Copies a file, and returns the number of bytes. `flags`: how the target is opened. `sync`: the copy is on disk when the function returns.
- */
+/** Copies a file, and returns the number of bytes. `flags`: how the target is opened. `sync`: whether the copy is flushed with fsync. */
 export function copyBytes(
   disk: FileSystem,
   { from, to, flags, sync }: { from: string; to: string; flags: string; sync: boolean },
@@ -125,15 +123,15 @@ function findFirstDifference(a: Buffer, b: Buffer): number | undefined {
   return shorter;
 }
 
-/** Writes a file to the disk, then the directory that contains its name (fsync). */
+/** Flushes a file with fsync, and then the directory that contains the file. */
 export function syncFile(disk: FileSystem, path: string, directory: string): void {
   withOpenFile(disk, [path], (handle) => disk.fsyncSync(handle));
   syncDirectory(disk, directory);
 }
 
 /**
- * Writes a directory to the disk (fsync). Some file systems cannot sync a directory, and return EINVAL or EBADF. These errors are ignored,
- * as in PostgreSQL (fsync_fname).
+ * Flushes a directory with fsync. Some file systems cannot sync a directory, and return EINVAL or EBADF. These errors are ignored, as in
+ * PostgreSQL (fsync_fname).
  */
 export function syncDirectory(disk: FileSystem, directory: string): void {
   try {
@@ -154,5 +152,5 @@ export function replaceTextFile(disk: FileSystem, path: string, text: string): v
   disk.renameSync(part, path);
 }
 
-/** The suffix of unfinished files. Such a file is useless after its writer has ended. */
+/** The suffix of temporary files that are still being written. If the writing process has exited, such a file can be removed. */
 export const unfinishedSuffix = '.cfha-new';

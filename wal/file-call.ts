@@ -1,5 +1,5 @@
-// Runs `cfha wal archive %p %f` and `cfha wal restore %f %p`. PostgreSQL calls these commands for every file, so they are part of the
-// executable's startup snapshot, like the agent, and load no modules.
+// Runs `cfha wal archive %p %f` and `cfha wal restore %f %p`. PostgreSQL calls these commands for every WAL file, so they must start fast.
+// Like the resource agent, they are part of the executable's V8 startup snapshot, and load no modules.
 import { hostname } from 'node:os';
 import { archiveFile } from './archive.ts';
 import type { WalFileCommand } from './command-line.ts';

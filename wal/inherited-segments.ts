@@ -3,13 +3,13 @@
 import { dirname, join } from 'node:path';
 import { buildSegmentName, parseHistoryFile, type EarlierTimeline } from '../lib/postgres/wal/timeline-history.ts';
 import { parseWalName } from '../lib/postgres/wal/wal-names.ts';
-import { readSize, type FileSystem } from './disk.ts';
+import { readFileSize, type FileSystem } from './disk.ts';
 import { getErrorCode } from './outcome.ts';
 
 /**
- * Makes PostgreSQL archive the segments of earlier timelines that are in pg_wal and not in the archive. PostgreSQL then also retains these
- * segments while the archive is unavailable. `history`: the path of the new timeline's history file in pg_wal. A promoted server archives
- * that file before any segment.
+ * Finds segments of earlier timelines in pg_wal that the archive lacks, and marks them `.ready` so that PostgreSQL archives them.
+ * PostgreSQL then also retains these segments while the archive is unavailable. `history`: the path of the new timeline's history file in
+ * pg_wal. A promoted server archives that file before any segment.
  */
 export function queueInheritedSegments(history: string, archive: string, disk: FileSystem): void {
   const wal = dirname(history);
@@ -18,7 +18,10 @@ export function queueInheritedSegments(history: string, archive: string, disk: F
   const ancestors = parseHistoryFile(disk.readFileSync(history, 'utf8'));
   for (const name of disk.readdirSync(status).flatMap((one) => /^(\w{24})\.done$/.exec(one)?.[1] ?? []))
     try {
-      if (isBeforePromotion(name, readSize(disk, join(wal, name)), ancestors) && !disk.existsSync(join(archive, name)))
+      if (
+        isSegmentBeforePromotion(name, readFileSize(disk, join(wal, name)), ancestors) &&
+        !disk.existsSync(join(archive, name))
+      )
         disk.renameSync(join(status, `${name}.done`), join(status, `${name}.ready`));
     } catch (error) {
       if (getErrorCode(error) !== 'ENOENT') throw error; // a checkpoint has removed the segment
@@ -26,10 +29,10 @@ export function queueInheritedSegments(history: string, archive: string, disk: F
 }
 
 /**
- * Returns true if a segment of an earlier timeline lies completely before the promotion that ended this timeline. The segment in which the
- * promotion happened is archived under the new timeline's name.
+ * Returns true if a segment of an earlier timeline lies completely before the promotion that ended the segment's timeline. The segment in
+ * which the promotion happened is archived under the new timeline's name.
  */
-function isBeforePromotion(name: string, bytes: number, ancestors: readonly EarlierTimeline[]): boolean {
+function isSegmentBeforePromotion(name: string, bytes: number, ancestors: readonly EarlierTimeline[]): boolean {
   const ancestor = ancestors.find(({ timeline }) => timeline === parseWalName(name)?.timeline);
   return ancestor !== undefined && bytes > 0 && name < buildSegmentName(ancestor.timeline, ancestor.until, bytes);
 }

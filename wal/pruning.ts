@@ -3,7 +3,7 @@
 import { buildSegmentName } from '../lib/postgres/wal/timeline-history.ts';
 import type { Lsn } from '../lib/postgres/wal/lsn.ts';
 import { isSegmentFile, getWalPosition, type ArchiveListing, type WalFile } from './archive-contents/listing.ts';
-import type { WalServer } from './required-wal.ts';
+import type { ServerWalState } from './required-wal.ts';
 import type { StandbyNote } from './archive-contents/standby-notes.ts';
 import type { BackupCatalog } from './archive-contents/backups.ts';
 
@@ -17,7 +17,7 @@ export type RetentionReason = {
 export type PruningFacts = {
   readonly listing: ArchiveListing;
   readonly catalog: BackupCatalog;
-  readonly server: WalServer;
+  readonly server: ServerWalState;
   readonly notes: readonly StandbyNote[];
   /** The name of this node. This node's note file is ignored, because the node wrote it while it was a standby. */
   readonly node: string;
@@ -26,6 +26,7 @@ export type PruningFacts = {
 
 export type RetentionLimits = { readonly keepDays: number; readonly standbyDays: number };
 
+/** The decision of `cfha wal prune`: which files are removed and which are retained, or why pruning is refused. */
 export type Pruning =
   | { readonly refused: string }
   | {
@@ -39,7 +40,7 @@ export type Pruning =
     };
 
 const dayMs = 86_400_000;
-/** An unfinished copy that is older than this can be removed. No file takes so long to copy. */
+/** An unfinished copy in the archive can be removed after this time (one hour), because copying a WAL file never takes that long. */
 const maxUnfinishedMs = 3_600_000;
 const lowestWalPosition = '0'.repeat(16);
 
@@ -112,7 +113,9 @@ function findRetentionReasons(found: PruningFacts, { keepDays, standbyDays }: Re
   ];
 }
 
-/** Retains the first segment that was archived within `keepDays`, and all later segments, whatever their modification times are. */
+/**
+ * Returns the reason to retain recent WAL: the first segment archived within `keepDays`, and all later segments regardless of their age.
+ */
 function listAgeRetentionReasons({ files }: ArchiveListing, since: number, keepDays: number): RetentionReason[] {
   const first = files.find((file) => isSegmentFile(file) && file.at >= since);
   return first === undefined
@@ -121,9 +124,10 @@ function listAgeRetentionReasons({ files }: ArchiveListing, since: number, keepD
 }
 
 /**
- * Retains the WAL of the base backups after the time `since`, and of the last backup before `since`. Without that backup, no restore could
- * reach a time between `since` and the next backup. If no backup is older than `since`, WAL is retained from the oldest backup on. A backup
- * from a standby leaves no NAME.backup file, so the last backup before `since` may be only in `catalog`.
+ * Returns the reason to retain the WAL of the base backups after the time `since`, and of the last backup before `since`. Without that
+ * backup, no restore could reach a time between `since` and the next backup. If no backup is older than `since`, WAL is retained from the
+ * oldest backup on. A backup from a standby leaves no NAME.backup file, so the last backup before `since` might be listed only in
+ * `catalog`.
  */
 function listBackupRetentionReasons({ listing: { files }, catalog }: PruningFacts, since: number): RetentionReason[] {
   const replacedMs = catalog.backups.findLast(({ endedMs }) => endedMs < since)?.endedMs ?? -Infinity;

@@ -1,5 +1,4 @@
-// Queries whether the PostgreSQL server on this node is a primary or a standby, and the WAL that the server and its standbys may still
-// need.
+// Queries the role of the PostgreSQL server on this node, and which WAL that server and its standbys may still need.
 import {
   requireRow,
   readBoolean,
@@ -15,7 +14,7 @@ import { parseLsn, type Lsn } from '../lib/postgres/wal/lsn.ts';
 /** A standby or a slot, and the LSN from which it needs WAL. `from` is undefined until a standby reports an LSN. */
 export type WalRequirement = { readonly who: string; readonly from: Lsn | undefined };
 
-export type WalServer = {
+export type ServerWalState = {
   readonly inRecovery: boolean;
   readonly systemId: string;
   readonly timeline: number;
@@ -38,7 +37,7 @@ export type ArchiverState = {
 
 // Works on PostgreSQL 13 and later. The WAL sender of a base backup has no LSNs, so it is counted in `backups` and not listed in
 // `standbys`.
-export const walServerSql = `select pg_is_in_recovery() as in_recovery,
+export const serverWalStateSql = `select pg_is_in_recovery() as in_recovery,
  (select system_identifier::text from pg_control_system()) as system_id,
  case when pg_is_in_recovery() then (select timeline_id from pg_control_checkpoint())
  else ('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)::int end as timeline,
@@ -51,8 +50,8 @@ export const walServerSql = `select pg_is_in_recovery() as in_recovery,
  (select count(*) from pg_ls_archive_statusdir() where name like '%.ready')::int as waiting,
  (select last_failed_wal from pg_stat_archiver where last_failed_time > coalesce(last_archived_time, '-infinity')) as failing`;
 
-/** Returns the content of the row that `walServerSql` has selected. */
-export function readWalServer(answer: Row | undefined): WalServer {
+/** Returns the content of the row that `serverWalStateSql` has selected. */
+export function parseServerWalState(answer: Row | undefined): ServerWalState {
   const row = requireRow(answer);
   const failing = row['failing'];
   return {
@@ -72,7 +71,7 @@ function readWalRequirements(row: Row, column: string): readonly WalRequirement[
   return readList(row, column).map((entry) => {
     const [who, from] = Array.isArray(entry) ? (entry as unknown[]) : [];
     if (typeof who !== 'string') return throwInvalidColumn(column, entry);
-    // An invalid value must not count as "needs no WAL", because it may be the earliest LSN.
+    // An invalid LSN throws instead of being skipped. This standby or slot might need the oldest WAL, and pruning must not remove that WAL.
     return { who, from: typeof from === 'string' ? (parseLsn(from) ?? throwInvalidColumn(column, entry)) : undefined };
   });
 }

@@ -14,7 +14,7 @@ export type RestoreRequest = {
   /** The path of the copy, PostgreSQL's %p. */
   readonly path: string;
   readonly directory: string;
-  /** True if the caller is a standby. A standby repeats a failed call. */
+  /** True if the caller is a standby. A standby calls restore_command again after a failure. */
   readonly standby: boolean;
   /** The standby that requests the file; undefined for a point-in-time recovery, whose timeline an administrator chooses. */
   readonly requester?: RequestingServer | undefined;
@@ -25,18 +25,18 @@ export type RestoreRequest = {
  * the server. A standby must not stop: it can stream the WAL from its primary, and calls restore_command again within seconds. A
  * point-in-time recovery must stop: otherwise it would end at the unreadable file and become a primary without the remaining WAL.
  */
-const selectFailureCode = (standby: boolean): number => (standby ? 1 : 255);
+const selectErrorExitCode = (standby: boolean): number => (standby ? 1 : 255);
 
 /** Copies a file from the archive. Returns exit code 0 if the copy is complete, and 1 without a message if the archive lacks the file. */
 export function restoreFile(request: RestoreRequest, disk: FileSystem): WalOutcome {
   try {
-    return { code: fetchFile(request, disk) ? 0 : 1 };
+    return { code: copyAndVerifyFile(request, disk) ? 0 : 1 };
   } catch (error) {
-    return { code: selectFailureCode(request.standby), says: `${request.name}: ${formatError(error)}` };
+    return { code: selectErrorExitCode(request.standby), says: `${request.name}: ${formatError(error)}` };
   }
 }
 
-function fetchFile({ name, path, directory, requester }: RestoreRequest, disk: FileSystem): boolean {
+function copyAndVerifyFile({ name, path, directory, requester }: RestoreRequest, disk: FileSystem): boolean {
   const named = parseWalName(name);
   if (named === undefined) throw new ExpectedError(`${name} is not the name of a WAL file`);
   const source = join(directory, name);

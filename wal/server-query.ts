@@ -5,14 +5,14 @@ import { readText } from '../lib/host/files/disk.ts';
 import { getOwnIdentity } from '../lib/host/identity.ts';
 import { parsePidFile, type PidFile } from '../lib/postgres/server/pidfile.ts';
 import { query } from '../lib/postgres/client/session.ts';
-import { readWalServer, walServerSql, type WalServer } from './required-wal.ts';
+import { parseServerWalState, serverWalStateSql, type ServerWalState } from './required-wal.ts';
 import type { WalSettings } from './settings.ts';
 
 /** The answer of the server. `absent`: no server runs on this node, which is no error. `silent`: the server does not answer. */
-export type WalServerAnswer =
-  { readonly server: WalServer } | { readonly absent: string } | { readonly silent: string };
+export type ServerWalAnswer =
+  { readonly server: ServerWalState } | { readonly absent: string } | { readonly silent: string };
 
-export async function queryWalServer({ data, user }: WalSettings): Promise<WalServerAnswer> {
+export async function queryServerWalState({ data, user }: WalSettings): Promise<ServerWalAnswer> {
   if (data === undefined) return queryServerAt({ host: '/var/run/postgresql', port: 5432 }, user);
   const running = parsePidFile(readText(join(data, 'postmaster.pid')) ?? '');
   if (running === undefined) return { absent: `no server runs in ${data}` };
@@ -25,7 +25,7 @@ function buildSocketAddress({ socketDirectory, port }: PidFile): SocketAddress {
 
 type SocketAddress = { readonly host: string; readonly port: number };
 
-async function queryServerAt(address: SocketAddress, user: string): Promise<WalServerAnswer> {
+async function queryServerAt(address: SocketAddress, user: string): Promise<ServerWalAnswer> {
   const own = {
     user,
     database: 'postgres',
@@ -34,15 +34,15 @@ async function queryServerAt(address: SocketAddress, user: string): Promise<WalS
     timeoutMs: 10_000,
     application: 'cfha wal',
   };
-  const [answer] = await query({ ...address, ...own }, (rows) => (rows.length === 0 ? walServerSql : undefined));
+  const [answer] = await query({ ...address, ...own }, (rows) => (rows.length === 0 ? serverWalStateSql : undefined));
   if (answer === undefined || 'rows' in answer) return convertServerRow(answer?.rows[0]);
   const { kind, message } = answer.failure;
   return kind === 'absent' ? { absent: `no server answers at ${address.host}` } : { silent: message };
 }
 
-function convertServerRow(row: Readonly<Record<string, unknown>> | undefined): WalServerAnswer {
+function convertServerRow(row: Readonly<Record<string, unknown>> | undefined): ServerWalAnswer {
   try {
-    return { server: readWalServer(row) };
+    return { server: parseServerWalState(row) };
   } catch (error) {
     if (error instanceof OperationalError) return { silent: error.message };
     throw error;

@@ -1,11 +1,11 @@
 // Reads /etc/cfha/wal.conf: the directory of the archive and the retention times. Each line has the form `key = value`, and # starts a
-// comment. Every archive_command reads the file, so the format must be cheap to read.
+// comment. Every archive_command reads the file, so the format must be fast to parse.
 import { ExpectedError } from './outcome.ts';
 
 export type WalSettings = {
   readonly directory: string | undefined;
   readonly keepDays: number;
-  /** For how many days after a standby's last note file the archive retains the WAL that this standby needs. */
+  /** For how many days the archive retains the WAL that a standby needs, counted from that standby's last run of `cfha wal prune`. */
   readonly standbyDays: number;
   /** The data directory, whose postmaster.pid has the server's socket and port. */
   readonly data: string | undefined;

@@ -2,7 +2,7 @@
 import { isSegmentFile, type ArchiveListing, type WalFile } from './archive-contents/listing.ts';
 import { calculateSegmentNumber } from '../lib/postgres/wal/wal-names.ts';
 import { formatSize } from '../lib/host/size-text.ts';
-import type { WalServer } from './required-wal.ts';
+import type { ServerWalState } from './required-wal.ts';
 
 export type WalGap = { readonly after: string; readonly before: string; readonly missing: number };
 
@@ -10,9 +10,9 @@ export type WalStatus = {
   readonly directory: string;
   readonly files: number;
   readonly bytes: number;
-  readonly oldest: NamedFile | undefined;
-  readonly newest: NamedFile | undefined;
-  readonly backups: readonly NamedFile[];
+  readonly oldest: FileNameAndTime | undefined;
+  readonly newest: FileNameAndTime | undefined;
+  readonly backups: readonly FileNameAndTime[];
   readonly gaps: readonly WalGap[];
   /** How much WAL is archived per day, in bytes. Measured over the last day, or over the age of the archive if that is shorter. */
   readonly bytesPerDay: number;
@@ -21,16 +21,16 @@ export type WalStatus = {
   readonly daysUntilFull: number | undefined;
   readonly unfinished: number;
   /**
-   * The timeline histories in the archive that the primary on this node does not have. Another server with the same system identifier has
-   * archived these files.
+   * The archived history files of timelines that are newer than the timeline of the primary on this node. Another server with the same
+   * system identifier has archived these files.
    */
   readonly foreign: readonly string[];
-  readonly server: Pick<WalServer, 'archiver' | 'inRecovery'> | { readonly silent: string };
+  readonly server: Pick<ServerWalState, 'archiver' | 'inRecovery'> | { readonly silent: string };
   readonly code: 0 | 3;
   readonly todo: readonly string[];
 };
 
-type NamedFile = { readonly name: string; readonly at: string };
+type FileNameAndTime = { readonly name: string; readonly at: string };
 
 export type StatusFacts = {
   readonly directory: string;
@@ -38,7 +38,7 @@ export type StatusFacts = {
   readonly segmentBytes: number;
   readonly freeBytes: number;
   readonly nowMs: number;
-  readonly server: WalServer | { readonly silent: string };
+  readonly server: ServerWalState | { readonly silent: string };
 };
 
 const dayMs = 86_400_000;
@@ -56,9 +56,9 @@ export function buildWalStatus(seen: StatusFacts): WalStatus {
     directory,
     files: listing.files.length,
     bytes: listing.files.reduce((sum, { bytes }) => sum + bytes, 0),
-    oldest: describeFile(segments[0]),
-    newest: describeFile(byTime.at(-1)),
-    backups: listing.files.filter(({ wal }) => wal.kind === 'backup').flatMap((file) => describeFile(file) ?? []),
+    oldest: toFileNameAndTime(segments[0]),
+    newest: toFileNameAndTime(byTime.at(-1)),
+    backups: listing.files.filter(({ wal }) => wal.kind === 'backup').flatMap((file) => toFileNameAndTime(file) ?? []),
     gaps,
     bytesPerDay,
     freeBytes,
@@ -83,14 +83,14 @@ function findForeignHistories({ files }: ArchiveListing, server: StatusFacts['se
     .sort();
 }
 
-function describeFile(file: WalFile | undefined): NamedFile | undefined {
+function toFileNameAndTime(file: WalFile | undefined): FileNameAndTime | undefined {
   return file && { name: file.name, at: new Date(file.at).toISOString() };
 }
 
 function calculateBytesPerDay(byTime: readonly WalFile[], nowMs: number): number {
   const first = byTime[0];
   if (first === undefined) return 0;
-  // Less than an hour of archiving is too short to estimate a day.
+  // The measured period counts as at least one hour, because a shorter period would overestimate the daily rate.
   const span = Math.min(dayMs, Math.max(nowMs - first.at, dayMs / 24));
   const bytes = byTime.filter(({ at }) => nowMs - at <= span).reduce((sum, file) => sum + file.bytes, 0);
   return Math.round((bytes * dayMs) / span);
@@ -98,7 +98,9 @@ function calculateBytesPerDay(byTime: readonly WalFile[], nowMs: number): number
 
 /** Returns the gaps between the first and the last segment of the archive: segments that are missing on every timeline. */
 export function findGaps({ files }: ArchiveListing, segmentBytes: number): readonly WalGap[] {
-  const segments = files.filter(isSegmentFile).map((file) => ({ file, number: readSegmentNumber(file, segmentBytes) }));
+  const segments = files
+    .filter(isSegmentFile)
+    .map((file) => ({ file, number: getFileSegmentNumber(file, segmentBytes) }));
   return segments.flatMap(({ file, number }, n) => {
     const before = segments[n - 1];
     if (before === undefined || number - before.number <= 1n) return [];
@@ -106,7 +108,7 @@ export function findGaps({ files }: ArchiveListing, segmentBytes: number): reado
   });
 }
 
-function readSegmentNumber({ wal }: WalFile, segmentBytes: number): bigint {
+function getFileSegmentNumber({ wal }: WalFile, segmentBytes: number): bigint {
   return wal.kind === 'history' ? 0n : calculateSegmentNumber(wal.place, segmentBytes);
 }
 

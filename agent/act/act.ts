@@ -17,7 +17,7 @@ import {
 } from './server.ts';
 import type { ActionCache } from '../look/look.ts';
 import { timeLeftMs, type ActionContext } from '../context.ts';
-import { describeProgramExit, convertToOutcome, type StepOutcome, type NamedStep } from './outcome.ts';
+import { describeProgramExit, convertExitToOutcome, type StepOutcome, type NamedStep } from './outcome.ts';
 import type { Reason } from '../reasons.ts';
 import type { Step } from '../steps.ts';
 
@@ -61,7 +61,7 @@ export async function executeStep(step: Step, context: ActionContext, cache: Act
     case 'end consent':
       return executeRejoinJobStep(step, context);
     case 'ban this node':
-      return convertToOutcome(step, await context.exec({ argv: banArgv(context), timeoutMs: timeLeftMs(context) }));
+      return convertExitToOutcome(step, await context.exec({ argv: banArgv(context), timeoutMs: timeLeftMs(context) }));
     case 'wait':
       await new Promise((resolve) => setTimeout(resolve, Math.min(step.ms, timeLeftMs(context))));
       return {};

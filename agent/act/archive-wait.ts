@@ -10,8 +10,8 @@ import { timeLeftMs, type ActionContext } from '../context.ts';
 const pollMs = 200;
 
 /**
- * Returns the result of pg_ctl; undefined if the WAL archive does not answer. With undefined, pg_ctl is still running; it exits when the
- * server stops.
+ * Returns the result of pg_ctl; undefined if the WAL archive does not answer. In the second case pg_ctl is still running, and exits when
+ * the server stops.
  */
 export async function waitWhileArchiveAnswers(
   context: ActionContext,

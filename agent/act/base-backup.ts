@@ -12,7 +12,7 @@ import {
   type FailedProgram,
 } from '../../lib/postgres/data/replace-data.ts';
 import { extractErrorDetails, expectSuccess, extractErrors } from '../../lib/postgres/client/stderr.ts';
-import { deleteFailedBackups, recordFailedBackup } from '../records/failed-base-backup.ts';
+import { deleteFailedBackupRecord, recordFailedBackup } from '../records/failed-base-backup.ts';
 import type { FailedBackup } from '../snapshot.ts';
 import { restoreNodeFilesInBackup, saveNodeFilesForClone } from './node-files.ts';
 import { timeLeftMs, type ActionContext } from '../context.ts';
@@ -21,8 +21,8 @@ import { withPrimaryClient } from '../look/primary-connection.ts';
 import { createProgressWriter } from './rejoin-progress.ts';
 
 /**
- * Takes a base backup, verifies it, restores this node's own files in it, and adds standby.signal. Only then is the directory of the backup
- * renamed, to mark the backup as complete.
+ * Takes a base backup, verifies it, copies this node's own files into the backup, and adds standby.signal. Only then is the directory of
+ * the backup renamed, to mark the backup as complete.
  */
 export async function takeBaseBackup(
   { bytes, from, byConsent }: NamedStep<'take base backup'>,
@@ -47,7 +47,7 @@ export async function takeBaseBackup(
       await recordBackupFailure(failed, { primary: from, byConsent: byConsent === true }, context);
     expectSuccess(failed.program, failed.result);
   }
-  deleteFailedBackups(context.call.resource);
+  deleteFailedBackupRecord(context.call.resource);
   if (own !== undefined) await restoreNodeFilesInBackup(own, unfinished, context);
   asServiceUser(context.user, () => {
     replaceFile(`${unfinished}/standby.signal`, '', { ...context.user, mode: 0o600 });
@@ -85,7 +85,7 @@ async function isPrimaryAnswering(context: ActionContext): Promise<boolean> {
   return answer.code === 0;
 }
 
-/** Moves the complete base backup to the data directory. Does nothing if an earlier run has done so. */
+/** Moves the complete base backup to the data directory. Does nothing if an earlier run of this step has moved the backup. */
 export async function putBaseBackupInPlace(context: ActionContext): Promise<void> {
   const replacement = buildDataReplacement(context);
   const { paths } = replacement;

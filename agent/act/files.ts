@@ -46,14 +46,15 @@ function applyFileStep(step: FileStep, context: ActionContext): void {
       return removeStepFile(step, context);
     case 'include in configuration':
     case 'remove from configuration':
-      return changeInclude(step, context);
+      return changeConfigInclude(step, context);
     case 'make directories':
       return makeDirectories(context);
   }
 }
 
 /**
- * Writes a file of the service user. Only the record of a rewind belongs to root, because the agent runs as root and trusts that record.
+ * Writes a file of the service user. The exception is the record of a rewind: that file belongs to root, because the agent runs as root and
+ * trusts the record.
  */
 function writeStepFile({ file, content }: NamedStep<'write file'>, context: ActionContext): void {
   if (file === 'rejoin') return writeStartedRewind(context.call, content.trim());
@@ -71,7 +72,7 @@ function removeStepFile({ file }: NamedStep<'remove file'>, context: ActionConte
   });
 }
 
-function changeInclude(
+function changeConfigInclude(
   step: NamedStep<'include in configuration' | 'remove from configuration'>,
   context: ActionContext,
 ): void {
@@ -83,8 +84,8 @@ function changeInclude(
 }
 
 /**
- * Creates the missing directories of the server and the agent. Fails if the service user cannot write to an existing directory, as the
- * pgsql agent does.
+ * Creates the missing directories of the server and the agent. Fails if the service user cannot write to the log file or the socket
+ * directory, as the pgsql agent does.
  */
 export async function prepareDirectories(
   step: NamedStep<'make directories'>,
@@ -96,8 +97,8 @@ export async function prepareDirectories(
   if (stats !== undefined) return buildFileFailure(step, stats);
   const { logfile, socketdir } = context.call.parameters;
   const unwritable = [
-    ...((await isConditionFalse(context, ['test', '-w', logfile])) ? [logfile] : []),
-    ...(socketdir !== '' && (await isConditionFalse(context, ['test', '-w', socketdir, '-a', '-x', socketdir]))
+    ...((await isFileTestFalse(context, ['test', '-w', logfile])) ? [logfile] : []),
+    ...(socketdir !== '' && (await isFileTestFalse(context, ['test', '-w', socketdir, '-a', '-x', socketdir]))
       ? [socketdir]
       : []),
   ];
@@ -107,7 +108,7 @@ export async function prepareDirectories(
 }
 
 /** Runs test(1) as the service user. Returns true if its condition is false. */
-async function isConditionFalse({ user, exec }: ActionContext, argv: Argv): Promise<boolean> {
+async function isFileTestFalse({ user, exec }: ActionContext, argv: Argv): Promise<boolean> {
   return (await execAs(user, exec)({ argv, timeoutMs: 5000 })).code === 1;
 }
 

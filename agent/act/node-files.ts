@@ -4,24 +4,24 @@ import type { Argv, Result } from '../../lib/host/processes/exec.ts';
 import { execAs } from '../../lib/host/identity.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { restoreNodeFilesArgv, saveNodeFilesArgv, findUnwritableArgv } from '../../lib/postgres/data/node-files.ts';
-import { findMissingData } from '../../lib/postgres/data/data-directory.ts';
+import { classifyMissingData } from '../../lib/postgres/data/data-directory.ts';
 import { buildPreservedWalPath } from '../look/rejoin-facts.ts';
 import { readStartedRewind } from '../records/rewind.ts';
 import { expectSuccess } from '../../lib/postgres/client/stderr.ts';
 import { timeLeftMs, type ActionContext } from '../context.ts';
 
-const archiveName = 'own-files.tar';
+const tarFileName = 'own-files.tar';
 
 function runAsServiceUser(context: ActionContext, argv: Argv): Promise<Result> {
   return execAs(context.user, context.exec)({ argv, timeoutMs: timeLeftMs(context) });
 }
 
 /**
- * Saves this node's own files as a tar file in `folder`. This must happen before the rewind starts, because a rewind can leave the data
- * inconsistent.
+ * Saves this node's own files as a tar file in `folder`. The files must be saved before a rewind starts, because a rewind can leave the
+ * data inconsistent.
  */
 export async function saveNodeFiles(folder: string, context: ActionContext): Promise<void> {
-  const argv = saveNodeFilesArgv(context.call.parameters.pgdata, `${folder}/${archiveName}`);
+  const argv = saveNodeFilesArgv(context.call.parameters.pgdata, `${folder}/${tarFileName}`);
   expectSuccess('saving the files of this node', await runAsServiceUser(context, argv));
 }
 
@@ -29,7 +29,7 @@ export async function saveNodeFiles(folder: string, context: ActionContext): Pro
  * Restores this node's own files after a rewind. Does nothing if the tar file is missing, because earlier versions of the agent wrote none.
  */
 export async function restoreNodeFiles(folder: string, context: ActionContext): Promise<void> {
-  const file = `${folder}/${archiveName}`;
+  const file = `${folder}/${tarFileName}`;
   if (asServiceUser(context.user, () => exists(file)))
     await extractNodeFiles(file, context.call.parameters.pgdata, context);
 }
@@ -45,17 +45,17 @@ async function extractNodeFiles(file: string, data: string, context: ActionConte
 export async function saveNodeFilesForClone(context: ActionContext): Promise<string | undefined> {
   const { pgdata, tmpdir } = context.call.parameters;
   const started = readStartedRewind(context.call);
-  const saved = started === undefined ? undefined : `${buildPreservedWalPath(started, context)}/${archiveName}`;
+  const saved = started === undefined ? undefined : `${buildPreservedWalPath(started, context)}/${tarFileName}`;
   if (saved !== undefined && asServiceUser(context.user, () => exists(saved))) return saved;
-  if (!asServiceUser(context.user, () => findMissingData(pgdata) === undefined && exists(pgdata))) return undefined;
+  if (!asServiceUser(context.user, () => classifyMissingData(pgdata) === undefined && exists(pgdata))) return undefined;
   await saveNodeFiles(tmpdir, context);
-  return `${tmpdir}/${archiveName}`;
+  return `${tmpdir}/${tarFileName}`;
 }
 
 /** Restores this node's own files in an unfinished base backup. Then removes the tar file, unless that file was saved for a rewind. */
 export async function restoreNodeFilesInBackup(from: string, copy: string, context: ActionContext): Promise<void> {
   await extractNodeFiles(from, copy, context);
-  if (from !== `${context.call.parameters.tmpdir}/${archiveName}`) return;
+  if (from !== `${context.call.parameters.tmpdir}/${tarFileName}`) return;
   asServiceUser(context.user, () => {
     deleteFile(from);
   });

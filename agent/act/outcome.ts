@@ -15,8 +15,8 @@ export function describeProgramExit(result: Result): string {
   return result.failure ?? (line === '' ? `exit code ${String(result.code)}` : line);
 }
 
-/** Returns the outcome of a step from the result of the one program that it runs. */
-export function convertToOutcome(step: Step, result: Result): StepOutcome {
+/** Returns the outcome of a step that runs one program: the step has failed unless the exit code is 0. */
+export function convertExitToOutcome(step: Step, result: Result): StepOutcome {
   return result.code === 0
     ? {}
     : { failed: { code: 'STEP_FAILED', step: describeStep(step), message: describeProgramExit(result) } };

@@ -4,7 +4,7 @@ import { getInvokedPath } from '../../lib/host/processes/own-executable.ts';
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import { startUnitArgv, stopUnitArgvs, isUnitActive, isUnitActiveArgv } from '../../lib/host/processes/systemd.ts';
 import { markConsentUsed } from '../records/failed-base-backup.ts';
-import { removeRejoinJob, buildRejoinUnitName, writeRejoinJob } from '../records/rejoin-job.ts';
+import { removeRejoinJobRecord, buildRejoinUnitName, writeRejoinJobRecord } from '../records/rejoin-job.ts';
 import { timeLeftMs, type ActionContext } from '../context.ts';
 import { describeProgramExit, type StepOutcome, type NamedStep } from './outcome.ts';
 import { writeRejoinProgress } from './rejoin-progress.ts';
@@ -23,19 +23,19 @@ export async function executeRejoinJobStep(
 
 async function startRejoinJob(step: NamedStep<'start rejoin'>, context: ActionContext): Promise<StepOutcome> {
   const { resource } = context.call;
-  writeRejoinJob(resource, { environment: context.environment?.() ?? {} });
+  writeRejoinJobRecord(resource, { environment: context.environment?.() ?? {} });
   const argv = startUnitArgv(buildRejoinUnitName(resource), [getInvokedPath(), 'rejoin', resource]);
   const result = await context.exec({ argv, timeoutMs: Math.min(20_000, timeLeftMs(context)) });
   if (result.code === 0) return {};
-  removeRejoinJob(resource);
+  removeRejoinJobRecord(resource);
   return { failed: { code: 'STEP_FAILED', step: describeStep(step), message: describeProgramExit(result) } };
 }
 
 const pollMs = 500;
 
 /**
- * Stops the unit; a missing unit counts as stopped. The job's record remains while the unit is active, because the unit could still start a
- * server.
+ * Stops the unit; a missing unit counts as stopped. The record of the job is removed only after the unit has stopped, because an active
+ * unit could still start a server.
  */
 async function stopRejoinJob(context: ActionContext): Promise<StepOutcome> {
   const { resource } = context.call;
@@ -55,7 +55,7 @@ async function stopRejoinJob(context: ActionContext): Promise<StepOutcome> {
       };
     await sleep(pollMs);
   }
-  removeRejoinJob(resource);
+  removeRejoinJobRecord(resource);
   await writeRejoinProgress(context, undefined);
   return {};
 }

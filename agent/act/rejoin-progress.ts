@@ -12,8 +12,8 @@ const minProgressIntervalMs = 5000;
 type ProgressWriter = { readonly follow: (text: string) => void; readonly settled: () => Promise<unknown> };
 
 /**
- * Returns a writer that reads the progress from the output of pg_rewind or pg_basebackup. Outside the background job the writer records
- * nothing, because the rejoin must then finish within the time-out of one start.
+ * Returns a writer that copies the progress from the output of pg_rewind or pg_basebackup to a node attribute. Outside the background job
+ * the writer records nothing, because the rejoin must then finish within the time-out of one start.
  */
 export function createProgressWriter(method: RejoinMethod, context: ActionContext, bytes = 0): ProgressWriter {
   const since = Math.floor(timeOfDayMs() / 1000);

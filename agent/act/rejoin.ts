@@ -17,7 +17,7 @@ import {
   runRewind,
 } from '../../lib/postgres/data/rewind.ts';
 import { isSegmentName, selectSegments } from '../../lib/postgres/wal/wal-files.ts';
-import { parseCommits, transactionsArgv, type Transaction } from '../../lib/postgres/wal/waldump.ts';
+import { parseCommits, printTransactionsArgv, type Transaction } from '../../lib/postgres/wal/waldump.ts';
 import { readControlData } from '../look/control-file.ts';
 import { findMissingSegmentAt } from '../look/divergence.ts';
 import { takeBaseBackup, putBaseBackupInPlace, deleteOldData } from './base-backup.ts';
@@ -65,7 +65,7 @@ export async function executeRejoinStep(step: RejoinStep, context: ActionContext
         await putBaseBackupInPlace(context);
         break;
       case 'remove old data':
-        return removeOldData(step, context);
+        return tryRemoveOldData(step, context);
     }
     return {};
   } catch (error) {
@@ -75,10 +75,10 @@ export async function executeRejoinStep(step: RejoinStep, context: ActionContext
 }
 
 /**
- * Removes the old data that a base backup has replaced. The removal can fail, for example on files of root. A failure is only a warning,
- * because the new data are complete.
+ * Removes the old data that a base backup has replaced. The removal can fail, for example if root owns some of the files. A failure is only
+ * a warning, because the new data are complete.
  */
-function removeOldData(step: NamedStep<'remove old data'>, context: ActionContext): StepOutcome {
+function tryRemoveOldData(step: NamedStep<'remove old data'>, context: ActionContext): StepOutcome {
   try {
     deleteOldData(context);
     return {};
@@ -87,6 +87,7 @@ function removeOldData(step: NamedStep<'remove old data'>, context: ActionContex
   }
 }
 
+/** Returns the paths of pg_ctl and of the data directory, from which the command lines of pg_rewind and pg_waldump are built. */
 const getRewindTarget = ({ call: { parameters: p } }: ActionContext) => ({ pgctl: p.pgctl, data: p.pgdata });
 
 async function runCrashRecovery(context: ActionContext): Promise<void> {
@@ -137,7 +138,7 @@ async function preserveDivergedWal(step: NamedStep<'preserve diverged WAL'>, con
   const segments = selectSegments(names, { from: at, to, segmentBytes: control.segmentBytes });
   copySegments(segments, { from: join(pgdata, 'pg_wal'), to: folder, user: context.user });
   const record = { systemId: control.systemId, timeline, fork, end };
-  const list = { ...record, transactions: await listTransactions({ timeline, from, to }, context) };
+  const list = { ...record, transactions: await listCommittedTransactions({ timeline, from, to }, context) };
   // Only administrators read this file.
   asServiceUser(context.user, () => {
     replaceFile(join(folder, 'record.json'), `${JSON.stringify(list, undefined, 2)}\n`, {
@@ -155,7 +156,9 @@ type RewindStart = { readonly at?: Lsn; readonly noRewind?: string };
 async function findRewindStart(fork: Lsn, context: ActionContext): Promise<RewindStart> {
   const dry = await runPgRewind(context, rewindDryRunArgv(getRewindTarget(context), 'database'));
   const obstacle =
-    dry.code === 0 ? ((await findUnwritableFile(context)) ?? (await findMissingWal(fork, context))) : undefined;
+    dry.code === 0
+      ? ((await findUnwritableFile(context)) ?? (await findWalMissingForRewind(fork, context)))
+      : undefined;
   if (dry.code === 0 && obstacle === undefined) return { at: parseLastCommonCheckpoint(dry).at };
   return { noRewind: describePermanentFailure(obstacle === undefined ? dry : { ...dry, stderr: obstacle }) };
 }
@@ -164,24 +167,24 @@ async function findRewindStart(fork: Lsn, context: ActionContext): Promise<Rewin
  * Returns an error message if the primary lacks WAL that a rewound server needs to start. Returns undefined if restore_command is set,
  * because the WAL archive may have that WAL.
  */
-async function findMissingWal(fork: Lsn, context: ActionContext): Promise<string | undefined> {
+async function findWalMissingForRewind(fork: Lsn, context: ActionContext): Promise<string | undefined> {
   return context.call.parameters.restore_command === '' ? findMissingSegmentAt(context, fork) : undefined;
 }
 
 /**
- * Returns the error message of a failed pg_rewind, if another attempt would fail too. Throws if another attempt may succeed: the primary
- * did not answer, or pg_rewind was killed.
+ * Returns the error message of a failed pg_rewind, if the failure is permanent. Throws if another attempt may succeed: the primary did not
+ * answer, or pg_rewind was killed.
  */
 function describePermanentFailure(result: Result): string {
   if (isTransientFailure(result)) expectSuccess('pg_rewind', result);
   return extractErrors(result.stderr);
 }
 
-async function listTransactions(
+async function listCommittedTransactions(
   span: { readonly timeline: number; readonly from: Lsn; readonly to: Lsn },
   context: ActionContext,
 ): Promise<readonly Transaction[]> {
-  const argv = transactionsArgv(getRewindTarget(context), span);
+  const argv = printTransactionsArgv(getRewindTarget(context), span);
   return parseCommits(await execAs(context.user, context.exec)({ argv, timeoutMs: timeLeftMs(context) }));
 }
 
@@ -199,7 +202,7 @@ const runPgRewind = (context: ActionContext, argv: Argv, follow?: (text: string)
  * Returns the record of the preserved WAL. Throws if the data directory has a different system identifier than the record. The identifiers
  * differ if another resource shares tmpdir, or if initdb has created new data.
  */
-async function expectSameSystem(name: string, context: ActionContext): Promise<PreservedWalRecord> {
+async function readMatchingWalRecord(name: string, context: ActionContext): Promise<PreservedWalRecord> {
   const record = readPreservedWalRecord(context.call, name);
   // An interrupted rewind may have damaged pg_control. The caller then restores the preserved pg_control.
   const own = await readControlData(context).catch(() => undefined);
@@ -215,7 +218,7 @@ async function expectSameSystem(name: string, context: ActionContext): Promise<P
 async function rewindData(name: string, context: ActionContext): Promise<void> {
   const folder = buildPreservedWalPath(name, context);
   const data = context.call.parameters.pgdata;
-  const record = await expectSameSystem(name, context);
+  const record = await readMatchingWalRecord(name, context);
   const segments = asServiceUser(context.user, () => listDirectory(folder)).filter(isSegmentName);
   copySegments(segments, { from: folder, to: join(data, 'pg_wal'), user: context.user });
   copyControlFile(folder, join(data, 'global'), context);

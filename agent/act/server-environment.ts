@@ -1,11 +1,11 @@
-// Builds the environment variables of the PostgreSQL server, in which archive_command and restore_command run. Like the pgsql agent, this
+// Builds the environment variables of the PostgreSQL server, which archive_command and restore_command inherit. Like the pgsql agent, this
 // agent passes Pacemaker's variables on to the server. Pure.
 import { programPath, type Argv } from '../../lib/host/processes/exec.ts';
 import { prefetchVariableName } from '../../meta/launcher.ts';
 import type { Environment } from '../invocation.ts';
 
 /** Variables that are meant for the agent's process alone: those of its systemd unit and of its launcher. */
-const unitVariables = new Set([
+const agentOnlyVariables = new Set([
   ...[
     'INVOCATION_ID',
     'JOURNAL_STREAM',
@@ -27,8 +27,8 @@ const unitVariables = new Set([
 ]);
 
 /** Removes the variables that are meant for the agent's process alone. */
-export function withoutUnitVariables(environment: Environment): Environment {
-  return Object.fromEntries(Object.entries(environment).filter(([name]) => !unitVariables.has(name)));
+export function withoutAgentOnlyVariables(environment: Environment): Environment {
+  return Object.fromEntries(Object.entries(environment).filter(([name]) => !agentOnlyVariables.has(name)));
 }
 
 /** Variables of the shell and user that started the agent. */
@@ -49,7 +49,7 @@ export function buildServerEnvironment(
   agentEnvironment: Environment,
   server: ServerEnvironmentValues,
 ): Readonly<Record<string, string>> {
-  const inherited = Object.entries(withoutUnitVariables(agentEnvironment)).filter(
+  const inherited = Object.entries(withoutAgentOnlyVariables(agentEnvironment)).filter(
     (entry): entry is [string, string] =>
       entry[1] !== undefined && !shellVariables.test(entry[0]) && !resourceVariables.test(entry[0]),
   );

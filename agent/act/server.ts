@@ -12,11 +12,11 @@ import { shutDown } from '../../lib/postgres/server/shutdown.ts';
 import { endConflictsUntilPromoted } from './replay-conflicts.ts';
 import { endArchiver, endExternalReceivers, findExternalReceivers } from '../look/shutdown-blockers.ts';
 import { waitWhileArchiveAnswers } from './archive-wait.ts';
-import { isServerAlive, readOwnPidFile, findOwnPostmaster, identifyServer } from '../look/files.ts';
-import { findServerPassword, buildServerTarget } from '../look/local-connection.ts';
-import { buildRestoreEnvironment, renameForeignHistoryFiles } from '../look/foreign-timelines.ts';
+import { isServerAlive, readOwnPidFile, findOwnPostmaster, buildServerIdentity } from '../look/files.ts';
+import { findServerPassword, buildAgentConnectionTarget } from '../look/local-connection.ts';
+import { buildRestoreCommandEnvironment, renameForeignHistoryFiles } from '../look/foreign-timelines.ts';
 import { timeLeftMs, type ActionContext } from '../context.ts';
-import { describeProgramExit, convertToOutcome, type StepOutcome, type NamedStep } from './outcome.ts';
+import { describeProgramExit, convertExitToOutcome, type StepOutcome, type NamedStep } from './outcome.ts';
 import type { Reason } from '../reasons.ts';
 import { withOomProtection, buildServerEnvironment, buildServerPath } from './server-environment.ts';
 import { describeStep, type SettingOverride } from '../steps.ts';
@@ -67,20 +67,23 @@ export async function startServer(step: NamedStep<'start server'>, context: Acti
     wait: step.unattended !== true,
   });
   const renamed = await renameForeignHistoryFiles(context);
-  const env = step.askingPrimary === true ? await buildRestoreEnvironment(context) : {};
-  const result = await waitWhileArchiveAnswers(context, 'start', runAsServiceUser(context, argv, env));
+  const env = step.askingPrimary === true ? await buildRestoreCommandEnvironment(context) : {};
+  const result = await waitWhileArchiveAnswers(context, 'start', runInServerEnvironment(context, argv, env));
   if (result !== undefined && result.code !== 0)
     return { failed: await findStartFailure(context, describeProgramExit(result)) };
   if (renamed !== undefined) return { remark: { code: 'HISTORY_ASIDE', what: renamed } };
-  return step.overrides === undefined ? {} : { remark: buildOverrideRemark(step.overrides) };
+  return step.overrides === undefined ? {} : { remark: buildOverrideWarning(step.overrides) };
 }
 
-/** Returns why the server ended during or after its start. `message`: the text to report if the server's log has no reason. */
+/**
+ * Returns why the server ended during or after its start. `message`: the error as the caller saw it, which is reported together with the
+ * last errors in the server's log.
+ */
 export async function findStartFailure(context: ActionContext, message: string): Promise<Reason> {
   const { logfile, pgdata, pgdba: user } = context.call.parameters;
   const what = isServerAlive(context) ? undefined : await renameForeignHistoryFiles(context);
   if (what !== undefined) return { code: 'FOREIGN_HISTORY', what };
-  // If the log reports a missing tablespace whose directory now exists, that message is from an earlier start.
+  // If the log reports a missing tablespace whose directory now exists, that message is from an earlier start and is ignored.
   return asServiceUser(context.user, () => {
     const directory = readTablespaceDirectories(logfile, pgdata).find((one) => !exists(one));
     return directory === undefined
@@ -89,7 +92,7 @@ export async function findStartFailure(context: ActionContext, message: string):
   });
 }
 
-function buildOverrideRemark(overrides: readonly SettingOverride[]): Reason {
+function buildOverrideWarning(overrides: readonly SettingOverride[]): Reason {
   return {
     code: 'SETTINGS_OVERRULED',
     settings: overrides.map(({ name, instead }) => `${name}: ${instead}`).join(', '),
@@ -101,14 +104,14 @@ export async function promoteServer(context: ActionContext): Promise<StepOutcome
   const argv = promoteServerArgv({ pgctl, data: pgdata, seconds: calculatePgCtlTimeoutSeconds(context) });
   const { result, ended } = await endConflictsUntilPromoted(
     buildSuperuserTarget(context),
-    waitWhileArchiveAnswers(context, 'promote', runAsServiceUser(context, argv)),
+    waitWhileArchiveAnswers(context, 'promote', runInServerEnvironment(context, argv)),
   );
   const remark: StepOutcome = ended > 0 ? { remark: { code: 'SESSIONS_ENDED', count: ended } } : {};
-  return result === undefined ? remark : { ...remark, ...convertToOutcome({ do: 'promote server' }, result) };
+  return result === undefined ? remark : { ...remark, ...convertExitToOutcome({ do: 'promote server' }, result) };
 }
 
 /** Runs a program as the service user with all groups of that user, because the server's TLS key may be readable only by a group. */
-async function runAsServiceUser(
+async function runInServerEnvironment(
   context: ActionContext,
   argv: Argv,
   more: Readonly<Record<string, string>> = {},
@@ -128,10 +131,10 @@ export async function stopServer(step: NamedStep<'stop server'>, context: Action
   const killMs = Math.max(500, timeLeftMs(context) - 4000);
   const fastMs = Math.min(step.fastSeconds * 1000, Math.max(0, killMs - 2000));
   const ended = new Set<string>();
-  const how = await shutDown(postmaster, identifyServer(context), {
+  const how = await shutDown(postmaster, buildServerIdentity(context), {
     fastMs,
     killMs,
-    meanwhile: await scheduleEndOfShutdownBlockers(postmaster, ended, { context, fastMs }),
+    meanwhile: await buildShutdownBlockerTimers(postmaster, ended, { context, fastMs }),
   });
   if (how === 'still alive')
     return { failed: { code: 'DEADLINE', step: 'stop server, after SIGKILL', seconds: context.call.timeoutMs / 1000 } };
@@ -153,8 +156,8 @@ function removePidFile({ call, user }: ActionContext): void {
 }
 
 /**
- * How long a shutdown waits for WAL receivers outside the cluster, in ms. Clients wait during a demotion, and a healthy standby receives
- * the last WAL within a second.
+ * How long a shutdown waits for WAL receivers outside the cluster, in ms. The wait is short, because clients cannot write during a
+ * demotion, and a healthy standby receives the last WAL within a second.
  */
 const receiverWaitMs = 5000;
 const archiverWaitMs = 10_000;
@@ -163,7 +166,7 @@ const archiverWaitMs = 10_000;
  * A fast shutdown waits until all WAL is sent and archived. Returns callbacks, each with a delay in ms, that end the archiver and the
  * connections of WAL receivers outside the cluster. Each call adds the names of the ended processes to `ended`.
  */
-async function scheduleEndOfShutdownBlockers(
+async function buildShutdownBlockerTimers(
   postmaster: Process,
   ended: Set<string>,
   { context, fastMs }: { context: ActionContext; fastMs: number },
@@ -191,7 +194,7 @@ export function reloadServer(context: ActionContext): StepOutcome {
 function buildSuperuserTarget(context: ActionContext): ConnectionTarget {
   const { pgdba } = context.call.parameters;
   return {
-    ...buildServerTarget(context, readOwnPidFile(context)),
+    ...buildAgentConnectionTarget(context, readOwnPidFile(context)),
     user: pgdba,
     password: findServerPassword(pgdba, context),
     owner: true,
@@ -220,7 +223,8 @@ export async function resumeReplay(context: ActionContext): Promise<StepOutcome>
 
 /** The slot names need no escaping: rules/sync/slots.ts permits only lower-case letters, digits and underscores. */
 const slotSql = {
-  // Terminates the session that uses the slot, and waits up to 2 s for its end. The slot's client reconnects only after several seconds.
+  // Terminates the session that uses the slot, and waits up to 2 s for its end. The slot can then be dropped, because its client reconnects
+  // only after several seconds.
   release: (name: string) =>
     `select pg_terminate_backend(active_pid, 2000) from pg_replication_slots where slot_name = '${name}' and active`,
   drop: (name: string) =>
@@ -229,7 +233,7 @@ const slotSql = {
     `select pg_create_physical_replication_slot('${name}') where not exists (select from pg_replication_slots where slot_name = '${name}')`,
 } as const;
 
-const slotStatements = {
+const slotSqlByStep = {
   'create slot': [slotSql.create],
   'drop slot': [slotSql.drop],
   'renew slot': [slotSql.drop, slotSql.create],
@@ -237,11 +241,11 @@ const slotStatements = {
 
 /** Creates, drops or recreates a replication slot. A failure is only a warning, and the next monitor tries again. */
 export async function executeSlotStep(
-  step: NamedStep<keyof typeof slotStatements>,
+  step: NamedStep<keyof typeof slotSqlByStep>,
   context: ActionContext,
 ): Promise<StepOutcome> {
   const first = step.do === 'drop slot' && step.evenActive === true ? [slotSql.release] : [];
-  const statements = [...first, ...slotStatements[step.do]].map((sql) => sql(step.name));
+  const statements = [...first, ...slotSqlByStep[step.do]].map((sql) => sql(step.name));
   const answers = await query(buildSuperuserTarget(context), (rows) => statements[rows.length]);
   const failed = answers.find((answer) => 'failure' in answer);
   return failed === undefined

@@ -1,5 +1,5 @@
-// Finds out whether this node's data have diverged from the primary's. The agent reads the local timelines and end of WAL from files,
-// queries those of the primary, and compares them.
+// Finds out whether this node's data have diverged from the primary's. The agent reads this node's timeline history and end of WAL from
+// files, and compares both with the values that the primary reports.
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { readByteRange } from '../../lib/host/files/bounded-read.ts';
@@ -10,7 +10,7 @@ import { execAs } from '../../lib/host/identity.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import type { ControlData } from '../../lib/postgres/data/controldata.ts';
 import {
-  buildHistoryName,
+  buildHistoryFileName,
   parseHistoryFile,
   buildSegmentName,
   findTimelineAt,
@@ -66,7 +66,7 @@ export async function gatherDivergenceEvidence(context: PrimaryConnectionContext
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
     if (error instanceof WalNotReceived) return { verdict: 'unknown', because: error.message, passing: true };
-    return { verdict: 'unknown', because: error.message, sameSystem: await isSameSystem(context) };
+    return { verdict: 'unknown', because: error.message, sameSystem: await hasSameSystemIdentifier(context) };
   }
 }
 
@@ -74,7 +74,7 @@ export async function gatherDivergenceEvidence(context: PrimaryConnectionContext
  * Returns true if this node and the primary have the same system identifier. If WAL is damaged or missing, only the identifiers can be
  * compared.
  */
-async function isSameSystem(context: PrimaryConnectionContext): Promise<boolean> {
+async function hasSameSystemIdentifier(context: PrimaryConnectionContext): Promise<boolean> {
   try {
     const control = await readControlData(context);
     const other = await withPrimaryClient(context, (primary) => queryPrimaryHistory(context, primary));
@@ -85,7 +85,7 @@ async function isSameSystem(context: PrimaryConnectionContext): Promise<boolean>
   }
 }
 
-/** `written`: the end of the WAL in pg_wal. The data may need WAL after that LSN to become consistent. */
+/** `written`: the end of the WAL in pg_wal. `lineage.end` is later if the data need more WAL to become consistent. */
 type LocalWal = { readonly lineage: TimelineHistory; readonly written: Lsn; readonly control: ControlData };
 
 /** Returns the timeline history and the end of WAL of this node, whose server is stopped. */
@@ -93,7 +93,7 @@ export async function readLocalHistory(context: PrimaryConnectionContext): Promi
   const { pgdata } = context.call.parameters;
   const control = await readControlData(context);
   const { timeline, ancestors } = asServiceUser(context.user, () => {
-    const newest = findNewestWalTimeline(listWalNames(pgdata)) ?? control.timeline;
+    const newest = findNewestWalTimeline(listWalFileNames(pgdata)) ?? control.timeline;
     const latest = Math.max(newest, control.timeline, control.minRecoveryTimeline);
     return { timeline: latest, ancestors: readAncestorTimelines(latest, pgdata) };
   });
@@ -104,7 +104,7 @@ export async function readLocalHistory(context: PrimaryConnectionContext): Promi
   return { lineage: removeEmptyTimelines({ systemId: control.systemId, timeline, end, ancestors }), written, control };
 }
 
-function listWalNames(data: string): readonly string[] {
+function listWalFileNames(data: string): readonly string[] {
   try {
     return readdirSync(`${data}/pg_wal`);
   } catch {
@@ -114,26 +114,27 @@ function listWalNames(data: string): readonly string[] {
 
 function readAncestorTimelines(timeline: number, data: string): readonly EarlierTimeline[] {
   if (timeline === 1) return [];
-  const ancestors = parseHistoryFile(readText(`${data}/pg_wal/${buildHistoryName(timeline)}`) ?? '');
-  if (ancestors.length === 0) throw new OperationalError(`pg_wal/${buildHistoryName(timeline)} is missing or empty`);
+  const ancestors = parseHistoryFile(readText(`${data}/pg_wal/${buildHistoryFileName(timeline)}`) ?? '');
+  if (ancestors.length === 0)
+    throw new OperationalError(`pg_wal/${buildHistoryFileName(timeline)} is missing or empty`);
   return ancestors;
 }
 
-type WalStart = { readonly timeline: number; readonly from: Lsn };
+type WalScanStart = { readonly timeline: number; readonly from: Lsn };
 
 /** Returns the LSN after the last readable record, where recovery would end too. `start.from` must be the LSN of a valid record. */
-async function findWalEnd(context: PrimaryConnectionContext, control: ControlData, start: WalStart): Promise<Lsn> {
+async function findWalEnd(context: PrimaryConnectionContext, control: ControlData, start: WalScanStart): Promise<Lsn> {
   const { pgctl, pgdata: data } = context.call.parameters;
   const wal = { pgctl, data };
   const ask = (argv: Argv) => execAs(context.user, context.exec)({ argv, timeoutMs: calculateRemainingMs(context) });
   const scan = parseScanResult(await ask(scanWalArgv(wal, start)));
-  if (scan === 'nothing') return expectEmptyTimeline(start, control);
+  if (scan === 'nothing') return findEmptyTimelineStart(start, control);
   if (scan !== 'to the last file') {
     const only = { timeline: start.timeline, from: scan.lastRecord };
     return parseLastRecordEnd(await ask(printRecordsArgv(wal, only)), control);
   }
   const last = findLastSegmentStart(
-    asServiceUser(context.user, () => listWalNames(data)),
+    asServiceUser(context.user, () => listWalFileNames(data)),
     start,
     control,
   );
@@ -147,7 +148,7 @@ async function findWalEnd(context: PrimaryConnectionContext, control: ControlDat
  * Returns the LSN at which a new timeline starts, for a timeline that has no WAL record yet. Throws if the timeline is that of the last
  * checkpoint, because the checkpoint's record is then missing.
  */
-function expectEmptyTimeline({ timeline, from }: WalStart, control: ControlData): Lsn {
+function findEmptyTimelineStart({ timeline, from }: WalScanStart, control: ControlData): Lsn {
   if (timeline !== control.timeline) return from;
   throw new OperationalError('the WAL of the last checkpoint is not in pg_wal');
 }
@@ -155,7 +156,7 @@ function expectEmptyTimeline({ timeline, from }: WalStart, control: ControlData)
 /** Returns the first LSN of the last segment in the unbroken series of segments in pg_wal that starts at `from`. */
 function findLastSegmentStart(
   names: readonly string[],
-  { timeline, from }: WalStart,
+  { timeline, from }: WalScanStart,
   { segmentBytes }: ControlData,
 ): Lsn {
   const step = BigInt(segmentBytes);
@@ -193,8 +194,8 @@ async function compareWal(
 }
 
 /**
- * Compares the bytes of this node with those received from the primary. Throws `OperationalError` if the transfer has failed although the
- * primary has not removed the segment.
+ * Compares the bytes of this node with those received from the primary. Throws `OperationalError` if the transfer has failed for another
+ * reason than a segment that the primary has removed.
  */
 export function compareReceivedBytes(
   ours: Buffer | undefined,
@@ -223,13 +224,13 @@ async function receiveSegment(
   return primary.run(argv, { timeoutMs: Math.min(receiveMs, calculateRemainingMs(context) / 2) });
 }
 
-type NextSegment = { readonly other: PrimaryHistoryAnswer; readonly written: Lsn; readonly control: ControlData };
+type NextSegmentFacts = { readonly other: PrimaryHistoryAnswer; readonly written: Lsn; readonly control: ControlData };
 
 /** Returns an error message if this node's WAL ends at a segment boundary and the primary has removed the next segment. */
 async function findMissingNextSegment(
   context: PrimaryConnectionContext,
   primary: ServiceClient,
-  { other, written, control }: NextSegment,
+  { other, written, control }: NextSegmentFacts,
 ): Promise<string | undefined> {
   const { segmentBytes } = control;
   if (!('answers' in other) || other.answers.end <= written || written % BigInt(segmentBytes) !== 0n) return undefined;

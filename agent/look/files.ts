@@ -4,7 +4,7 @@ import { dirname } from 'node:path';
 import { exists, isMissing, realPath } from '../../lib/host/files/disk.ts';
 import { readTextIfSmall } from '../../lib/host/files/bounded-read.ts';
 import type { Process, ServerIdentity } from '../../lib/host/processes/processes.ts';
-import { asServiceUser, isWritableByRootOnly } from '../../lib/host/files/as-owner.ts';
+import { asServiceUser, isRootControlledPath } from '../../lib/host/files/as-owner.ts';
 import { parsePidFile, type PidFile } from '../../lib/postgres/server/pidfile.ts';
 import { findPostmaster } from '../../lib/postgres/server/shutdown.ts';
 import { rogueLockText } from '../rules/election/timeline-record.ts';
@@ -16,7 +16,7 @@ import { readPassfile } from './local-connection.ts';
 
 /** Size limits in bytes, far above the usual sizes. */
 const maxFileBytes = { pidFile: 4096, note: 4096, repMode: 64 * 1024 } as const;
-/** The largest number of files xlog_note.N that the agent reads. An election writes one file for each round. */
+/** The largest number of xlog_note.N files that the agent reads. An election writes one file for each round. */
 const maxElectionFiles = 1000;
 
 type TmpdirFiles = Pick<Snapshot, 'lock' | 'rogueLock' | 'notes' | 'syncNames' | 'logicalWait'>;
@@ -31,7 +31,7 @@ export type ServerFiles = TmpdirFiles &
 export function readServerFiles(context: ActionContext): ServerFiles {
   const { pgdata, tmpdir } = context.call.parameters;
   // Before the first start, tmpdir may belong to root.
-  const isTmpdirOwnedByRoot = isWritableByRootOnly(`${tmpdir}/PGSQL.lock`);
+  const isTmpdirOwnedByRoot = isRootControlledPath(`${tmpdir}/PGSQL.lock`);
   const own = asServiceUser(context.user, () => ({
     pidFile: readPidFileFrom(pgdata),
     standbySignal: exists(`${pgdata}/standby.signal`),
@@ -77,10 +77,10 @@ export function readOwnPidFile({ call, user }: Pick<ActionContext, 'call' | 'use
 }
 
 /** Returns the data directory, user and bindir by which a process of this server is recognised. */
-export function identifyServer({ call, user }: Pick<ActionContext, 'call' | 'user'>): ServerIdentity {
+export function buildServerIdentity({ call, user }: Pick<ActionContext, 'call' | 'user'>): ServerIdentity {
   const { pgdata, pgctl } = call.parameters;
-  // If the service user does not exist, a stop ends the postmaster of this data directory, whichever user runs it. Otherwise the stop would
-  // fail, and the node would be fenced.
+  // If the service user does not exist, a stop ends the postmaster of this data directory, whichever user runs it. Without this exception
+  // the stop would fail, and the node would be fenced.
   return { data: pgdata, uid: user.uid === 0 ? undefined : user.uid, programs: dirname(realPath(pgctl)) };
 }
 
@@ -89,7 +89,7 @@ export function findOwnPostmaster(
   context: Pick<ActionContext, 'call' | 'user'>,
   pidFile: PidFile | undefined,
 ): Process | undefined {
-  return findPostmaster(identifyServer(context), pidFile?.pid);
+  return findPostmaster(buildServerIdentity(context), pidFile?.pid);
 }
 
 /** Returns true if a postmaster of the data directory runs. */

@@ -1,4 +1,5 @@
-// Keeps a standby from following a timeline that is not in the primary's history, before and after a failed start.
+// Keeps a standby from following a timeline that is not in the primary's history. The checks run before a start, and again after a failed
+// start.
 import { basename, join } from 'node:path';
 import { exists, listDirectory, readText, renameFile } from '../../lib/host/files/disk.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
@@ -20,7 +21,7 @@ const maxPrimaryWaitMs = 3000;
 /**
  * Returns the environment variable by which `cfha wal restore` gets the primary's timeline history. Empty if the primary does not answer.
  */
-export async function buildRestoreEnvironment(context: ActionContext): Promise<Record<string, string>> {
+export async function buildRestoreCommandEnvironment(context: ActionContext): Promise<Record<string, string>> {
   const where = { ...context, deadline: context.deadline - Math.max(0, timeLeftMs(context) - 2 * maxPrimaryWaitMs) };
   return readOrDefault(async () => {
     const other = await withPrimaryClient(where, (primary) => queryPrimaryHistory(where, primary));
@@ -30,12 +31,12 @@ export async function buildRestoreEnvironment(context: ActionContext): Promise<R
   }, {});
 }
 
-type JudgedHistoryFile = { readonly path: string; readonly timeline: number; readonly why: string | undefined };
+type CheckedHistoryFile = { readonly path: string; readonly timeline: number; readonly why: string | undefined };
 
 /**
  * Renames the timeline history files in pg_wal that are incompatible with this node's data and are newer than every compatible file.
- * PostgreSQL does not start with such a file, and never removes one that restore_command has delivered. Returns the names of the renamed
- * files with the reasons, as text; undefined if none was renamed.
+ * PostgreSQL does not start with such a file, and never removes the file if restore_command has fetched it. Returns the names of the
+ * renamed files with the reasons, as text; undefined if none was renamed.
  */
 export async function renameForeignHistoryFiles(context: ActionContext): Promise<string | undefined> {
   const folder = join(context.call.parameters.pgdata, 'pg_wal');
@@ -64,9 +65,9 @@ function renameUnusableFiles(
   folder: string,
   positions: ControlPositions,
 ): string | undefined {
-  const judged = newest.map((name) => judgeHistoryFile(join(folder, name), parseInt(name, 16), positions));
+  const judged = newest.map((name) => checkHistoryFile(join(folder, name), parseInt(name, 16), positions));
   const followed = judged.findIndex(
-    ({ why, timeline }) => why === undefined || timeline <= findNewestTimeline(positions),
+    ({ why, timeline }) => why === undefined || timeline <= findNewestControlTimeline(positions),
   );
   const foreign = followed < 0 ? judged : judged.slice(0, followed);
   for (const { path } of foreign) renameFile(path, `${path}.foreign`);
@@ -75,10 +76,10 @@ function renameUnusableFiles(
     : foreign.map(({ path, why }) => `pg_wal/${basename(path)}: ${why ?? ''}`).join('; ');
 }
 
-const findNewestTimeline = ({ checkpoint, minRecovery }: ControlPositions): number =>
+const findNewestControlTimeline = ({ checkpoint, minRecovery }: ControlPositions): number =>
   Math.max(checkpoint.timeline, minRecovery?.timeline ?? 0);
 
-function judgeHistoryFile(path: string, timeline: number, positions: ControlPositions): JudgedHistoryFile {
+function checkHistoryFile(path: string, timeline: number, positions: ControlPositions): CheckedHistoryFile {
   return {
     path,
     timeline,

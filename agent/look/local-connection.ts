@@ -12,7 +12,7 @@ import { timeLeftMs, type ActionContext } from '../context.ts';
  * Returns the connection parameters with which the pgsql agent would call psql. `passfile`: the text of the password file, if the caller
  * has read it already.
  */
-export function buildServerTarget(
+export function buildAgentConnectionTarget(
   context: ActionContext,
   pidFile: PidFile | undefined,
   passfile?: string,
@@ -37,7 +37,7 @@ export function buildServerTarget(
 /**
  * Selects the database to connect to, and avoids template databases, because CREATE DATABASE locks its template. With synchronous
  * replication, the lock lasts until a standby has confirmed the commit. A session in the template would wait, or make CREATE DATABASE fail.
- * So the agent uses a template only if the server refuses a session in `postgres`.
+ * So the agent connects to a template database only if the server refuses a session in `postgres`.
  */
 function selectDatabases({
   pgdb,

@@ -4,7 +4,11 @@ import { join } from 'node:path';
 import { listDirectory, readText } from '../../lib/host/files/disk.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
-import { buildHistoryName, parseHistoryFile, type TimelineHistory } from '../../lib/postgres/wal/timeline-history.ts';
+import {
+  buildHistoryFileName,
+  parseHistoryFile,
+  type TimelineHistory,
+} from '../../lib/postgres/wal/timeline-history.ts';
 import { selectLaterLsn } from '../../lib/postgres/wal/lsn.ts';
 import type { ServerStatus } from '../../lib/postgres/server/queries.ts';
 import { findNewestWalTimeline } from '../../lib/postgres/wal/wal-files.ts';
@@ -19,7 +23,7 @@ import { getServerStatus, type HistoryComparison, type Snapshot } from '../snaps
  * Adds the newest timeline in pg_wal to the snapshot if `needsWalTimeline` is true. Otherwise adds a comparison with the other nodes' WAL
  * if `needsWalComparison` is true.
  */
-export function addLocalWal(
+export function addLocalWalFacts(
   { action, call, user }: Pick<ActionContext, 'action' | 'call' | 'user'>,
   snapshot: Snapshot,
 ): Snapshot {
@@ -35,8 +39,8 @@ export function addLocalWal(
 }
 
 /**
- * Compares this node's WAL with what the other nodes have published. Returns undefined if pg_wal lacks the history file of this node's
- * timeline, or if the server has reported no end of WAL.
+ * Compares this node's WAL with the timeline histories and WAL checksums that the other nodes have published. Returns undefined if pg_wal
+ * lacks the history file of this node's timeline, or if the server has reported no end of WAL.
  */
 function compareWithPeers(snapshot: Snapshot, call: AgentCall): HistoryComparison | undefined {
   const { pgdata } = call.parameters;
@@ -63,7 +67,7 @@ function readOwnHistory(answer: ServerStatus, data: string): TimelineHistory | u
 
 function readAncestorTimelines(timeline: number, data: string): TimelineHistory['ancestors'] | undefined {
   try {
-    const ancestors = parseHistoryFile(readText(join(data, 'pg_wal', buildHistoryName(timeline))) ?? '');
+    const ancestors = parseHistoryFile(readText(join(data, 'pg_wal', buildHistoryFileName(timeline))) ?? '');
     return ancestors.length === 0 ? undefined : ancestors;
   } catch (error) {
     if (error instanceof OperationalError) return undefined;

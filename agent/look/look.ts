@@ -11,7 +11,7 @@ import { controlDataArgv, findShutdownCheckpoint, wasShutDownCleanly } from '../
 import type { SessionFailure } from '../../lib/postgres/client/failure.ts';
 import {
   serverStatusSql,
-  slotStatusSql,
+  serverStatusWithSlotsSql,
   readServerStatus,
   type ServerStatus,
 } from '../../lib/postgres/server/queries.ts';
@@ -24,13 +24,13 @@ import { calculateControlDataTimeoutMs } from './control-file.ts';
 import { addRejoinFacts, readRejoinFacts } from './rejoin-facts.ts';
 import { addConfiguredSettings } from './settings.ts';
 import { readWalDiskSpace } from './wal-disk-space.ts';
-import { addLocalWal } from './local-wal.ts';
+import { addLocalWalFacts } from './local-wal.ts';
 import { queryPeerDataStatus, updateMembership } from './peer-records.ts';
-import { synchronisesSlots } from '../rules/sync/logical-wait.ts';
+import { isSlotSyncEnabled } from '../rules/sync/logical-wait.ts';
 import { isProbeWithoutQuorum, needsFreshMembership, needsPeerRecords } from '../rules/sync/record-proof.ts';
 import { timeLeftMs, type ActionContext } from '../context.ts';
-import { buildServerTarget } from './local-connection.ts';
-import type { ServerSession, Snapshot } from '../snapshot.ts';
+import { buildAgentConnectionTarget } from './local-connection.ts';
+import type { StatusQueryResult, Snapshot } from '../snapshot.ts';
 
 /**
  * The copy of the CIB that the agent caches during one action. The action reads the CIB once, and applies its own attribute writes to this
@@ -55,7 +55,7 @@ export async function takeSnapshot(context: ActionContext, cache: ActionCache): 
     session,
     ...shutdown,
     ...facts,
-    restoringMs: measureRestoreTime(context, postmaster),
+    restoringMs: measureRestoreCommandWait(context, postmaster),
     cluster: cache.cluster,
     clusterFailure: cache.clusterFailure,
     nowMs: timeOfDayMs(),
@@ -63,20 +63,20 @@ export async function takeSnapshot(context: ActionContext, cache: ActionCache): 
     ...(await readRejoinFacts(context, postmaster !== undefined)),
   };
   const snapshot: Snapshot = { ...seen, ...readWalDiskSpace(context, seen) };
-  const found = await addConfiguredSettings(context, await addRequiredFacts(context, snapshot));
+  const found = await addConfiguredSettings(context, await addOnDemandFacts(context, snapshot));
   if (needsFreshMembership(context.action, { snapshot: found, call: context.call })) cache.isClusterRead = false;
   return found;
 }
 
 /** Returns how long restore_command has been running, for the actions that wait for recovery. */
-function measureRestoreTime({ action }: ActionContext, postmaster: Process | undefined): number | undefined {
+function measureRestoreCommandWait({ action }: ActionContext, postmaster: Process | undefined): number | undefined {
   return postmaster !== undefined && (action === 'promote' || action === 'start')
     ? measureRestoreCommandMs(postmaster)
     : undefined;
 }
 
 /**
- * Returns the time until which the action may wait for a change. In the background job of a rejoin, the wait counts from the end of the
+ * Returns the time until which the action may wait for a change. In the background job of a rejoin, the time limit starts at the end of the
  * last step, because a base backup may take hours.
  */
 export function calculateWaitDeadline(
@@ -86,9 +86,9 @@ export function calculateWaitDeadline(
   return maxWaitMs === undefined ? deadline : lastStepMs + maxWaitMs;
 }
 
-/** Adds the facts that only some decisions need. The snapshot so far determines which further facts are needed. */
-async function addRequiredFacts(context: ActionContext, first: Snapshot): Promise<Snapshot> {
-  const snapshot = addLocalWal(context, first);
+/** Adds the facts that only some decisions need. The snapshot `first` determines which further facts are needed. */
+async function addOnDemandFacts(context: ActionContext, first: Snapshot): Promise<Snapshot> {
+  const snapshot = addLocalWalFacts(context, first);
   if (needsPeerRecords(context.action, snapshot, context.call))
     return { ...snapshot, peerRecords: await queryPeerDataStatus(context, snapshot, timeLeftMs(context)) };
   return addRejoinFacts(context, snapshot);
@@ -99,7 +99,7 @@ async function queryServerAndCluster(
   context: ActionContext,
   cache: ActionCache,
   server: { files: ServerFiles; alive: boolean },
-): Promise<ServerSession | undefined> {
+): Promise<StatusQueryResult | undefined> {
   const needed = selectQueries(context.action, context.call);
   let queryStarted = (): void => undefined;
   const serverQueryStarted = new Promise<void>((resolve) => (queryStarted = resolve));
@@ -119,12 +119,12 @@ async function queryServer(
   context: ActionContext,
   files: ServerFiles,
   queryStarted: () => void,
-): Promise<ServerSession> {
-  const at = buildServerTarget(context, files.pidFile, files.passfile);
+): Promise<StatusQueryResult> {
+  const at = buildAgentConnectionTarget(context, files.pidFile, files.passfile);
   const [first] = await query(at, (rows) => {
     if (rows.length > 0) return undefined;
     queryStarted();
-    return synchronisesSlots(context.call) ? slotStatusSql : serverStatusSql;
+    return isSlotSyncEnabled(context.call) ? serverStatusWithSlotsSql : serverStatusSql;
   });
   const result = parseServerAnswer(first);
   if ('failure' in result) return result;
@@ -158,7 +158,10 @@ async function runMonitorSql(sql: string, at: ConnectionTarget): Promise<string 
   return answer !== undefined && 'failure' in answer ? answer.failure.message : undefined;
 }
 
-/** Adds the newest timeline in pg_wal. A standby without a primary does not report the timeline of its last received WAL. */
+/**
+ * Raises the timeline in the server's status to the newest timeline in pg_wal. Only pg_wal shows that timeline, because a standby without a
+ * primary does not report the timeline of its last received WAL.
+ */
 function addNewestTimeline(answer: ServerStatus, context: ActionContext): ServerStatus {
   if (!answer.inRecovery || answer.walReceiver) return answer;
   const names = asServiceUser(context.user, () => listDirectory(`${context.call.parameters.pgdata}/pg_wal`));
@@ -167,8 +170,9 @@ function addNewestTimeline(answer: ServerStatus, context: ActionContext): Server
 }
 
 /**
- * Returns the statement in monitor_sql if the agent must run it. The default statement is never run, because the agent's status query
- * already shows that the server answers. Like the pgsql agent, this agent does not run monitor_sql on a standby of a promotable clone.
+ * Returns the statement in monitor_sql if the agent must run that statement. The default statement is never run, because the agent's status
+ * query already shows that the server answers. Like the pgsql agent, this agent does not run monitor_sql on a standby of a promotable
+ * clone.
  */
 function selectMonitorSql({
   action,
@@ -211,7 +215,7 @@ function calculateCibTimeoutMs(context: Pick<ActionContext, 'deadline'>): number
 }
 
 /** Returns the CIB that the launcher has prefetched. Queries the CIB if the launcher's query is missing or has failed. */
-async function readFirstCib(context: ActionContext): Promise<Result> {
+async function readPrefetchedOrCurrentCib(context: ActionContext): Promise<Result> {
   return (await context.prefetched?.read(calculateCibTimeoutMs(context))) ?? queryCib(context);
 }
 
@@ -222,12 +226,12 @@ async function refreshCachedCib(
 ): Promise<void> {
   cache.isClusterRead = true;
   const first = cache.cluster === undefined && cache.clusterFailure === undefined;
-  const result = first ? await readFirstCib(context) : await queryCib(context);
+  const result = first ? await readPrefetchedOrCurrentCib(context) : await queryCib(context);
   await serverQueryStarted;
   try {
     const now = parseCluster(result, context.call.resource);
-    // A probe without quorum has written no attributes, and waits for those of the other nodes. So the function replaces the whole cached
-    // CIB.
+    // A probe without quorum needs the attributes that the other nodes have written. The whole cached CIB can be replaced, because such a
+    // probe has written no attributes itself.
     const known = isProbeWithoutQuorum(cache.cluster, context.call) ? undefined : cache.cluster;
     cache.cluster = known === undefined ? now : updateMembership(known, now);
     cache.clusterFailure = undefined;

@@ -1,4 +1,4 @@
-// Reads the CIB copies of the other members, to prove that a written attribute has reached them.
+// Reads the CIB copies of the other members, to prove that a written attribute has reached every copy.
 import { OperationalError, type Exec, type Result } from '../../lib/host/processes/exec.ts';
 import { queryNodesArgv, parseNodesAttributes, type Cluster, type ClusterNode } from '../../lib/pacemaker/cib/state.ts';
 import { attributes } from '../../meta/attributes.ts';
@@ -6,7 +6,10 @@ import type { AgentCall } from '../invocation.ts';
 import { listOtherMembers } from '../rules/sync/record-proof.ts';
 import type { Snapshot } from '../snapshot.ts';
 
-/** Time limit for one member. A member that has just lost its connection does not answer, and the next monitor queries it again. */
+/**
+ * Time limit for the query of one member's CIB. A member that has just lost its connection does not answer, and the next monitor queries it
+ * again.
+ */
 const memberTimeoutMs = 3000;
 
 /** Returns, for each other member, the data status of all nodes in that member's copy of the CIB. */

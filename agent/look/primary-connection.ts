@@ -1,12 +1,12 @@
-// Connects to the primary as the standby of this node does. The agent writes the connection parameters of recovery.conf to a libpq service
-// file.
+// Connects to the primary with the same connection parameters as this node's standby. The agent writes the connection parameters of
+// recovery.conf to a libpq service file.
 import { join } from 'node:path';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import type { Exec } from '../../lib/host/processes/exec.ts';
 import type { User } from '../../lib/host/identity.ts';
 import { isAlive, listProcessesUnder, sendSignal } from '../../lib/host/processes/processes.ts';
 import { withServiceClient, type ServiceClient } from '../../lib/postgres/client/service-file.ts';
-import { probeSession } from '../../lib/postgres/server/ssl-probe.ts';
+import { probeWithStartupMessage } from '../../lib/postgres/server/ssl-probe.ts';
 import { queryTimelineHistory, type HistoryAnswer } from '../../lib/postgres/wal/walsender.ts';
 import { makeTmpdir } from '../records/tmpdir.ts';
 import type { AgentCall } from '../invocation.ts';
@@ -55,7 +55,7 @@ export async function killLeftoverPrograms(context: PrimaryConnectionContext): P
     await new Promise((resolve) => setTimeout(resolve, 20));
 }
 
-const transientErrors: Readonly<Record<string, string>> = {
+const transientErrorMessages: Readonly<Record<string, string>> = {
   '57P03': 'the server at the primary’s address accepts no connections now',
   ECONNREFUSED: 'no server listens at the primary’s address',
   EHOSTUNREACH: 'the primary’s address cannot be reached',
@@ -74,7 +74,7 @@ export function queryPrimaryHistory(
   const { host = '', hostaddr = host, port = '5432', user = '', sslmode = 'prefer' } = buildPrimaryConnection(call);
   const encrypted = ['require', 'verify-ca', 'verify-full'].includes(sslmode);
   const at = { host: hostaddr, port: Number(port), user, encrypted };
-  const notReady = async () => transientErrors[await probeSession(at, 2000)];
+  const notReady = async () => transientErrorMessages[await probeWithStartupMessage(at, 2000)];
   const timeoutMs = Math.min(10_000, Math.max(500, deadline - monotonicMs()) / 3);
   return queryTimelineHistory(primary, { psql: call.parameters.psql, service: 'replication', timeoutMs, notReady });
 }

@@ -5,7 +5,11 @@ import { asPathOwner, asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { hasSystemd } from '../../lib/host/processes/systemd.ts';
 import { parseSourceSize, sourceSizeArgv } from '../../lib/postgres/data/base-backup.ts';
-import { findMissingData, buildDataPaths, checkReplacementSpace } from '../../lib/postgres/data/data-directory.ts';
+import {
+  classifyMissingData,
+  buildDataPaths,
+  inspectDataDirectoryParent,
+} from '../../lib/postgres/data/data-directory.ts';
 import { gatherDivergenceEvidence } from './divergence.ts';
 import { readFailedBackup } from '../records/failed-base-backup.ts';
 import { readRejoinJobState } from '../records/rejoin-job.ts';
@@ -14,8 +18,8 @@ import { withPrimaryClient } from './primary-connection.ts';
 import { isReplicated } from '../invocation.ts';
 import { isPreservedWalName, readPreservedWalRecord, readStartedRewind } from '../records/rewind.ts';
 import { buildPreservedWalName } from '../rules/rejoin/divergence.ts';
-import { needsFollowCheck } from '../rules/rejoin/follow-failure.ts';
-import { needsDivergenceEvidence, needsBackupSource } from '../rules/rejoin/rejoin.ts';
+import { needsStandbyDivergenceCheck } from '../rules/rejoin/follow-failure.ts';
+import { needsDivergenceEvidence, mayNeedBaseBackup } from '../rules/rejoin/rejoin.ts';
 import type { PreservedWal, Snapshot, BackupSource } from '../snapshot.ts';
 
 /** Returns the path of a folder with preserved WAL. The folder belongs to the service user. */
@@ -25,8 +29,8 @@ export function buildPreservedWalPath(name: string, { call }: Pick<ActionContext
 }
 
 /**
- * Returns the state of the background job, and before a start also the state of the data directory. If no job is recorded, reading its
- * state takes only one file lookup.
+ * Returns the state of the background job, and before a start also the state of the data directory. Without a job, the check for a job
+ * costs only one file lookup.
  */
 export async function readRejoinFacts(context: ActionContext, alive: boolean): Promise<Partial<Snapshot>> {
   const { action, call, exec } = context;
@@ -49,7 +53,7 @@ function readDataFacts(pgdata: string, alive: boolean): Pick<Snapshot, 'copy' | 
   return {
     copy: { whole: exists(complete), old: exists(old) },
     freshBackup: exists(`${pgdata}/backup_label`),
-    ...(alive ? {} : { missing: findMissingData(pgdata) }),
+    ...(alive ? {} : { missing: classifyMissingData(pgdata) }),
   };
 }
 
@@ -58,11 +62,14 @@ function readDataFacts(pgdata: string, alive: boolean): Pick<Snapshot, 'copy' | 
  * comparison before a start, and while the primary records this standby as disconnected.
  */
 export async function addRejoinFacts(context: ActionContext, seen: Snapshot): Promise<Snapshot> {
-  return needsFollowCheck(context.action, seen, context.call)
+  return needsStandbyDivergenceCheck(context.action, seen, context.call)
     ? addBackupSource({ ...seen, evidence: await gatherDivergenceEvidence(context) }, context)
     : addStartFacts(context, seen);
 }
 
+/**
+ * Before the start of a stopped server, adds the comparison with the primary, the preserved WAL and the size of a base backup, as needed.
+ */
 export async function addStartFacts(context: ActionContext, seen: Snapshot): Promise<Snapshot> {
   if (context.action !== 'start' || seen.postmaster !== undefined || seen.job?.state === 'runs') return seen;
   const evidence = needsDivergenceEvidence(context.action, seen, context.call)
@@ -77,7 +84,7 @@ export async function addStartFacts(context: ActionContext, seen: Snapshot): Pro
 }
 
 async function addBackupSource(snapshot: Snapshot, context: ActionContext): Promise<Snapshot> {
-  return needsBackupSource(snapshot, context.call)
+  return mayNeedBaseBackup(snapshot, context.call)
     ? { ...snapshot, source: await queryBackupSource(context) }
     : snapshot;
 }
@@ -114,7 +121,7 @@ async function queryBackupSource(context: ActionContext): Promise<BackupSource> 
     );
     return {
       ...parseSourceSize(answer),
-      ...asPathOwner(`${pgdata}/PG_VERSION`, context.user, () => checkReplacementSpace(pgdata)),
+      ...asPathOwner(`${pgdata}/PG_VERSION`, context.user, () => inspectDataDirectoryParent(pgdata)),
     };
   } catch (error) {
     if (error instanceof OperationalError) return { unknown: error.message };

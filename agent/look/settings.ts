@@ -34,7 +34,10 @@ export async function addConfiguredSettings(context: ActionContext, snapshot: Sn
   return { ...snapshot, configured: await readEffectiveSettings(context, snapshot.postmaster?.pid) };
 }
 
-/** Returns the configured settings. `pid`: the pid of the postmaster, if one runs; its command line is read too. */
+/**
+ * Returns the settings in the configuration files and start options. `pid`: the pid of the postmaster, if one runs; its command line is
+ * read too.
+ */
 export async function readEffectiveSettings(
   context: ActionContext,
   pid: number | undefined,
@@ -51,6 +54,7 @@ export async function readEffectiveSettings(
   }
 }
 
+/** Returns the primary's values of limits such as max_connections, as this node's pg_control records them; undefined if unreadable. */
 async function readPrimaryLimits({
   call: { parameters: p },
   user,
@@ -96,6 +100,7 @@ function listConfigFiles(directory: string): readonly string[] {
   return listDirectory(directory).filter((name) => !isDirectory(join(directory, name)));
 }
 
+/** Returns a reader that shows the configuration files as they will be after the start has written the agent's files and include lines. */
 function createReaderWithPendingFiles(call: ActionContext['call']): ConfigReader['read'] {
   const { config, tmpdir, rep_mode: mode } = call.parameters;
   const [recovery, names] = [`${tmpdir}/recovery.conf`, `${tmpdir}/rep_mode.conf`];

@@ -1,6 +1,6 @@
 // Moves the record of a rewind from the path where earlier versions of the agent stored it, so that the agent can be updated during a
 // rewind. The old path is in tmpdir, which belongs to the service user. So the agent reads the earlier record once and ignores later
-// changes there.
+// changes in tmpdir.
 import { readFirstLine, readTextIfSmall } from '../../lib/host/files/bounded-read.ts';
 import { exists, deleteFile } from '../../lib/host/files/disk.ts';
 import { asPathOwner } from '../../lib/host/files/as-owner.ts';
@@ -8,9 +8,9 @@ import { isReplicated } from '../invocation.ts';
 import { readRejoinJobState } from './rejoin-job.ts';
 import { buildPreservedWalPath } from '../look/rejoin-facts.ts';
 import {
-  isEarlierRewindAdopted,
+  isLegacyRewindMigrated,
   isPreservedWalName,
-  markEarlierRewindAdopted,
+  markLegacyRewindMigrated,
   writePreservedWalRecord,
   writeStartedRewind,
 } from './rewind.ts';
@@ -21,16 +21,16 @@ import type { ActionContext } from '../context.ts';
 const maxRecordBytes = 16 * 1024 * 1024;
 
 /**
- * Moves the record to root's directory at the first `start` action after an update of the agent. Does nothing while the background job
- * runs.
+ * Moves the rewind record from tmpdir to the agent's state directory at the first `start` action after an update of the agent. Does nothing
+ * while the background job runs.
  */
-export async function adoptEarlierRewind(context: ActionContext): Promise<void> {
+export async function migrateLegacyRewindRecord(context: ActionContext): Promise<void> {
   const { call } = context;
-  if (!isReplicated(call) || isEarlierRewindAdopted(call) || (await isRejoinRunning(context))) return;
+  if (!isReplicated(call) || isLegacyRewindMigrated(call) || (await isRejoinRunning(context))) return;
   const file = `${call.parameters.tmpdir}/rejoin`;
   const name = asPathOwner(file, context.user, () => readFirstLine(file, 64));
-  if (name !== undefined && isPreservedWalName(name)) copyEarlierRecord(name, context);
-  markEarlierRewindAdopted(call);
+  if (name !== undefined && isPreservedWalName(name)) copyLegacyRecord(name, context);
+  markLegacyRewindMigrated(call);
   if (name !== undefined) asPathOwner(file, context.user, () => deleteFile(file));
 }
 
@@ -42,14 +42,14 @@ async function isRejoinRunning({ job, call, exec }: ActionContext): Promise<bool
   return job !== true && (await readRejoinJobState(call.resource, exec))?.state === 'runs';
 }
 
-function copyEarlierRecord(name: string, context: ActionContext): void {
+function copyLegacyRecord(name: string, context: ActionContext): void {
   const folder = buildPreservedWalPath(name, context);
-  const record = asPathOwner(`${folder}/record.json`, context.user, () => readEarlierRecord(folder));
+  const record = asPathOwner(`${folder}/record.json`, context.user, () => readLegacyRecord(folder));
   if (record !== undefined) writePreservedWalRecord(context.call, name, record);
   writeStartedRewind(context.call, name);
 }
 
-function readEarlierRecord(folder: string): PreservedWalRecord | undefined {
+function readLegacyRecord(folder: string): PreservedWalRecord | undefined {
   const text = readTextIfSmall(`${folder}/record.json`, maxRecordBytes) ?? '';
   const [, systemId] = /"systemId": "(\d{1,20})"/.exec(text) ?? [];
   const [, end] = /"end": "([0-9A-F]{1,8}\/[0-9A-F]{1,8})"/.exec(text) ?? [];

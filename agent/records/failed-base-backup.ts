@@ -1,17 +1,17 @@
-// Counts how often a base backup has failed with the same error. The record belongs to root, is in /run/cfpgsql like the record of the
-// background job, and does not survive a reboot.
+// Counts how often a base backup has failed with the same error. The record is a file of root in /run/cfpgsql, and does not survive a
+// reboot.
 import { makeDirectory, readText, deleteFile, replaceFile } from '../../lib/host/files/disk.ts';
 import { parseJson } from '../../lib/json.ts';
 import { jobRecordFolder } from './rejoin-job.ts';
 import type { FailedBackup } from '../snapshot.ts';
 
-const buildFailedBackupPath = (resource: string): string => `${jobRecordFolder}/${resource}.copy.json`;
+const buildFailedBackupRecordPath = (resource: string): string => `${jobRecordFolder}/${resource}.copy.json`;
 
 /** The format of the record file, where `byConsent` has the name `word`. */
 type FailedBackupFile = Omit<FailedBackup, 'byConsent'> & { readonly word: boolean };
 
 export function readFailedBackup(resource: string): FailedBackup | undefined {
-  const { primary, error, words, count, word } = (parseJson(readText(buildFailedBackupPath(resource)) ?? '{}') ??
+  const { primary, error, words, count, word } = (parseJson(readText(buildFailedBackupRecordPath(resource)) ?? '{}') ??
     {}) as Partial<FailedBackupFile>;
   if (primary === undefined || error === undefined || words === undefined || count === undefined) return undefined;
   return { primary, error, words, count, byConsent: word === true };
@@ -30,13 +30,13 @@ export function markConsentUsed(resource: string): void {
   if (failed !== undefined) writeFailedBackup(resource, { ...failed, byConsent: false });
 }
 
-export function deleteFailedBackups(resource: string): void {
-  deleteFile(buildFailedBackupPath(resource));
+export function deleteFailedBackupRecord(resource: string): void {
+  deleteFile(buildFailedBackupRecordPath(resource));
 }
 
 function writeFailedBackup(resource: string, { byConsent: word, ...failed }: FailedBackup): void {
   makeDirectory(jobRecordFolder, { uid: 0, gid: 0, mode: 0o700 });
-  replaceFile(buildFailedBackupPath(resource), JSON.stringify({ ...failed, word } satisfies FailedBackupFile), {
+  replaceFile(buildFailedBackupRecordPath(resource), JSON.stringify({ ...failed, word } satisfies FailedBackupFile), {
     uid: 0,
     gid: 0,
     mode: 0o600,

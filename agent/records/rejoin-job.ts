@@ -23,17 +23,17 @@ export function hasRejoinJob(resource: string): boolean {
   return exists(buildJobRecordPath(resource));
 }
 
-export function writeRejoinJob(resource: string, record: RejoinJobRecord): void {
+export function writeRejoinJobRecord(resource: string, record: RejoinJobRecord): void {
   makeDirectory(jobRecordFolder, { uid: 0, gid: 0, mode: 0o700 });
   replaceFile(buildJobRecordPath(resource), JSON.stringify(record), { uid: 0, gid: 0, mode: 0o600 });
 }
 
-export function readRejoinJob(resource: string): RejoinJobRecord | undefined {
+export function readRejoinJobRecord(resource: string): RejoinJobRecord | undefined {
   const text = readText(buildJobRecordPath(resource));
   return text === undefined ? undefined : (JSON.parse(text) as RejoinJobRecord);
 }
 
-export function removeRejoinJob(resource: string): void {
+export function removeRejoinJobRecord(resource: string): void {
   deleteFile(buildJobRecordPath(resource));
 }
 
@@ -43,7 +43,7 @@ export async function readRejoinJobState(resource: string, exec: Exec): Promise<
   if (isUnitActive(await exec({ argv: isUnitActiveArgv(buildRejoinUnitName(resource)), timeoutMs: 5000 })))
     return { state: 'runs' };
   // A job that has succeeded has removed its record.
-  const record = readRejoinJob(resource);
+  const record = readRejoinJobRecord(resource);
   if (record === undefined) return undefined;
   const killedReason: Reason = {
     code: 'REJOIN_FAILED',

@@ -16,14 +16,14 @@ export type PreservedWalRecord = {
   readonly end: string;
   /** True after a complete rewind. */
   readonly rewound?: true;
-  /** The error of pg_rewind, if another attempt would fail too. */
+  /** The error of pg_rewind, if the failure is permanent. */
   readonly noRewind?: string;
 };
 
 const rootOwner = { uid: 0, gid: 0 };
 const maxRecordBytes = 64 * 1024;
 
-/** Returns true for a name that `buildPreservedWalName` of rules/rejoin/divergence.ts can build: a timeline and an LSN. */
+/** Returns true for a valid folder name of preserved WAL: a timeline and an LSN, in the form of `buildPreservedWalName`. */
 export function isPreservedWalName(text: string): boolean {
   return /^\d{1,10}-[0-9A-F]{1,8}_[0-9A-F]{1,8}$/.test(text);
 }
@@ -79,18 +79,18 @@ export function removePreservedWalRecord(location: RecordLocation, name: string)
   deleteFile(buildPreservedWalRecordPath(location, name));
 }
 
-const buildAdoptedMarkPath = (location: RecordLocation): string => join(buildRecordFolder(location), 'adopted');
+const buildMigratedMarkerPath = (location: RecordLocation): string => join(buildRecordFolder(location), 'adopted');
 
 /**
  * Returns true if the agent has already moved any rewind record of an earlier agent version out of tmpdir. The agent then ignores such
  * records in tmpdir.
  */
-export function isEarlierRewindAdopted(location: RecordLocation): boolean {
-  return exists(buildAdoptedMarkPath(location));
+export function isLegacyRewindMigrated(location: RecordLocation): boolean {
+  return exists(buildMigratedMarkerPath(location));
 }
 
-export function markEarlierRewindAdopted(location: RecordLocation): void {
-  writeRecordFile(location, buildAdoptedMarkPath(location), '');
+export function markLegacyRewindMigrated(location: RecordLocation): void {
+  writeRecordFile(location, buildMigratedMarkerPath(location), '');
 }
 
 function makeRecordFolder(location: RecordLocation): void {

@@ -13,7 +13,7 @@ type TmpdirContext = { readonly call: AgentCall; readonly user: User };
 /** The name of the resource that uses a tmpdir, and the path of the record. */
 export type TmpdirOwner = { readonly owner: string; readonly file: string };
 
-const maxOwnerBytes = 256;
+const maxOwnerRecordBytes = 256;
 
 function resolveTmpdir({ call, user }: TmpdirContext): string {
   const { tmpdir } = call.parameters;
@@ -23,16 +23,16 @@ function resolveTmpdir({ call, user }: TmpdirContext): string {
 const buildTmpdirRecordPath = (context: TmpdirContext): string =>
   join(context.call.stateFolder, 'tmpdir', encodeURIComponent(resolveTmpdir(context)));
 
-function readEarlierOwner({ call, user }: TmpdirContext): TmpdirOwner | undefined {
+function readLegacyOwnerRecord({ call, user }: TmpdirContext): TmpdirOwner | undefined {
   const file = `${call.parameters.tmpdir}/cfpgsql.resource`;
-  const owner = asPathOwner(file, user, () => readFirstLine(file, maxOwnerBytes));
+  const owner = asPathOwner(file, user, () => readFirstLine(file, maxOwnerRecordBytes));
   return owner === undefined || owner === '' ? undefined : { owner, file };
 }
 
 function readRecordedOwner(context: TmpdirContext): TmpdirOwner | undefined {
   const file = buildTmpdirRecordPath(context);
-  const owner = readFirstLine(file, maxOwnerBytes);
-  return owner === undefined || owner === '' ? readEarlierOwner(context) : { owner, file };
+  const owner = readFirstLine(file, maxOwnerRecordBytes);
+  return owner === undefined || owner === '' ? readLegacyOwnerRecord(context) : { owner, file };
 }
 
 /** Returns the record if another resource uses this tmpdir; undefined if none does, or if rep_mode needs no tmpdir. */

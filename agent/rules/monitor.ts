@@ -26,11 +26,11 @@ import {
   recordStandbyObstacle,
 } from './settings/standby-obstacle.ts';
 import { findFollowFailure } from './rejoin/follow-failure.ts';
-import { findForeignSyncNames } from './settings/overrides.ts';
+import { findOverridingSyncNames } from './settings/overrides.ts';
 import { disqualifyPeers } from './sync/standby-record.ts';
 import {
   findMissingQuorum,
-  findRogueReasonByRecord,
+  findRogueReasonInCib,
   findPromotedPeer,
   findRogueReason,
 } from './election/rogue-primary.ts';
@@ -66,15 +66,17 @@ export function monitorPrimary(snapshot: Snapshot, call: AgentCall): Decision {
   if (unreadable !== undefined) return exit(call.probe ? 'generic' : 'promoted', unreadable);
   const context = { snapshot, call };
   return (
-    checkPrimary(answer, context) ?? restartOnRequest(context, 'primary') ?? monitorRecordedPrimary(answer, context)
+    checkPrimaryRecords(answer, context) ??
+    restartOnRequest(context, 'primary') ??
+    monitorRecordedPrimary(answer, context)
   );
 }
 
 /**
- * Checks that this server is the region's primary and is recorded as such. Returns undefined if both are true; otherwise the decision that
- * rejects the server or writes the missing records.
+ * Returns undefined if this server is the region's primary and its promotion is recorded. Otherwise returns the decision that rejects the
+ * server or writes the missing records.
  */
-function checkPrimary(answer: ServerStatus, context: RuleArguments): Decision | undefined {
+function checkPrimaryRecords(answer: ServerStatus, context: RuleArguments): Decision | undefined {
   const noQuorum = findMissingQuorum(context);
   if (noQuorum !== undefined) return waitOrFail(() => noQuorum)(context.snapshot, context.call);
   const rogue = findRogueReason(answer, context);
@@ -174,7 +176,7 @@ function warnAboutUnreadableStandbys(answer: ServerStatus, call: AgentCall): Rea
 /** Looks again one second after a reload, because the server needs a moment to apply the new standby names. */
 function lookAgainAfterReload(steps: readonly Step[], { snapshot, call }: RuleArguments): Decision {
   const { tmpdir, config } = call.parameters;
-  const found = findForeignSyncNames(snapshot, call);
+  const found = findOverridingSyncNames(snapshot, call);
   const unread: Reason = { code: 'SYNC_NAMES_UNREAD', file: `${tmpdir}/rep_mode.conf`, config };
   const because: Reason = found === undefined ? unread : { code: 'SYNC_NAMES_PLACED', ...found };
   return { ...lookAgainAfter(...steps, { do: 'wait', ms: 1000 }), otherwise: { exit: 'promoted', because } };
@@ -219,7 +221,7 @@ function monitorStandbyWithPrimary(answer: ServerStatus, before: readonly Step[]
   );
 }
 
-/** Steps and reason that were decided before the standby's own state is recorded. */
+/** The steps that earlier checks of a standby's monitor have decided, and their reason. These steps run first. */
 type PrecedingSteps = { readonly first: readonly Step[]; readonly because: Reason | undefined };
 
 function finishStandbyMonitor(
@@ -244,6 +246,7 @@ function finishStandbyMonitor(
   );
 }
 
+/** Returns the step that sets this node's attribute `status` to HS:alone, which means a standby without a primary connection. */
 function recordStandbyAlone(snapshot: Snapshot, call: AgentCall): readonly Step[] {
   return setOwnAttribute(snapshot, call, { key: 'status', value: 'HS:alone' });
 }
@@ -271,7 +274,7 @@ export function monitorStoppedServer(snapshot: Snapshot, call: AgentCall): Decis
 /** The rule for a monitor of a server whose connections are all in use. A healthy primary is never demoted for lack of connections. */
 export function monitorFullServer(snapshot: Snapshot, call: AgentCall): Decision {
   const primary = isReplicated(call) && !snapshot.standbySignal;
-  const rogue = primary ? findRogueReasonByRecord({ snapshot, call }) : undefined;
+  const rogue = primary ? findRogueReasonInCib({ snapshot, call }) : undefined;
   if (rogue !== undefined) return exitAfter('generic', banRoguePrimary({ snapshot, call }), rogue);
   return exit(primary ? 'promoted' : 'success', { code: 'FULL', role: primary ? 'primary' : 'running' });
 }

@@ -51,6 +51,7 @@ function banDuringOtherPromotion(snapshot: Snapshot, call: AgentCall): Decision 
   return exitAfter('generic', [{ do: 'ban this node' }], { code: 'NEWER_THAN_PROMOTED', mine, other, node });
 }
 
+/** Returns true if the nodes compare their attribute `baseline`, the end of WAL after a demotion, before another node is promoted. */
 function needsBaselineComparison(call: AgentCall): boolean {
   return call.members.length > 2 && call.parameters.rep_mode === 'sync';
 }

@@ -6,7 +6,7 @@ import { exit, exitAfter, lookAgainAfter, waitOrFail, type RuleArguments, type D
 import type { Reason } from '../reasons.ts';
 import { getServerStatus, type Snapshot } from '../snapshot.ts';
 import type { Step } from '../steps.ts';
-import { findPromotionObstacle, needsPromotionProof, findConcurrentPromotion } from './sync/record-proof.ts';
+import { findWhyPeerMayBePromoted, needsPromotionProof, findConcurrentPromotion } from './sync/record-proof.ts';
 import { restartWithoutArchive } from './settings/recovery-archive.ts';
 import { setOwnAttribute, readAttribute } from './attributes.ts';
 import { banThisNode, electThisNode } from './promotion-score.ts';
@@ -18,10 +18,10 @@ import { deleteLaterPromotions, formatTimelineId } from './election/timeline-rec
 import { recordPromotionIntent } from './election/promotion-intent.ts';
 import { readAcceptedLoss, describePossibleLoss } from './election/lag.ts';
 import { awaitMonitorSql, findMonitorSqlFailure } from './monitor.ts';
-import { deleteStandbyObstacle, findStandbyObstacle, buildRestartSteps } from './settings/standby-obstacle.ts';
+import { deleteStandbyObstacle, findStandbyObstacle, buildStandbyRestartSteps } from './settings/standby-obstacle.ts';
 import { buildSettingOverrides } from './settings/overrides.ts';
 import { hasAllMemberWal } from './election/wal-completeness.ts';
-import { disqualifyPeers, isEligibleRecord } from './sync/standby-record.ts';
+import { disqualifyPeers, isEligibleDataStatus } from './sync/standby-record.ts';
 import { findRogueReason } from './election/rogue-primary.ts';
 import { createMissingSlots, takeOverLogicalSlots } from './sync/slots.ts';
 import { deleteReceiverStatus } from './stop.ts';
@@ -41,14 +41,18 @@ export function promoteStandby(snapshot: Snapshot, call: AgentCall): Decision {
 }
 
 /**
- * Restarts the standby if its current state would make the promotion fail or take long. A standby with lower limits than the primary's,
- * such as max_connections, would exit at the promotion. A WAL archive that does not answer would delay the promotion.
+ * Restarts the standby if the promotion would otherwise fail or be slow. A standby with lower limits than the primary's, such as
+ * max_connections, would exit at the promotion. A WAL archive that does not answer would delay the promotion.
  */
 function restartBeforePromotion(snapshot: Snapshot, call: AgentCall): Decision | undefined {
   if (call.parameters.restart_on_promote) return undefined;
   const because = findStandbyObstacle({ snapshot, call });
   return because?.code === 'LIMITS_BELOW'
-    ? { ...lookAgainAfter(...buildRestartSteps({ snapshot, call })), because, otherwise: { exit: 'generic', because } }
+    ? {
+        ...lookAgainAfter(...buildStandbyRestartSteps({ snapshot, call })),
+        because,
+        otherwise: { exit: 'generic', because },
+      }
     : restartWithoutArchive('promote', snapshot, call);
 }
 
@@ -75,7 +79,7 @@ function promoteCandidate({ answer, position }: PromotionCandidate, snapshot: Sn
     ...disqualifyPeers({ snapshot, call }),
   ];
   const proofDecision = needsPromotionProof({ snapshot, call })
-    ? awaitPromotionProof(first, { snapshot, call })
+    ? waitUntilNoOtherPromotion(first, { snapshot, call })
     : undefined;
   if (proofDecision !== undefined) return proofDecision;
   const restart: readonly Step[] = [
@@ -96,15 +100,15 @@ function promoteCandidate({ answer, position }: PromotionCandidate, snapshot: Sn
 }
 
 /**
- * Returns the steps that correct outdated records. If this node has all WAL of all members, a record that this node is out of date is
- * wrong, and so are the records of later promotions. The corrections stay valid even if this promotion fails.
+ * Returns the steps that correct outdated records. If this node has all WAL of all members, the record that this node is out of date is
+ * wrong. The records of promotions to later timelines are then wrong too. The corrections stay valid even if this promotion fails.
  */
 function correctOutdatedRecords({ answer }: PromotionCandidate, context: RuleArguments): readonly Step[] {
   const { snapshot, call } = context;
   if (!hasAllMemberWal(context)) return [];
   const own = readAttribute(snapshot, call, { node: call.node, key: 'dataStatus' });
   return [
-    ...(isEligibleRecord(own, call)
+    ...(isEligibleDataStatus(own, call)
       ? []
       : setOwnAttribute(snapshot, call, { key: 'dataStatus', value: 'LATEST', must: true })),
     ...deleteLaterPromotions(answer, context),
@@ -123,7 +127,7 @@ function deleteLaterPromotionsByConsent({ answer }: PromotionCandidate, context:
  * Waits for the proof that no other node is being promoted. Without the proof, this primary would acknowledge commits that the other
  * primary lacks.
  */
-function awaitPromotionProof(first: readonly Step[], { snapshot, call }: RuleArguments): Decision | undefined {
+function waitUntilNoOtherPromotion(first: readonly Step[], { snapshot, call }: RuleArguments): Decision | undefined {
   if (first.length > 0) return lookAgainAfter(...first);
   const other = findConcurrentPromotion({ snapshot, call });
   if (other !== undefined)
@@ -132,15 +136,15 @@ function awaitPromotionProof(first: readonly Step[], { snapshot, call }: RuleArg
       ...other,
     });
   const [unproven] = listPeers(call).flatMap((peer) => {
-    const why = findPromotionObstacle(peer, { snapshot, call });
+    const why = findWhyPeerMayBePromoted(peer, { snapshot, call });
     return why === undefined ? [] : [{ code: 'UNPROVEN', peer, why } as const];
   });
   return unproven === undefined ? undefined : waitOrFail(() => unproven)(snapshot, call);
 }
 
 /**
- * The rule for a promotion while the server is stopped. The agent continues only a promotion with restart_on_promote that was interrupted
- * because the agent was killed. No other case leaves both PGSQL.lock and the attribute `baseline`, because every demote, stop and start
+ * The rule for a promotion while the server is stopped. The promotion continues only if restart_on_promote is set and the agent was killed
+ * during an earlier attempt. Only such an attempt leaves both PGSQL.lock and the attribute `baseline`, because every demote, stop and start
  * deletes that attribute.
  */
 export function resumePromotion(snapshot: Snapshot, call: AgentCall): Decision {

@@ -59,7 +59,7 @@ export function electPeer(peer: string, context: RuleArguments): readonly Step[]
 /** The state of a standby as its primary records it. `voters`: the number of standbys recorded as synchronous, including this one. */
 export type StandbyRecord = { readonly dataStatus: string; readonly voters: number };
 
-/** Returns the step that sets the promotion score of a standby by its recorded state. */
+/** Returns the step that sets the promotion score of a standby according to its recorded state. */
 export function setStandbyScore(peer: string, record: StandbyRecord, context: RuleArguments): readonly Step[] {
   return setPeerScore(peer, calculateStandbyScore(record, context.call), context);
 }

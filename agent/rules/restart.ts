@@ -1,10 +1,11 @@
 // Restarts the server in place on request (cfha restart). The monitor restarts the server, so Pacemaker sees no change: a primary stays the
-// primary. The attribute `restart` has three values in turn: `ID`, `ID from PID` and `ID done`. ID is the number of the request, and PID is
-// the postmaster to stop. So an agent that was killed after any step neither forgets the request nor restarts the server twice.
+// primary. The attribute `restart` takes these values, one after the other: `ID`, `ID from PID` and `ID done`. ID is the number of the
+// request, and PID is the postmaster to stop. So an agent that was killed after any step neither forgets the request nor restarts the
+// server twice.
 import { lookAgainAfter, type RuleArguments, type Decision } from '../decision.ts';
 import type { Step } from '../steps.ts';
 import { setOwnAttribute, readAttribute } from './attributes.ts';
-import { buildRestartSteps } from './settings/standby-obstacle.ts';
+import { buildStandbyRestartSteps } from './settings/standby-obstacle.ts';
 
 /** `from`: the pid of the postmaster to stop; undefined if the pid is not recorded yet. */
 type RestartRequest = { readonly id: string; readonly from: string | undefined };
@@ -32,7 +33,7 @@ export function restartOnRequest(context: RuleArguments, role: 'primary' | 'stan
   if (request.from === undefined) return lookAgainAfter(...recordServerPid(request, context, snapshot.postmaster?.pid));
   // The last step sets PID in the attribute `restart` to 0. That value prevents a second restart if the new postmaster gets the same pid as
   // the old one.
-  const steps = role === 'primary' ? buildPrimaryRestartSteps(context) : buildRestartSteps(context);
+  const steps = role === 'primary' ? buildPrimaryRestartSteps(context) : buildStandbyRestartSteps(context);
   return lookAgainAfter(...steps, ...recordServerPid(request, context));
 }
 
@@ -44,11 +45,12 @@ function recordServerPid(
   return setOwnAttribute(snapshot, call, { key: 'restart', value: `${id} from ${pid}`, must: true });
 }
 
+/** The PID in the attribute `restart` once the old postmaster has stopped. */
 const stoppedServerPid = 0;
 
 /**
- * Returns the steps that restart a primary. Unlike a standby, the primary gets no limits such as max_connections on its command line. So
- * lower limits in the configuration take effect.
+ * Returns the steps that restart a primary. The agent passes limits such as max_connections on the command line only to a standby. So a
+ * primary's restart applies limits that were lowered in the configuration.
  */
 function buildPrimaryRestartSteps({ call }: RuleArguments): readonly Step[] {
   return [

@@ -16,7 +16,7 @@ import { concludePromotion } from './election/promotion-intent.ts';
 import { startFormerPrimary } from './rejoin/former-primary.ts';
 import { awaitMonitorSql, findMonitorSqlFailure } from './monitor.ts';
 import { prepareDataForStart } from './rejoin/rejoin.ts';
-import { prepareLogicalWait } from './sync/logical-wait.ts';
+import { resetLogicalWait } from './sync/logical-wait.ts';
 import { dropLeftoverSlots } from './sync/slots.ts';
 import { formatRepModeConf } from './sync/sync-names.ts';
 
@@ -107,7 +107,7 @@ function warnAboutMissingWal({ evidence }: Snapshot): Pick<Decision, 'because'> 
 export function prepareStandbyStart(snapshot: Snapshot, call: AgentCall): readonly Step[] {
   return [
     { do: 'make directories' },
-    // This step must come before standby.signal is written: if that file is missing, the data were a primary's.
+    // This step must come before standby.signal is written, because only the absence of that file shows that the data were a primary's.
     ...lockRogueData({ snapshot, call }),
     ...setOwnAttribute(snapshot, call, { key: 'status', value: 'STOP' }),
     ...setOwnAttribute(snapshot, call, { key: 'baseline', value: undefined }),
@@ -117,7 +117,7 @@ export function prepareStandbyStart(snapshot: Snapshot, call: AgentCall): readon
     ...setOwnAttribute(snapshot, call, { key: 'xlogLoc', value: undefined }),
     ...setOwnAttribute(snapshot, call, { key: 'lineage', value: undefined }),
     ...buildRepModeSteps(call),
-    ...prepareLogicalWait({ snapshot, call }),
+    ...resetLogicalWait({ snapshot, call }),
   ];
 }
 
@@ -145,7 +145,7 @@ function removeReplacedData(snapshot: Snapshot): readonly Step[] {
     : [];
 }
 
-/** Returns true if this start has replaced the data by a base backup itself, without a background job. */
+/** Returns true if a base backup has replaced the data, the old data still exist, and this start has no background job to remove them. */
 function hasReplacedData({ copy, background }: Snapshot): boolean {
   return copy?.old === true && background !== true;
 }
@@ -176,7 +176,7 @@ export function finishSingleStart(snapshot: Snapshot, call: AgentCall): Decision
   return findMonitorSqlFailure(snapshot) === undefined ? exit('success') : awaitMonitorSql(snapshot, call);
 }
 
-/** Returns the time limit of a fast shutdown in seconds. The limit ends before Pacemaker's time-out. 0 means an immediate shutdown. */
+/** Returns the time limit of a fast shutdown in seconds. The limit is shorter than Pacemaker's time-out. 0 means an immediate shutdown. */
 export function calculateFastShutdownSeconds(call: AgentCall, action: 'stop' | 'demote'): number {
   const p = call.parameters;
   const wanted = action === 'stop' && isReplicated(call) ? p.stop_escalate_in_slave : p.stop_escalate;

@@ -46,8 +46,8 @@ export function demoteServer(snapshot: Snapshot, call: AgentCall): Decision {
 }
 
 /**
- * Returns true if the demoted server starts again as a standby. Returns false with restart_on_promote: such a promotion keeps the timeline,
- * so the agent could not prove that the new primary has all WAL of this node.
+ * Returns true if the demoted server starts again as a standby. Returns false with restart_on_promote: a promotion by a restart keeps the
+ * timeline, so the agent could not prove that the new primary has all WAL of this node.
  */
 function isDemotedToStandby(call: AgentCall): boolean {
   return call.parameters.demote_to === 'standby' && !call.parameters.restart_on_promote;
@@ -58,7 +58,10 @@ function hasPromotingAttribute(snapshot: Snapshot, call: AgentCall): boolean {
   return readAttribute(snapshot, call, { node: call.node, key: 'promoting' }) !== undefined;
 }
 
-/** The rule for a demotion of a standby, in replication modes. With demote_to=standby only attributes change. */
+/**
+ * The rule for a demotion of a standby, in replication modes. With demote_to=standby the server keeps running, and only node attributes
+ * change.
+ */
 export function demoteStandby(snapshot: Snapshot, call: AgentCall): Decision {
   if (!isDemotedToStandby(call) || hasPromotingAttribute(snapshot, call)) return demoteServer(snapshot, call);
   return exitAfter('success', [
@@ -81,13 +84,13 @@ export function finishDemotion(snapshot: Snapshot, call: AgentCall): Decision {
     // The lock can be removed: its only purpose is to prevent an unnoticed start of a former primary. If this server has WAL that the new
     // primary lacks, it cannot stream. The new primary then records this node as disconnected, so this node cannot be promoted.
     const unlock: Step = { do: 'remove file', file: 'PGSQL.lock' };
-    // The attribute `status` is written only once, without the intermediate value STOP, because clients wait and each write starts a
-    // process.
+    // The attribute `status` is written only once, without the intermediate value STOP, because each write starts a process and so prolongs
+    // the clients' outage.
     const alone = setOwnAttribute(snapshot, call, { key: 'status', value: 'HS:alone' });
     const prepared = prepareStandbyStart(snapshot, call).filter(
       (step) => step.do !== 'set attribute' || step.key !== 'status',
     );
-    // Because clients wait, the agent does not wait until the server is ready. The first monitor waits instead.
+    // Clients cannot write during a demotion, so the action ends before the server is ready. The first monitor waits for the server.
     const start: Step = { do: 'start server', unattended: true, ...buildSettingOverrides({ snapshot, call }) };
     return exitAfter('success', [...publishHandover(snapshot, call), ...alone, ...prepared, unlock, start]);
   }

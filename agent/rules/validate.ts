@@ -1,11 +1,11 @@
 // Checks the parameters and this node before an action. The order of the checks and their exit codes are those of the current pgsql agent.
 // A check changes nothing. The pgsql agent creates tmpdir and edits the configuration file during its checks; this agent does both in the
 // action `start`.
-import type { ExitName } from '../../meta/exit-codes.ts';
+import type { ExitCodeName } from '../../meta/exit-codes.ts';
 import type { User } from '../../lib/host/identity.ts';
 import { isReplicated, type AgentCall } from '../invocation.ts';
 import type { Reason } from '../reasons.ts';
-import { synchronisesSlots } from './sync/logical-wait.ts';
+import { isSlotSyncEnabled } from './sync/logical-wait.ts';
 import { findSlotNameProblem } from './sync/slots.ts';
 
 /** The facts about this node that validation needs. */
@@ -26,10 +26,10 @@ export type NodeFacts = {
   readonly dataVersion: string | undefined;
 };
 
-export type ValidationFailure = { readonly exit: ExitName; readonly reason: Reason };
+export type ValidationFailure = { readonly exit: ExitCodeName; readonly reason: Reason };
 type NodeCheck = (call: AgentCall, facts: NodeFacts) => ValidationFailure | undefined;
 
-const buildFailure = (exit: ExitName, reason: Reason): ValidationFailure => ({ exit, reason });
+const buildFailure = (exit: ExitCodeName, reason: Reason): ValidationFailure => ({ exit, reason });
 
 /** The checks that run before every action, and in validate-all at any OCF_CHECK_LEVEL. */
 const basicChecks: readonly NodeCheck[] = [
@@ -41,7 +41,7 @@ const basicChecks: readonly NodeCheck[] = [
       : undefined,
 ];
 
-const checkProgram =
+const buildProgramCheck =
   (parameter: 'pgctl' | 'psql'): NodeCheck =>
   ({ parameters }, { isProgram }) =>
     isProgram(parameters[parameter])
@@ -63,23 +63,22 @@ const checkDataWritable: NodeCheck = ({ parameters, probe }, facts) =>
     ? undefined
     : buildFailure('permission', { code: 'DATA_NOT_WRITABLE', directory: parameters.pgdata, user: parameters.pgdba });
 
-const isStreaming = (call: AgentCall): boolean => isReplicated(call) || call.parameters.rep_mode === 'slave';
+const isStreamingMode = (call: AgentCall): boolean => isReplicated(call) || call.parameters.rep_mode === 'slave';
 
 /**
- * The oldest supported version of PostgreSQL. pg_waldump of version 12 has no option --quiet, without which the data of a former primary
- * cannot be compared.
+ * The oldest supported version of PostgreSQL. The comparison of a former primary's data needs `pg_waldump --quiet`, which version 12 lacks.
  */
 const oldestServerVersion = 13;
 
 const checkServerVersion: NodeCheck = (call, { dataVersion }) => {
   const major = Number.parseInt(dataVersion ?? '', 10);
-  return isStreaming(call) && dataVersion !== undefined && !(major >= oldestServerVersion)
+  return isStreamingMode(call) && dataVersion !== undefined && !(major >= oldestServerVersion)
     ? buildFailure('installed', { code: 'VERSION_UNSUPPORTED', found: dataVersion.trim() })
     : undefined;
 };
 
 const checkMasterIp: NodeCheck = (call) =>
-  isStreaming(call) && call.parameters.master_ip === ''
+  isStreamingMode(call) && call.parameters.master_ip === ''
     ? buildFailure('configured', { code: 'MASTER_IP_REQUIRED' })
     : undefined;
 
@@ -139,7 +138,7 @@ const checkTmpdirOwner = (call: AgentCall, { tmpdirOwner }: NodeFacts): Validati
 const oldestSlotSyncVersion = 17;
 
 const checkLogicalSlots: NodeCheck = (call, { dataVersion }) => {
-  if (!isReplicated(call) || !synchronisesSlots(call)) return undefined;
+  if (!isReplicated(call) || !isSlotSyncEnabled(call)) return undefined;
   const needs =
     dataVersion !== undefined && !(Number.parseInt(dataVersion, 10) >= oldestSlotSyncVersion)
       ? `PostgreSQL ${oldestSlotSyncVersion} or later, not ${dataVersion.trim()}`
@@ -149,9 +148,10 @@ const checkLogicalSlots: NodeCheck = (call, { dataVersion }) => {
     : buildFailure('configured', { code: 'LOGICAL_SLOTS_UNSUPPORTED', needs });
 };
 
+/** The checks of the parameters and of this node's files. validate-all runs these checks only with OCF_CHECK_LEVEL 10. */
 const thoroughChecks: readonly NodeCheck[] = [
-  checkProgram('pgctl'),
-  checkProgram('psql'),
+  buildProgramCheck('pgctl'),
+  buildProgramCheck('psql'),
   checkConfigFile,
   checkSocketdir,
   checkDataWritable,
@@ -167,7 +167,7 @@ const thoroughChecks: readonly NodeCheck[] = [
   checkPassfile,
 ];
 
-const checkCaller: NodeCheck = (call, { user, callerUid }) =>
+const checkCallingUser: NodeCheck = (call, { user, callerUid }) =>
   callerUid === 0 || callerUid === user?.uid
     ? undefined
     : buildFailure('generic', { code: 'NOT_ALLOWED', user: call.parameters.pgdba });
@@ -180,7 +180,7 @@ export function validateAction(action: string, call: AgentCall, facts: NodeFacts
   if (action === 'validate-all')
     return call.thorough ? findFirstFailure([...thoroughChecks, checkTmpdirOwner], call, facts) : undefined;
   return findFirstFailure(
-    [...thoroughChecks, ...(action === 'start' ? [checkTmpdirOwner] : []), checkCaller],
+    [...thoroughChecks, ...(action === 'start' ? [checkTmpdirOwner] : []), checkCallingUser],
     call,
     facts,
   );

@@ -1,5 +1,5 @@
 // Decides which backups expire. A restore must be able to reach every time in the last `keep_days` days on the current timeline, provided
-// that a backup precedes that time. `cfha wal prune` retains all WAL after each backup that has not expired.
+// that a backup precedes that time. `cfha wal prune` retains all WAL from the oldest remaining backup on.
 import type { Backup } from '../../wal/archive-contents/backups.ts';
 import { isInTimelineHistory, selectBackup, type Lineage } from './target.ts';
 
@@ -13,7 +13,7 @@ export type ExpiryPlan = { readonly expired: readonly string[]; readonly mustBeI
 
 /**
  * Returns the backups that no restore to a time after `sinceMs` needs. `unreadable`: the IDs of backups without a valid backup.json. Such a
- * backup prevents all pruning of WAL, so it expires too, if it is older than the oldest backup that is still needed.
+ * backup prevents all pruning of WAL. So an unreadable backup also expires if it is older than the oldest needed backup.
  */
 export function planExpiry(
   { backups, unreadable }: { readonly backups: readonly Backup[]; readonly unreadable: readonly string[] },
@@ -24,7 +24,7 @@ export function planExpiry(
   if (first === undefined) return { expired: [], mustBeIntact: [] };
   const needed = backups.slice(backups.indexOf(first));
   const isNeeded = (id: string): boolean => needed.some((one) => one.id === id || one.parent === id);
-  // The newest backup is removed first, so an interrupted removal leaves no backup without its parent.
+  // The expired backups are removed from newest to oldest, so an interrupted removal leaves no backup without its parent.
   const older = [...unreadable.filter((id) => id < first.id), ...backups.map(({ id }) => id)].toReversed();
   const last = selectBackup(backups, lineage, { kind: 'latest' }) ?? first;
   return { expired: older.filter((id) => !isNeeded(id)), mustBeIntact: [first, last] };

@@ -1,4 +1,5 @@
-// Decides what the hourly timer does on a node. Every node has the timer, so after a failover each node does the work of its new role.
+// Decides what the hourly backup timer does on a node. Every node has the timer, so after a failover each node does the work of its new
+// role.
 import type { BackupSettings } from '../../lib/jobs/settings.ts';
 import type { JobResult } from '../../meta/job-results.ts';
 import { dayMs } from './retention.ts';

@@ -13,13 +13,13 @@ export type RestoreTarget =
 /** A timeline and its ancestor timelines. */
 export type Lineage = Pick<TimelineHistory, 'timeline' | 'ancestors'>;
 
-export const targetForms =
+export const targetFormsText =
   'latest, a time such as "2026-12-19 14:30:05+01", an LSN such as 3/A1000060, or the name of a restore point';
 
 const timePattern = /^(\d{4}-\d\d-\d\d)[ T](\d\d:\d\d(?::\d\d(?:\.\d{1,6})?)?) ?(Z|UTC|[+-]\d\d(?::\d\d)?)?$/;
 
 /**
- * Parses a recovery target; returns undefined if the text has none of the `targetForms`. A time without a time zone is read in the time
+ * Parses a recovery target; returns undefined if the text has none of the `targetFormsText`. A time without a time zone is read in the time
  * zone of this host.
  */
 export function parseTarget(text: string): RestoreTarget | undefined {
@@ -32,7 +32,7 @@ export function parseTarget(text: string): RestoreTarget | undefined {
 function parseTime(text: string): RestoreTarget | undefined {
   const [, day = '', time = '', zone = ''] = timePattern.exec(text) ?? [];
   const atMs = Date.parse(`${day}T${time}${zone.replace('UTC', 'Z').replace(/^[+-]\d\d$/, '$&:00')}`);
-  // JavaScript reads 30 February as a day of March.
+  // The day is checked separately, because JavaScript accepts 30 February and reads it as a day in March.
   return Number.isNaN(atMs) || !new Date(day).toISOString().startsWith(day) ? undefined : { kind: 'time', atMs };
 }
 
@@ -51,7 +51,7 @@ export function buildTargetSetting(target: RestoreTarget): Readonly<Record<strin
     case 'time':
       return { recovery_target_time: formatTime(target.atMs) };
     case 'lsn':
-      // The record that begins at this LSN may be the commit that the restore is to undo.
+      // The recovery stops before the WAL record at this LSN, because that record may be the commit that the administrator wants to undo.
       return { recovery_target_lsn: formatLsn(target.at), recovery_target_inclusive: 'off' };
     case 'name':
       return { recovery_target_name: target.name };

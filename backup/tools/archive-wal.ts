@@ -18,15 +18,15 @@ import type { Lineage } from '../rules/target.ts';
 import { withTemporaryDirectory } from '../work-directory.ts';
 import type { BackupTool, Damage } from './tool.ts';
 
-type WalRange = { readonly backup: Backup; readonly lineage: Lineage };
+type WalSinceBackup = { readonly backup: Backup; readonly lineage: Lineage };
 
 /**
- * Reports missing or damaged segments in the WAL from the end of a backup to the last archived segment of a timeline. pg_waldump reads that
- * WAL.
+ * Reports missing or damaged segments in the WAL from the end of a backup to the last archived segment of a timeline. Damage is found by
+ * reading that WAL with pg_waldump.
  */
 export async function checkArchivedWal(
   job: Job,
-  { directory, ...range }: WalRange & { readonly directory: string },
+  { directory, ...range }: WalSinceBackup & { readonly directory: string },
 ): Promise<readonly Damage[]> {
   const names = listArchive(directory).files.flatMap(({ name, wal }) => (wal.kind === 'segment' ? name : []));
   const last = findLastSegment(names, range.lineage) ?? names.at(-1);
@@ -36,7 +36,7 @@ export async function checkArchivedWal(
     return [{ code: 'BACKUP_DAMAGED', says: `${last} in ${directory} is not a WAL segment` }];
   const archive = { directory, segmentBytes, present: new Set(names) };
   const damage: Damage[] = [];
-  for (const run of listNeededRuns(names, range, segmentBytes))
+  for (const run of listNeededSegmentRuns(names, range, segmentBytes))
     damage.push(...(await checkSegmentRun(job, run, archive)));
   return damage;
 }
@@ -45,14 +45,17 @@ export async function checkArchivedWal(
 const readSegmentBytes = (path: string): number | undefined =>
   parseWalHeader(readByteRange(path, { from: 0, to: walHeaderBytes }) ?? Buffer.alloc(0))?.segmentBytes;
 
-/** How long to wait before a gap is reported. A tool that archives in parallel can store a later segment shortly before an earlier one. */
+/**
+ * How long to wait before a missing segment is looked for again. A tool that archives in parallel can store a later segment shortly before
+ * an earlier one.
+ */
 const gapRecheckDelayMs = 5000;
 
 /** `listFiles` returns the paths of the tool's WAL files. */
 type ToolArchive = Pick<BackupTool, 'fetchWalArgv'> & { readonly listFiles: () => Promise<readonly string[]> };
 
 /** pgBackRest appends a checksum to the name of a segment. Both pgBackRest and Barman append the suffix of the compression format. */
-const toolSuffix = /(-[\da-f]{40})?(\.(gz|bz2|lz4|zst|xz))?$/;
+const segmentSuffixPattern = /(-[\da-f]{40})?(\.(gz|bz2|lz4|zst|xz))?$/;
 
 /**
  * Finds missing segments in the archive of pgBackRest or Barman. The function queries no PostgreSQL server, because none may be running
@@ -60,12 +63,12 @@ const toolSuffix = /(-[\da-f]{40})?(\.(gz|bz2|lz4|zst|xz))?$/;
  */
 export async function findMissingSegments(
   job: Job,
-  range: WalRange,
+  range: WalSinceBackup,
   { listFiles, fetchWalArgv }: ToolArchive,
 ): Promise<readonly Damage[]> {
   const listNames = async () =>
     (await listFiles())
-      .map((path) => basename(path).replace(toolSuffix, ''))
+      .map((path) => basename(path).replace(segmentSuffixPattern, ''))
       .filter((name) => parseWalName(name)?.kind === 'segment')
       .sort();
   const names = await listNames();
@@ -77,7 +80,7 @@ export async function findMissingSegments(
   });
   if (segmentBytes === undefined)
     return [{ code: 'BACKUP_DAMAGED', says: `${last} in the archive is not a WAL segment` }];
-  const needed = listNeededRuns(names, range, segmentBytes).flatMap((run) => run.names);
+  const needed = listNeededSegmentRuns(names, range, segmentBytes).flatMap((run) => run.names);
   if (findGap(needed, new Set(names), 'the archive').length === 0) return [];
   await sleep(gapRecheckDelayMs);
   return findGap(needed, new Set(await listNames()), 'the archive');
@@ -87,9 +90,9 @@ const findLastSegment = (names: readonly string[], { timeline }: Lineage): strin
   names.findLast((name) => parseWalName(name)?.timeline === timeline);
 
 /** Returns the segments from the end of a backup to the last archived segment of the timeline. `names` must be sorted. */
-function listNeededRuns(
+function listNeededSegmentRuns(
   names: readonly string[],
-  { backup, lineage }: WalRange,
+  { backup, lineage }: WalSinceBackup,
   segmentBytes: number,
 ): readonly SegmentRun[] {
   const [last, size] = [findLastSegment(names, lineage), BigInt(segmentBytes)];

@@ -1,5 +1,5 @@
-// Stores backups of pg_basebackup in the archive of `cfha wal`. The directory of a backup gets the backup's ID as its name only when the
-// backup is complete, verified and on disk.
+// Stores backups of pg_basebackup in the archive of `cfha wal`. A backup's directory is renamed to the backup's ID only when the backup is
+// complete, verified and flushed with fsync.
 import { statSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { basename, join } from 'node:path';
@@ -22,7 +22,7 @@ import type { JobSettings } from '../../lib/jobs/settings.ts';
 import { parseJson } from '../../lib/json.ts';
 import { readBoolean, readCount, readText, requireRow } from '../../lib/postgres/client/row.ts';
 import { verifyBackupArgv } from '../../lib/postgres/data/base-backup.ts';
-import { expectSameSystem } from '../../wal/archive-changes.ts';
+import { requireSameSystemId } from '../../wal/archive-changes.ts';
 import {
   formatBackupDescription,
   buildBackupsPath,
@@ -44,8 +44,8 @@ export function openPgBasebackup(job: Job, { directory, keepDays }: NonNullable<
     list: () => Promise.resolve(readBackupCatalog(directory).backups),
     take: async (parent, lineage) => {
       // Expired backups are removed before the new backup is taken. Otherwise a full archive would never get free space again.
-      for (const name of listAbandonedBackups(directory)) await removeBackup(job, directory, name);
-      await removeExpired(job, { directory, keepDays }, lineage);
+      for (const name of listStaleWorkDirectories(directory)) await removeBackup(job, directory, name);
+      await removeExpiredBackups(job, { directory, keepDays }, lineage);
       await takeBackup(job, directory, parent);
     },
     checkBackups: () => checkBackups(job, directory),
@@ -71,13 +71,13 @@ const buildBackupDataPath = (archive: string, id: string): string => join(buildB
 const buildUnfinishedPath = (archive: string): string => join(buildBackupsPath(archive), `unfinished-${hostname()}`);
 const verifyArgv = (job: Job, data: string) => verifyBackupArgv(locateProgram(job, 'pg_ctl'), data, true);
 
-const sourceSql = `select (select sum(pg_database_size(oid)) from pg_database)::float8 as bytes,
+const serverFactsSql = `select (select sum(pg_database_size(oid)) from pg_database)::float8 as bytes,
  (select system_identifier::text from pg_control_system()) as system_id,
  coalesce(current_setting('summarize_wal', true) = 'on', false) as summarizes`;
 
 async function takeBackup(job: Job, archive: string, full: Backup | undefined): Promise<void> {
-  const source = requireRow((await queryServer(job.settings.data, sourceSql))[0]);
-  expectSameSystem(archive, readText(source, 'system_id'));
+  const source = requireRow((await queryServer(job.settings.data, serverFactsSql))[0]);
+  requireSameSystemId(archive, readText(source, 'system_id'));
   if (listDirectory(join(job.settings.data, 'pg_tblspc')).length > 0)
     throw new OperationalError(
       'the server has tablespaces, which cfha cannot restore without overwriting the originals. Use pgBackRest or Barman directly, without cfha',
@@ -86,16 +86,21 @@ async function takeBackup(job: Job, archive: string, full: Backup | undefined): 
   if (full !== undefined && readBoolean(source, 'summarizes'))
     try {
       await runProgram(job, verifyArgv(job, buildBackupDataPath(archive, full.id)));
-      return await copyData(job, archive, { parent: full.id, bytes });
+      return await runPgBasebackup(job, archive, { parent: full.id, bytes });
     } catch (error) {
-      // After a failover or a clone, the server may lack the WAL summaries since the full backup.
+      // An incremental backup needs the WAL summaries since the full backup. A server may lack them after a failover, or after it was
+      // rebuilt from a base backup.
       job.signal.throwIfAborted();
       job.progress(`taking a full backup, because an incremental one is impossible: ${describeError(error)}`);
     }
-  await copyData(job, archive, { parent: undefined, bytes });
+  await runPgBasebackup(job, archive, { parent: undefined, bytes });
 }
 
-function copyData(job: Job, archive: string, { parent, bytes }: Pick<Backup, 'parent' | 'bytes'>): Promise<void> {
+function runPgBasebackup(
+  job: Job,
+  archive: string,
+  { parent, bytes }: Pick<Backup, 'parent' | 'bytes'>,
+): Promise<void> {
   const id = new Date(timeOfDayMs()).toISOString().replaceAll(/[-:]|\.\d+/g, '');
   return withWorkDirectory(buildUnfinishedPath(archive), async (work) => {
     const data = join(work, 'data');
@@ -117,8 +122,8 @@ function copyData(job: Job, archive: string, { parent, bytes }: Pick<Backup, 'pa
 const walRangesSchema = z.array(z.object({ Timeline: z.number(), 'End-LSN': lsnSchema }));
 
 /**
- * Returns the timeline and the LSN at which a backup ends. Only the end of backup_manifest is read: the WAL ranges are there, after one
- * line for each file. https://www.postgresql.org/docs/current/backup-manifest-wal-ranges.html
+ * Returns the timeline and the LSN at which a backup ends. Only the tail of backup_manifest is read, because the WAL ranges come after the
+ * long list of files. https://www.postgresql.org/docs/current/backup-manifest-wal-ranges.html
  */
 function readBackupEnd(data: string): Pick<Backup, 'timeline' | 'end'> {
   const [, text] = /"WAL-Ranges": (\[[^\]]*\])/.exec(readTail(join(data, 'backup_manifest'), 65_536) ?? '') ?? [];
@@ -130,7 +135,7 @@ function readBackupEnd(data: string): Pick<Backup, 'timeline' | 'end'> {
   return { timeline: last.Timeline, end: last['End-LSN'] };
 }
 
-async function removeExpired(
+async function removeExpiredBackups(
   job: Job,
   { directory, keepDays }: NonNullable<JobSettings['archive']>,
   lineage: Lineage,
@@ -143,10 +148,10 @@ async function removeExpired(
 }
 
 /**
- * Returns the names of other nodes' work directories that are older than the time limit of a backup. Such a node has failed during its
- * backup.
+ * Returns the names of work directories that other nodes have left behind in a failed backup. A directory counts as left behind if it is
+ * older than the time limit of a backup.
  */
-function listAbandonedBackups(archive: string): readonly string[] {
+function listStaleWorkDirectories(archive: string): readonly string[] {
   const sinceMs = timeOfDayMs() - maxProgramHours * 3_600_000;
   return listDirectory(buildBackupsPath(archive)).filter((name) => {
     const path = join(buildBackupsPath(archive), name);

@@ -1,12 +1,12 @@
-// Defines the interface between `cfha backup` and a tool that stores backups. Schedule, recovery and restore proof are the same for all
-// tools.
+// Defines the interface between `cfha backup` and a tool that stores backups. The code for the schedule, the recovery and the restore proof
+// is the same for all tools.
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import type { Backup } from '../../wal/archive-contents/backups.ts';
 import type { Lineage } from '../rules/target.ts';
 
 export type Damage = { readonly code: 'BACKUP_DAMAGED'; readonly says: string };
 
-/** Each function throws if its work fails. */
+/** The operations of pg_basebackup, pgBackRest or Barman. Each function throws if its work fails. */
 export type BackupTool = {
   /** Returns the complete backups of the current database cluster, the oldest first. */
   readonly list: () => Promise<readonly Backup[]>;

@@ -4,7 +4,7 @@ import { regionLineMarker, parseAccessFile, type AccessRecord } from './access-f
 
 export type InvalidLine = { readonly line: number; readonly error: string };
 
-export type AccessMerge = {
+export type AccessMergeResult = {
   /** The new content of pg_hba.conf. */
   readonly text: string;
   /** Lines that the region file requires and the present pg_hba.conf lacks. */
@@ -28,10 +28,11 @@ export type AccessMergeOptions = {
 /** A line of the merged pg_hba.conf: `entry` is set for a rule of the region file, and `record` for a line of an administrator. */
 type MergedLine = { readonly record?: AccessRecord; readonly entry?: RegionRule };
 
-export function mergeAccess(present: string, options: AccessMergeOptions): AccessMerge {
+/** Returns the text of pg_hba.conf (`present`) with the region's rules merged in, and which lines were added, kept or removed. */
+export function mergeAccess(present: string, options: AccessMergeOptions): AccessMergeResult {
   const { head, rules } = options;
-  const records = parseAccessFile(present).filter(({ text }) => !isHeadLine(text, head));
-  const places = arrangeLines(records, rules);
+  const records = parseAccessFile(present).filter(({ text }) => !isHeaderLine(text, head));
+  const places = insertRegionRules(records, rules);
   const judged = places.map((place, index) => ({
     ...place,
     because:
@@ -55,7 +56,7 @@ export function mergeAccess(present: string, options: AccessMergeOptions): Acces
 }
 
 /** Whether the line belongs to the comment that this or an earlier version of cfha writes at the top of pg_hba.conf. */
-const isHeadLine = (text: string, head: readonly string[]): boolean =>
+const isHeaderLine = (text: string, head: readonly string[]): boolean =>
   head.includes(text) || /^# (cfha region |Written by cfha bootstrap)/.test(text);
 
 const hasRuleText = ({ text }: AccessRecord, line: string): boolean =>
@@ -65,7 +66,7 @@ const hasRuleText = ({ text }: AccessRecord, line: string): boolean =>
  * Returns the existing lines of pg_hba.conf with the region's rules inserted. A missing rule is inserted before the next region rule that
  * is present, or else after the last region rule.
  */
-function arrangeLines(records: readonly AccessRecord[], rules: readonly RegionRule[]): MergedLine[] {
+function insertRegionRules(records: readonly AccessRecord[], rules: readonly RegionRule[]): MergedLine[] {
   const places: MergedLine[] = [];
   let next = 0;
   let end = 0;

@@ -24,16 +24,16 @@ export function findConflict(
   if (rule === 'unreadable') {
     return next === undefined ? undefined : `cfha cannot read this line, which comes before "${formatRule(next)}"`;
   }
-  return findShadowedRule(rule, after) ?? findUnwantedAccess(rule, all);
+  return describeShadowedRule(rule, after) ?? describeUnwantedAccess(rule, all);
 }
 
 /**
- * Returns a conflict if the line matches connections that a region rule below it must handle with another method. PostgreSQL uses the first
- * line that matches.
+ * Returns a message if the line overrides a region rule below it: both match the same connections, but with different methods. PostgreSQL
+ * uses the first line that matches.
  */
-function findShadowedRule(rule: AccessRule, after: readonly RegionRule[]): string | undefined {
-  // The region's own `reject` rule is ignored here. If a line overrides that rule, the region still works, and only a switchover takes
-  // longer.
+function describeShadowedRule(rule: AccessRule, after: readonly RegionRule[]): string | undefined {
+  // The `reject` rule for an IPv6 virtual IP is ignored here. If a line overrides that rule, the region still works, and only a switchover
+  // takes longer.
   const shadowed = after
     .filter((one) => !one.vital || one.rule.method !== 'reject')
     .find((one) => {
@@ -53,22 +53,26 @@ const normalizeMethod = ({ method, options }: AccessRule): string =>
   [method === 'md5' ? 'scram-sha-256' : method, ...options.toSorted()].join(' ');
 const hasSameMethod = (a: AccessRule, b: AccessRule): boolean => normalizeMethod(a) === normalizeMethod(b);
 
-function findUnwantedAccess(rule: AccessRule, all: readonly RegionRule[]): string | undefined {
+/** Returns a message if the line admits a role of the region with a weak method, from an unlisted address, or without required TLS. */
+function describeUnwantedAccess(rule: AccessRule, all: readonly RegionRule[]): string | undefined {
   if (rule.type === 'local' || rule.method === 'reject') return undefined;
   const roles = [...new Set(all.flatMap((one) => one.rule.roles))].filter((role) => role !== 'all');
-  const weak = weakMethods[rule.method];
+  const weak = weaknessByMethod[rule.method];
   const opened = roles.filter((role) => findNameListOverlap(rule.roles, [role]) !== 'none');
   if (weak !== undefined && opened[0] !== undefined) return `this line admits ${opened.join(', ')} ${weak}`;
   const named = roles.filter((role) => rule.roles.includes(role));
-  const outside = named.find((role) => !isAdmittedByRegion(rule, role, all));
+  const outside = named.find((role) => !isAddressAdmittedByRegion(rule, role, all));
   if (outside !== undefined)
     return `this line admits ${outside} from ${rule.address ?? ''}, and the region file does not`;
   const [clear] = named.filter((role) => !isTypeAdmittedByRegion(rule, role, all));
   return clear === undefined ? undefined : `this line admits ${clear} without TLS, and the region file does not`;
 }
 
-/** Returns the roles for which the region file requires TLS, but which this line for `all` roles admits from other hosts without TLS. */
-export function listRolesInClearText({ rule }: AccessRecord, all: readonly RegionRule[]): readonly string[] {
+/**
+ * Returns the roles that this line admits from other hosts without the TLS that the region file requires. Only a line with the role `all`
+ * is checked.
+ */
+export function listRolesAdmittedWithoutTls({ rule }: AccessRecord, all: readonly RegionRule[]): readonly string[] {
   if (typeof rule !== 'object' || rule.type === 'local' || rule.method === 'reject') return [];
   if (!rule.roles.includes('all') || isForLoopback(rule)) return [];
   return all
@@ -84,8 +88,8 @@ export function listRolesInClearText({ rule }: AccessRecord, all: readonly Regio
 const isForLoopback = ({ address = '' }: AccessRule): boolean => isLoopback(address.replace(/\/.*/, ''));
 
 /**
- * Returns an administrator's lines that are stricter than a region rule that bootstrap will insert above them. `present`: the entries of a
- * pg_hba.conf that has no region rules yet.
+ * Returns an administrator's lines that lose effect because bootstrap will insert a less strict region rule above them. `present`: the
+ * entries of a pg_hba.conf that has no region rules yet.
  */
 export function findWeakenedLines(
   present: readonly AccessRecord[],
@@ -115,16 +119,16 @@ export function findWeakenedLines(
 function isStricter(rule: AccessRule, other: AccessRule): boolean {
   if (other.type === 'local' || other.method === 'reject') return false;
   if (rule.type === 'hostssl' && other.type !== 'hostssl') return true;
-  return weakMethods[rule.method] === undefined && !hasSameMethod(rule, other);
+  return weaknessByMethod[rule.method] === undefined && !hasSameMethod(rule, other);
 }
 
-const weakMethods: Readonly<Record<string, string | undefined>> = {
+const weaknessByMethod: Readonly<Record<string, string | undefined>> = {
   trust: 'without a password',
   password: 'with a password in clear text',
 };
 
 /** Whether the region file admits the role from this address. For a role that the region itself needs, every address counts as admitted. */
-function isAdmittedByRegion({ address }: AccessRule, role: string, all: readonly RegionRule[]): boolean {
+function isAddressAdmittedByRegion({ address }: AccessRule, role: string, all: readonly RegionRule[]): boolean {
   const own = all.filter((one) => one.rule.roles.includes(role) && one.rule.method !== 'reject');
   return own.some((one) => one.vital || findAddressOverlap(one.rule.address, address) === 'all');
 }

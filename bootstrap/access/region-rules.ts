@@ -5,7 +5,7 @@ import { healthHbaLine } from '../../lib/postgres/server/health-role.ts';
 import { usesTls, type RegionSpec } from '../region-file/schema.ts';
 import { formatAccessLine } from './access-line.ts';
 import type { RegionRule } from './conflicts.ts';
-import { mergeAccess, type AccessMerge, type InvalidLine } from './access-merge.ts';
+import { mergeAccess, type AccessMergeResult, type InvalidLine } from './access-merge.ts';
 import { parseAccessRule } from './access-file.ts';
 
 function buildRegionRule(text: string, vital: boolean): RegionRule {
@@ -42,8 +42,8 @@ export function listRegionRules(spec: RegionSpec): RegionRule[] {
 
 /**
  * Returns the rule that rejects replication connections from an IPv6 virtual IP. In a switchover the former primary starts as a standby
- * while it still has the virtual IP, and would stream from itself. With IPv6 that connection comes from the virtual IP, so no host sends a
- * TCP reset when the address moves. Without this rule the standby would wait for wal_receiver_timeout.
+ * while it still has the virtual IP, and would stream from itself. With IPv6 the source address of that replication connection is the
+ * virtual IP. No host then sends a TCP reset when the address moves. Without this rule the standby would wait for wal_receiver_timeout.
  */
 function listSelfReplicationRejects(spec: RegionSpec): string[] {
   const address = findReplicationAddress(spec);
@@ -52,7 +52,7 @@ function listSelfReplicationRejects(spec: RegionSpec): string[] {
     : [];
 }
 
-const listHeadLines = (spec: RegionSpec): string[] => [
+const listHeaderLines = (spec: RegionSpec): string[] => [
   `# cfha region ${spec.region}`,
   '# Lines that end with "# cfha" come from the region file: change them there. cfha bootstrap leaves other lines in place, unless they',
   '# contradict the region file. The first line that matches a connection decides.',
@@ -66,8 +66,8 @@ type PresentAccessFile = {
 };
 
 /** Merges the region file's access rules into a node's present pg_hba.conf. */
-export function mergeRegionAccess(spec: RegionSpec, { text, ...given }: PresentAccessFile): AccessMerge {
-  return mergeAccess(text, { ...given, head: listHeadLines(spec), rules: listRegionRules(spec) });
+export function mergeRegionAccess(spec: RegionSpec, { text, ...given }: PresentAccessFile): AccessMergeResult {
+  return mergeAccess(text, { ...given, head: listHeaderLines(spec), rules: listRegionRules(spec) });
 }
 
 /** Returns pg_hba.conf for a new instance. PostgreSQL refuses every connection that the file does not list. */

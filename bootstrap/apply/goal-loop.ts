@@ -12,6 +12,7 @@ export type GoalProgress = {
   readonly effects?: readonly string[] | undefined;
 };
 
+/** `holds`: no command was needed. `started`: the commands are running. `reached`: the goal now holds. `waits`: --restart is missing. */
 export type GoalState = 'holds' | 'started' | 'reached' | 'waits';
 
 /** The name of each goal state in JSON output and in the log. */
@@ -49,7 +50,7 @@ export type GoalLoopOutcome<F = Facts> =
   | { readonly ended: 'interrupted'; readonly before: string };
 
 type UnfinishedOutcome = Exclude<GoalLoopOutcome, { ended: 'done' }>;
-type ReachedGoal<F> = { readonly facts: F; readonly executed: number } | UnfinishedOutcome;
+type SingleGoalOutcome<F> = { readonly facts: F; readonly executed: number } | UnfinishedOutcome;
 
 /** Reaches the goals in their order. Stops at the first goal that cannot be reached. */
 export async function reachGoals<F>(
@@ -81,7 +82,7 @@ function findGoalState<F>(goal: Goal<F>, facts: F, { mayRestart }: SideEffects<F
   return mayRestart || (goal.restarts?.(facts) ?? []).length === 0 ? 'started' : 'waits';
 }
 
-async function reachGoal<F>(goal: Goal<F>, facts: F, world: SideEffects<F>): Promise<ReachedGoal<F>> {
+async function reachGoal<F>(goal: Goal<F>, facts: F, world: SideEffects<F>): Promise<SingleGoalOutcome<F>> {
   const commands = goal.commands(facts);
   for (const command of commands) {
     if (world.shouldStop()) return { ended: 'interrupted', before: `${command.on}: ${command.summary}` };

@@ -12,7 +12,7 @@ import { reachGoals, type SideEffects } from './goal-loop.ts';
 import { listPasswords, type Passwords } from '../region-file/passwords.ts';
 import type { Message } from '../messages/messages.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
-import { createActions } from './side-effects.ts';
+import { createCommandSideEffects } from './side-effects.ts';
 import { openLogFile, discardingLog } from '../../lib/host/log.ts';
 
 export type PackageInstallationInput = {
@@ -22,7 +22,7 @@ export type PackageInstallationInput = {
   readonly hosts: Hosts;
 };
 
-/** The output of the survey script for each node after the package installation, or the exit code if the run ends before the preflight. */
+/** Each node's survey after the package installation, or the exit code if the run ends before the preflight. */
 export type SurveyOutcome = { readonly surveys: Readonly<Record<string, SurveyResult>> } | { readonly ended: ExitCode };
 
 /** Preflight errors that disappear when the missing packages are installed. */
@@ -37,7 +37,7 @@ export async function surveyAndInstall(
   const surveys = await surveyNodes(spec, hosts);
   const first = selectUsableSurveys(surveys);
   const open = findUnreachedGoals(buildPackagesInstalledGoals(spec), first);
-  if (open.length === 0 || request.mode === 'check' || forbids(listNonPackageFindings(given, surveys)))
+  if (open.length === 0 || request.mode === 'check' || forbids(listFindingsNotFixedByPackages(given, surveys)))
     return { surveys };
   if (request.mode === 'plan') {
     request.printer.plan(
@@ -51,7 +51,7 @@ export async function surveyAndInstall(
   return installPackages(given, first);
 }
 
-function listNonPackageFindings(
+function listFindingsNotFixedByPackages(
   { request: { arch }, spec }: PackageInstallationInput,
   surveys: Readonly<Record<string, SurveyResult>>,
 ): Message[] {
@@ -78,7 +78,7 @@ async function installPackages(given: PackageInstallationInput, first: SurveysBy
   try {
     let seen: Readonly<Record<string, SurveyResult>> = {};
     const world: SideEffects<SurveysByHost> = {
-      ...createActions({
+      ...createCommandSideEffects({
         hosts,
         log,
         secrets,

@@ -3,7 +3,7 @@
 import { formatCommandLine } from '../../lib/host/processes/shell.ts';
 import type { Command, Goal } from '../plan/goal.ts';
 import { printedStateNames, type GoalState, type GoalProgress } from './goal-loop.ts';
-import { isAcceptable, formatMessage, type Message } from '../messages/messages.ts';
+import { isPreflightWarningCode, formatMessage, type Message } from '../messages/messages.ts';
 import { formatProblem, type Problem } from '../../lib/config-file/yaml-file.ts';
 
 export type PrinterOutput = {
@@ -58,7 +58,7 @@ function createTextPrinter({ out, err }: PrinterOutput): Printer {
       for (const message of messages) {
         const { says, todo } = formatMessage(message);
         line(`  ${message.code}: ${says}\n    ${todo}`);
-        if (isAcceptable(message.code)) line(`    To accept this warning: --accept ${message.code}`);
+        if (isPreflightWarningCode(message.code)) line(`    To accept this warning: --accept ${message.code}`);
       }
     },
     notes: ({ accepted, notes }) => {
@@ -106,7 +106,7 @@ function shortenCommand(run: Command['run']): string {
 const toJsonMessage = (message: Message) => ({
   ...message,
   ...formatMessage(message),
-  acceptable: isAcceptable(message.code),
+  acceptable: isPreflightWarningCode(message.code),
 });
 
 /** Prints one JSON object for each event. Programs read these events, so the field names must not change. */

@@ -31,9 +31,10 @@ export function findUnreachedGoals<F>(goals: readonly Goal<F>[], facts: F): Unre
 export async function printPlan({ request, context, hosts }: BootstrapRunContext, facts: Facts): Promise<ExitCode> {
   const goals = listGoals(context);
   const open = findUnreachedGoals(goals, facts);
-  // pcs cannot show the parameters of an agent that is not installed yet: `cfha adopt` lists these parameters under the goal `adopt/agent`.
+  // `cfha adopt` prints no CIB difference, because pcs needs the new agent, which is not installed yet. The plan lists the agent's
+  // parameters under the goal `adopt/agent`.
   const isComparable = findClusterFacts(facts) !== undefined && context.adoption === undefined;
-  const pending = isComparable && open.some(({ goal }) => isPacemakerGoal(goal));
+  const pending = isComparable && open.some(({ goal }) => isCibGoal(goal));
   request.printer.plan(
     open.map((one) => ({ ...one, effects: one.goal.effects?.(facts), commands: one.goal.commands(facts) })),
     pending ? await readCibDifference(context, hosts, facts) : undefined,
@@ -49,7 +50,7 @@ export async function printPlan({ request, context, hosts }: BootstrapRunContext
   return 0;
 }
 
-const isPacemakerGoal = ({ id }: Goal): boolean => id === 'cluster/configured' || id === 'cluster/parameters';
+const isCibGoal = ({ id }: Goal): boolean => id === 'cluster/configured' || id === 'cluster/parameters';
 
 /** Prints the unreached goals and the preflight's findings. Returns exit code 3 if a goal or a finding was printed, otherwise 0. */
 export function printDrift(

@@ -28,6 +28,7 @@ export function listSecrets({ passwords, hacluster, verifiers }: RegionContext):
   return [...listPasswords(passwords), hacluster, ...Object.values(verifiers)];
 }
 
+/** Returns the input and output functions of the goal loop for the real nodes in `names`. */
 export function createSideEffects(given: SideEffectOptions, names: readonly string[]): SideEffects {
   const { context, hosts } = given;
   const known = new Map<string, string>();
@@ -51,7 +52,7 @@ export function createSideEffects(given: SideEffectOptions, names: readonly stri
       const seen = answers.flatMap((answer) => ('host' in answer ? [[answer.name, answer.host] as const] : []));
       return { facts: { hosts: Object.fromEntries(seen) } };
     },
-    ...createActions({ ...given, secrets: listSecrets(context) }),
+    ...createCommandSideEffects({ ...given, secrets: listSecrets(context) }),
     clusterStatus: async () => {
       const result = await hosts.run(context.layout.first.name, {
         argv: ['pcs', 'status', '--full'],
@@ -62,17 +63,17 @@ export function createSideEffects(given: SideEffectOptions, names: readonly stri
   };
 }
 
-type ActionOptions = Omit<SideEffectOptions, 'context'> & { readonly secrets: readonly string[] };
+type CommandSideEffectOptions = Omit<SideEffectOptions, 'context'> & { readonly secrets: readonly string[] };
 
 /** Returns the functions that run, log and print commands. The package installation and the main goal loop both use these functions. */
-export function createActions({
+export function createCommandSideEffects({
   hosts,
   printer,
   log,
   secrets,
   stopping,
   mayRestart,
-}: ActionOptions): Omit<SideEffects, 'look' | 'clusterStatus'> {
+}: CommandSideEffectOptions): Omit<SideEffects, 'look' | 'clusterStatus'> {
   return {
     act: async (command) => {
       const startedMs = performance.now();

@@ -28,18 +28,18 @@ export function readIssuedCertificates(spec: RegionSpec, folder: string): Certif
 
 const dayMs = 86_400_000;
 /** A run of cfha bootstrap that applies changes also renews a certificate that expires within this number of days. */
-const renewalDays = 30;
+const renewBeforeExpiryDays = 30;
 /**
  * Days from issue to expiry. Certificates are backdated by one day, so they are valid for 825 days in total. Some clients refuse a longer
  * validity:
  * https://support.apple.com/en-us/103769
  */
-const validDays = 824;
+const certificateValidDays = 824;
 const authorityValidDays = 20 * 365;
 
 /** Returns the nodes whose certificate is missing, expires soon, lacks a required name or address, or is invalid for another reason. */
-export function findNodesToIssue(spec: RegionSpec, issued: Certificates): string[] {
-  const at = new Date(timeOfDayMs() + renewalDays * dayMs);
+export function findNodesNeedingCertificate(spec: RegionSpec, issued: Certificates): string[] {
+  const at = new Date(timeOfDayMs() + renewBeforeExpiryDays * dayMs);
   return spec.nodes.flatMap((node) => {
     const found = issued[node.name];
     const wanted = { names: listCertificateNames(spec, node), authorities: [found?.ca ?? ''], at };
@@ -47,8 +47,8 @@ export function findNodesToIssue(spec: RegionSpec, issued: Certificates): string
   });
 }
 
-// The script works with OpenSSL 1.1.1 and later. Certificates are backdated, because the clock of a node may be behind. `openssl ca` can
-// backdate a certificate, and `openssl x509` cannot.
+// The script works with OpenSSL 1.1.1 and later. Certificates are backdated, because the clock of a node may be behind. The script uses
+// `openssl ca`, because `openssl x509` cannot backdate a certificate.
 const issueScript = `umask 077
 folder=$1 region=$2 from=$3 until=$4 until_ca=$5; shift 5
 mkdir -p -- "$folder"
@@ -119,9 +119,9 @@ export type IssueResult = { readonly certificates: Certificates } | { readonly f
 /** Issues a certificate for each node that needs one, or for all nodes if `renew` is true. Creates the CA if there is none. */
 export async function issueCertificates(spec: RegionSpec, folder: string, renew = false): Promise<IssueResult> {
   const issued = readIssuedCertificates(spec, folder);
-  const nodes = renew ? spec.nodes.map(({ name }) => name) : findNodesToIssue(spec, issued);
+  const nodes = renew ? spec.nodes.map(({ name }) => name) : findNodesNeedingCertificate(spec, issued);
   if (nodes.length === 0) return { certificates: issued };
-  const times = [-1, validDays, authorityValidDays].map(formatOpensslTime);
+  const times = [-1, certificateValidDays, authorityValidDays].map(formatOpensslTime);
   const argv: Argv = [
     'sh',
     '-euc',

@@ -1,7 +1,7 @@
 // Reads the certificates of a region: those that cfha has issued, or the files that `nodes[].tls` names.
 import { resolveConfiguredPath, readSmallFile } from '../../lib/host/files/transfer.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
-import { findNodesToIssue, readIssuedCertificates } from './authority.ts';
+import { findNodesNeedingCertificate, readIssuedCertificates } from './authority.ts';
 import type { Certificates } from './certificate.ts';
 
 /**
@@ -11,7 +11,7 @@ import type { Certificates } from './certificate.ts';
 export function readCertificates(spec: RegionSpec, folder: string): Certificates {
   if (spec.tls !== undefined) {
     const issued = readIssuedCertificates(spec, folder);
-    const expiring = findNodesToIssue(spec, issued);
+    const expiring = findNodesNeedingCertificate(spec, issued);
     return Object.fromEntries(
       Object.entries(issued).map(([name, one]) => [name, one && expiring.includes(name) ? { ...one, pem: '' } : one]),
     );
@@ -22,13 +22,15 @@ export function readCertificates(spec: RegionSpec, folder: string): Certificates
   };
   return Object.fromEntries(
     spec.nodes.flatMap(({ name, tls }) =>
-      tls === undefined ? [] : [[name, { ca: text(tls.ca), pem: joinPem(text(tls.cert), text(tls.key)) }]],
+      tls === undefined
+        ? []
+        : [[name, { ca: text(tls.ca), pem: joinCertificatesAndKey(text(tls.cert), text(tls.key)) }]],
     ),
   );
 }
 
 /** Returns the certificates from `cert`, followed by the first private key from `key`. All other content of the two files is dropped. */
-function joinPem(cert: string, key: string): string {
+function joinCertificatesAndKey(cert: string, key: string): string {
   const blocks = (text: string, type: string) =>
     text.match(new RegExp(`-----BEGIN ${type}-----[^]*?-----END ${type}-----`, 'g')) ?? [];
   return [...blocks(cert, 'CERTIFICATE'), ...blocks(key, '[A-Z ]*PRIVATE KEY').slice(0, 1)]

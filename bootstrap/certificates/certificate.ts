@@ -9,7 +9,7 @@ import type { Node, RegionSpec } from '../region-file/schema.ts';
 export type NodeCertificate = {
   readonly ca: string;
   /**
-   * The certificate, the intermediate CAs and the private key. These parts are in one file, so PostgreSQL never reads a key without the
+   * The certificate, the intermediate CAs and the private key. All three are in one file, so PostgreSQL never reads a key without the
    * matching certificate.
    */
   readonly pem: string;
@@ -52,7 +52,7 @@ export function findCertificateProblems({ pem }: NodeCertificate, wanted: Certif
     )
       ? []
       : ['the CA has not signed the certificate']),
-    ...findUsageProblems(certificate),
+    ...findKeyUsageProblems(certificate),
     ...findNameProblems(certificate, wanted),
   ];
 }
@@ -87,7 +87,7 @@ function findValidityProblems({ validFromDate: from, validToDate: to }: X509Cert
   return at > to ? [`the certificate expired on ${formatDate(to)}`] : [];
 }
 
-type CertificateChain = {
+type TrustContext = {
   readonly intermediate: readonly X509Certificate[];
   readonly roots: readonly X509Certificate[];
   readonly at: Date;
@@ -96,7 +96,7 @@ type CertificateChain = {
 /**
  * Whether a chain of issuers leads to a root certificate in `roots`. libpq accepts only a chain that ends with a self-signed certificate.
  */
-function isTrusted(certificate: X509Certificate, chain: CertificateChain, depth = 0): boolean {
+function isTrusted(certificate: X509Certificate, chain: TrustContext, depth = 0): boolean {
   const { intermediate, roots, at } = chain;
   if (isIssuedBy(certificate, certificate))
     return roots.some((root) => root.fingerprint256 === certificate.fingerprint256);
@@ -110,12 +110,12 @@ function isIssuedBy(certificate: X509Certificate, issuer: X509Certificate): bool
   return certificate.checkIssued(issuer) && certificate.verify(issuer.publicKey);
 }
 
-const serverAuth = '1.3.6.1.5.5.7.3.1';
+const serverAuthOid = '1.3.6.1.5.5.7.3.1';
 
-function findUsageProblems({ keyUsage }: X509Certificate): string[] {
+function findKeyUsageProblems({ keyUsage }: X509Certificate): string[] {
   // @types/node declares a string, but Node returns the list of extended key usages, or undefined.
   const usages = keyUsage as readonly string[] | undefined;
-  return usages === undefined || usages.includes(serverAuth)
+  return usages === undefined || usages.includes(serverAuthOid)
     ? []
     : ['the certificate is not issued for servers (serverAuth)'];
 }

@@ -16,12 +16,13 @@ export type VaultReference = { readonly vault: string; readonly means: string };
 export type VariableValue =
   string | number | boolean | VaultReference | readonly VariableValue[] | { readonly [name: string]: VariableValue };
 
+/** Ansible variables, by name. */
 export type Variables = Readonly<Record<string, VariableValue>>;
 
-type RegionDescription = { readonly spec: RegionSpec; readonly layout: NodeLayout; readonly dialect: Dialect };
+type HaClusterInput = { readonly spec: RegionSpec; readonly layout: NodeLayout; readonly dialect: Dialect };
 
 /** Returns the variables of the Ansible role ha_cluster. An empty list is left out, because an empty list is the role's default. */
-export function listHaClusterVariables({ spec, layout, dialect }: RegionDescription): Variables {
+export function listHaClusterVariables({ spec, layout, dialect }: HaClusterInput): Variables {
   const { properties, defaults, resources, clone, constraints, levels } = buildDesiredConfiguration(spec, layout);
   const renamed = Object.fromEntries(
     Object.entries(properties).map(([name, value]) => [dialect.property(name), value]),
@@ -30,14 +31,14 @@ export function listHaClusterVariables({ spec, layout, dialect }: RegionDescript
     ha_cluster_cluster_name: spec.region,
     ha_cluster_hacluster_password: { vault: 'vault_hacluster_password', means: 'password of the user hacluster' },
     ha_cluster_transport: { type: 'knet' },
-    ha_cluster_totem: { options: listPairs(listTotemOptions(spec)) },
+    ha_cluster_totem: { options: toNameValueList(listTotemOptions(spec)) },
     ha_cluster_node_options: spec.nodes.map(buildNodeVariables),
     ...buildQuorumVariables(spec),
-    ha_cluster_cluster_properties: [{ attrs: listPairs(renamed) }],
-    ha_cluster_resource_defaults: { meta_attrs: [{ attrs: listPairs(defaults) }] },
+    ha_cluster_cluster_properties: [{ attrs: toNameValueList(renamed) }],
+    ha_cluster_resource_defaults: { meta_attrs: [{ attrs: toNameValueList(defaults) }] },
     ha_cluster_resource_primitives: resources.map((resource) => buildResourceVariables(resource, dialect)),
     ha_cluster_resource_clones: [
-      { resource_id: clone.of, id: clone.id, promotable: true, meta_attrs: [{ attrs: listPairs(clone.meta) }] },
+      { resource_id: clone.of, id: clone.id, promotable: true, meta_attrs: [{ attrs: toNameValueList(clone.meta) }] },
     ],
     ha_cluster_stonith_levels: levels.map(({ index, target, devices }) => {
       return { level: Number(index), target, resource_ids: devices.split(',') };
@@ -67,7 +68,7 @@ function buildQuorumVariables({ quorum }: RegionSpec): Variables {
   return {
     ha_cluster_hacluster_qdevice_password: { vault: 'vault_hacluster_qdevice_password', means },
     ha_cluster_quorum: {
-      device: { model: 'net', model_options: listPairs({ host, algorithm, 'pcs-address': address }) },
+      device: { model: 'net', model_options: toNameValueList({ host, algorithm, 'pcs-address': address }) },
     },
   };
 }
@@ -77,13 +78,13 @@ function buildResourceVariables(
   dialect: Dialect,
 ): Variables {
   const attrs = Object.entries(attributes).map(([name, value]) => {
-    return { name, value: agent.startsWith('stonith:') && isSecretName(name) ? referToSecret(id, name) : value };
+    return { name, value: agent.startsWith('stonith:') && isSecretName(name) ? buildVaultReference(id, name) : value };
   });
   return {
     id,
     agent,
     instance_attrs: [{ attrs }],
-    ...(Object.keys(meta).length === 0 ? {} : { meta_attrs: [{ attrs: listPairs(meta) }] }),
+    ...(Object.keys(meta).length === 0 ? {} : { meta_attrs: [{ attrs: toNameValueList(meta) }] }),
     operations: operations.map((one) => buildOperationVariables(one, dialect)),
   };
 }
@@ -94,10 +95,10 @@ function buildResourceVariables(
  */
 function buildOperationVariables({ name, ...options }: ResourceOperation, dialect: Dialect): Variables {
   const pairs = Object.entries(options).map(([key, value]) => [key, key === 'role' ? dialect.role(value) : value]);
-  return { action: name, attrs: listPairs(Object.fromEntries(pairs) as Values) };
+  return { action: name, attrs: toNameValueList(Object.fromEntries(pairs) as Values) };
 }
 
-function referToSecret(device: string, option: string): VaultReference {
+function buildVaultReference(device: string, option: string): VaultReference {
   const vault = `vault_${device}_${option}`.replaceAll(/\W/g, '_');
   return { vault, means: `option ${option} of the fence device ${device}` };
 }
@@ -113,7 +114,7 @@ function buildColocationVariables({
   return {
     resource_follower: { id: rsc },
     resource_leader: { id: leader, role },
-    options: listPairs({ score }),
+    options: toNameValueList({ score }),
   };
 }
 
@@ -129,10 +130,10 @@ function buildOrderVariables(constraint: Values): Variables {
   return {
     resource_first: { id: first, action: before },
     resource_then: { id: then, action: after },
-    options: listPairs({ kind, symmetrical }),
+    options: toNameValueList({ kind, symmetrical }),
   };
 }
 
-function listPairs(pairs: Values): readonly Variables[] {
+function toNameValueList(pairs: Values): readonly Variables[] {
   return Object.entries(pairs).map(([name, value]) => ({ name, value }));
 }

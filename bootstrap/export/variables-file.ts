@@ -4,7 +4,7 @@ import type { VariableValue, Variables, VaultReference } from './ha-cluster-vari
 
 /** Returns the text of the Ansible variables file. A comment in the file lists the secrets that the variables refer to. */
 export function formatVariables(variables: Variables, region: string): string {
-  const secrets = new Map(listReferences(variables).map(({ vault, means }) => [vault, means]));
+  const secrets = new Map(listVaultReferences(variables).map(({ vault, means }) => [vault, means]));
   const head = [
     `Variables of the Ansible role ha_cluster for region ${region}, from cfha export --ha-cluster.`,
     'The role removes everything from the cluster that is not in its variables (docs/automation.md).',
@@ -20,26 +20,26 @@ export function formatVariables(variables: Variables, region: string): string {
 }
 
 const isList = (value: VariableValue): value is readonly VariableValue[] => Array.isArray(value);
-const isReference = (value: object): value is VaultReference => 'vault' in value;
+const isVaultReference = (value: object): value is VaultReference => 'vault' in value;
 
-function listReferences(value: VariableValue): VaultReference[] {
+function listVaultReferences(value: VariableValue): VaultReference[] {
   if (typeof value !== 'object') return [];
-  if (!isList(value) && isReference(value)) return [value];
-  return Object.values(value).flatMap(listReferences);
+  if (!isList(value) && isVaultReference(value)) return [value];
+  return Object.values(value).flatMap(listVaultReferences);
 }
 
 /**
  * Converts a value for the YAML file. A string that Ansible would evaluate as a template, such as one with `{{`, gets the tag `!unsafe`.
  */
 function toYamlValue(value: VariableValue): unknown {
-  if (typeof value === 'string') return /\{[{%#]/.test(value) ? markUnsafe(value) : value;
+  if (typeof value === 'string') return /\{[{%#]/.test(value) ? addUnsafeTag(value) : value;
   if (typeof value !== 'object') return value;
   if (isList(value)) return value.map(toYamlValue);
-  if (isReference(value)) return `{{ ${value.vault} }}`;
+  if (isVaultReference(value)) return `{{ ${value.vault} }}`;
   return Object.fromEntries(Object.entries(value).map(([name, inner]) => [name, toYamlValue(inner)]));
 }
 
-function markUnsafe(text: string): Scalar {
+function addUnsafeTag(text: string): Scalar {
   const scalar = new Scalar(text);
   scalar.tag = '!unsafe';
   return scalar;

@@ -6,8 +6,8 @@ import { ownerScriptArgv, rootScriptArgv } from '../../lib/host/files/owner-scri
 /** The user of the operating system that owns the data directory and runs PostgreSQL. */
 export const serviceUser = 'postgres';
 
-// An interrupted run may have left a running server in the unfinished data directory. The service user removes the files in that directory.
-// Root may have to remove the directory itself, if only root can write to the parent directory.
+// Stops any server that an interrupted run has left in the unfinished data directory. The service user then removes the files in that
+// directory. Root may have to remove the directory itself, if only root can write to the parent directory.
 const prepareDirectoryProgram = `building=$1 pg_ctl=$2 user=$3
 if [ -d "$building" ] && [ ! -L "$building" ]; then
   as_user "$user" sh -uc '
@@ -34,7 +34,7 @@ export function renameCompleteDirectoryArgv(building: string, data: string, user
 
 // Removes the recovery files that the source server has left, and keeps that server's settings. On Debian the settings are copied from
 // /etc/postgresql.
-const removeRecoveryFilesProgram = `umask 077
+const adaptForeignDataProgram = `umask 077
 cd "$1" || exit 1
 rm -f -- postmaster.pid standby.signal recovery.signal recovery.conf
 if [ ! -e postgresql.conf ]; then
@@ -59,19 +59,19 @@ done`;
  * removed.
  */
 export function adaptForeignDataArgv(data: string, version: number, user = serviceUser): Argv {
-  return runInDirectoryArgv({ data, user }, removeRecoveryFilesProgram, ['settle', data, String(version)]);
+  return runInDirectoryArgv({ data, user }, adaptForeignDataProgram, ['settle', data, String(version)]);
 }
 
-const includeSettingsProgram = `[ -f "$1/postgresql.conf" ] || { echo "$1/postgresql.conf is not a regular file" >&2; exit 1; }
+const includeCfhaConfProgram = `[ -f "$1/postgresql.conf" ] || { echo "$1/postgresql.conf is not a regular file" >&2; exit 1; }
 grep -qF "'cfha.conf'" "$1/postgresql.conf" || printf "\\n%s\\n" "include_if_exists 'cfha.conf'" >>"$1/postgresql.conf"`;
 
 /** Returns the command that makes postgresql.conf include cfha.conf. */
-export function includeSettingsArgv(data: string, user = serviceUser): Argv {
-  return runInDirectoryArgv({ data, user }, includeSettingsProgram, ['include', data]);
+export function includeCfhaConfArgv(data: string, user = serviceUser): Argv {
+  return runInDirectoryArgv({ data, user }, includeCfhaConfProgram, ['include', data]);
 }
 
-// An empty hash means that the look script could not read the file. The file is then missing, a broken link, a pipe, or unreadable for the
-// service user.
+// An empty hash ($2) means that the look script could not read the file. The file is then missing, a broken link, a pipe, or unreadable for
+// the service user. If the file exists, the program renames it to FILE.before-cfha.
 const checkUnchangedProgram = `if [ -z "$2" ]; then
   [ ! -e "$1" ] && [ ! -L "$1" ] || mv -T --backup=numbered -- "$1" "$1.before-cfha"
   exit
@@ -96,7 +96,7 @@ export function checkUnchangedArgv(
 }
 
 // Arguments: the file, then LINE:NAME for each setting. A line that no longer sets NAME stays unchanged.
-const disableSettingsProgram = `file=$1; shift
+const commentOutSettingsProgram = `file=$1; shift
 [ -f "$file" ] && [ "$(stat -Lc %s -- "$file")" -le 16777216 ] || { echo "$file is not a regular file of at most 16 MB" >&2; exit 1; }
 cp -p --backup=numbered -- "$file" "$file.before-cfha"
 cp -p -- "$file" "$file.cfha-new"
@@ -106,13 +106,13 @@ sync -- "$file.cfha-new"
 mv -fT -- "$file.cfha-new" "$file"`;
 
 /** Returns the command that turns lines of a configuration file into comments, as the service user. A copy stays as FILE.before-cfha. */
-export function disableSettingsArgv(
+export function commentOutSettingsArgv(
   data: string,
   file: string,
   lines: readonly { line: number; name: string }[],
 ): Argv {
   const words = lines.map(({ line, name }) => `${String(line)}:${name}`);
-  return runInDirectoryArgv({ data, user: serviceUser }, disableSettingsProgram, ['disable', file, ...words]);
+  return runInDirectoryArgv({ data, user: serviceUser }, commentOutSettingsProgram, ['disable', file, ...words]);
 }
 
 type OwnedDirectory = { readonly data: string; readonly user: string };

@@ -2,7 +2,7 @@
 // them for all others. The script does not change rules for other ports.
 import { dirname } from 'node:path';
 import { allAddresses, isInNetwork, parseAddressRange, type Family } from '../../lib/host/network/address.ts';
-import { listNodeSourceAddresses, listSecondRing } from '../inventory/virtual-ips.ts';
+import { listNodeSourceAddresses, listSecondRingAddresses } from '../inventory/virtual-ips.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
 
 export type PortOpening = {
@@ -15,7 +15,10 @@ export type PortOpening = {
 export function listPortOpenings(spec: RegionSpec): readonly PortOpening[] {
   const { nodes, postgres, firewall, monitoring } = spec;
   // Corosync sends from exactly these addresses.
-  const rings = [...nodes.map(({ address }) => address), ...listSecondRing(spec).map(({ address }) => address)];
+  const rings = [
+    ...nodes.map(({ address }) => address),
+    ...listSecondRingAddresses(spec).map(({ address }) => address),
+  ];
   const sources = listNodeSourceAddresses(spec);
   const peers = sources.filter((source) => rings.some((address) => isInNetwork(address, source)));
   return [
@@ -40,9 +43,9 @@ function listClientAddresses({ postgres }: RegionSpec): string[] {
   );
 }
 
-const families = ['ipv4', 'ipv6'] as const satisfies readonly Family[];
+const ipFamilies = ['ipv4', 'ipv6'] as const satisfies readonly Family[];
 
-const selectSources = ({ from }: PortOpening, family: Family): readonly string[] =>
+const selectSourceAddresses = ({ from }: PortOpening, family: Family): readonly string[] =>
   from.filter((source) => parseAddressRange(source)?.family === family);
 
 type FirewallProgram = NonNullable<RegionSpec['firewall']>['program'];
@@ -61,7 +64,7 @@ export function formatFirewallScript(spec: RegionSpec, program: FirewallProgram)
 # Written by cfha bootstrap: change the region file, not this one.
 set -eu
 PATH=/usr/sbin:/usr/bin:/sbin:/bin
-${scriptFunctions[program](listPortOpenings(spec))}
+${formattersByFirewall[program](listPortOpenings(spec))}
 case \${1:-start} in
 start) stop; start ;;
 check) check ;;
@@ -70,7 +73,7 @@ esac
 `;
 }
 
-const scriptFunctions: Readonly<Record<FirewallProgram, (all: readonly PortOpening[]) => string>> = {
+const formattersByFirewall: Readonly<Record<FirewallProgram, (all: readonly PortOpening[]) => string>> = {
   nftables: formatNftablesFunctions,
   iptables: formatIptablesFunctions,
   firewalld: formatFirewalldFunctions,
@@ -85,11 +88,11 @@ const nftablesNamesByFamily = {
 // A packet passes only if all tables accept it. Therefore the script inserts accept rules into the existing input chains, and puts the drop
 // rules into a separate table.
 function formatNftablesFunctions(all: readonly PortOpening[]): string {
-  const drops = families.flatMap((family) => all.map((opening) => formatDropRule(opening, family)));
-  const accepts = families.flatMap((family) => {
+  const drops = ipFamilies.flatMap((family) => all.map((opening) => formatDropRule(opening, family)));
+  const accepts = ipFamilies.flatMap((family) => {
     const { table, comment } = nftablesNamesByFamily[family];
     const rules = all.flatMap((opening) => {
-      const sources = selectSources(opening, family).join(', ');
+      const sources = selectSourceAddresses(opening, family).join(', ');
       const match = `${opening.protocol} dport ${opening.ports} ${table} saddr '{' ${sources} '}'`;
       return sources === '' ? [] : [`    nft insert rule $chain ${match} accept comment '"${comment}"'`];
     });
@@ -111,7 +114,7 @@ forget() {
 }
 stop() {
   nft delete table inet cfha 2>/dev/null || true
-${families.map((family) => `  forget ${nftablesNamesByFamily[family].table} ${nftablesNamesByFamily[family].comment}`).join('\n')}
+${ipFamilies.map((family) => `  forget ${nftablesNamesByFamily[family].table} ${nftablesNamesByFamily[family].comment}`).join('\n')}
 }
 start() {
   nft -f - <<'RULES'
@@ -133,7 +136,7 @@ ${accepts.map(({ table, comment, rules }) => `  chains ${table} | while read -r 
 
 function formatDropRule(opening: PortOpening, family: Family): string {
   const { protocol, ports } = opening;
-  const sources = selectSources(opening, family);
+  const sources = selectSourceAddresses(opening, family);
   return sources.length === 0
     ? `    meta nfproto ${family} ${protocol} dport ${ports} drop`
     : `    ${protocol} dport ${ports} ${nftablesNamesByFamily[family].table} saddr != { ${sources.join(', ')} } drop`;
@@ -145,7 +148,7 @@ function formatIptablesFunctions(all: readonly PortOpening[]): string {
   const range = (ports: string) => ports.replace('-', ':');
   const rulesIn = (family: Family) => [
     ...all.flatMap((opening) =>
-      selectSources(opening, family).map(
+      selectSourceAddresses(opening, family).map(
         (source) => `-p ${opening.protocol} --dport ${range(opening.ports)} -s ${source} -j ACCEPT`,
       ),
     ),
@@ -181,14 +184,17 @@ ${check('ipv6')}
 }`;
 }
 
-/** The rules that the script has added. A rule of firewalld has no name, so only this list identifies those of an earlier region file. */
+/**
+ * The file that lists the firewalld rules that the script has added. firewalld rules have no names, so the script needs this list to remove
+ * outdated rules.
+ */
 const addedRulesFile = '/var/lib/cfha/firewalld-rules';
 
-// firewalld stores permanent rules itself, and rejects everything that a zone does not allow.
+// The script adds only permanent accept rules, because firewalld itself rejects everything that a zone does not allow.
 function formatFirewalldFunctions(all: readonly PortOpening[]): string {
-  const rules = families.flatMap((family) =>
+  const rules = ipFamilies.flatMap((family) =>
     all.flatMap((opening) =>
-      selectSources(opening, family).map(
+      selectSourceAddresses(opening, family).map(
         (source) =>
           `rule family="${family}" source address="${source}" port port="${opening.ports}" protocol="${opening.protocol}" accept`,
       ),

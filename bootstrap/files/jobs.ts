@@ -1,9 +1,9 @@
-// The settings and systemd units of the keys `backup`, `maintenance`, `scan`, `poolers` and `cluster.watcher`. Every node gets these files.
-// Each job checks at run time whether its node is the primary or a standby.
+// The settings files and systemd units for the region-file keys `backup`, `maintenance`, `scan`, `poolers` and `cluster.watcher`. Every
+// node gets these files. Each job checks at run time whether its node is the primary or a standby.
 import { buildJobSandbox } from '../../lib/host/unit-sandbox.ts';
 import { jobSettingsFile, type JobSettings } from '../../lib/jobs/settings.ts';
 import { poolersFile, type Poolers } from '../../lib/postgres/client/pooler.ts';
-import { backupStartAttribute, buildJobAttributeName } from '../../meta/job-results.ts';
+import { backupTimerInstallAttribute, buildJobAttributeName } from '../../meta/job-results.ts';
 import { watcherName } from '../../meta/watcher.ts';
 import type { NodeLayout } from '../inventory/node-layout.ts';
 import { executablePath } from '../inventory/paths.ts';
@@ -19,7 +19,7 @@ export const jobs = [
   {
     key: 'backup',
     unit: 'cfha-backup.timer',
-    attributes: [backupStartAttribute, ...(['backup', 'check', 'proof'] as const).map(buildJobAttributeName)],
+    attributes: [backupTimerInstallAttribute, ...(['backup', 'check', 'proof'] as const).map(buildJobAttributeName)],
   },
   { key: 'maintenance', unit: 'cfha-maintenance.service', attributes: [] },
   { key: 'scan', unit: 'cfha-scan.timer', attributes: [] },
@@ -53,7 +53,7 @@ KillMode=mixed
 SuccessExitStatus=130
 ${buildJobSandbox()}${directives}`;
 
-export const jobServices = {
+export const jobServiceTexts = {
   backup: formatService('backup run', 'Type=oneshot\nNice=10\n'),
   maintenance: formatService(
     'maintenance --watch',
@@ -92,7 +92,7 @@ function buildJobSettings(spec: RegionSpec, { data, bindir: programs }: NodeLayo
   };
 }
 
-const buildRootFile = (path: string, content: string, description: string) => ({
+const buildRootOwnedFile = (path: string, content: string, description: string) => ({
   path,
   content,
   description,
@@ -109,24 +109,31 @@ export function listJobFiles(spec: RegionSpec, layout: NodeLayout, executableHas
   const units = jobs
     .flatMap((job) => (job.key !== 'watcher' && isJobWanted(spec, job) ? [job] : []))
     .flatMap(({ key, unit }) => [
-      buildRootFile(unitFilePath(`cfha-${key}.service`), jobServices[key], `the ${key} service`),
+      buildRootOwnedFile(unitFilePath(`cfha-${key}.service`), jobServiceTexts[key], `the ${key} service`),
       ...(key === 'maintenance'
         ? []
-        : [buildRootFile(unitFilePath(unit), formatTimer(key, calendars[key]), `the ${key} timer`)]),
+        : [buildRootOwnedFile(unitFilePath(unit), formatTimer(key, calendars[key]), `the ${key} timer`)]),
     ]);
   const settings = `${JSON.stringify({ ...buildJobSettings(spec, layout), executableHash }, undefined, 2)}\n`;
-  return units.length === 0 ? [] : [...units, buildRootFile(jobSettingsFile, settings, 'the settings of the jobs')];
+  return units.length === 0
+    ? []
+    : [...units, buildRootOwnedFile(jobSettingsFile, settings, 'the settings of the jobs')];
 }
 
 export function listWatcherFiles({ cluster: { watcher, failover, resources } }: RegionSpec, executableHash: string) {
   const text = formatWatcherService({ failover, resource: resources.postgresql }, executableHash);
-  return watcher ? [buildRootFile(unitFilePath(`${watcherName}.service`), text, 'the service of the watcher')] : [];
+  return watcher
+    ? [buildRootOwnedFile(unitFilePath(`${watcherName}.service`), text, 'the service of the watcher')]
+    : [];
 }
 
 export function listPoolerFiles({ poolers, postgres }: RegionSpec, password: string) {
   if (poolers === undefined) return [];
   const content: Poolers = { ...poolers, password, databases: poolers.databases ?? [postgres.database.name] };
   return [
-    { ...buildRootFile(poolersFile, `${JSON.stringify(content)}\n`, 'the poolers and their password'), mode: '0600' },
+    {
+      ...buildRootOwnedFile(poolersFile, `${JSON.stringify(content)}\n`, 'the poolers and their password'),
+      mode: '0600',
+    },
   ];
 }

@@ -4,6 +4,7 @@ import { disableStatementLoggingSql } from '../../lib/postgres/sql/secret-statem
 import type { RegionSpec } from '../region-file/schema.ts';
 import type { Passwords } from '../region-file/passwords.ts';
 
+/** One entry of `postgres.roles` in the region file. */
 type RoleKeys = RegionSpec['postgres']['roles'][number];
 
 export type WantedRole = Omit<RoleKeys, 'password'>;
@@ -100,7 +101,10 @@ ${extensions.map((extension) => `CREATE EXTENSION IF NOT EXISTS "${extension}";\
 /**
  * Returns the SQL that creates or changes all roles and databases of the region file. The SQL contains password verifiers: never log it.
  */
-export function formatRolesSql(spec: RegionSpec, verifiers: Readonly<Record<string, string | undefined>>): string {
+export function formatRolesAndDatabasesSql(
+  spec: RegionSpec,
+  verifiers: Readonly<Record<string, string | undefined>>,
+): string {
   const { user } = spec.postgres.replication;
   const roles = listRoles(spec);
   const databases = listDatabases(spec);

@@ -12,7 +12,10 @@ import type { RegionSpec } from '../region-file/schema.ts';
 /** The SELinux type of PostgreSQL's data files: postgresql_selinux(8). */
 export const postgresLabelType = 'postgresql_db_t';
 
-/** Returns the directories of a node that need PostgreSQL's SELinux type. An NFS mount has one label for all its files and is left out. */
+/**
+ * Returns the directories of a node that need PostgreSQL's SELinux type. A WAL archive on NFS is left out, because an NFS mount has one
+ * label for all its files.
+ */
 export function listLabelledFolders(spec: RegionSpec, layout: NodeLayout, node: string): readonly string[] {
   const storage = deriveNodeStorage(spec, layout, node);
   const archive = findWalArchive(spec);
@@ -36,8 +39,8 @@ export function formatLabelPattern(folder: string): string {
   return `${folder.replaceAll('.', '\\.')}(\\.cfha-new|\\.cfpgsql-[a-z]+)?(/.*)?`;
 }
 
-// restorecon runs as the directory's owner. As root, restorecon could label any file, if the owner created a symbolic link while restorecon
-// runs.
+// restorecon runs as the directory's owner. If restorecon ran as root, the owner could add a symbolic link during the run and get any file
+// relabelled.
 const labelProgram = `command -v semanage >/dev/null || { echo 'semanage is missing: install policycoreutils-python-utils' >&2; exit 1; }
 semanage fcontext -a -t "$1" "$2" 2>/dev/null || semanage fcontext -m -t "$1" "$2"
 as_owner "$3" "$4" restorecon "$3"

@@ -13,7 +13,7 @@ export const formatRegionMarkerLine = (spec: RegionSpec): string => `# cfha regi
 export function formatServerSettings(spec: RegionSpec, layout: Pick<NodeLayout, 'home'>): string {
   const settings = Object.entries(spec.postgres.settings);
   const isReplaced = (line: string) => settings.some(([name]) => line.startsWith(`${name} = `));
-  const own = formatCfhaSettings(spec, layout)
+  const own = formatBaseSettings(spec, layout)
     .split('\n')
     .filter((line) => !isReplaced(line));
   if (settings.length === 0) return own.join('\n');
@@ -21,7 +21,8 @@ export function formatServerSettings(spec: RegionSpec, layout: Pick<NodeLayout, 
   return `${own.join('\n')}\n# postgres.settings of the region file.\n${lines.join('')}`;
 }
 
-function formatCfhaSettings(spec: RegionSpec, layout: Pick<NodeLayout, 'home'>): string {
+/** Returns the lines that cfha itself writes into cfha.conf, before `postgres.settings` is applied. */
+function formatBaseSettings(spec: RegionSpec, layout: Pick<NodeLayout, 'home'>): string {
   return `${formatRegionMarkerLine(spec)}
 # Written by cfha bootstrap: change postgres.settings of the region file, not this file.
 listen_addresses = '*'
@@ -31,7 +32,7 @@ password_encryption = 'scram-sha-256'
 # Replication. wal_keep_size: WAL that a standby may be behind without a new base backup.
 # max_slot_wal_keep_size: WAL that a replication slot may retain before it is invalidated: a full disk stops the server.
 # wal_log_hints: with it (or checksums) a former primary can be rewound instead of cloned.
-wal_level = ${synchronisesSlots(spec) ? 'logical' : 'replica'}
+wal_level = ${usesSlotSync(spec) ? 'logical' : 'replica'}
 hot_standby = on
 max_wal_senders = 10
 max_replication_slots = 10
@@ -50,12 +51,12 @@ ${formatSlotSettings(spec)}${logSettings[spec.postgres.log.rotate]}${formatArchi
 }
 
 /** Whether standbys synchronise the primary's logical replication slots (PostgreSQL 17). */
-export function synchronisesSlots(spec: RegionSpec): boolean {
+export function usesSlotSync(spec: RegionSpec): boolean {
   return spec.postgres.replication.logical_slots === 'synchronised';
 }
 
 function formatSlotSettings(spec: RegionSpec): string {
-  if (!synchronisesSlots(spec)) return '';
+  if (!usesSlotSync(spec)) return '';
   return `# Standbys synchronise logical slots with failover = true. hot_standby_feedback: vacuum keeps the rows that the slots need.
 sync_replication_slots = on
 hot_standby_feedback = on

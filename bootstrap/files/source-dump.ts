@@ -14,8 +14,8 @@ export type PrivateServer = { readonly bindir: string; readonly data: string; re
 
 // The shell function `there` runs a client program against the source server, and `here` against the new instance. Both functions pass the
 // database name in PGDATABASE, because a name can look like a connection string. The password comes on standard input. PGOPTIONS sets only
-// statement_timeout and search_path, because an old server lacks some of the other settings that cfha sets in its sessions.
-const serverClientFunctions = `umask 077
+// statement_timeout and search_path, because an old source server lacks some of cfha's other session settings.
+const clientShellFunctions = `umask 077
 IFS= read -r password
 bindir=$1 data=$2 port=$3 source=$4
 work=$data/cfha-dump
@@ -75,9 +75,9 @@ BEGIN
   END LOOP;
 END $do$`;
 
-// The logging of failed statements is off and psql has VERBOSITY=terse, because an error would quote a statement with a password verifier.
-// The CSV and JSON logs quote the statement at any verbosity.
-const copyRolesProgram = `${serverClientFunctions}
+// An error message could quote a statement with a password verifier, so psql runs with VERBOSITY=terse. The logging of failed statements is
+// off too, because the CSV and JSON logs quote the statement at any verbosity.
+const copyRolesProgram = `${clientShellFunctions}
 rm -rf -- "$work"; mkdir -- "$work"
 there postgres psql -XAtq -v ON_ERROR_STOP=1 -c "$5" >"$work/roles"
 here postgres psql -XAtq -v ON_ERROR_STOP=1 -v VERBOSITY=terse -c '${disableStatementLoggingSql}' \\
@@ -86,7 +86,7 @@ rm -- "$work/roles"`;
 
 // The database postgres exists already in the new instance, and is copied last. The directory format allows parallel jobs in pg_dump and
 // pg_restore.
-const copyDatabasesProgram = `${serverClientFunctions}
+const copyDatabasesProgram = `${clientShellFunctions}
 jobs=$(nproc); [ "$jobs" -le 8 ] || jobs=8
 there postgres psql -XAtq -v ON_ERROR_STOP=1 -c "SELECT datname FROM pg_database WHERE datallowconn AND NOT datistemplate ORDER BY datname = 'postgres', datname" >"$work/databases"
 while IFS= read -r name; do
@@ -96,7 +96,7 @@ while IFS= read -r name; do
   rm -rf -- "$work/dump"
 done <"$work/databases"`;
 
-// Tables of extensions are left out, because another version of the extension may have other rows.
+// Counts the rows of each table. Tables of extensions are left out, because their rows may differ between versions of an extension.
 const countRowsSql = `SELECT format('%I.%I', nspname, relname) || ': ' ||
   (xpath('/row/n/text()', query_to_xml(format('SELECT count(*) AS n FROM ONLY %I.%I', nspname, relname), false, true, '')))[1]::text
 FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
@@ -104,7 +104,7 @@ WHERE relkind = 'r' AND nspname !~ '^pg_' AND nspname <> 'information_schema'
   AND NOT EXISTS (SELECT 1 FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid AND deptype = 'e')
 ORDER BY (nspname || '.' || relname) COLLATE "C"`;
 
-const compareRowsProgram = `${serverClientFunctions}
+const compareRowCountsProgram = `${clientShellFunctions}
 while IFS= read -r name; do
   there "$name" psql -XAtq -v ON_ERROR_STOP=1 -c "$5" >"$work/there"
   here "$name" psql -XAtq -v ON_ERROR_STOP=1 -c "$5" >"$work/here" </dev/null
@@ -116,9 +116,9 @@ while IFS= read -r name; do
 done <"$work/databases"
 rm -rf -- "$work"`;
 
-type DumpSource = { readonly server: PrivateServer; readonly source: string };
+type DumpEndpoints = { readonly server: PrivateServer; readonly source: string };
 
-function listArguments({ server, source }: DumpSource): readonly string[] {
+function listDumpArguments({ server, source }: DumpEndpoints): readonly string[] {
   return [server.bindir, server.data, String(server.port), source];
 }
 
@@ -126,13 +126,13 @@ function listArguments({ server, source }: DumpSource): readonly string[] {
  * Returns the shell programs that copy a running server into the new instance, with their arguments. The programs run as the service user,
  * in this order, and get the password for the source on standard input. `source`: the connection string of the source server.
  */
-export function listDumpPrograms(from: DumpSource): readonly { readonly summary: string; readonly argv: Argv }[] {
+export function listDumpPrograms(from: DumpEndpoints): readonly { readonly summary: string; readonly argv: Argv }[] {
   const argv = (name: string, program: string, ...sql: readonly string[]): Argv => [
     'sh',
     '-euc',
     program,
     name,
-    ...listArguments(from),
+    ...listDumpArguments(from),
     ...sql,
   ];
   return [
@@ -140,7 +140,7 @@ export function listDumpPrograms(from: DumpSource): readonly { readonly summary:
     { summary: 'copy the databases', argv: argv('dump-databases', copyDatabasesProgram) },
     {
       summary: 'compare the number of rows of each table',
-      argv: argv('dump-compare', compareRowsProgram, countRowsSql),
+      argv: argv('dump-compare', compareRowCountsProgram, countRowsSql),
     },
   ];
 }
@@ -153,10 +153,10 @@ role SUPERUSER
 open_tar "$file" "$user" "$bindir/pg_restore" -w --exit-on-error --no-owner --no-privileges --no-tablespaces --role="$owner" -h "$data" -p "$port" -d "$database"
 role NOSUPERUSER`;
 
-type RestoredDatabase = { readonly file: string; readonly database: string; readonly owner: string };
+type DumpFileRestore = { readonly file: string; readonly database: string; readonly owner: string };
 
 /** Returns the command that restores a pg_dump archive into a database of the new instance. All restored objects belong to `owner`. */
-export function restoreFileArgv({ bindir, data, port }: PrivateServer, restored: RestoredDatabase): Argv {
+export function restoreFileArgv({ bindir, data, port }: PrivateServer, restored: DumpFileRestore): Argv {
   const { file, database, owner } = restored;
   const words = [tarVariables.opener, file, serviceUser, bindir, data, String(port), database, owner] as const;
   return rootScriptArgv(restoreFileProgram, ['restore', ...words]);

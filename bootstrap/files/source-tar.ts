@@ -1,5 +1,5 @@
-// Unpacks the tar file of a data directory (`postgres.source.tar`). The archive is unpacked as the service user, because its content may be
-// hostile.
+// Unpacks the tar file of a data directory (`postgres.source.tar`). The tar file is unpacked as the service user, because its content may
+// be hostile.
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import { rootScriptArgv } from '../../lib/host/files/owner-script.ts';
 import { serviceUser } from './data-directory.ts';

@@ -1,5 +1,5 @@
 // Upgrades the data directory of an earlier major version into the new instance with pg_upgrade (`postgres.source.upgrade`). The old
-// directory stays complete: its files are copied, or cloned where the file system can share blocks.
+// directory stays complete: its files are copied, with reflinks where the file system supports them.
 import { listPackagings } from '../../lib/postgres/packagings.ts';
 import type { Argv } from '../../lib/host/processes/exec.ts';
 
@@ -11,18 +11,18 @@ export type UpgradeSource = {
 
 type UpgradeTarget = { readonly bindir: string; readonly data: string };
 
-const versionedPrograms = listPackagings('$version').flatMap(({ programs }) =>
+const versionedBindirs = listPackagings('$version').flatMap(({ programs }) =>
   programs.includes('$') ? `"${programs}"` : [],
 );
 
 // Finds the PostgreSQL version of the old data directory, and the bindir of that version. An interrupted run may have left a server running
-// on the old data. `is_left_over` recognises that server by its socket in the new directory.
+// on the old data. `is_left_over` recognises that server, because its socket is in the new data directory.
 const findOldVersionScript = `old=$1 programs=$2 bindir=$3 new=$4
 fail() { echo "$*" >&2; exit 1; }
 [ -f "$old/PG_VERSION" ] || fail "$old is not a data directory that $(id -un) can read"
 version=$(head -c 10 -- "$old/PG_VERSION" | head -n 1)
 case $version in '' | *[!0-9.]*) fail "$old/PG_VERSION does not contain a version" ;; esac
-for at in "$programs" ${versionedPrograms.join(' ')} "/usr/lib64/pgsql/postgresql-$version/bin"; do
+for at in "$programs" ${versionedBindirs.join(' ')} "/usr/lib64/pgsql/postgresql-$version/bin"; do
   if [ -x "$at/postgres" ] && [ -x "$at/pg_ctl" ]; then break; fi
   [ -z "$programs" ] || fail "$programs has no programs of PostgreSQL $version"
   at=
@@ -36,7 +36,7 @@ is_left_over() { case $(timeout 20 head -c 4096 -- "$old/postmaster.pid" 2>/dev/
  * The shell program that prints why old data cannot be upgraded, and then fails. The program changes nothing, and runs as the service user.
  * Arguments: the old data directory, the old bindir or an empty string, the new bindir, the new data directory, and the new version.
  */
-export const upgradableProgram = `${findOldVersionScript}
+export const checkUpgradableProgram = `${findOldVersionScript}
 wanted=$5
 [ "\${version%%.*}" -lt "$wanted" ] || fail "its version is PostgreSQL $version. An upgrade needs a version older than $wanted"
 state=$(control 'Database cluster state')
@@ -44,8 +44,8 @@ state=$(control 'Database cluster state')
 [ -z "$(ls -A "$old/pg_tblspc")" ] || fail 'it has tablespaces. Use postgres.source.dump'
 `;
 
-// pg_upgrade 16 and later copy the locale of the old instance. Earlier versions require that both instances have the same locale.
-// pg_upgrade starts both servers with a private socket. The old data stay, because this program does not run pg_upgrade's
+// initdb gets the locale of the old instance, because pg_upgrade before version 16 requires the same locale in both instances. pg_upgrade
+// starts both servers with a private socket. The old data directory is not deleted, because this program does not run pg_upgrade's
 // delete_old_cluster.sh.
 const upgradeProgram = `${findOldVersionScript}
 umask 077

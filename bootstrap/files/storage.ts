@@ -46,7 +46,7 @@ function deriveUuid(text: string): string {
 }
 
 // A device is blank if it has no signature, partition or volume, is not in use, and has only zeros at its start and end.
-const storageTestFunctions = `
+const deviceCheckFunctions = `
 blank() {
   size=$(blockdev --getsize64 "$1") && [ "$size" -ge 33554432 ] || return 1
   [ -z "$(wipefs -n "$1")" ] && [ "$(lsblk -n -o NAME "$1" | wc -l)" = 1 ] || return 1
@@ -66,7 +66,7 @@ made() { [ "$(blkid -p -o value -s UUID "$1" 2>/dev/null)" = "$uuid" ]; }
 export function formatStorageScript({ device, filesystem, group, volume, tag, uuid }: NodeStorage): string {
   const mkfs = filesystem === 'ext4' ? 'mkfs.ext4 -q -U "$uuid"' : 'mkfs.xfs -q -m uuid="$uuid"';
   return `set -eu
-${formatAssignments({ device, group, volume, tag, uuid })}${storageTestFunctions}
+${formatAssignments({ device, group, volume, tag, uuid })}${deviceCheckFunctions}
 refuse() { echo "$1 is not blank: nothing was done" >&2; exit 1; }
 target=$device
 if [ -n "$group" ]; then
@@ -131,7 +131,7 @@ const noStorage = { device: '', group: '', volume: '', tag: '', uuid: '' } as co
 export function formatStorageAndRoutesScript(spec: RegionSpec, layout: NodeLayout, node: string): string {
   const mounts = listMounts(spec, layout, node);
   const { device, group, volume, tag, uuid } = deriveNodeStorage(spec, layout, node) ?? noStorage;
-  return `${formatAssignments({ first: mounts[0]?.at ?? '', device, group, volume, tag, uuid })}${storageTestFunctions}${printMountFunction}
+  return `${formatAssignments({ first: mounts[0]?.at ?? '', device, group, volume, tag, uuid })}${deviceCheckFunctions}${printMountFunction}
 ${mounts.map(({ at, from }) => `place ${quoted(at)} ${quoted(from)}\n`).join('')}
 if [ -n "$device" ]; then
   target=$device; [ -z "$group" ] || target=/dev/$group/$volume

@@ -1,5 +1,5 @@
 // TLS on the nodes: the files, the server's settings, and the connection options with which standbys verify the primary. The files are
-// outside the data directory, so that a rewind or clone does not replace them by another node's files.
+// outside the data directory, so that pg_rewind or a base backup does not replace them by another node's files.
 import type { Certificates } from '../certificates/certificate.ts';
 import type { NodeLayout } from '../inventory/node-layout.ts';
 import { authorityFilePath, certificateFilePath } from '../inventory/paths.ts';

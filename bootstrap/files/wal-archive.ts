@@ -54,18 +54,18 @@ export function listArchivePrograms(spec: RegionSpec): readonly string[] {
   return [...new Set([archive.archiveCommand, archive.restoreCommand].map((command) => command.split(' ')[0] ?? ''))];
 }
 
-export const pruneTimer = 'cfha-wal-prune.timer';
+export const pruneTimerUnit = 'cfha-wal-prune.timer';
 const walConfFile = '/etc/cfha/wal.conf';
 export const pruneServiceFile = '/etc/systemd/system/cfha-wal-prune.service';
-const pruneTimerFile = `/etc/systemd/system/${pruneTimer}`;
+const pruneTimerFile = `/etc/systemd/system/${pruneTimerUnit}`;
 
-type ArchiveFile = { path: string; mode: string; owner: string; content: string; description: string };
+type ArchiveConfigFile = { path: string; mode: string; owner: string; content: string; description: string };
 
 /** Returns the settings of `cfha wal`, and the service and timer that prune the archive. Every node gets these files. */
-export function listArchiveFiles(spec: RegionSpec, layout: NodeLayout): readonly ArchiveFile[] {
+export function listArchiveConfigFiles(spec: RegionSpec, layout: NodeLayout): readonly ArchiveConfigFile[] {
   const archive = findWalArchive(spec);
   if (archive?.by !== 'cfha') return [];
-  const file = (path: string, content: string, description: string): ArchiveFile => ({
+  const file = (path: string, content: string, description: string): ArchiveConfigFile => ({
     ...{ path, mode: '0644', owner: 'root', description },
     content: `# Written by cfha bootstrap: change the region file, not this one.\n${content}`,
   });

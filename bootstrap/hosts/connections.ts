@@ -7,6 +7,7 @@ import { localExec, type CommandWithInputFile, type ExecWithInputFile } from '..
 import { openSshConnections, sshFailureCode, buildSshTarget } from '../../lib/host/processes/ssh.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
 
+/** The connections to the nodes of a region. */
 export type Hosts = {
   /** Runs a command on a node of the region. */
   readonly run: (name: string, command: CommandWithInputFile) => Promise<Result>;
@@ -16,8 +17,8 @@ export type Hosts = {
 };
 
 // Runs a command while holding the lock file /run/cfha.lock. If cfha was killed, its last command may still run on the node: the next run
-// waits until that command has ended. --close: a server that the command starts must not inherit the lock. Only root can open the lock
-// file, so no other user can hold the lock.
+// waits until that command has ended. flock gets --close, so that a server started by the command does not inherit the lock. Only root can
+// open the lock file, so no other user can hold the lock.
 export const runLockedScript = `(umask 077; : >>/run/cfha.lock; chmod 0600 /run/cfha.lock)
 exec flock --close --wait 600 /run/cfha.lock "$@"`;
 const runLockedArgv = ['sh', '-euc', runLockedScript, 'locked'] as const;
@@ -28,6 +29,7 @@ const runLockedArgv = ['sh', '-euc', runLockedScript, 'locked'] as const;
  */
 export type ConnectionMode = 'patient' | 'impatient';
 
+/** Returns the connections to all nodes of the region. Relative paths of ssh files start at `folder`. */
 export function connectHosts(spec: RegionSpec, folder: string, mode: ConnectionMode = 'patient'): Hosts {
   const ssh = openSshConnections(mode === 'patient' ? {} : { aliveSeconds: 2, aliveCount: 2 });
   const path = (file: string | undefined) => (file === undefined ? undefined : resolveConfiguredPath(folder, file));

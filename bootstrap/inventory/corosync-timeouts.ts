@@ -4,6 +4,7 @@ import type { RegionSpec } from '../region-file/schema.ts';
 /** Corosync's timeouts in milliseconds. `consensus` is undefined if Corosync's default applies: 1.2 times the token timeout. */
 export type CorosyncTimeouts = { readonly token: number; readonly consensus?: number };
 
+/** The keys of the region file that determine Corosync's timeouts. */
 type TimeoutKeys = {
   readonly nodes: readonly unknown[];
   readonly cluster: Pick<RegionSpec['cluster'], 'failover' | 'token'>;
@@ -12,7 +13,7 @@ type TimeoutKeys = {
 /** Corosync's default token timeout, in milliseconds. */
 export const defaultTokenMs = 3000;
 
-const tokenMs: Readonly<Record<RegionSpec['cluster']['failover'], number>> = {
+const tokenMsByFailoverMode: Readonly<Record<RegionSpec['cluster']['failover'], number>> = {
   safe: defaultTokenMs,
   normal: defaultTokenMs,
   fast: 1000,
@@ -27,7 +28,7 @@ const consensusFraction = 0.2;
  * more than two nodes need a consensus timeout above the token timeout.
  */
 export function listCorosyncTimeouts({ nodes, cluster }: TimeoutKeys): CorosyncTimeouts {
-  const token = cluster.token ?? tokenMs[cluster.failover];
+  const token = cluster.token ?? tokenMsByFailoverMode[cluster.failover];
   if (nodes.length > 2 || cluster.failover === 'safe') return { token };
   return { token, consensus: Math.round(token * consensusFraction) };
 }

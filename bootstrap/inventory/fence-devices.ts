@@ -33,7 +33,7 @@ export function listFenceDevices({ fencing, nodes }: RegionSpec): readonly Fence
       name: one.name,
       level: one.level,
       agent: one.agent,
-      options: urlAgents.test(one.agent) ? bracketIpv6Host(one.options) : one.options,
+      options: urlAgentPattern.test(one.agent) ? bracketIpv6Host(one.options) : one.options,
       hasPassword: one.password !== undefined,
       machines,
       nodes: machines === undefined ? (one.nodes ?? []).map(spelled) : Object.keys(machines),
@@ -42,7 +42,7 @@ export function listFenceDevices({ fencing, nodes }: RegionSpec): readonly Fence
 }
 
 /** The fence agents that build a URL from their option `ip` and a port. In a URL an IPv6 address needs brackets. */
-const urlAgents = /^fence_(cisco_ucs|docker|pve|redfish|rhevm|vmware_rest|vmware_soap|vmware_vcloud)$/;
+const urlAgentPattern = /^fence_(cisco_ucs|docker|pve|redfish|rhevm|vmware_rest|vmware_soap|vmware_vcloud)$/;
 
 function bracketIpv6Host(options: FenceDevice['options']): FenceDevice['options'] {
   const isHost = (name: string) => name === 'ip' || name === 'ipaddr';

@@ -11,13 +11,13 @@ export type Mount = {
   readonly mode: string;
 };
 
-const nfsOptions = 'nofail,_netdev,soft,timeo=100,retrans=3';
+const defaultNfsOptions = 'nofail,_netdev,soft,timeo=100,retrans=3';
 
 /** Returns the mount of the WAL archive; undefined without `postgres.archive.mount`. */
 export function findArchiveMount({ postgres: { archive } }: RegionSpec): Mount | undefined {
   const { directory, mount } = archive ?? {};
   if (directory === undefined || mount === undefined) return undefined;
   const type = mount.type ?? (mount.from.includes(':/') ? 'nfs' : 'auto');
-  const options = mount.options ?? (type.startsWith('nfs') ? nfsOptions : 'nofail');
+  const options = mount.options ?? (type.startsWith('nfs') ? defaultNfsOptions : 'nofail');
   return { at: directory, from: mount.from, type, options, pass: '0', mode: '0700' };
 }

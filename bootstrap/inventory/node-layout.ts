@@ -4,6 +4,7 @@ import { findPackaging, supportedVersions } from '../../lib/postgres/packagings.
 import type { Node, RegionSpec } from '../region-file/schema.ts';
 import type { Survey } from './survey.ts';
 
+/** PostgreSQL's version, directories and systemd unit on the nodes. Bootstrap creates the instance on the node `first`. */
 export type NodeLayout = {
   readonly first: Node;
   readonly others: readonly Node[];

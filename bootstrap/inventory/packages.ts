@@ -59,7 +59,7 @@ export function findMissingSoftware(spec: RegionSpec, survey: Survey): MissingSo
   const missing = listRequiredPrograms(spec).filter((program) => !survey.programs.includes(program));
   return [
     ...missing.map((what): MissingSoftware => ({ kind: 'program', what, from: findPackage(what, survey.family) })),
-    ...(hasServer(spec, survey)
+    ...(isPostgresInstalled(spec, survey)
       ? findMissingServerPrograms(spec, survey)
       : [{ kind: 'server', what: `PostgreSQL ${String(version ?? '')}`.trim() } as const]),
   ];
@@ -73,7 +73,7 @@ function findMissingServerPrograms(spec: RegionSpec, survey: Survey): MissingSof
   return what.map((path) => ({ kind: 'program', what: path, from: path.endsWith('/pg_waldump') ? contrib : path }));
 }
 
-function hasServer({ postgres: { version } }: RegionSpec, { servers }: Survey): boolean {
+function isPostgresInstalled({ postgres: { version } }: RegionSpec, { servers }: Survey): boolean {
   return version === undefined ? Object.keys(servers).length > 0 : servers[version] !== undefined;
 }
 
@@ -82,9 +82,9 @@ export function listMissingPackages(lacks: readonly MissingSoftware[]): string[]
   return [...new Set(lacks.filter(isMissingProgram).map(({ from }) => from))];
 }
 
-// Debian's packages start their services and create a PostgreSQL instance. A temporary policy-rc.d prevents the start. If this shell is
-// killed, policy-rc.d removes itself the next time it runs. A host that has just booted often runs its daily updates, so the script waits
-// up to ten minutes for the locks of apt and dpkg.
+// By default Debian's packages start their services and create a PostgreSQL instance. A temporary policy-rc.d prevents the start, and a
+// line in createcluster.conf prevents the instance. If this shell is killed, policy-rc.d removes itself the next time it runs. A host that
+// has just booted often runs its daily updates, so the script waits up to ten minutes for the locks of apt and dpkg.
 const aptScript = `export DEBIAN_FRONTEND=noninteractive
 version=$1; shift
 config=/etc/postgresql-common/createcluster.conf
@@ -113,8 +113,8 @@ run_unlocked dpkg --configure -a
 run_unlocked apt-get -q update
 apt-get -q -y --no-install-recommends -o DPkg::Lock::Timeout=600 -o Dpkg::Options::=--force-confold install "$@"`;
 
-// Red Hat's packages start no services. The PostgreSQL project's packages have the version in their name. Red Hat selects the version by a
-// dnf module.
+// Red Hat's packages start no services. The script prefers the PGDG packages, which have the PostgreSQL version in their name. Otherwise
+// the script selects the version by Red Hat's dnf module.
 const dnfScript = `version=$1; shift
 if [ -n "$version" ]; then
   if dnf -q list --available "postgresql$version-server" >/dev/null 2>&1; then

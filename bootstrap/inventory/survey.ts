@@ -2,7 +2,7 @@
 // host without PostgreSQL and Pacemaker.
 import type { Result } from '../../lib/host/processes/exec.ts';
 import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
-import { listPackagings, serverPrograms } from '../../lib/postgres/packagings.ts';
+import { listPackagings, requiredServerPrograms } from '../../lib/postgres/packagings.ts';
 import { firewallPrograms } from '../files/firewall.ts';
 import { findArchiveMount } from './mounts.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
@@ -10,6 +10,7 @@ import { decodeBase64, parseScriptOutput, type ScriptOutput } from './script-out
 import { listFenceAgents } from './fence-devices.ts';
 import { parseFenceMetadata, type FenceMetadata } from '../../lib/pacemaker/fence-metadata.ts';
 
+/** What the survey script found on one host: distribution, installed programs, versions and locales. */
 export type Survey = {
   /** The host name (`uname -n`) in lower case. */
   readonly name: string;
@@ -87,7 +88,7 @@ function listStorageAndLogPrograms(spec: RegionSpec): string[] {
   ];
 }
 
-const postgresPatterns = listPackagings('*').map(({ programs }) => `${programs}/postgres`);
+const postgresBinaryGlobs = listPackagings('*').map(({ programs }) => `${programs}/postgres`);
 
 /** Returns the shell script that surveys a host. The script changes nothing. */
 export function formatSurveyScript(programs: readonly string[], agents: readonly string[] = []): string {
@@ -104,11 +105,11 @@ for program in ${programs.join(' ')}; do
   esac
 done
 as=postgres; id -u "$as" >/dev/null 2>&1 || as='nobody'
-for postgres in ${postgresPatterns.join(' ')}; do
+for postgres in ${postgresBinaryGlobs.join(' ')}; do
   [ -x "$postgres" ] || continue
   full=$(as_user "$as" "$postgres" --version | sed 's/^[^0-9]*\\([0-9.]*\\).*/\\1/')
   echo "server \${full%%.*} $full \${postgres%/postgres}"
-  for program in ${serverPrograms.join(' ')}; do
+  for program in ${requiredServerPrograms.join(' ')}; do
     [ -x "\${postgres%postgres}$program" ] || echo "absent \${postgres%postgres}$program"
   done
 done
@@ -155,7 +156,7 @@ export function parseSurvey(result: Result): Survey {
     versions: parseVersions(answer),
     glibc: getTrimmedValue(answer, 'glibc') || undefined,
     machineId: getTrimmedValue(answer, 'machineid'),
-    clockSynchronised: clockStates[getTrimmedValue(answer, 'clock')],
+    clockSynchronised: booleansByYesNo[getTrimmedValue(answer, 'clock')],
     selinux: getTrimmedValue(answer, 'selinux'),
     apparmor: answer.all('apparmor'),
     watchdog: answer.all('watchdog').length > 0,
@@ -174,7 +175,7 @@ function parseAgentMetadata(line: string): [string, FenceMetadata] {
 
 const getTrimmedValue = (answer: ScriptOutput, key: string): string => (answer.one(key) ?? '').trim();
 
-const clockStates: Readonly<Record<string, boolean | undefined>> = { yes: true, no: false };
+const booleansByYesNo: Readonly<Record<string, boolean | undefined>> = { yes: true, no: false };
 
 function parseVersions(answer: ScriptOutput): Record<string, string> {
   const pairs = answer.all('version').map((line) => line.split(' '));

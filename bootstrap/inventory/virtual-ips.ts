@@ -38,6 +38,8 @@ export function listNodeSourceAddresses(spec: RegionSpec): readonly string[] {
 }
 
 /** Returns each node's address in Corosync's second ring; an empty list if the region has one ring. */
-export function listSecondRing({ nodes }: RegionSpec): readonly { readonly name: string; readonly address: string }[] {
+export function listSecondRingAddresses({
+  nodes,
+}: RegionSpec): readonly { readonly name: string; readonly address: string }[] {
   return nodes.flatMap(({ name, second_address: address }) => (address === undefined ? [] : [{ name, address }]));
 }

@@ -12,6 +12,6 @@ export function calculateClockOffset(remote: number, before: number, after: numb
 }
 
 /** Returns a lower bound of the difference between two clocks, in seconds. */
-export function calculateMinimumDifference(a: ClockOffset, b: ClockOffset): number {
+export function calculateMinimumClockSkew(a: ClockOffset, b: ClockOffset): number {
   return Math.max(0, a.from - b.to, b.from - a.to);
 }

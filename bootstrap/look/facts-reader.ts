@@ -12,7 +12,7 @@ import { decodeBase64, parseScriptOutput, type ScriptOutput } from '../inventory
 import type {
   DataFacts,
   FileFacts,
-  FolderFacts,
+  MountPointFacts,
   HostFacts,
   LabelFacts,
   ServerFacts,
@@ -55,7 +55,7 @@ export function parseHostFacts(result: Result, resource: string): { host: HostFa
     ...parseStorageAndRouteFacts(answer),
     ...parseLabelFacts(answer),
     vipAnswers: answer.one('vip') === 'answers',
-    archive: parseArchiveMark(decodeBase64(answer.one('archive'))),
+    archive: parseArchiveIdentity(decodeBase64(answer.one('archive'))),
     runnablePrograms: answer.all('runs'),
     cluster: parseClusterFacts(decodeBase64(answer.one('cib')), resource),
   };
@@ -69,7 +69,7 @@ function parseStorageAndRouteFacts(answer: ScriptOutput): Pick<HostFacts, 'folde
   // ip prints a route to a single address without its prefix.
   const routes = of('route').map(([to = '', via = '']) => ({ to: findEnclosingNetwork(to), via }));
   const value = (key: string, at: string) => of(key).find(([place]) => place === at)?.[1];
-  const folders = of('folder').map(([at = '', owner = '', mode = '']): [string, FolderFacts] => {
+  const folders = of('folder').map(([at = '', owner = '', mode = '']): [string, MountPointFacts] => {
     const [from, fstab] = [value('mount', at), value('fstab', at)];
     return [
       at,
@@ -113,7 +113,8 @@ function parseFileFacts(line: string): [string, FileFacts] {
   return [path.join(' '), { sha256, mode: formatMode(mode), owner }];
 }
 
-// The line has a name before each value, because systemctl prints the properties in any order.
+// Parses a line such as `pcsd.service active active enabled enabled`. Each value follows its label, because systemctl prints the properties
+// in any order.
 function parseUnitFacts(line: string): [string, UnitFacts] {
   const all = splitWords(`unit ${line}`);
   const after = (word: string) => all[all.indexOf(word) + 1] ?? '';
@@ -136,6 +137,7 @@ function parseDataFacts(line: string): DataFacts {
   }
 }
 
+/** Fields of the JSON that PostgreSQL returns for the query of `formatServerFactsSql`. */
 type ServerAnswer = {
   readonly pending?: HostFacts['pendingRestart'] | null;
   readonly unloaded?: readonly string[] | null;
@@ -184,7 +186,7 @@ function parseServerFacts(answer: ScriptOutput): ServerFacts {
   };
 }
 
-function parseArchiveMark(json: string | undefined): HostFacts['archive'] {
+function parseArchiveIdentity(json: string | undefined): HostFacts['archive'] {
   const [, systemId, id] = /^\{"systemId":"(\d+)","id":"(\w+)"\}\n$/.exec(json ?? '') ?? [];
   return systemId === undefined || id === undefined ? undefined : { systemId, id };
 }

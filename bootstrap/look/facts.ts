@@ -50,8 +50,8 @@ export type ReplicationSlot = {
 };
 
 /**
- * The replication slots, WAL receivers and replication origins of a running server. Limits such as max_replication_slots must be high
- * enough for them.
+ * The replication slots, WAL receivers and replication origins of a running server. The preflight compares their numbers with limits such
+ * as max_replication_slots.
  */
 export type ReplicationUse = {
   readonly slots: readonly ReplicationSlot[];
@@ -61,7 +61,7 @@ export type ReplicationUse = {
   readonly origins: readonly string[];
 };
 
-/** A line in PostgreSQL's configuration files that cfha has not written, or that PostgreSQL refuses. */
+/** A line in PostgreSQL's configuration files: either a line outside cfha.conf, or a line of cfha.conf that PostgreSQL refuses. */
 export type SettingLine = {
   readonly file: string;
   readonly line: number;
@@ -76,7 +76,7 @@ export type SettingLine = {
 
 export type CorosyncFacts = CorosyncConf;
 
-export type FolderFacts = {
+export type MountPointFacts = {
   readonly from?: string;
   readonly fstab?: string;
   readonly owner: string;
@@ -128,7 +128,7 @@ export type HostFacts = {
   /** Whether the firewall rules that cfha has written are active. */
   readonly firewall: boolean;
   /** The region's mount points: mounted device, device in /etc/fstab, owner and mode. */
-  readonly folders?: Readonly<Record<string, FolderFacts | undefined>>;
+  readonly folders?: Readonly<Record<string, MountPointFacts | undefined>>;
   /** SELinux types of PostgreSQL's directories; undefined if SELinux is not enforcing. */
   readonly labels?: Readonly<Record<string, LabelFacts | undefined>>;
   /** The state of `storage.device`; undefined without `storage` in the region file. */
@@ -149,6 +149,7 @@ export type HostFacts = {
     | undefined;
 };
 
+/** The state of all nodes, as the look script has read it. */
 export type Facts = { readonly hosts: Readonly<Record<string, HostFacts>> };
 
 /** Returns the facts of one node. Throws if the node is unknown. */
@@ -159,7 +160,7 @@ export function getHostFacts(facts: Facts, name: string): HostFacts {
 }
 
 /** Whether corosync.conf is the default that Debian's package installs: a cluster "debian" with one node. */
-export function isDefaultCluster(found: CorosyncFacts | undefined): boolean {
+export function isDebianDefaultCluster(found: CorosyncFacts | undefined): boolean {
   return found?.name === 'debian' && found.nodes.every(({ address }) => isLoopback(address));
 }
 
@@ -168,6 +169,6 @@ export function isDefaultCluster(found: CorosyncFacts | undefined): boolean {
  * default cluster is ignored.
  */
 export function findClusterFacts(facts: Facts): HostFacts['cluster'] {
-  return Object.values(facts.hosts).find((host) => host.cluster !== undefined && !isDefaultCluster(host.corosync))
+  return Object.values(facts.hosts).find((host) => host.cluster !== undefined && !isDebianDefaultCluster(host.corosync))
     ?.cluster;
 }

@@ -1,33 +1,33 @@
-// Creates the look script. The script prints the facts of a host that are needed to check the goals. The script changes nothing, and runs
-// again after the commands of each goal.
+// Creates the look script. The script prints a host's current state, which bootstrap compares with the goals. The script changes nothing,
+// and runs again after the commands of each goal.
 import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
 import { formatAssignments } from '../../lib/host/processes/shell.ts';
-import { findWalArchive, listArchiveFiles, listArchivePrograms, pruneTimer } from '../files/wal-archive.ts';
+import { findWalArchive, listArchiveConfigFiles, listArchivePrograms, pruneTimerUnit } from '../files/wal-archive.ts';
 import { serviceUser } from '../files/data-directory.ts';
 import { listLabelledFolders, formatLabelsScript } from '../files/selinux.ts';
 import { listDatabases, listRoles } from '../files/roles.ts';
 import type { NodeLayout } from '../inventory/node-layout.ts';
-import { dataScript, filesScript, serviceUserLookPrograms } from './owner-files-script.ts';
+import { dataAndServerFactsScript, fileFactsScript, serviceUserLookPrograms } from './owner-files-script.ts';
 import { certificateFilePath, executablePath, listComparedFiles } from '../inventory/paths.ts';
 import { formatStorageAndRoutesScript } from '../files/storage.ts';
 import {
   listAgentParameters,
-  listClientNames,
-  listNamedHosts,
+  listClientHostNames,
+  listHostsToResolve,
   usesTls,
   type RegionSpec,
 } from '../region-file/schema.ts';
 import { parseServerOptions } from '../../lib/postgres/settings/config-files.ts';
-import { limitNames } from '../../lib/postgres/settings/standby-limits.ts';
+import { standbyLimitNames } from '../../lib/postgres/settings/standby-limits.ts';
 import { healthRole } from '../../lib/postgres/server/health-role.ts';
-import { buildPgOptions } from '../../lib/postgres/client/session-settings.ts';
+import { formatPgOptionsAssignment } from '../../lib/postgres/client/session-settings.ts';
 import { monitoringUnits } from '../files/monitoring.ts';
 import { jobFilePaths, jobs } from '../files/jobs.ts';
 
 // `known` has the size, modification time, inode and hash of the executable from the previous run of the script. With `known` the script
 // hashes the executable (117 MB) again only after a change.
 const lookProgram = `
-${filesScript}if [ -f "$executable" ]; then
+${fileFactsScript}if [ -f "$executable" ]; then
   stat=$(stat -c '%s:%Y:%i' "$executable")
   case $known in
   "$stat="*) hash=\${known#*=} ;;
@@ -49,7 +49,7 @@ if [ -e /var/lib/pcsd/known-hosts ]; then
   tr -d '\\n' </var/lib/pcsd/known-hosts | grep -o '"[A-Za-z0-9_.-]*": *{' | sed 's/"\\(.*\\)".*/authenticated \\1/'
 fi
 
-${dataScript}[ -n "$archive" ] && echo "archive $(as_user "$user" timeout 20 head -c 65536 "$archive/cfha-archive.json" 2>/dev/null | base64 -w0)"
+${dataAndServerFactsScript}[ -n "$archive" ] && echo "archive $(as_user "$user" timeout 20 head -c 65536 "$archive/cfha-archive.json" 2>/dev/null | base64 -w0)"
 for program in $programs; do
   as_user "$user" test -x "$program" && echo "runs $program"
 done
@@ -60,16 +60,17 @@ systemctl -q is-active pacemaker && echo "cib $(timeout 20 cibadmin --query 2>/d
  * Returns the SQL that reads a running server's facts: recovery state, pending settings, files changed since the last reload, roles and
  * databases. The query ignores recovery.conf and rep_mode.conf, because the resource agent writes and reloads these files itself.
  *
- * PostgreSQL reports the same error for a wrong value and for a change that needs a restart. Only a change that needs a restart sets
+ * pg_file_settings shows the same error for a wrong value and for a change that needs a restart. Only a change that needs a restart sets
  * `pending_restart`, and a session sees that flag only after it has read pg_file_settings. The agent starts a standby with the primary's
- * limits (such as max_connections) on the command line. These values stay in effect after a promotion. Other settings on the command line
- * never count as pending, because a restart does not change them. A line of pg_hba.conf counts as valid if pg_hba_file_rules shows its
- * type, even with an error. For example, a `hostssl` line has both a type and an error while `ssl` is off.
+ * limits (such as max_connections) on the command line. These values stay in effect after a promotion, so they count as pending if the
+ * configuration files have other values. Other settings on the command line never count as pending, because a restart does not change them.
+ * A line of pg_hba.conf counts as valid if pg_hba_file_rules shows its type, even with an error. For example, a `hostssl` line has both a
+ * type and an error while `ssl` is off.
  */
 export function formatServerFactsSql(spec: RegionSpec): string {
   const roles = [...listRoles(spec).map(({ name }) => name), healthRole].map((name) => `'${name}'`).join(', ');
   const options = parseServerOptions(listAgentParameters(spec)['start_opt'] ?? '', 'start_opt');
-  const limits = limitNames.filter((name) => options[name] === undefined).join(',');
+  const limits = standbyLimitNames.filter((name) => options[name] === undefined).join(',');
   return `DO $$ BEGIN PERFORM FROM pg_file_settings; END $$;
 SELECT json_build_object(
   'standby', pg_is_in_recovery(),
@@ -108,7 +109,7 @@ SELECT json_build_object(
 
 function listArchiveVariables(spec: RegionSpec) {
   const archive = findWalArchive(spec);
-  const [directory, timer] = archive?.by === 'cfha' ? [archive.directory, pruneTimer] : ['', ''];
+  const [directory, timer] = archive?.by === 'cfha' ? [archive.directory, pruneTimerUnit] : ['', ''];
   return { archive: directory, timer, programs: listArchivePrograms(spec).join(' ') };
 }
 
@@ -128,14 +129,14 @@ export function formatLookScript(
   { name = layout.first.name, known = '' } = {},
 ): string {
   const socket = listAgentParameters(spec)['socketdir'];
-  const archiveFiles = listArchiveFiles(spec, layout).map(({ path }) => path);
+  const archiveFiles = listArchiveConfigFiles(spec, layout).map(({ path }) => path);
   const variables = {
     files: [...listComparedFiles(spec, layout), ...archiveFiles, ...jobFilePaths].join(' '),
     ...listArchiveVariables(spec),
     ...listExtensionVariables(spec, layout),
     executable: executablePath,
     known,
-    names: [...new Set([...listNamedHosts(spec).map(({ name }) => name), ...listClientNames(spec)])].join(' '),
+    names: [...new Set([...listHostsToResolve(spec).map(({ name }) => name), ...listClientHostNames(spec)])].join(' '),
     unit: layout.unit,
     data: layout.data,
     bindir: layout.bindir,
@@ -145,7 +146,7 @@ export function formatLookScript(
     ...serviceUserLookPrograms,
     vip: spec.vip.address,
     certificate: usesTls(spec) ? certificateFilePath(layout) : '',
-    options: buildPgOptions(),
+    options: formatPgOptionsAssignment(),
     question: formatServerFactsSql(spec),
   };
   return `${formatAssignments(variables)}${ownerShellFunctions}${lookProgram}${formatStorageAndRoutesScript(spec, layout, name)}${formatLabelsScript(listLabelledFolders(spec, layout, name))}echo end\n`;

@@ -2,8 +2,8 @@
 // filters its output, because the service user could forge lines about other files.
 
 /**
- * The maximum number of bytes that the script reads from a file or from PostgreSQL's answer. The files that cfha writes have only a few
- * kilobytes.
+ * The maximum number of bytes that the script reads from a file or from the result of its SQL query. The files that cfha writes have only a
+ * few kilobytes.
  */
 const maxFileBytes = 1_048_576;
 /** The maximum number of bytes that the script reads from pg_hba.conf: enough for a few thousand lines. */
@@ -17,7 +17,7 @@ const hashFilesProgram = `for path; do
 done`;
 
 /** Prints a line `file SHA256 MODE OWNER PATH` for each file in the shell variable `files`. Needs the functions of owner-script.ts. */
-export const filesScript = `
+export const fileFactsScript = `
 ours='' theirs=''
 for path in $files; do
   if roots_alone "$path"; then ours="$ours $path"; else theirs="$theirs $path"; fi
@@ -31,7 +31,7 @@ sh -c "$hashing" hashing $ours
 
 // Prints the state of the data directory. The program runs as the service user. The program reads only regular files, because a read from a
 // pipe would block.
-const readDataProgram = `first() { [ -f "$1/$2" ] && head -c 4096 <"$1/$2" | head -n 1; }
+const printDataStateProgram = `first() { [ -f "$1/$2" ] && head -c 4096 <"$1/$2" | head -n 1; }
 control() { LC_ALL=C "$2/pg_controldata" -D "$1" 2>/dev/null | sed -n "s/^Database $3: *//p" | head -n 1; }
 version=$(first "$1" PG_VERSION)
 entries=$(ls -A "$1") || entries=unreadable
@@ -47,13 +47,13 @@ echo "pid $(first "$1" postmaster.pid)"
 [ ! -f "$1/pg_hba.conf" ] || echo "access $(head -c ${maxAccessFileBytes} <"$1/pg_hba.conf" | base64 -w0)"`;
 
 /** Shell programs that the look script runs as the service user, by the name of the shell variable that contains each program. */
-export const serviceUserLookPrograms = { hashing: hashFilesProgram, indata: readDataProgram } as const;
+export const serviceUserLookPrograms = { hashing: hashFilesProgram, indata: printDataStateProgram } as const;
 
 /**
  * Prints the state of the data directory, PostgreSQL's answer to the query of the look script, and whether PostgreSQL answers at the
  * virtual IP.
  */
-export const dataScript = `
+export const dataAndServerFactsScript = `
 pid=
 if mountpoint -q "$data"; then echo 'data mount'
 elif [ ! -e "$data" ]; then echo 'data absent'

@@ -48,8 +48,9 @@ export const runPythonArgv = [
   'exec "$(command -v python3 || echo /usr/libexec/platform-python)" -',
 ] as const;
 
-// Listens on all ports and connects to those of the other nodes, again and again, until all connections have worked or `seconds` have
-// passed. UDP messages carry a random token, so that an answer from another program is ignored. A UDP port that is in use is not tested.
+// Listens on the tested ports and connects to the same ports on the other nodes. The program retries until all connections have worked or
+// `seconds` have passed. UDP messages carry a random token, so that an answer from another program is ignored. A UDP port that is in use is
+// not tested.
 const portTestProgram = `
 import os, select, socket, sys, time
 deadline = time.monotonic() + seconds

@@ -12,19 +12,19 @@ export type PostgresStarter = {
 
 // Lists the PostgreSQL clusters of Debian's packages, with start mode and data directory. The program runs as the service user, who owns
 // the configuration files of these clusters.
-const listClustersProgram = `for conf in /etc/postgresql/*/*/start.conf; do
+const listDebianClustersProgram = `for conf in /etc/postgresql/*/*/start.conf; do
   [ -f "$conf" ] || continue
   folder=\${conf%/start.conf}
   place=$(sed -n "s/^[[:space:]]*data_directory[[:space:]]*=[[:space:]]*'\\(.*\\)'.*/\\1/p" "$folder/postgresql.conf" 2>/dev/null | tail -n 1)
   echo "cluster \${folder#/etc/postgresql/} $(grep -Eo '^[[:space:]]*(auto|manual|disabled)' "$conf" | tr -d '[:space:]') $place"
 done`;
 
-/** Shell variables that `starterScript` needs, besides `user` and the functions of owner-script.ts. */
-export const starterVariables = { listing: listClustersProgram } as const;
+/** Shell variables that `findStartersScript` needs, besides `user` and the functions of owner-script.ts. */
+export const starterVariables = { listing: listDebianClustersProgram } as const;
 
-// Prints systemd units that start PostgreSQL at boot or run it now, Debian's clusters, and the lines of cron and rc.local that start
-// PostgreSQL.
-export const starterScript = `
+// Prints everything that may start PostgreSQL: enabled or active systemd units, Debian's PostgreSQL clusters, and lines of cron and
+// rc.local.
+export const findStartersScript = `
 wanted=$(ls -d /etc/systemd/system/*.target.wants/*.service /etc/systemd/system/*.target.requires/*.service \\
   /run/systemd/system/*.target.wants/*.service /run/systemd/generator*/*.target.wants/*.service 2>/dev/null | sed 's#.*/##' | sort -u | head -n 500)
 active=$(timeout 10 systemctl list-units --type=service --state=active --plain --no-legend 2>/dev/null | cut -d ' ' -f 1 | head -n 500)
@@ -42,7 +42,7 @@ const starterProgramPattern = /^(postgres|postmaster|pg_ctl|pg_ctlcluster|patron
 /** Matches options such as `-U postgres`, in which `postgres` is the name of a user or of a database, not of the program. */
 const nameOptionPattern = /\s(?:--(?:user|username|database|dbname)|-[uUd])\s+postgres(?=\s|$)/g;
 
-/** Parses the output of `starterScript`. */
+/** Parses the output of `findStartersScript`. */
 export function parseStarters(answer: ScriptOutput): readonly PostgresStarter[] {
   const clusters = answer.all('cluster').map(parseDebianCluster);
   const units = (decodeBase64(answer.one('starters')) ?? '')
@@ -54,7 +54,7 @@ export function parseStarters(answer: ScriptOutput): readonly PostgresStarter[] 
     ...auto.map(({ name, data }) => ({ what: `/etc/postgresql/${name}/start.conf`, command: 'auto', data })),
     ...answer.all('reboot').map((line) => {
       const [what = '', ...rest] = line.split(':');
-      return { what, command: rest.join(':').trim(), data: findDataOption(rest.join(':')) };
+      return { what, command: rest.join(':').trim(), data: findPgdataOption(rest.join(':')) };
     }),
   ];
 }
@@ -84,10 +84,10 @@ function parseUnitStarter(text: string, clusters: readonly DebianCluster[]): rea
   if (!starts) return [];
   const cluster = clusters.find(({ name }) => words.includes(name.replace('/', '-')));
   const inEnvironment = /(?:^|[\s"'])PGDATA=([^\s"']+)/.exec(value('Environment'))?.[1];
-  return [{ what: value('Id'), command, data: findDataOption(command) ?? inEnvironment ?? cluster?.data }];
+  return [{ what: value('Id'), command, data: findPgdataOption(command) ?? inEnvironment ?? cluster?.data }];
 }
 
-function findDataOption(command: string): string | undefined {
+function findPgdataOption(command: string): string | undefined {
   return /(?:^|\s)(?:-D\s*|--pgdata[= ])["']?(\/[^\s"']+)/.exec(command)?.[1];
 }
 

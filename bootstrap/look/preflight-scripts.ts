@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { calculateClockOffset, type ClockOffset } from './clocks.ts';
-import { listSecondRing } from '../inventory/virtual-ips.ts';
+import { listSecondRingAddresses } from '../inventory/virtual-ips.ts';
 import type { RegionContext } from '../context.ts';
 import { listFenceAgents } from '../inventory/fence-devices.ts';
 import type { SurveyResult } from '../preflight/findings/hosts.ts';
@@ -92,7 +92,7 @@ export function testPorts(
   hosts: Hosts,
   nodes: readonly Node[],
 ): Promise<PreflightInput['ports']> {
-  const second = listSecondRing(spec).filter(({ name }) => listNames(nodes).includes(name));
+  const second = listSecondRingAddresses(spec).filter(({ name }) => listNames(nodes).includes(name));
   const rings = [
     buildFirstRingTest({ ...spec, nodes: [...nodes] }),
     ...(second.length === 0 ? [] : [buildSecondRingTest(second)]),

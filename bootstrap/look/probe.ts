@@ -9,10 +9,11 @@ import type { RegionContext } from '../context.ts';
 import { listFenceDevices, type FenceDevice } from '../inventory/fence-devices.ts';
 import { serviceUser } from '../files/data-directory.ts';
 import { tarFunctions, tarVariables } from '../files/source-tar.ts';
-import { upgradableProgram, type UpgradeSource } from '../files/source-upgrade.ts';
-import { parseStarters, starterScript, starterVariables, type PostgresStarter } from './postgres-starters.ts';
+import { checkUpgradableProgram, type UpgradeSource } from '../files/source-upgrade.ts';
+import { parseStarters, findStartersScript, starterVariables, type PostgresStarter } from './postgres-starters.ts';
 import { automaticUpdatesScript, parseAutomaticUpdates, type AutomaticUpdates } from './automatic-updates.ts';
 
+/** The results of the probe script on one host. This probe is part of the preflight, and is not a Pacemaker probe. */
 export type HostProbe = AutomaticUpdates & {
   /** Virtual IPs that are in use already: a host answers ping or ARP at the address. */
   readonly vipsUsed: readonly string[];
@@ -24,13 +25,13 @@ export type HostProbe = AutomaticUpdates & {
   /** Why `postgres.source` cannot be used; undefined if the source is usable or the key is not set. */
   readonly source: string | undefined;
   /** What each fence device answered to this host: the names of the machines that the device controls, or an error. */
-  readonly fencing: Readonly<Record<string, DeviceAnswer | undefined>>;
-  /** Ports of the quorum device's host that this host does not reach. */
+  readonly fencing: Readonly<Record<string, FenceDeviceAnswer | undefined>>;
+  /** The ports on the quorum device's host that the probed node cannot connect to. */
   readonly quorumClosed: readonly string[];
   readonly starters: readonly PostgresStarter[];
 };
 
-export type DeviceAnswer = { readonly machines: readonly string[] } | { readonly failed: string };
+export type FenceDeviceAnswer = { readonly machines: readonly string[] } | { readonly failed: string };
 
 export type DiskSpace = {
   readonly free: number;
@@ -142,7 +143,7 @@ export function formatProbeScript({ spec, layout, passwords }: RegionContext): s
     listFenceDevices(spec)
       .map((device) => formatFenceCall(device, passwords.fencing[device.name]))
       .join('') +
-    `rm -f "$errors"\n${starterScript}\n${automaticUpdatesScript}echo end\n`
+    `rm -f "$errors"\n${findStartersScript}\n${automaticUpdatesScript}echo end\n`
   );
 }
 
@@ -172,7 +173,7 @@ function listSourceVariables(
 }
 
 function listUpgradeVariables({ data = '', programs = '' }: Partial<UpgradeSource> = {}) {
-  return { upgradable: upgradableProgram, olddata: data, oldprograms: programs };
+  return { upgradable: checkUpgradableProgram, olddata: data, oldprograms: programs };
 }
 
 /** Returns the libpq connection string for `postgres.source.clone` or `postgres.source.dump`. */
@@ -207,13 +208,13 @@ export function parseProbeOutput(result: Result): HostProbe {
   };
 }
 
-function parseMachineList(line: string): [string, DeviceAnswer] {
+function parseMachineList(line: string): [string, FenceDeviceAnswer] {
   const [device = '', list] = line.split(' ');
   const names = (decodeBase64(list) ?? '').split('\n').map((one) => one.split(',')[0]?.trim() ?? '');
   return [device, { machines: names.filter((name) => name !== '') }];
 }
 
-function parseDeviceError(line: string): [string, DeviceAnswer] {
+function parseDeviceError(line: string): [string, FenceDeviceAnswer] {
   const [device = '', words] = line.split(' ');
   return [device, { failed: decodeBase64(words)?.trim() ?? 'no error message' }];
 }

@@ -2,7 +2,7 @@
 import { parseScriptOutput } from '../inventory/script-output.ts';
 import type { Result } from '../../lib/host/processes/exec.ts';
 
-const measuredSeconds = 5;
+const measurementSeconds = 5;
 
 /** Sleeps 10 ms at a time with the priority of Corosync, and prints the largest time by which a sleep exceeded 10 ms. */
 export const schedulingDelayProgram = `
@@ -11,7 +11,7 @@ try:
     os.sched_setscheduler(0, os.SCHED_RR, os.sched_param(1))
 except OSError:
     pass
-longest, end = 0, time.monotonic() + ${String(measuredSeconds)}
+longest, end = 0, time.monotonic() + ${String(measurementSeconds)}
 while time.monotonic() < end:
     start = time.monotonic()
     time.sleep(0.01)

@@ -7,7 +7,7 @@ import type { RegionContext } from '../context.ts';
 import { serviceUser } from '../files/data-directory.ts';
 import { decodeBase64, parseScriptOutput } from '../inventory/script-output.ts';
 
-export type SettingCheck = {
+export type SettingCheckResult = {
   /** The settings that PostgreSQL refuses, each with its error message. */
   readonly refused: readonly { readonly name: string; readonly error: string }[];
   /** Names of all settings that PostgreSQL has, to suggest a correction of a misspelled name; empty if no setting is refused. */
@@ -34,7 +34,7 @@ done
 echo "known $("$postgres" --describe-config | cut -f 1 | tr '\\n' ' ' | head -c 65536)"`;
 
 // Prints missing libraries. Every PostgreSQL has plpgsql.so, so the directory that contains plpgsql.so is the library directory.
-const findLibrariesProgram = `
+const findMissingLibrariesProgram = `
 libraries_in=$("$bindir/pg_config" --pkglibdir 2>/dev/null)
 [ -e "$libraries_in/plpgsql.so" ] || libraries_in=\${bindir%/bin}/lib
 for library in $libraries; do
@@ -54,8 +54,8 @@ case $log_directory in /*)
 esac
 `;
 
-// Tests the TLS files, because a reload of PostgreSQL accepts the path of a missing file. A relative path starts at the data directory,
-// which may not exist yet.
+// Tests the TLS files, because a reload of PostgreSQL accepts the path of a missing file. A relative path starts at the data directory, and
+// is skipped if that directory does not exist yet.
 const tryTlsFilesProgram = `
 printf '%s\\n' "$tls_files" | while read -r name file; do
   case $file in '') continue ;; /*) ;; *) [ -d "$data" ] || continue; file=$data/$file ;; esac
@@ -82,7 +82,7 @@ export function formatSettingTest({ spec, layout }: RegionContext): string {
     user: serviceUser,
     trying: trySettingsProgram,
   };
-  return `${formatAssignments(variables)}${ownerShellFunctions}${findLibrariesProgram}${tryLogDirectoryProgram}${tryTlsFilesProgram}as_user ${serviceUser} sh -c "$trying" try "$bindir" ${options.map(quoted).join(' ')}
+  return `${formatAssignments(variables)}${ownerShellFunctions}${findMissingLibrariesProgram}${tryLogDirectoryProgram}${tryTlsFilesProgram}as_user ${serviceUser} sh -c "$trying" try "$bindir" ${options.map(quoted).join(' ')}
 echo end
 `;
 }
@@ -100,7 +100,7 @@ function listLibraries(settings: Readonly<Record<string, string>>): readonly str
     .filter((one) => /^[\w./-]+$/.test(one));
 }
 
-export function parseSettingCheck(result: Result): SettingCheck {
+export function parseSettingCheck(result: Result): SettingCheckResult {
   const answer = parseScriptOutput(result);
   return {
     refused: answer.all('refused').map((line) => {

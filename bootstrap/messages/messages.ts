@@ -464,14 +464,17 @@ export type Message = {
   [C in keyof MessageDetails]: { readonly code: C } & Readonly<MessageDetails[C]>;
 }[keyof MessageDetails];
 
-/** Returns a message's problem, after the name of its host, and its remedy. The field names are those of the output with --json. */
+/**
+ * Returns a message's problem (`says`) and remedy (`todo`), named as in the output of --json. A problem of one host starts with the host's
+ * name.
+ */
 export function formatMessage(message: Message): { says: string; todo: string } {
   const [text, remedy] = (messageTexts[message.code] as (details: Message) => MessageText)(message);
   return { says: 'host' in message ? `${message.host}: ${text}` : text, todo: remedy };
 }
 
 /** Whether the code is that of a preflight warning. An administrator can accept only such messages (--accept). */
-export function isAcceptable(code: string): boolean {
+export function isPreflightWarningCode(code: string): boolean {
   return code in preflightWarnings;
 }
 

@@ -3,7 +3,7 @@ import { parseConfigText } from '../../lib/postgres/settings/config-text.ts';
 import type { RegionContext } from '../context.ts';
 import { formatServerSettings } from '../files/server-settings.ts';
 import type { HostFacts, SettingLine } from '../look/facts.ts';
-import { determinedSettings } from '../region-file/schema/settings.ts';
+import { reservedSettings } from '../region-file/schema/settings.ts';
 
 /** Settings that initdb writes into postgresql.conf, with their value; undefined if the value depends on the host. */
 const initdbSettings: Readonly<Record<string, string | undefined>> = {
@@ -26,6 +26,7 @@ const initdbSettings: Readonly<Record<string, string | undefined>> = {
 const isWrittenByInitdb = ({ file, name, value }: SettingLine): boolean =>
   file.endsWith('/postgresql.conf') && name in initdbSettings && (initdbSettings[name] ?? value) === value;
 
+/** The configuration lines of a node that are outside cfha.conf, in three groups. */
 type ForeignSettings = {
   /** Configuration lines that PostgreSQL refuses. */
   readonly refused: readonly SettingLine[];
@@ -57,32 +58,34 @@ export function classifyForeignSettings({ spec, layout }: RegionContext, host: H
     refused: lines.filter(({ error }) => error !== ''),
     conflicts: effective.flatMap((one) => {
       const wanted = findWanted(one.name);
-      return wanted === undefined || normalizeFlag(wanted) === normalizeFlag(one.value) ? [] : [{ ...one, wanted }];
+      return wanted === undefined || normalizeSettingValue(wanted) === normalizeSettingValue(one.value)
+        ? []
+        : [{ ...one, wanted }];
     }),
     others: effective.filter((one) => findWanted(one.name) === undefined && !isWrittenByInitdb(one)),
   };
 }
 
 /**
- * Whether cfha's value of a setting follows from a key of the region file, such as `tls`. cfha's other values are only defaults that an
- * administrator can override.
+ * Whether a key of the region file, such as `tls`, determines this PostgreSQL setting. For all other settings cfha.conf has only defaults,
+ * which an administrator can override.
  */
 const isDeterminedByRegionFile = (name: string): boolean =>
-  name in determinedSettings || /^ssl(_cert_file|_key_file)?$/.test(name);
+  name in reservedSettings || /^ssl(_cert_file|_key_file)?$/.test(name);
 
 /**
  * Returns the lines that --remove-foreign removes; none without that option. A setting that is not allowed in `postgres.settings`, such as
  * `hba_file`, is removed only if it contradicts the region file.
  */
-export function listRemovedSettings(context: RegionContext, host: HostFacts): readonly SettingLine[] {
+export function listSettingsToRemove(context: RegionContext, host: HostFacts): readonly SettingLine[] {
   if (context.removeForeign !== true) return [];
   const { conflicts, others } = classifyForeignSettings(context, host);
-  const names = [...conflicts, ...others.filter(({ name }) => !(name in determinedSettings))].map(({ name }) => name);
+  const names = [...conflicts, ...others.filter(({ name }) => !(name in reservedSettings))].map(({ name }) => name);
   return listForeignLines(host).filter((one) => names.includes(one.name) && (one.last || !isWrittenByInitdb(one)));
 }
 
 /** Returns 1 for on, true and yes, 0 for off, false and no, and any other value in lower case. */
-function normalizeFlag(value: string): string {
+function normalizeSettingValue(value: string): string {
   const text = value.toLowerCase();
   return text.replace(/^(on|true|yes)$/, '1').replace(/^(off|false|no)$/, '0');
 }

@@ -16,6 +16,7 @@ export type Command = {
   readonly inputFrom?: Pick<Command, 'on' | 'run'>;
 };
 
+/** A desired state of the region, with the functions that check it and the commands that establish it. */
 export type Goal<F = Facts> = {
   readonly id: string;
   /** The desired state, as it is printed: 'Corosync cluster "dc1" exists on db1, db2'. */

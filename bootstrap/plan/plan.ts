@@ -8,7 +8,7 @@ import {
   buildRolesAdoptedGoals,
 } from './goals/adoption.ts';
 import { buildAccessWrittenGoal } from './goals/access.ts';
-import { buildArchivePreparedGoals, buildArchiveReadyGoals } from './goals/archive.ts';
+import { buildArchiveGoalsBeforeInstance, buildArchiveGoalsAfterInstance } from './goals/archive.ts';
 import * as cluster from './goals/cluster.ts';
 import * as configuration from './goals/configuration.ts';
 import { buildFirewallConfiguredGoal } from './goals/firewall.ts';
@@ -37,25 +37,25 @@ export function listGoals(context: RegionContext): Goal[] {
     buildRolesAdoptedGoals,
     buildDataAdoptedGoals,
     buildFirewallConfiguredGoal,
-    nodes.buildDistributionServiceDisabledGoal,
+    nodes.buildPostgresUnitDisabledGoal,
     provision.buildRoutesPresentGoals,
     provision.buildArchiveMountedGoals,
-    buildArchivePreparedGoals,
+    buildArchiveGoalsBeforeInstance,
     ...instance,
-    buildArchiveReadyGoals,
+    buildArchiveGoalsAfterInstance,
     ...copies,
     server.buildSettingsWrittenGoal,
     buildAccessWrittenGoal,
     server.buildLogRotatedGoals,
     ...handover,
-    provision.buildDataLabelledGoal,
+    provision.buildSelinuxLabelsGoal,
     nodes.buildPcsdRunningGoal,
     cluster.buildDefaultClusterRemovedGoal,
     ...membership,
     cluster.buildClusterStartedGoal,
     cluster.buildClusterEnabledGoal,
     cluster.buildNodesOnlineGoal,
-    cluster.buildTimeoutsSetGoal,
+    cluster.buildCorosyncTimeoutsGoal,
     buildSecondRingPresentGoals,
     buildQuorumDevicePresentGoals,
     buildAgentAdoptedGoals,
@@ -63,7 +63,7 @@ export function listGoals(context: RegionContext): Goal[] {
     configuration.buildResourceParametersSetGoal,
     buildRegionHealthyGoal,
     ...(context.adoption === undefined ? [buildDatabasesPresentGoal] : []),
-    server.buildSettingsInForceGoal,
+    server.buildNoPendingRestartGoal,
     buildMonitoringRunningGoals,
     buildJobsInstalledGoal,
   ];
@@ -80,15 +80,15 @@ function selectStartingPointGoals({ adoption, replaced }: RegionContext): Starti
   const goals: StartingPointGoals = {
     instance: [buildInstanceInitialisedGoal],
     copies: [postgres.buildStandbysClonedGoal],
-    handover: [postgres.buildServersManagedByClusterGoal],
+    handover: [postgres.buildNoUnmanagedServerGoal],
     membership: [cluster.buildNodesAuthenticatedGoal, cluster.buildClusterCreatedGoal],
     configured: [configuration.buildResourcesConfiguredGoal],
   };
-  // Adopted servers have their data already, so no goal may create or copy an instance.
+  // Adopted servers have their data already, so the goals that create or copy an instance are left out.
   if (adoption !== undefined) return { ...goals, instance: [], copies: [] };
   if (replaced === undefined) return goals;
-  // During a replacement the region serves clients, so no goal may start or stop a server. The fence device must be configured for the new
-  // machine before that machine joins the cluster.
+  // During a replacement the region serves clients, so the goals that start or stop a server are left out. The fence device must be
+  // configured for the new machine before that machine joins the cluster.
   return {
     instance: [],
     copies: [(context) => buildReplacementClonedGoal(context, replaced)],

@@ -2,19 +2,19 @@
 import type { RegionContext } from '../context.ts';
 import type { Facts, HostFacts } from '../look/facts.ts';
 import { listTimeoutFindings } from './findings/agent.ts';
-import { listAccessFindings } from './findings/access.ts';
+import { listManualAccessNotes } from './findings/access.ts';
 import { listAdoptionFindings } from './findings/adoption.ts';
 import { listStorageAndMountFindings } from './findings/provision.ts';
 import {
   listManualClusterFindings,
   listResourceIdFindings,
   listClusterFindings,
-  listConfigurationFindings,
+  listWrongAgentFindings,
 } from './findings/cluster.ts';
 import { listReplacementFindings } from './findings/replacement.ts';
 import { listDatabaseFindings } from './findings/databases.ts';
 import { listDataFindings, listSpaceFindings } from './findings/data.ts';
-import { listNameFindings, listPortFindings, listProbeFindings } from './findings/network.ts';
+import { listNameAndAddressFindings, listPortFindings, listProbeFindings } from './findings/network.ts';
 import { isRegionCluster } from '../plan/goals/cluster.ts';
 import { hasPostgresResource } from '../plan/cib/desired-configuration.ts';
 import type { PortResult } from '../look/port-test.ts';
@@ -42,7 +42,7 @@ export function listRegionFindings(context: RegionContext, { facts, probes, port
   if (foreign.length > 0) return foreign;
   return [
     ...hosts.flatMap(([host, found]) => [
-      ...listNameFindings(context.spec, host, found),
+      ...listNameAndAddressFindings(context.spec, host, found),
       ...listClusterFindings(context, host, { found, inUse: isInUse(host) }),
       ...listDataFindings(context, host, { found, inUse: isInUse(host), facts }),
       ...listStorageAndMountFindings(context, host, found),
@@ -52,7 +52,7 @@ export function listRegionFindings(context: RegionContext, { facts, probes, port
       const probe = probes[host];
       return [
         ...listProbeFindings(context.spec, host, { found, inUse, probe }),
-        ...listStarterFindings(context, host, probe),
+        ...listStartedElsewhereFindings(context, host, probe),
         ...listAutomaticUpdateFindings(context, host, probe),
         ...(found.data.state === 'ours' ? [] : listSourceFindings(context, host, probe?.source)),
         // The free space is not checked before bootstrap has created and mounted the storage.
@@ -65,8 +65,8 @@ export function listRegionFindings(context: RegionContext, { facts, probes, port
     }),
     ...listReplacementFindings(context, facts),
     ...listAdoptionFindings(context, facts, inUse),
-    ...listAccessFindings(context, facts),
-    ...(inUse ? [...listConfigurationFindings(context, facts), ...listTimeoutFindings(context, facts)] : []),
+    ...listManualAccessNotes(context, facts),
+    ...(inUse ? [...listWrongAgentFindings(context, facts), ...listTimeoutFindings(context, facts)] : []),
   ];
 }
 
@@ -76,7 +76,11 @@ const isStorageUnmounted = ({ storage }: HostFacts): boolean => storage !== unde
  * Returns a warning for each unit or cron line that starts PostgreSQL outside the cluster. The distribution's own unit and start.conf are
  * left out, because bootstrap disables that unit.
  */
-function listStarterFindings({ layout }: RegionContext, host: string, probe: HostProbe | undefined): Message[] {
+function listStartedElsewhereFindings(
+  { layout }: RegionContext,
+  host: string,
+  probe: HostProbe | undefined,
+): Message[] {
   return selectStartersForData(probe?.starters ?? [], layout.data)
     .filter(({ what }) => what !== layout.unit && !what.startsWith('/etc/postgresql/'))
     .map(({ what, command }) => ({ code: 'STARTED_ELSEWHERE', host, what, command }));

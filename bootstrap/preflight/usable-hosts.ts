@@ -1,7 +1,7 @@
 // Selects the hosts on which commands run as root, and derives paths and versions from their surveys.
 import { selectDialect } from '../../lib/pacemaker/dialect.ts';
-import { buildRegionContext, type Adoption, type RegionContext, type CfhaExecutable } from '../context.ts';
-import { buildNoServerFinding } from './findings/node-differences.ts';
+import { buildRegionContext, type AdoptionMode, type RegionContext, type CfhaExecutable } from '../context.ts';
+import { buildNoPostgresFinding } from './findings/node-differences.ts';
 import type { SurveyResult } from './findings/hosts.ts';
 import { findNodeLayout, selectServerVersion } from '../inventory/node-layout.ts';
 import type { Certificates } from '../certificates/certificate.ts';
@@ -27,7 +27,7 @@ type SurveyedRegionInput = {
   readonly executable: CfhaExecutable | undefined;
   readonly switchover?: boolean;
   readonly removeForeign?: boolean;
-  readonly adoption?: Adoption | undefined;
+  readonly adoption?: AdoptionMode | undefined;
   readonly replaced?: string | undefined;
 };
 
@@ -42,8 +42,8 @@ export function buildContextFromSurveys(
 }
 
 /**
- * Returns the nodes with the replaced node last. Bootstrap runs cluster-wide commands on the first node, and a new machine is not yet a
- * cluster member.
+ * Returns the nodes with the replaced node last. The new machine must not be first: bootstrap runs cluster-wide commands on the first node,
+ * and that machine is not yet a cluster member.
  */
 export function listNodesWithReplacedLast({
   spec,
@@ -59,6 +59,6 @@ export function findLayoutAndDialect(
 ): Pick<RegionContext, 'layout' | 'dialect'> | Message {
   const version = usable.length === 0 ? undefined : selectServerVersion(spec, usable);
   const [first] = usable;
-  if (first === undefined || version === undefined) return buildNoServerFinding(spec, usable);
+  if (first === undefined || version === undefined) return buildNoPostgresFinding(spec, usable);
   return { layout: findNodeLayout(spec, first, version), dialect: selectDialect(first.versions) };
 }

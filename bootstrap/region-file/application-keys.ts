@@ -2,7 +2,7 @@
 import { isNetwork } from '../../lib/host/network/address.ts';
 import { toList, toMapping, toText, type UntypedMapping } from './consistency/untyped-values.ts';
 
-/** Returns the region file with the keys that its application needs. Existing keys stay as they are. */
+/** Returns the region file with the keys added that the application in `postgres.application` needs. Existing keys stay as they are. */
 export function addApplicationKeys(file: unknown): unknown {
   const top = toMapping(file);
   const postgres = toMapping(top['postgres']);
@@ -54,20 +54,23 @@ export function addManageiqKeys(postgres: UntypedMapping): UntypedMapping {
 
 /**
  * Adds the keys of `defaults` that a mapping of the region file lacks. A value that is not a mapping is returned unchanged, so that the
- * schema reports it.
+ * validation reports its wrong type.
  */
 function addDefaults(mapping: unknown, defaults: UntypedMapping): unknown {
   return mapping === undefined || toMapping(mapping) === mapping ? { ...defaults, ...toMapping(mapping) } : mapping;
 }
 
 /**
- * Returns a list of the region file after `change` is applied. A value that is not a list is returned unchanged, so that the schema reports
- * it.
+ * Returns a list of the region file after `change` is applied. A missing list counts as empty. A value of another type is returned
+ * unchanged, so that the validation reports it.
  */
 function mapOptionalList(list: unknown, change: (list: readonly unknown[]) => unknown): unknown {
   return list === undefined || Array.isArray(list) ? change(toList(list)) : list;
 }
 
+/**
+ * Returns `postgres.roles` with `createdb: true` for the owner, unless the owner's entry sets `createdb`. Adds that entry if it is missing.
+ */
 function allowCreatedb(roles: readonly unknown[], owner: string): readonly unknown[] {
   const isOwner = (role: unknown) => toMapping(role)['name'] === owner;
   if (!roles.some(isOwner)) return [...roles, { name: owner, createdb: true }];

@@ -13,7 +13,7 @@ import {
   toText,
   toValidAddress,
   type UntypedMapping,
-  type NamedNode,
+  type UnvalidatedNode,
 } from './consistency/untyped-values.ts';
 import { findResourceIdProblems } from './consistency/resource-ids.ts';
 import { findRoleProblems } from './consistency/roles.ts';
@@ -24,7 +24,7 @@ import { hasTls, findTlsProblems } from './consistency/tls.ts';
 /** Returns all contradictions between keys of a region file. `file`: the parsed YAML, whose types are not checked yet. */
 export function findConsistencyProblems(file: unknown): Problem[] {
   const top = toMapping(file);
-  const nodes: NamedNode[] = toList(top['nodes']).map((node, index) => ({
+  const nodes: UnvalidatedNode[] = toList(top['nodes']).map((node, index) => ({
     index,
     name: toText(toMapping(node)['name']),
     address: toValidAddress(toMapping(node)['address']),
@@ -48,10 +48,10 @@ export function findConsistencyProblems(file: unknown): Problem[] {
     ...findArchiveProblems(toMapping(top['postgres'])),
     ...findBackupProblems(top),
     ...findAgentProblems(top),
-    ...findSlotProblems(toMapping(top['postgres'])),
+    ...findSlotSyncVersionProblems(toMapping(top['postgres'])),
     ...findSlotNameProblems(top, nodes),
     ...findSettingProblems(toMapping(top['postgres']), hasTls(top)),
-    ...findStandbyProblems(toMapping(toMapping(top['postgres'])['replication']), nodes.length),
+    ...findSynchronousStandbyProblems(toMapping(toMapping(top['postgres'])['replication']), nodes.length),
   ];
 }
 
@@ -59,7 +59,7 @@ export function findConsistencyProblems(file: unknown): Problem[] {
  * Returns a problem for each repeated name or address. Names are compared case-insensitively, as in Pacemaker. Different spellings of one
  * IPv6 address count as a repetition.
  */
-function findRepeatedNodeProblems(nodes: readonly NamedNode[], key: 'name' | 'address'): Problem[] {
+function findRepeatedNodeProblems(nodes: readonly UnvalidatedNode[], key: 'name' | 'address'): Problem[] {
   const isSame = { name: isSameNode, address: isSameAddress }[key];
   return nodes.flatMap((node) => {
     const before = nodes.find((other) => other.index < node.index && isSame(other[key] ?? '', node[key] ?? ''));
@@ -74,7 +74,7 @@ function findRepeatedNodeProblems(nodes: readonly NamedNode[], key: 'name' | 'ad
   });
 }
 
-/** Checks that `postgres.version` is set if the file has `packages: install`. Without a version, each run could install another version. */
+/** Checks that `postgres.version` is set if the file has `packages: install`. Otherwise two runs could install different versions. */
 function findPackageProblems(top: UntypedMapping): Problem[] {
   if (top['packages'] !== 'install' || toMapping(top['postgres'])['version'] !== undefined) return [];
   return [
@@ -104,7 +104,10 @@ function findArchiveProblems(postgres: UntypedMapping): Problem[] {
   ];
 }
 
-/** Checks that `postgres.archive` fits the backup tool: cfha needs `directory`, and pgBackRest and Barman need `archive_command`. */
+/**
+ * Checks that `postgres.archive` fits the backup tool: cfha's own backups need `directory`, while pgBackRest and Barman need
+ * `archive_command`.
+ */
 function findBackupProblems(top: UntypedMapping): Problem[] {
   if (top['backup'] === undefined) return [];
   const backup = toMapping(top['backup']);
@@ -129,7 +132,7 @@ function findBackupProblems(top: UntypedMapping): Problem[] {
 }
 
 /** Checks the names of the replication slots that the agent derives from the node names. A slot name can have at most 63 characters. */
-function findSlotNameProblems(top: UntypedMapping, nodes: readonly NamedNode[]): Problem[] {
+function findSlotNameProblems(top: UntypedMapping, nodes: readonly UnvalidatedNode[]): Problem[] {
   const postgres = toMapping(top['postgres']);
   const isSynchronised = toMapping(postgres['replication'])['logical_slots'] === 'synchronised';
   const parameters = { ...toMapping(postgres['parameters']), ...toMapping(toMapping(top['agent'])['parameters']) };
@@ -156,7 +159,7 @@ function findSlotNameProblems(top: UntypedMapping, nodes: readonly NamedNode[]):
  * Checks that `logical_slots: synchronised` is used only with PostgreSQL 17 or later. Earlier versions would not start with the settings
  * for slot synchronisation.
  */
-function findSlotProblems(postgres: UntypedMapping): Problem[] {
+function findSlotSyncVersionProblems(postgres: UntypedMapping): Problem[] {
   const wanted = toMapping(postgres['replication'])['logical_slots'] === 'synchronised';
   const { version } = postgres;
   if (!wanted || (typeof version === 'number' && version >= 17)) return [];
@@ -165,7 +168,7 @@ function findSlotProblems(postgres: UntypedMapping): Problem[] {
 }
 
 /** Checks that `synchronous_standbys` is used only with `mode: sync`, and is not more than the number of standbys. */
-function findStandbyProblems(replication: UntypedMapping, nodes: number): Problem[] {
+function findSynchronousStandbyProblems(replication: UntypedMapping, nodes: number): Problem[] {
   const given = replication['synchronous_standbys'];
   if (typeof given !== 'number') return [];
   const path = 'postgres.replication.synchronous_standbys';

@@ -5,7 +5,7 @@ import type { Output } from '../../lib/host/terminal.ts';
 import { createPrinter } from '../apply/printer.ts';
 import { parseRegionFile, type RegionFile } from './region-file.ts';
 
-const noSecrets = { fromEnvironment: () => 'not used', ask: () => 'not used' };
+const dummySecretInput = { fromEnvironment: () => 'not used', ask: () => 'not used' };
 
 /** Returns the parsed region file. If the file is unreadable or invalid, prints its problems and returns undefined. */
 export function readFileWithoutPasswords(file: string, output: Output): Omit<RegionFile, 'passwords'> | undefined {
@@ -14,7 +14,7 @@ export function readFileWithoutPasswords(file: string, output: Output): Omit<Reg
     output.err(`cfha: ${file} ${text.problem}\n`);
     return undefined;
   }
-  const read = parseRegionFile(text.text, dirname(resolve(file)), noSecrets);
+  const read = parseRegionFile(text.text, dirname(resolve(file)), dummySecretInput);
   if (!('problems' in read)) return read;
   createPrinter({ ...output, json: false }).problems(file, read.problems);
   return undefined;

@@ -1,5 +1,5 @@
-// Reads the passwords of a region file from files, environment variables and the terminal, and checks that the ssh and TLS files that it
-// names are readable.
+// Reads the passwords of a region file from files, environment variables and the terminal. Also checks that the ssh and TLS files named in
+// the region file are readable.
 import { resolveConfiguredPath, readPrivateFile, readSmallFile } from '../../lib/host/files/transfer.ts';
 import type { SecretInput } from '../../lib/host/secret-input.ts';
 import { formatKeyPath, findValueAt, type Problem } from '../../lib/config-file/yaml-file.ts';
@@ -39,7 +39,7 @@ const sshFileKeys = [
 ] as const;
 
 /** Returns the key paths of `ca`, `cert` and `key` in each `nodes[].tls`. */
-function listCertificatePaths(file: unknown): readonly KeyPath[] {
+function listCertificateKeyPaths(file: unknown): readonly KeyPath[] {
   const nodes = findValueAt(file, ['nodes']);
   return (Array.isArray(nodes) ? nodes : []).flatMap((_, i) =>
     ['ca', 'cert', 'key'].map((name) => ['nodes', i, 'tls', name]),
@@ -47,7 +47,7 @@ function listCertificatePaths(file: unknown): readonly KeyPath[] {
 }
 
 /** Returns the name of each fence device, with the key path of its password in the region file. */
-function listDevicePasswords(file: unknown): readonly (readonly [name: string, path: KeyPath])[] {
+function listDevicePasswordKeys(file: unknown): readonly (readonly [name: string, path: KeyPath])[] {
   const devices = findValueAt(file, ['fencing', 'devices']);
   if (!Array.isArray(devices)) return [[singleDeviceName, singleDevicePasswordPath]];
   return devices.map((_, i) => [String(findValueAt(file, ['fencing', 'devices', i, 'name'])), devicePasswordPath(i)]);
@@ -82,11 +82,11 @@ export function readSecrets(file: unknown, folder: string, here: SecretInput): S
     else if ('problem' in read) problems.push({ ...read.problem, path: `${key}.${read.problem.path}` });
     else found.set(key, read.text);
   };
-  const devices = listDevicePasswords(file);
+  const devices = listDevicePasswordKeys(file);
   const roles = listRolePasswordKeys(file);
   for (const path of [...[...devices, ...roles].map(([, where]) => where), ...Object.values(secretPaths)]) secret(path);
   problems.push(
-    ...[...sshFileKeys, ...listCertificatePaths(file)].flatMap((path) =>
+    ...[...sshFileKeys, ...listCertificateKeyPaths(file)].flatMap((path) =>
       findUnreadableFileProblems(file, path, folder),
     ),
   );
@@ -95,7 +95,7 @@ export function readSecrets(file: unknown, folder: string, here: SecretInput): S
     Object.fromEntries(all.flatMap(([name, path]) => (found.has(formatKeyPath(path)) ? [[name, taken(path)]] : [])));
   const passwords = () => {
     for (const key of toAsk) {
-      const text = checkPassword(here.ask(key) ?? '');
+      const text = parsePassword(here.ask(key) ?? '');
       if (typeof text !== 'string') {
         const expected = 'a password, typed at a terminal';
         return { problem: { path: `${key}.prompt`, given: 'no usable password', expected } };
@@ -125,7 +125,7 @@ type SecretSource = Readonly<Record<string, unknown>>;
 
 type SingleSecretResult = { readonly text: string } | { readonly ask: true } | { readonly problem: Problem };
 
-/** Reads a password from its file or environment variable. Returns `ask` if the password must be typed at the terminal. */
+/** Reads a password from its file or environment variable. Returns `{ ask: true }` if the password must be typed at the terminal. */
 function readSecret({ file, env, prompt }: SecretSource, folder: string, here: SecretInput): SingleSecretResult {
   if (typeof file === 'string' && file !== '') return readSecretFile(file, folder);
   if (typeof env === 'string') return readSecretVariable(env, here);
@@ -134,14 +134,14 @@ function readSecret({ file, env, prompt }: SecretSource, folder: string, here: S
 
 function readSecretFile(file: string, folder: string): SingleSecretResult {
   const read = readPrivateFile(resolveConfiguredPath(folder, file));
-  const text: UnusableSecret | string = 'problem' in read ? read : checkPassword(read.text);
+  const text: UnusableSecret | string = 'problem' in read ? read : parsePassword(read.text);
   if (typeof text === 'string') return { text };
   const expected = text.expected ?? 'a readable file with the password alone on one line';
   return { problem: { path: 'file', given: `"${file}", which ${text.problem}`, expected } };
 }
 
 function readSecretVariable(env: string, here: SecretInput): SingleSecretResult {
-  const text = checkPassword(here.fromEnvironment(env) ?? '');
+  const text = parsePassword(here.fromEnvironment(env) ?? '');
   if (typeof text === 'string') return { text };
   const expected = 'an environment variable with the password (sudo removes environment variables)';
   return { problem: { path: 'env', given: `${env}, which ${text.problem}`, expected } };
@@ -159,7 +159,8 @@ function findUnreadableFileProblems(file: unknown, path: KeyPath, folder: string
   return [{ path: formatKeyPath(path), given: `"${named}", which ${read.problem}`, expected }];
 }
 
-function checkPassword(text: string): string | { problem: string } {
+/** Returns the password without its final line break, or the reason why the text cannot be a password. */
+function parsePassword(text: string): string | { problem: string } {
   const password = text.replace(/\r?\n$/, '');
   if (password.trim() === '') return { problem: 'is empty' };
   if (/[\n\r\0]/.test(password)) return { problem: 'has more than one line' };

@@ -2,7 +2,7 @@
 // declarations.
 import type * as z from 'zod';
 import { preflightWarnings } from '../messages/messages.ts';
-import { isNamedAddress } from './schema/access.ts';
+import { isHostNameOrDomain } from './schema/access.ts';
 import { agentSchema } from './schema/agent.ts';
 import { fencingSchema } from './schema/fencing.ts';
 import { address, hostName, network, nodeName, prefix, virtualIp } from '../../lib/config-file/network-values.ts';
@@ -260,7 +260,7 @@ export function usesTls({ tls, nodes }: RegionSpec): boolean {
 }
 
 /** Returns the hosts whose names every node must resolve. corosync-qdevice connects to the quorum device's host by its name. */
-export function listNamedHosts({
+export function listHostsToResolve({
   nodes,
   quorum,
 }: RegionSpec): readonly { readonly name: string; readonly address: string }[] {
@@ -270,9 +270,9 @@ export function listNamedHosts({
 /**
  * Returns the host names in `postgres.access`. A domain, which begins with a dot, is left out, because it does not resolve to an address.
  */
-export function listClientNames({ postgres }: RegionSpec): readonly string[] {
+export function listClientHostNames({ postgres }: RegionSpec): readonly string[] {
   return postgres.access.flatMap(({ address = 'all' }) =>
-    isNamedAddress(address) && !address.startsWith('.') ? [address] : [],
+    isHostNameOrDomain(address) && !address.startsWith('.') ? [address] : [],
   );
 }
 

@@ -38,6 +38,9 @@ export function addExplainCommand(program: Argv, { terminal, environment, exitWi
   );
 }
 
+/**
+ * Prints the documentation of the message whose code is `word`, and returns the exit code. Returns undefined if `word` resembles no code.
+ */
 async function explainMessage(word: string, json: boolean, output: Output): Promise<number | undefined> {
   const { explainCode } = await import('../../operate/messages/documented-message.ts');
   const { documentedMessages: messages } = await import('../message-list.ts');

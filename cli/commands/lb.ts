@@ -61,7 +61,7 @@ type BalancerArguments = {
 };
 
 async function printConfiguration(options: BalancerArguments, output: Output): Promise<0 | 2> {
-  const problem = findInvalidOption(options);
+  const problem = findOptionProblem(options);
   if (problem !== undefined) {
     output.err(`cfha: ${problem}\n`);
     return 2;
@@ -109,17 +109,17 @@ async function formatConfiguration(
 }
 
 /** Returns the first invalid option and its expected value; undefined if all are valid. */
-function findInvalidOption(options: BalancerArguments): string | undefined {
+function findOptionProblem(options: BalancerArguments): string | undefined {
   const { healthPort = 8008, appliance, device } = options;
   const wrong = appliance.find((each) => !isAddress(each));
   if (wrong !== undefined) return `--appliance ${wrong} is not an IP address, such as 10.0.0.21`;
   if (!Number.isInteger(healthPort) || healthPort < 1 || healthPort > 65535)
     return '--health-port must be a whole number from 1 to 65535';
   if (!/^[\w.:-]{1,15}$/.test(device)) return `--device ${device} is not the name of a network device, such as eth0`;
-  return options.program === 'keepalived' ? findInvalidAddress(options.address) : undefined;
+  return options.program === 'keepalived' ? findKeepalivedAddressProblem(options.address) : undefined;
 }
 
-function findInvalidAddress(address = ''): string | undefined {
+function findKeepalivedAddressProblem(address = ''): string | undefined {
   const [host = '', prefix = ''] = address.split('/');
   return isAddress(host) && /^\d{1,3}$/.test(prefix)
     ? undefined

@@ -3,13 +3,13 @@ import type { Argv } from 'yargs';
 import type { CommandContext } from '../context.ts';
 import { formatExitCodes } from '../help.ts';
 
-/** Adds `cfha serve`. The command does not call `terminal()`, so that Ctrl-C ends the process at once. */
+/** Adds `cfha serve`. The command does not call `terminal()`, because after that call Ctrl-C would no longer end the process at once. */
 export function addServeCommand(program: Argv, { output, exitWith }: CommandContext): Argv {
   return program.command(
     'serve',
     'Serve the health endpoint: HTTP answers for load balancers and monitoring',
     (command) =>
-      addServerOptions(addTlsOptions(addEndpointOptions(command)))
+      addPostgresConnectionOptions(addTlsOptions(addEndpointOptions(command)))
         .option('sql', {
           type: 'boolean',
           default: false,
@@ -87,7 +87,7 @@ function addTlsOptions<T>(command: Argv<T>) {
     });
 }
 
-function addServerOptions<T>(command: Argv<T>) {
+function addPostgresConnectionOptions<T>(command: Argv<T>) {
   return command
     .option('socket', {
       type: 'string',

@@ -3,7 +3,7 @@ import type { Argv } from 'yargs';
 import type { DrillTerminal } from '../../verify/drills/terminal.ts';
 import type { CommandContext } from '../context.ts';
 import { formatExitCodes, resourceOption } from '../help.ts';
-import { addDrillOptions, parseSeconds, addReportOptions } from '../verify-options.ts';
+import { addDrillOptions, parseSeconds, addStaticAndReportOptions } from '../verify-options.ts';
 import { printFromReportArchive } from '../report-file.ts';
 
 export function addVerifyCommand(program: Argv, { terminal, output, exitWith }: CommandContext): Argv {
@@ -11,7 +11,7 @@ export function addVerifyCommand(program: Argv, { terminal, output, exitWith }: 
     'verify [file]',
     'Test the failover of a region: by static checks, and by drills that cause failures and undo them',
     (command) =>
-      addDrillOptions(addReportOptions(command))
+      addDrillOptions(addStaticAndReportOptions(command))
         .positional('file', {
           type: 'string',
           describe: 'Region file, or an archive of cfha report; without a file, --static checks this node alone',

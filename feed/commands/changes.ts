@@ -4,11 +4,11 @@ import { askToContinue, runReportingErrors, type Terminal } from '../../lib/host
 import { getSubscriptionName, type FeedFile } from '../file/feed-file.ts';
 import { readFeedFacts, type FeedFacts } from '../look/feed-facts.ts';
 import { readStreams } from '../look/stream-facts.ts';
-import { planDropWithoutSlot, planRemoval, planEnableOrDisable } from '../rules/steps/change-steps.ts';
+import { planDropWithoutSlot, planFeedRemoval, planEnableOrDisable } from '../rules/steps/change-steps.ts';
 import { findSubscription } from '../rules/facts.ts';
 import type { Step } from '../rules/steps/init-steps.ts';
 import { findSchemaDifferences } from '../rules/schema-differences.ts';
-import { judgeStream } from '../rules/stream.ts';
+import { computeFeedStatus } from '../rules/stream.ts';
 import { formatRetention } from '../rules/stream-text.ts';
 import {
   createReporter,
@@ -21,18 +21,19 @@ import {
 
 export type ChangeOptions = FeedOptions & { readonly yes: boolean };
 
-/** Disables the subscriptions, and shows how long the regions can retain their WAL. Returns the exit code of `runChange`. */
+/** Disables the subscriptions, and shows how long the regions can retain their WAL. Returns the exit code of `confirmAndRunPlan`. */
 export function feedPauseCommand(options: ChangeOptions, terminal: Terminal): Promise<number> {
-  return runChange(options, terminal, async (file) => {
+  return confirmAndRunPlan(options, terminal, async (file) => {
     const streams = await readStreams(file);
-    for (const feed of streams.map(judgeStream)) terminal.err(`region ${feed.region}: ${formatRetention(feed)}\n`);
+    for (const feed of streams.map(computeFeedStatus))
+      terminal.err(`region ${feed.region}: ${formatRetention(feed)}\n`);
     return planEnableOrDisableAll(file, await readFeedFacts(file, []), false);
   });
 }
 
 /** Enables the subscriptions, unless a schema difference between a region and the global database would stop a feed. */
 export function feedResumeCommand(options: ChangeOptions, terminal: Terminal): Promise<number> {
-  return runChange(options, terminal, async (file) => {
+  return confirmAndRunPlan(options, terminal, async (file) => {
     const facts = await readFeedFacts(file, []);
     const fatal = facts.candidates.flatMap(({ number, tables }) =>
       findSchemaDifferences(tables, facts.global.tables)
@@ -51,7 +52,7 @@ export type RemoveOptions = ChangeOptions & {
 };
 
 export function feedRemoveCommand(options: RemoveOptions, terminal: Terminal): Promise<number> {
-  return runChange(options, terminal, async (file) => {
+  return confirmAndRunPlan(options, terminal, async (file) => {
     const facts = await readFeedFacts(file, []);
     const readErrors = Object.entries(facts.readErrors);
     if (readErrors.length > 0 && !options.abandonSlots)
@@ -60,7 +61,7 @@ export function feedRemoveCommand(options: RemoveOptions, terminal: Terminal): P
       };
     return file.spec.regions.flatMap((region) => {
       const candidate = facts.candidates.find(({ number }) => number === region.number);
-      if (candidate !== undefined) return planRemoval(candidate, facts.global);
+      if (candidate !== undefined) return planFeedRemoval(candidate, facts.global);
       const subscription = findSubscription(facts.global, getSubscriptionName(region));
       return subscription === undefined ? [] : planDropWithoutSlot(region.number, subscription);
     });
@@ -80,8 +81,11 @@ function planEnableOrDisableAll(file: FeedFile, { global }: FeedFacts, enabled: 
 /** The steps of a command, or the reason why the command refuses to change anything. */
 export type Plan = readonly Step[] | { readonly refused: string };
 
-/** Returns the exit code. 0: done, or nothing to do; 1: failed; 2: refused, nothing was changed; 130: interrupted. */
-export async function runChange(
+/**
+ * Prints the steps of `plan`, asks for confirmation, and performs them. Returns the exit code. 0: done, or nothing to do; 1: failed; 2:
+ * refused, nothing was changed; 130: interrupted.
+ */
+export async function confirmAndRunPlan(
   options: ChangeOptions,
   terminal: Terminal,
   plan: (file: FeedFile, io: CommandIo) => Promise<Plan>,

@@ -1,27 +1,27 @@
 // cfha feed apply-ddl: runs DDL in each region, then in the global database. A region commits the DDL only after the global database has
 // received all rows with the old table definition. Once the DDL has run in the global database, rows with the old definition could not be
-// applied there. Rows with the new definition wait in the region's WAL.
+// applied there. Rows with the new definition wait in the region's WAL until the global database has that definition too.
 import { readSmallFile } from '../../lib/host/files/transfer.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { askToContinue, runReportingErrors, type Terminal } from '../../lib/host/terminal.ts';
 import type { Session } from '../../lib/postgres/client/session.ts';
 import { getSubscriptionName, type FeedFile } from '../file/feed-file.ts';
 import type { RegionSpec } from '../file/schema.ts';
-import { waitForConfirmation } from '../look/comparison.ts';
+import { waitForFeedCatchUp } from '../look/comparison.ts';
 import { withSession, type Login } from '../look/connections.ts';
 import { buildGlobalLogin, buildRegionLogin } from '../look/feed-facts.ts';
 import { readStreams } from '../look/stream-facts.ts';
-import { judgeStream, type StreamFacts } from '../rules/stream.ts';
+import { computeFeedStatus, type StreamFacts } from '../rules/stream.ts';
 import type { ChangeOptions } from './changes.ts';
 import { createReporter, openFeedFile, type CommandIo } from './feed-command.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { readGlobalFacts } from '../look/global-facts.ts';
-import { formatRecordSql } from '../rules/continuity.ts';
+import { formatWriteRecordSql } from '../rules/continuity.ts';
 
 type DdlOptions = Omit<ChangeOptions, 'regions'> & {
   /** The path of the file with the statements. */
   readonly sql: string;
-  /** The regions in which an earlier run has already executed the statements. */
+  /** The numbers of the regions in which an earlier run of the command has already executed the statements. */
   readonly done: readonly number[];
 };
 
@@ -42,7 +42,7 @@ export async function feedApplyDdlCommand(options: DdlOptions, terminal: Termina
   const io = { ...terminal, report: createReporter(options.json, terminal) };
   return runReportingErrors(terminal, async () => {
     const streams = (await readStreams(file)).filter(({ region }) => !options.done.includes(region));
-    const halted = streams.map(judgeStream).find(({ state }) => state !== 'streaming');
+    const halted = streams.map(computeFeedStatus).find(({ state }) => state !== 'streaming');
     if (halted !== undefined)
       return refuse(`the feed of region ${halted.region} is in the state ${halted.state}: see cfha feed status`);
     const order = [...streams.map(({ region }) => `region ${region}`), 'the global database'].join(', then in ');
@@ -53,10 +53,10 @@ export async function feedApplyDdlCommand(options: DdlOptions, terminal: Termina
   });
 }
 
-type Change = { readonly file: FeedFile; readonly sql: string; readonly streams: readonly StreamFacts[] };
+type DdlChange = { readonly file: FeedFile; readonly sql: string; readonly streams: readonly StreamFacts[] };
 
 async function applyDdlToAllDatabases(
-  change: Change,
+  change: DdlChange,
   done: number[],
   { report, err, stopping }: CommandIo,
 ): Promise<0 | 130> {
@@ -94,20 +94,20 @@ async function markFeedsIncomplete(global: Session, { spec }: FeedFile): Promise
   const cause = `apply-ddl at ${new Date(timeOfDayMs()).toISOString()}`;
   for (const { name, record } of (await readGlobalFacts(global)).subscriptions)
     if (record !== undefined && spec.regions.map(getSubscriptionName).includes(name))
-      await global.query(formatRecordSql(name, { ...record, isCompared: false, cause }));
+      await global.query(formatWriteRecordSql(name, { ...record, isCompared: false, cause }));
 }
 
 /** How long a region waits for the global database to catch up, in ms, while holding the locks on the altered tables. */
 const maxWaitWithLocksMs = 15_000;
 
-async function applyDdlToRegion({ file, sql, streams }: Change, region: RegionSpec): Promise<void> {
+async function applyDdlToRegion({ file, sql, streams }: DdlChange, region: RegionSpec): Promise<void> {
   const login = buildRegionLogin(file, region);
   const slot = streams.find((one) => one.region === region.number)?.subscriber?.slot ?? '';
   await withSession(login, async (observer) => {
     const feed = { region: observer, slot, number: region.number };
-    await waitForConfirmation(feed);
+    await waitForFeedCatchUp(feed);
     await executeStatements(login, sql, async (session) => {
-      await waitForConfirmation(feed, maxWaitWithLocksMs);
+      await waitForFeedCatchUp(feed, maxWaitWithLocksMs);
       await session.query('commit');
     });
   });
@@ -117,7 +117,7 @@ async function applyDdlToRegion({ file, sql, streams }: Change, region: RegionSp
 async function tryInGlobalDatabase(file: FeedFile, sql: string): Promise<string | undefined> {
   try {
     await executeStatements(buildGlobalLogin(file), sql, async (session) => {
-      const [row] = await session.query(changedRowsSql);
+      const [row] = await session.query(hasChangedRowsSql);
       if (row?.['changed'] === true)
         throw new OperationalError(
           'the statements change rows, which the feed would change a second time. Run such statements only in the regions',
@@ -132,12 +132,12 @@ async function tryInGlobalDatabase(file: FeedFile, sql: string): Promise<string 
 }
 
 // A table rewrite does not count as a change of rows: PostgreSQL counts those rows for a temporary table with another OID.
-const changedRowsSql = `select exists (select from pg_stat_xact_user_tables
+const hasChangedRowsSql = `select exists (select from pg_stat_xact_user_tables
  where n_tup_ins + n_tup_upd + n_tup_del > 0 and relid in (select srrelid from pg_subscription_rel)) as changed`;
 
 // A superuser switches to the role that owns the database, so that new tables belong to the application.
 // EXECUTE raises an error if the statements contain COMMIT, so they cannot end the transaction.
-const executionSql = `do $do$ declare statements text := current_setting('cfha.ddl'); begin
+const executeDdlSql = `do $do$ declare statements text := current_setting('cfha.ddl'); begin
  perform set_config('role', pg_get_userbyid(datdba), true) from pg_database where datname = current_database() and current_setting('is_superuser') = 'on';
  set local lock_timeout = '10s';
  set local search_path = public;
@@ -151,7 +151,7 @@ function executeStatements(login: Login, sql: string, end: (session: Session) =>
   return withSession({ ...login, timeoutMs: 3_600_000 }, async (session) => {
     await session.query('begin');
     await session.query("select from set_config('cfha.ddl', $1, true)", [sql]);
-    await session.query(executionSql);
+    await session.query(executeDdlSql);
     return end(session);
   });
 }

@@ -36,7 +36,10 @@ export function openFeedFile(
   return { ...read, spec: { ...read.spec, regions: chosen } };
 }
 
-/** The time limit of a step's statement, in ms. Creating a slot waits for the region’s running transactions, and a DELETE may take long. */
+/**
+ * The time limit of a step's statement, in ms. The limit is high, because creating a slot waits for the region’s running transactions, and
+ * a DELETE may be slow.
+ */
 const stepTimeoutMs = 3_600_000;
 
 export type CommandIo = Pick<Terminal, 'err' | 'stopping'> & { readonly report: ReturnType<typeof createReporter> };

@@ -1,7 +1,7 @@
 // cfha feed init: checks all databases, prints the plan, creates what is missing, and waits for the initial copy.
 import { askToContinue, runReportingErrors, type Terminal } from '../../lib/host/terminal.ts';
 import type { FeedFile } from '../file/feed-file.ts';
-import { buildSecrets, readAdditionCandidate, readFeedFacts, type FeedFacts } from '../look/feed-facts.ts';
+import { buildSecrets, readTableAdditions, readFeedFacts, type FeedFacts } from '../look/feed-facts.ts';
 import { findSubscription } from '../rules/facts.ts';
 import {
   findAdditionProblems,
@@ -11,7 +11,7 @@ import {
   type CandidateRegion,
   type Finding,
 } from '../rules/findings.ts';
-import { planFeed, planFirstRecord, type Step } from '../rules/steps/init-steps.ts';
+import { planFeedSetup, planFirstRecord, type Step } from '../rules/steps/init-steps.ts';
 import { planTableChanges } from '../rules/steps/table-changes.ts';
 import { waitForInitialCopies } from './copies.ts';
 import { createReporter, openFeedFile, performSteps, printPlan, type FeedOptions } from './feed-command.ts';
@@ -39,7 +39,7 @@ export async function feedInitCommand(options: InitOptions, terminal: Terminal):
       terminal.err('cfha: the feed cannot be created; nothing was changed\n');
       return 2;
     }
-    const steps = [...planSteps(file, facts), ...planAdditions(facts, additions)];
+    const steps = [...planAllFeeds(file, facts), ...planAdditions(facts, additions)];
     printPlan(steps, 'Everything exists already.', io);
     if (options.plan) return 0;
     if (steps.length > 0 && !(await askToContinue(options.yes, terminal, 'These steps change the databases.')))
@@ -49,10 +49,10 @@ export async function feedInitCommand(options: InitOptions, terminal: Terminal):
   });
 }
 
-/** Returns the regions of existing feeds, each with the tables that its publication lacks. */
+/** Returns the regions whose subscription is enabled, each with only the tables that its publication lacks. */
 async function readAdditions(file: FeedFile, facts: FeedFacts): Promise<readonly CandidateRegion[]> {
   const existing = facts.candidates.filter((one) => findSubscription(facts.global, one.name)?.isEnabled === true);
-  return Promise.all(existing.map((one) => readAdditionCandidate(file, facts, one)));
+  return Promise.all(existing.map((one) => readTableAdditions(file, facts, one)));
 }
 
 function listFindings(
@@ -78,12 +78,15 @@ function listFindings(
   ];
 }
 
-function planSteps(file: FeedFile, { global, candidates }: FeedFacts): readonly Step[] {
+function planAllFeeds(file: FeedFile, { global, candidates }: FeedFacts): readonly Step[] {
   return file.spec.regions.flatMap((region) => {
     const candidate = candidates.find(({ number }) => number === region.number);
     return candidate === undefined
       ? []
-      : [...planFeed(candidate, global, buildSecrets(file, region, global)), ...planFirstRecord(candidate, global)];
+      : [
+          ...planFeedSetup(candidate, global, buildSecrets(file, region, global)),
+          ...planFirstRecord(candidate, global),
+        ];
   });
 }
 

@@ -1,10 +1,10 @@
 // Updates the `FeedRecord` before and after a repair. A repair copies rows from the region's primary, and the region's standbys may still
 // lack those rows. So the feed counts as incomplete until the subscription has confirmed a WAL message that cfha writes after the repair.
-// The commit of that message waits for the region's standbys.
+// The commit of that message waits for the region's synchronous standbys, which then also have the copied rows.
 import { OperationalError } from '../../lib/host/processes/exec.ts';
-import { waitForConfirmation, type ComparedFeed } from '../look/comparison.ts';
+import { waitForFeedCatchUp, type ComparedFeed } from '../look/comparison.ts';
 import { readGlobalFacts } from '../look/global-facts.ts';
-import { createFeedRecord, formatRecordSql, type FeedRecord } from '../rules/continuity.ts';
+import { createFeedRecord, formatWriteRecordSql, type FeedRecord } from '../rules/continuity.ts';
 import { confirmsBeforeStandbys, findSubscription, type GlobalFacts } from '../rules/facts.ts';
 import type { CandidateRegion } from '../rules/findings.ts';
 
@@ -14,20 +14,20 @@ export async function beginRepair(
   { name }: CandidateRegion,
 ): Promise<FeedRecord | undefined> {
   const record = findSubscription(await readGlobalFacts(global), name)?.record;
-  if (record !== undefined) await global.query(formatRecordSql(name, { ...record, isCompared: false }));
+  if (record !== undefined) await global.query(formatWriteRecordSql(name, { ...record, isCompared: false }));
   return record;
 }
 
 /** `record`: the result of `beginRepair`. `isWhole`: all tables were compared. */
-type Repair = { readonly record: FeedRecord | undefined; readonly isWhole: boolean };
+type RepairState = { readonly record: FeedRecord | undefined; readonly isWhole: boolean };
 
 /**
- * Records that the feed is complete. After a repair of only some tables, restores the former record instead. Throws `OperationalError` if
- * `skip` or `apply-ddl` has changed the record during the repair.
+ * Records that the feed is complete. After a repair of only some tables, restores the record from before the repair instead. Throws
+ * `OperationalError` if `skip` or `apply-ddl` has changed the record during the repair.
  */
-export async function endRepair(feed: ComparedFeed, region: CandidateRegion, before: Repair): Promise<void> {
+export async function endRepair(feed: ComparedFeed, region: CandidateRegion, before: RepairState): Promise<void> {
   const { name } = region;
-  await waitForConfirmation(feed);
+  await waitForFeedCatchUp(feed);
   const global = await readGlobalFacts(feed.global);
   const record = findSubscription(global, name)?.record;
   if (record?.cause !== before.record?.cause)
@@ -35,7 +35,7 @@ export async function endRepair(feed: ComparedFeed, region: CandidateRegion, bef
       `region ${feed.number}: cfha feed skip or apply-ddl ran during the repair. Run the same command again`,
     );
   const next = before.isWhole ? createCompleteRecord(region, global) : before.record;
-  if (next !== undefined) await feed.global.query(formatRecordSql(name, next));
+  if (next !== undefined) await feed.global.query(formatWriteRecordSql(name, next));
 }
 
 function createCompleteRecord({ name, facts }: CandidateRegion, global: GlobalFacts): FeedRecord {

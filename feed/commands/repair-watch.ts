@@ -1,18 +1,21 @@
-// cfha feed repair --watch: repairs each feed that may lack rows, as after a failover of a region before PostgreSQL 17.
+// cfha feed repair --watch: repairs each feed that may lack rows, for example after a failover of a region with PostgreSQL 16 or older.
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { askToContinue, type Terminal } from '../../lib/host/terminal.ts';
 import type { FeedFile } from '../file/feed-file.ts';
 import { readStreams } from '../look/stream-facts.ts';
-import { findRepairObstacle } from '../rules/continuity.ts';
-import { judgeStream, buildContinuityFacts } from '../rules/stream.ts';
+import { findAutomaticRepairObstacle } from '../rules/continuity.ts';
+import { computeFeedStatus, buildContinuityFacts } from '../rules/stream.ts';
 import { createReporter, openFeedFile, type CommandIo } from './feed-command.ts';
-import { compareFeeds, DeletionLimitError, repairConsequences, type VerifyOptions } from './verify.ts';
+import { compareFeeds, DeletionLimitError, repairWarning, type VerifyOptions } from './verify.ts';
 import { repeatWork } from './watch.ts';
 
-/** Runs until a signal ends the process. The next run continues an interrupted repair. Returns 2 if the command is refused. */
+/**
+ * Runs until a signal ends the process. If the signal interrupts a repair, the next start of the command continues that repair. Returns 2
+ * if the command is refused.
+ */
 export async function feedRepairWatchCommand(options: VerifyOptions, seconds: number, terminal: Terminal): Promise<2> {
   const file = openFeedFile(options, terminal);
-  if (file === undefined || !(await askToContinue(options.yes, terminal, repairConsequences))) return 2;
+  if (file === undefined || !(await askToContinue(options.yes, terminal, repairWarning))) return 2;
   const io = { err: terminal.err, stopping: () => false, report: createReporter(options.json, terminal) };
   const regions = file.spec.regions.map(({ number }) => number);
   io.report('watch', { regions }, `checking the feeds of regions ${regions.join(', ')} every ${seconds} s`);
@@ -27,7 +30,7 @@ function createRepairAttempt(file: FeedFile, options: VerifyOptions, io: Command
   return async () => {
     const [stream] = await readStreams(file);
     if (stream?.subscriber === undefined || 'readError' in stream.publisher) return 0;
-    const { region, state, reason } = judgeStream(stream);
+    const { region, state, reason } = computeFeedStatus(stream);
     if (!['lost', 'incomplete'].includes(state)) {
       deletionRefusal = undefined;
       return 0;
@@ -35,7 +38,10 @@ function createRepairAttempt(file: FeedFile, options: VerifyOptions, io: Command
     throwOnRepairObstacle(
       region,
       deletionRefusal ??
-        findRepairObstacle(buildContinuityFacts(stream.subscriber, stream.publisher), stream.subscriber.isEnabled),
+        findAutomaticRepairObstacle(
+          buildContinuityFacts(stream.subscriber, stream.publisher),
+          stream.subscriber.isEnabled,
+        ),
     );
     io.report('gap', { region, state, reason }, `region ${region}: ${String(reason)}`);
     return compareFeeds(file, options, io).catch((error: unknown) => {

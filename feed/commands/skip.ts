@@ -8,12 +8,12 @@ import { readAppliedPosition, readNextTransaction, type Transaction } from '../l
 import { planSkip } from '../rules/steps/change-steps.ts';
 import { findSubscription, type Subscription } from '../rules/facts.ts';
 import type { Step } from '../rules/steps/init-steps.ts';
-import { runChange, type ChangeOptions, type Plan } from './changes.ts';
+import { confirmAndRunPlan, type ChangeOptions, type Plan } from './changes.ts';
 import type { CommandIo } from './feed-command.ts';
 
-/** Returns the exit code of `runChange`. */
+/** Returns the exit code of `confirmAndRunPlan`. */
 export function feedSkipCommand(options: ChangeOptions, terminal: Terminal): Promise<number> {
-  return runChange(options, terminal, (file, io) => planSkips(file, io));
+  return confirmAndRunPlan(options, terminal, (file, io) => planSkips(file, io));
 }
 
 async function planSkips(file: FeedFile, io: CommandIo): Promise<Plan> {

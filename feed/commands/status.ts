@@ -8,8 +8,8 @@ import { runReportingErrors, type Output } from '../../lib/host/terminal.ts';
 import { readStreams } from '../look/stream-facts.ts';
 import { formatBacklogPage } from '../picture/page.ts';
 import { addSamples, parseSamples } from '../picture/samples.ts';
-import { judgeStream, selectExitCode, type StreamFacts } from '../rules/stream.ts';
-import { formatFeed } from '../rules/stream-text.ts';
+import { computeFeedStatus, selectExitCode, type StreamFacts } from '../rules/stream.ts';
+import { formatFeedStatus } from '../rules/stream-text.ts';
 import { openFeedFile, type FeedOptions } from './feed-command.ts';
 import { createLogFormatter, repeatWork } from './watch.ts';
 
@@ -24,10 +24,11 @@ export async function feedStatusCommand(options: StatusOptions, output: Output):
   const file = openFeedFile(options, output);
   if (file === undefined) return 2;
   const { watch, html, json } = options;
-  const format = watch === undefined ? (stream: StreamFacts) => formatFeed(judgeStream(stream)) : createLogFormatter();
+  const format =
+    watch === undefined ? (stream: StreamFacts) => formatFeedStatus(computeFeedStatus(stream)) : createLogFormatter();
   const report = async (): Promise<number> => {
     const streams = await readStreams(file);
-    const feeds = streams.map(judgeStream);
+    const feeds = streams.map(computeFeedStatus);
     output.out(json ? `${JSON.stringify({ feeds })}\n` : streams.map(format).join(''));
     if (html !== undefined) updatePage(resolve(html), streams);
     return selectExitCode(feeds);
@@ -43,7 +44,7 @@ function updatePage(path: string, streams: readonly StreamFacts[]): void {
   const earlier = 'missing' in read ? [] : parseSamples('text' in read ? read.text : '');
   if (earlier === undefined)
     throw new OperationalError(`--html ${path} exists, but was not written by cfha feed status. Name another file`);
-  const page = formatBacklogPage(streams.map(judgeStream), addSamples(earlier, streams, timeOfDayMs()));
+  const page = formatBacklogPage(streams.map(computeFeedStatus), addSamples(earlier, streams, timeOfDayMs()));
   try {
     replaceFile(path, page, { uid: -1, gid: -1, mode: 0o644 });
   } catch (error) {

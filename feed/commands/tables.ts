@@ -2,11 +2,11 @@
 // feed file are not corrected.
 import { runReportingErrors, type Terminal } from '../../lib/host/terminal.ts';
 import type { FeedFile } from '../file/feed-file.ts';
-import { readAdditionCandidate, readFeedFacts, type FeedFacts } from '../look/feed-facts.ts';
+import { readTableAdditions, readFeedFacts, type FeedFacts } from '../look/feed-facts.ts';
 import { findSubscription } from '../rules/facts.ts';
 import { findAdditionProblems, formatFinding, type CandidateRegion } from '../rules/findings.ts';
 import { planTableChanges } from '../rules/steps/table-changes.ts';
-import { runChange, type ChangeOptions, type Plan } from './changes.ts';
+import { confirmAndRunPlan, type ChangeOptions, type Plan } from './changes.ts';
 import { waitForInitialCopies } from './copies.ts';
 import { createReporter, openFeedFile } from './feed-command.ts';
 
@@ -18,17 +18,17 @@ type AddOptions = TableOptions & {
 
 /**
  * Publishes a table in each region for which the feed file does not exclude it, and waits for the initial copy. Returns the exit code of
- * `runChange`.
+ * `confirmAndRunPlan`.
  */
 export async function feedAddTableCommand(options: AddOptions, terminal: Terminal): Promise<number> {
-  const code = await runChange(options, terminal, (file) => planAddition(file, options));
+  const code = await confirmAndRunPlan(options, terminal, (file) => planTableAddition(file, options));
   const file = code === 0 ? openFeedFile(options, terminal) : undefined;
   if (file === undefined) return code;
   const io = { ...terminal, report: createReporter(options.json, terminal) };
   return runReportingErrors(terminal, async () => waitForInitialCopies(file, await readFeedFacts(file, []), io));
 }
 
-async function planAddition(file: FeedFile, { table, replaceRegions }: AddOptions): Promise<Plan> {
+async function planTableAddition(file: FeedFile, { table, replaceRegions }: AddOptions): Promise<Plan> {
   const facts = await readFeedFacts(file, replaceRegions);
   const refused = findRefusal(facts, table);
   if (refused !== undefined) return { refused };
@@ -37,7 +37,7 @@ async function planAddition(file: FeedFile, { table, replaceRegions }: AddOption
     return { refused: `the feed file excludes the table ${table}. Change exclude_tables or exclude_presets first` };
   const additions = await Promise.all(
     facts.candidates.map((one) =>
-      readAdditionCandidate(file, facts, {
+      readTableAdditions(file, facts, {
         ...one,
         changes: { added: one.changes.added.filter(isChosen), removed: [] },
       }),
@@ -47,12 +47,12 @@ async function planAddition(file: FeedFile, { table, replaceRegions }: AddOption
     .flatMap((one) => findAdditionProblems(one, facts.global))
     .filter(({ level }) => level === 'error');
   if (errors.length > 0) return { refused: errors.map(formatFinding).join('\n') };
-  return additions.flatMap((one) => planChange(facts, one, []));
+  return additions.flatMap((one) => planRegionTableChanges(facts, one, []));
 }
 
-/** Removes a table from the publications. The rows in the global database stay. Returns the exit code of `runChange`. */
+/** Removes a table from the publications. The rows in the global database stay. Returns the exit code of `confirmAndRunPlan`. */
 export function feedDropTableCommand({ table, ...options }: TableOptions, terminal: Terminal): Promise<number> {
-  return runChange(options, terminal, async (file) => {
+  return confirmAndRunPlan(options, terminal, async (file) => {
     const facts = await readFeedFacts(file, []);
     const refused = findRefusal(facts, table);
     if (refused !== undefined) return { refused };
@@ -62,7 +62,7 @@ export function feedDropTableCommand({ table, ...options }: TableOptions, termin
         `Add ${table} to exclude_tables of the feed file, or cfha feed init --update-tables publishes it again.\n`,
       );
     return facts.candidates.flatMap((one) =>
-      planChange(facts, { ...one, tables: [] }, isPublished(one) ? [table] : []),
+      planRegionTableChanges(facts, { ...one, tables: [] }, isPublished(one) ? [table] : []),
     );
   });
 }
@@ -76,7 +76,7 @@ function findRefusal({ readErrors, candidates, global }: FeedFacts, table: strin
   return exists ? undefined : `no region has a table ${table} in the schema public`;
 }
 
-function planChange({ global }: FeedFacts, region: CandidateRegion, removed: readonly string[]) {
+function planRegionTableChanges({ global }: FeedFacts, region: CandidateRegion, removed: readonly string[]) {
   const subscription = findSubscription(global, region.name);
   return subscription === undefined ? [] : planTableChanges(region, removed, subscription);
 }

@@ -50,7 +50,7 @@ type Totals = { tables: number; differences: number; busyBlocks: number; foreign
 /** Thrown when a repair stops because it would delete more than `maxDeletions` rows. */
 export class DeletionLimitError extends OperationalError {}
 
-type Comparison = {
+type ComparisonRun = {
   readonly file: FeedFile;
   readonly facts: FeedFacts;
   readonly options: VerifyOptions;
@@ -60,7 +60,7 @@ type Comparison = {
   readonly io: CommandIo;
 };
 
-export const repairConsequences =
+export const repairWarning =
   'Rows of the global database that differ from their region are replaced. A feed that has lost its slot gets a new one first.';
 
 /** Returns the exit code. 0: the rows are the same now; 1: failed; 2: refused; 3: rows differ; 130: interrupted. */
@@ -68,7 +68,7 @@ export async function feedVerifyCommand(options: VerifyOptions, terminal: Termin
   const file = openFeedFile(options, terminal);
   if (file === undefined) return 2;
   const io = { ...terminal, report: createReporter(options.json, terminal) };
-  if (options.repair && !(await askToContinue(options.yes, terminal, repairConsequences))) return 2;
+  if (options.repair && !(await askToContinue(options.yes, terminal, repairWarning))) return 2;
   return runReportingErrors(terminal, () => compareFeeds(file, options, io));
 }
 
@@ -85,14 +85,14 @@ export async function compareFeeds(file: FeedFile, options: VerifyOptions, io: C
       return 2;
     }
     const totals: Totals = { tables: 0, differences: 0, busyBlocks: 0, foreignIds: 0 };
-    const comparison = { file, facts, options, totals, io, beforeDeletion: createDeletionLimit(options) };
+    const comparison = { file, facts, options, totals, io, beforeDeletion: createDeletionLimitCheck(options) };
     for (const region of file.spec.regions) await compareRegion(comparison, region);
     io.report('done', totals, formatTotals(totals, options.repair));
     return io.stopping() ? 130 : selectExitCode(totals, options.repair || options.plan === true);
   });
 }
 
-function createDeletionLimit({ repair, maxDeletions }: VerifyOptions): Comparison['beforeDeletion'] {
+function createDeletionLimitCheck({ repair, maxDeletions }: VerifyOptions): ComparisonRun['beforeDeletion'] {
   let rows = 0;
   return (more) => {
     rows += more;
@@ -128,13 +128,13 @@ const queryTimeoutMs = 3_600_000;
 /** The size of the largest row that a repair copies, in bytes of JSON. */
 const maxRowBytes = 200_000_000;
 
-async function compareRegion(comparison: Comparison, region: RegionSpec): Promise<void> {
+async function compareRegion(comparison: ComparisonRun, region: RegionSpec): Promise<void> {
   const { file, facts, io } = comparison;
   const candidate = facts.candidates.find(({ number }) => number === region.number);
   if (candidate === undefined || io.stopping()) return;
   requirePublishedTables(candidate, facts);
   const renewsSlot = needsNewSlot(candidate, comparison);
-  requireFeedSource(candidate, renewsSlot);
+  requireServerIsFeedSource(candidate, renewsSlot);
   const limits = { timeoutMs: queryTimeoutMs, maxBytes: maxRowBytes };
   await withSession({ ...buildRegionLogin(file, region), ...limits }, (source) =>
     withSession({ ...buildGlobalLogin(file), ...limits }, async (global) => {
@@ -147,10 +147,10 @@ async function compareRegion(comparison: Comparison, region: RegionSpec): Promis
   );
 }
 
-async function repairTables(feed: ComparedFeed, candidate: CandidateRegion, comparison: Comparison): Promise<void> {
+async function repairTables(feed: ComparedFeed, candidate: CandidateRegion, comparison: ComparisonRun): Promise<void> {
   const record = await beginRepair(feed, candidate);
   await compareTables(feed, candidate, comparison).catch(async (error: unknown) => {
-    // The repair stopped before it deleted too many rows, and has lost no change. So the `FeedRecord` from before the repair is restored.
+    // The deletion limit stopped the repair, and no change of the region was lost. So the `FeedRecord` from before the repair is restored.
     if (error instanceof DeletionLimitError) await endRepair(feed, candidate, { record, isWhole: false });
     throw error;
   });
@@ -165,7 +165,7 @@ const repairsAllTables = ({ repair, plan = false, tables }: VerifyOptions): bool
  * Throws `OperationalError` unless the server in the feed file is the feed's source. A running feed proves its source by confirming a WAL
  * message from that server. Without a slot, the only proof is that the subscription connects to the address in the feed file.
  */
-function requireFeedSource(candidate: CandidateRegion, renewsSlot: boolean): void {
+function requireServerIsFeedSource(candidate: CandidateRegion, renewsSlot: boolean): void {
   const { number, name, links } = candidate;
   const wrong = describeWrongSource(candidate);
   if (wrong !== undefined) throw new OperationalError(`region ${number}: ${wrong}`);
@@ -177,7 +177,7 @@ function requireFeedSource(candidate: CandidateRegion, renewsSlot: boolean): voi
 
 /**
  * Throws `OperationalError` if the publication is missing, or a published table is not subscribed. A region that is being restored has no
- * publication yet, and its tables are empty.
+ * publication yet and empty tables, so a repair would delete its rows in the global database.
  */
 function requirePublishedTables({ number, name, publication, facts }: CandidateRegion, { global }: FeedFacts): void {
   if (facts.publication === undefined)
@@ -200,7 +200,7 @@ function findGap({ name, facts: region }: CandidateRegion, { global }: FeedFacts
  * Returns whether the repair must replace the slot. Throws `OperationalError` if the feed is paused, or if the slot is lost and the command
  * does not repair all tables.
  */
-function needsNewSlot(candidate: CandidateRegion, { facts, options }: Comparison): boolean {
+function needsNewSlot(candidate: CandidateRegion, { facts, options }: ComparisonRun): boolean {
   const { name, number, facts: region } = candidate;
   const subscription = findSubscription(facts.global, name);
   const gap = findGap(candidate, facts);
@@ -210,7 +210,8 @@ function needsNewSlot(candidate: CandidateRegion, { facts, options }: Comparison
       `region ${number}: ${gap.reason}. Compare all tables: cfha feed repair --region ${number}`,
     );
   }
-  // After a promotion, a surviving slot may be behind its subscriber, and the slot for a table's initial copy may be missing.
+  // A repair of all tables also replaces a slot that has survived a promotion. That slot may be behind its subscriber, and the slot for a
+  // table's initial copy may be missing.
   if (subscription?.isEnabled === true)
     return repairsAllTables(options) && isPromotedSince(subscription.record, region);
   throw new OperationalError(`the feed of region ${number} is paused. Run cfha feed resume --region ${number} first`);
@@ -220,7 +221,7 @@ function needsNewSlot(candidate: CandidateRegion, { facts, options }: Comparison
  * Continues a feed with a new slot, without an initial copy. First deletes the rows that only the global database has. The region may reuse
  * the IDs of those rows, and the new rows would then conflict.
  */
-async function renewSlot(feed: ComparedFeed, candidate: CandidateRegion, comparison: Comparison): Promise<void> {
+async function renewSlot(feed: ComparedFeed, candidate: CandidateRegion, comparison: ComparisonRun): Promise<void> {
   const { file, facts, io } = comparison;
   const region = file.spec.regions.find(({ number }) => number === feed.number);
   if (region === undefined) return;
@@ -229,7 +230,7 @@ async function renewSlot(feed: ComparedFeed, candidate: CandidateRegion, compari
     buildSubscriptionConninfo(file, region, facts.global);
   // Check the deletion limit first: a repair that will be refused must not stop a feed that still runs.
   if (findGap(candidate, facts)?.state !== 'lost')
-    createDeletionLimit(comparison.options)(countRows(await listExtraRows(feed, candidate, facts)));
+    createDeletionLimitCheck(comparison.options)(countRows(await listExtraRows(feed, candidate, facts)));
   if ((await performSteps(file, [planSlotRemoval(candidate, facts.global, conninfo)], io)) !== 0) return;
   const extras = await listExtraRows(feed, candidate, facts);
   comparison.beforeDeletion(countRows(extras));
@@ -243,11 +244,11 @@ async function renewSlot(feed: ComparedFeed, candidate: CandidateRegion, compari
 const countRows = (tables: readonly { readonly ids: readonly string[] }[]): number =>
   tables.reduce((sum, { ids }) => sum + ids.length, 0);
 
-/** Prints the rows that `renewSlot` would delete. Missing and changed rows can be found only while the feed runs. */
+/** Prints the rows that `renewSlot` would delete. Missing and changed rows are not printed, because finding them needs a running feed. */
 async function printSlotRenewalPlan(
   feed: ComparedFeed,
   candidate: CandidateRegion,
-  comparison: Comparison,
+  comparison: ComparisonRun,
 ): Promise<void> {
   const extras = await listExtraRows(feed, candidate, comparison.facts);
   for (const { rows } of extras) reportRows(rows, feed.number, comparison);
@@ -261,7 +262,7 @@ type DifferentRow = { readonly table: string; readonly id: string; readonly kind
 /** The maximum number of rows that the text output lists for one table. The JSON output lists all rows. */
 const maxPrintedRows = 20;
 
-function reportRows(rows: readonly DifferentRow[], region: number, { options, totals, io }: Comparison): void {
+function reportRows(rows: readonly DifferentRow[], region: number, { options, totals, io }: ComparisonRun): void {
   const { json } = options;
   for (const row of json ? rows : rows.slice(0, maxPrintedRows))
     io.report('difference', { region, ...row }, `region ${region}: ${row.table} ${row.id}: ${row.kind}`);
@@ -272,7 +273,7 @@ function reportRows(rows: readonly DifferentRow[], region: number, { options, to
 
 const reportIntervalMs = 10_000;
 
-async function compareTables(feed: ComparedFeed, candidate: CandidateRegion, comparison: Comparison): Promise<void> {
+async function compareTables(feed: ComparedFeed, candidate: CandidateRegion, comparison: ComparisonRun): Promise<void> {
   const { facts, options, totals, io } = comparison;
   const published = await listPublishedTables(feed, candidate, facts);
   const tables = published.filter(({ table }) => options.tables.length === 0 || options.tables.includes(table.name));

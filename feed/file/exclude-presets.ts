@@ -5,7 +5,7 @@ const dialogsAndServices = [
   ...['services', 'service_resources', 'service_templates', 'service_template_catalogs'],
 ];
 
-const hours = Array.from({ length: 24 }, (_, hour) => String(hour).padStart(2, '0'));
+const twoDigitHours = Array.from({ length: 24 }, (_, hour) => String(hour).padStart(2, '0'));
 
 /**
  * The tables that ManageIQ excludes from its publication `miq`: state of appliances, queues, metrics, policies, reports and automation.
@@ -16,7 +16,7 @@ const manageiq = [
   ...['assigned_server_roles', 'server_roles', 'miq_workers', 'miq_worker_types', 'miq_queue', 'miq_tasks', 'jobs'],
   ...['sessions', 'log_files', 'file_depots', 'database_backups', 'binary_blobs', 'binary_blob_parts', 'external_urls'],
   ...['audit_events', 'event_logs', 'notifications', 'notification_recipients', 'notification_types', 'scan_items'],
-  ...['metrics_base', ...hours.map((hour) => `metrics_${hour}`), 'vim_performance_states'],
+  ...['metrics_base', ...twoDigitHours.map((hour) => `metrics_${hour}`), 'vim_performance_states'],
   ...['vmdb_databases', 'vmdb_database_metrics', 'vmdb_indexes', 'vmdb_metrics', 'vmdb_tables', 'miq_databases'],
   ...['chargeable_fields', 'currencies', 'chargeback_rates', 'chargeback_rate_details'],
   ...['chargeback_rate_detail_measures', 'chargeback_rate_detail_currencies'],
@@ -32,7 +32,7 @@ const manageiq = [
 
 export const excludePresets = {
   manageiq,
-  /** The tables that both regions exclude in section 5.2 of the reference architecture. */
+  /** The tables that section 5.2 of the CloudForms reference architecture excludes in both of its regions. */
   cloudforms: [...dialogsAndServices, 'miq_shortcuts'],
   /** The tables that the region with the slow network link excludes in section 5.3 of the reference architecture. */
   'cloudforms-far': [...dialogsAndServices, 'advanced_settings'],

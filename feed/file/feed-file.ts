@@ -1,4 +1,5 @@
-// Reads a feed file and the password file that the feed file names. Returns the content of both files, or all problems.
+// Reads a feed file and the password file that the feed file names. Returns the content of both files, or the problems that make a file
+// unusable.
 import { dirname } from 'node:path';
 import { convertIssueToProblems, parseYaml, type Problem } from '../../lib/config-file/yaml-file.ts';
 import { readPrivateFile, readSmallFile, resolveConfiguredPath } from '../../lib/host/files/transfer.ts';
@@ -16,12 +17,12 @@ export function parseFeedSpec(text: string): { spec: FeedSpec } | { problems: re
   if ('problems' in parsed) return parsed;
   const result = feedSchema.safeParse(parsed.value);
   const problems = result.success
-    ? findRegionConflicts(result.data)
+    ? findDuplicateRegions(result.data)
     : result.error.issues.flatMap((issue) => convertIssueToProblems(issue, parsed.value));
   return result.success && problems.length === 0 ? { spec: result.data } : { problems: parsed.placed(problems) };
 }
 
-function findRegionConflicts({ regions }: FeedSpec): readonly Problem[] {
+function findDuplicateRegions({ regions }: FeedSpec): readonly Problem[] {
   const numbers = regions.map(({ number }) => number);
   const names = regions.map(getSubscriptionName);
   return regions.flatMap(({ number }, index) => [

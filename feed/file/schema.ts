@@ -21,7 +21,7 @@ const host = text(
   /^(\/[^\s'\\]*|[A-Za-z0-9][A-Za-z0-9._-]*|[0-9A-Fa-f:.]+)$/,
 );
 
-const server = {
+const serverKeys = {
   host: key(host, 'address of the primary; for a region, the virtual IP'),
   port: key(integer(1, 65535).default(5432), 'port of PostgreSQL', '5432'),
   database: key(objectName.default('vmdb_production'), 'name of the database', 'vmdb_production'),
@@ -29,7 +29,7 @@ const server = {
   ca: key(absolutePath.optional(), 'certificate of the CA that has signed the server’s certificate', 'no TLS'),
 };
 
-const tables = {
+const tableSelectionKeys = {
   exclude_presets: key(
     valueList(oneOf(excludePresetNames), 'a list of presets', [0, 10]).default([]),
     'predefined lists of tables that are not replicated',
@@ -49,8 +49,8 @@ const tables = {
 
 const region = mapping({
   number: key(integer(0, 9000), `number of the region: its IDs start at this number × ${idsPerRegion}`),
-  ...server,
-  ...tables,
+  ...serverKeys,
+  ...tableSelectionKeys,
   nodes: key(
     valueList(host, 'a list of addresses', [1, 10]).optional(),
     'addresses of all nodes of the region, where cfha looks for copies of the slot',
@@ -61,7 +61,7 @@ const region = mapping({
 
 export const feedSchema = mapping({
   passfile: key(filePath, 'password file of libpq with the passwords of all roles; only its owner may read it'),
-  global: key(mapping(server), 'the global database; `user` must be a superuser'),
+  global: key(mapping(serverKeys), 'the global database; `user` must be a superuser'),
   regions: key(
     valueList(region, 'a list of regions', [1, 100]),
     'the regions whose rows are replicated to the global database',
@@ -83,7 +83,7 @@ export const feedSchema = mapping({
     'cfha_feed',
   ),
   publication: key(objectName.default('miq'), 'name of the publication in each region', 'miq'),
-  ...tables,
+  ...tableSelectionKeys,
 });
 
 /** The content of a valid feed file, with the defaults of missing keys. */

@@ -7,22 +7,22 @@ import { quoteIdentifier } from '../../lib/postgres/sql/quoting.ts';
 import {
   compareRows,
   confirmDifferences,
-  formatBlocksSql,
-  formatIdBlocksSql,
-  formatOnlyTable,
-  formatRowsSql,
+  formatBlockChecksumsSql,
+  formatIdChecksumsSql,
+  formatTableWithoutChildren,
+  formatRowChecksumsSql,
   listDifferentBlocks,
-  type Blocks,
+  type BlockChecksums,
   type Difference,
-  type Rows,
+  type RowChecksums,
 } from '../rules/comparison.ts';
 import type { Table } from '../rules/facts.ts';
 import { formatIdCondition, isIdOfRegion } from '../rules/region-ids.ts';
 import { optional, parseFactsRow } from './table-facts.ts';
 
 /**
- * Session settings for a comparison. Equal values get the same text on all servers, and each query uses one process. A row security policy
- * that would hide rows causes an error.
+ * Session settings for a comparison. Equal values are converted to the same text on all servers, and no query uses parallel workers. A row
+ * security policy that would hide rows causes an error.
  */
 export const comparisonSettingsSql =
   "set timezone = 'UTC'; set max_parallel_workers_per_gather = 0; set jit = off; set row_security = off";
@@ -35,7 +35,7 @@ const repairLockKey = 0x63_66_68_61;
  * another session holds the lock.
  */
 export async function takeRepairLock(global: Session, region: number): Promise<void> {
-  // If this host loses its power, the server ends the session and frees the lock within a minute.
+  // If the host that runs cfha loses power, the global server ends the session and frees the lock within a minute.
   await global.query('set tcp_keepalives_idle = 20; set tcp_keepalives_interval = 5; set tcp_keepalives_count = 6');
   const [row] = await global.query('select pg_try_advisory_lock($1, $2) as locked', [repairLockKey, region]);
   if (row?.['locked'] !== true)
@@ -45,7 +45,7 @@ export async function takeRepairLock(global: Session, region: number): Promise<v
 /** The row filter and the column list of a published table. Undefined means all rows, or all columns. */
 export type PublishedPart = { readonly filter: string | undefined; readonly columns: readonly string[] | undefined };
 
-const partsSchema = z.record(
+const publishedPartsSchema = z.record(
   z.string(),
   z.object({
     filter: optional(z.string()),
@@ -53,16 +53,17 @@ const partsSchema = z.record(
   }),
 );
 
-/** Reads the row filters and column lists of a publication, which exist since PostgreSQL 15. */
+/** Reads the row filter and the column list of each published table. PostgreSQL has both features since version 15. */
 export async function readPublishedParts(
   region: Session,
   publication: string,
 ): Promise<Readonly<Record<string, PublishedPart>>> {
   const sql = `select coalesce(json_object_agg(tablename, json_build_object('filter', to_jsonb(t)->>'rowfilter', 'columns', to_jsonb(t)->'attnames')), '{}')::text as facts
  from pg_publication_tables t where pubname = $1 and schemaname = 'public'`;
-  return parseFactsRow(await region.query(sql, [publication]), partsSchema);
+  return parseFactsRow(await region.query(sql, [publication]), publishedPartsSchema);
 }
 
+/** The sessions to a region and to the global database, with the region's number and the name of its slot. */
 export type ComparedFeed = {
   readonly region: Session;
   readonly global: Session;
@@ -70,14 +71,14 @@ export type ComparedFeed = {
   readonly slot: string;
 };
 
-const maxRounds = 10;
-const confirmationLimitMs = 600_000;
+const maxComparisonRounds = 10;
+const confirmationTimeoutMs = 600_000;
 const pollIntervalMs = 100;
 
 /** Waits until the global database has confirmed everything that the region has written so far. */
-export async function waitForConfirmation(
+export async function waitForFeedCatchUp(
   { region, slot, number }: Omit<ComparedFeed, 'global'>,
-  limitMs = confirmationLimitMs,
+  limitMs = confirmationTimeoutMs,
 ): Promise<void> {
   const [mark] = await region.query("select pg_logical_emit_message(true, 'cfha feed', 'comparison')::text as lsn");
   const deadline = monotonicMs() + limitMs;
@@ -95,18 +96,22 @@ export async function waitForConfirmation(
 
 export type TableComparison = {
   readonly differences: readonly Difference[];
-  /** The number of ID ranges with differing rows that changed during every reading. The comparison has no result for those rows. */
+  /**
+   * The number of ID ranges in which differing rows changed in the region each time they were read. The comparison has no result for those
+   * rows.
+   */
   readonly busyBlocks: number;
-  /** The IDs of rows that differed in every reading, but whose difference could not be confirmed. A repair copies these rows too. */
+  /** The IDs of rows that were never equal, but did not show the same stable difference twice. A repair copies these rows too. */
   readonly open: readonly string[];
 };
 
+/** Compares the rows of one table in a region and in the global database. `filter`: the SQL row filter of the publication. */
 export async function compareTable(feed: ComparedFeed, table: Table, filter = 'true'): Promise<TableComparison> {
   const conditions = { region: filter, global: formatIdCondition(feed.number) };
   // A block may differ only because changes are still being replicated. `compareBlock` reads such a block again, and finds no difference.
   const [region, global] = await Promise.all([
-    feed.region.query(formatBlocksSql(table, conditions.region)).then(parseBlockChecksums),
-    feed.global.query(formatBlocksSql(table, conditions.global)).then(parseBlockChecksums),
+    feed.region.query(formatBlockChecksumsSql(table, conditions.region)).then(parseBlockChecksums),
+    feed.global.query(formatBlockChecksumsSql(table, conditions.global)).then(parseBlockChecksums),
   ]);
   const differences: Difference[] = [];
   const open: string[] = [];
@@ -126,12 +131,12 @@ export async function compareTable(feed: ComparedFeed, table: Table, filter = 't
  */
 export async function findExtraRows(feed: ComparedFeed, table: Table, filter = 'true'): Promise<readonly string[]> {
   const inGlobal = formatIdCondition(feed.number);
-  const global = parseBlockChecksums(await feed.global.query(formatIdBlocksSql(table, inGlobal)));
-  const region = parseBlockChecksums(await feed.region.query(formatIdBlocksSql(table, filter)));
+  const global = parseBlockChecksums(await feed.global.query(formatIdChecksumsSql(table, inGlobal)));
+  const region = parseBlockChecksums(await feed.region.query(formatIdChecksumsSql(table, filter)));
   const extra: string[] = [];
   for (const block of listDifferentBlocks(region, global)) {
-    const there = parseRowChecksums(await feed.global.query(formatRowsSql(table, inGlobal, block)));
-    const here = parseRowChecksums(await feed.region.query(formatRowsSql(table, filter, block)));
+    const there = parseRowChecksums(await feed.global.query(formatRowChecksumsSql(table, inGlobal, block)));
+    const here = parseRowChecksums(await feed.region.query(formatRowChecksumsSql(table, filter, block)));
     extra.push(...[...there.keys()].filter((id) => !here.has(id)));
   }
   return extra;
@@ -162,7 +167,7 @@ const maxBatchBytes = 8_000_000;
 /** Splits the list of IDs in half until the rows of each part fit into `maxBatchBytes`, and replaces each part. */
 async function replaceInBatches(feed: ComparedFeed, table: Table, choice: RowSelection): Promise<void> {
   const { ids } = choice;
-  const sql = `select sum(octet_length(row(t.*)::text)) > ${maxBatchBytes} as large from ${formatOnlyTable(table)} t where id = any ($1::bigint[])`;
+  const sql = `select sum(octet_length(row(t.*)::text)) > ${maxBatchBytes} as large from ${formatTableWithoutChildren(table)} t where id = any ($1::bigint[])`;
   const [row] = await feed.region.query(sql, [`{${ids.join()}}`]);
   if (row?.['large'] !== true || ids.length === 1) return replaceBatch(feed, table, choice);
   for (const half of [ids.slice(0, ids.length / 2), ids.slice(ids.length / 2)])
@@ -174,7 +179,7 @@ async function replaceBatch(
   table: Table,
   { ids, filter = 'true', unpublished = [] }: RowSelection,
 ): Promise<void> {
-  const own = formatOnlyTable(table);
+  const own = formatTableWithoutChildren(table);
   const columns = Object.keys(table.columns).map(quoteIdentifier).join(', ');
   await feed.global.query('begin');
   try {
@@ -197,7 +202,7 @@ async function replaceBatch(
 /** `rows`: the rows of the region, as JSON. `list`: the IDs, as a PostgreSQL array literal. */
 type RowReplacement = { readonly rows: unknown; readonly list: string; readonly unpublished: readonly string[] };
 
-/** Deletes all rows before it inserts any, because two rows may have exchanged a unique value. */
+/** Deletes all rows before it inserts any, because two rows may have swapped their values in a unique column. */
 async function deleteAndInsertRows(
   global: Session,
   table: Table,
@@ -206,7 +211,7 @@ async function deleteAndInsertRows(
   const name = `public.${quoteIdentifier(table.name)}`;
   const columns = Object.keys(table.columns).map(quoteIdentifier).join(', ');
   const others = unpublished.map(quoteIdentifier).join(', ');
-  const chosen = `${formatOnlyTable(table)} where id = any ($1::bigint[])`;
+  const chosen = `${formatTableWithoutChildren(table)} where id = any ($1::bigint[])`;
   const source = `(select ${columns} from json_populate_recordset(null::${name}, $1::json) where id = any ($2::bigint[])) source`;
   const insert = (names: string, rest: string) =>
     global.query(`insert into ${name} (${names}) overriding system value select ${names} from ${source} ${rest}`, [
@@ -221,28 +226,31 @@ async function deleteAndInsertRows(
   await insert(columns, preserves ? 'where id not in (select id from pg_temp.former)' : '');
 }
 
-type Block = { readonly block: bigint; readonly conditions: { readonly region: string; readonly global: string } };
+type ComparedBlock = {
+  readonly block: bigint;
+  readonly conditions: { readonly region: string; readonly global: string };
+};
 
 /**
- * Reads a block repeatedly, until each differing row has been equal once or has differed twice in the same way. Some rows, such as
- * heartbeats, change during every reading. For those rows the comparison proves only that the global database has them.
+ * Reads a block repeatedly, until each differing row has been equal once or has differed twice in the same way. Some rows, such as those
+ * with a heartbeat timestamp, change during every reading. For those rows the comparison proves only that the global database has them.
  */
-async function compareBlock(feed: ComparedFeed, table: Table, { block, conditions }: Block) {
-  const read = async (side: 'region' | 'global'): Promise<Rows> =>
-    parseRowChecksums(await feed[side].query(formatRowsSql(table, conditions[side], block)));
+async function compareBlock(feed: ComparedFeed, table: Table, { block, conditions }: ComparedBlock) {
+  const read = async (side: 'region' | 'global'): Promise<RowChecksums> =>
+    parseRowChecksums(await feed[side].query(formatRowChecksumsSql(table, conditions[side], block)));
   const confirmed = new Map<string, Difference>();
   let open: readonly string[] | undefined;
   let earlier: readonly Difference[] = [];
   for (let round = 1; ; round++) {
     const before = await read('region');
-    await waitForConfirmation(feed);
+    await waitForFeedCatchUp(feed);
     const global = await read('global');
     const { differences, changing } = compareRows(table.name, { before, global, after: await read('region') }, open);
     for (const one of confirmDifferences(earlier, differences)) confirmed.set(one.id, one);
     earlier = [...earlier, ...differences];
     const unconfirmed = differences.map(({ id }) => id).filter((id) => !confirmed.has(id));
     open = [...changing, ...unconfirmed];
-    if (open.length > 0 && round < maxRounds) continue;
+    if (open.length > 0 && round < maxComparisonRounds) continue;
     return {
       open,
       differences: [...confirmed.values()],
@@ -251,7 +259,7 @@ async function compareBlock(feed: ComparedFeed, table: Table, { block, condition
   }
 }
 
-function parseBlockChecksums(rows: readonly Row[]): Blocks {
+function parseBlockChecksums(rows: readonly Row[]): BlockChecksums {
   return new Map(rows.map((row) => [parseBigInt(row['block']), String(row['checksum'])]));
 }
 
@@ -260,7 +268,7 @@ function parseBigInt(value: unknown): bigint {
   throw new OperationalError('the server’s answer is invalid: a row ID or a block number is not an integer');
 }
 
-function parseRowChecksums(rows: readonly Row[]): Rows {
+function parseRowChecksums(rows: readonly Row[]): RowChecksums {
   return new Map(
     rows.map((row) => [String(row['id']), { checksum: String(row['checksum']), version: String(row['version']) }]),
   );

@@ -11,6 +11,7 @@ import type { ServerSpec } from '../file/schema.ts';
 const defaultTimeoutMs = 30_000;
 const connectTimeoutMs = 5000;
 
+/** Everything that cfha needs to open a session on one server. */
 export type Login = {
   readonly server: ServerSpec;
   readonly passwords: string;
@@ -30,12 +31,12 @@ export function findServerPassword(
   { host, port, database }: ServerSpec,
   user: string,
 ): string | undefined {
-  // libpq looks for `localhost` if it connects to a Unix socket.
+  // For a connection to a Unix socket, libpq searches the password file for the host `localhost`.
   const hosts = host.startsWith('/') ? [host, 'localhost'] : [host];
   return hosts.map((name) => findPassword(passwords, { host: name, port: String(port), database, user })).find(Boolean);
 }
 
-async function buildTarget({
+async function buildConnectionTarget({
   server,
   passwords,
   user = server.user,
@@ -67,7 +68,7 @@ function readCertificate(path: string): string {
 export async function withSession<T>(login: Login, work: (session: Session) => Promise<T>): Promise<T> {
   let session: Session | undefined;
   try {
-    session = await openSession(await buildTarget(login));
+    session = await openSession(await buildConnectionTarget(login));
     return await work(session);
   } catch (error) {
     if (error instanceof OperationalError) throw error;

@@ -8,17 +8,17 @@ import { parseFeedRecord } from '../rules/continuity.ts';
  */
 export const timelineSql = `case when pg_is_in_recovery() then 0 else ('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)::int end`;
 
-/** Arguments of json_build_object for `lineageShape`. */
-export const lineageSql = `'system', (select system_identifier::text from pg_control_system()), 'timeline', ${timelineSql}`;
-export const lineageShape = { system: z.string().regex(/^-?\d{1,20}$/), timeline: z.int() };
+/** The arguments of json_build_object that select the system identifier and the timeline. `systemAndTimelineShape` validates the result. */
+export const systemAndTimelineSql = `'system', (select system_identifier::text from pg_control_system()), 'timeline', ${timelineSql}`;
+export const systemAndTimelineShape = { system: z.string().regex(/^-?\d{1,20}$/), timeline: z.int() };
 
 /**
- * Selects whether the standbys have a synchronised copy of the slot with the SQL alias `s`, through the slot synchronisation of PostgreSQL
- * 17 or through pg_failover_slots.
+ * Selects whether the primary is configured so that a slot is copied to the standbys, by PostgreSQL 17 and later or by pg_failover_slots.
+ * The enclosing query must give the slot the alias `s`.
  */
 export const isSlotOnStandbysSql = `(coalesce(to_jsonb(s)->>'failover' = 'true' and current_setting('sync_replication_slots', true) = 'on', false)
  or exists (select from pg_settings where name = 'shared_preload_libraries' and setting like '%pg_failover_slots%'))`;
 
-/** Selects the SQL comment on the subscription with the alias `s`. `recordSchema` parses that comment. */
-export const recordSql = `obj_description(s.oid, 'pg_subscription')`;
-export const recordSchema = z.string().nullable().transform(parseFeedRecord);
+/** Selects the SQL comment on the subscription with the alias `s`. `feedRecordSchema` parses that comment. */
+export const feedRecordSql = `obj_description(s.oid, 'pg_subscription')`;
+export const feedRecordSchema = z.string().nullable().transform(parseFeedRecord);

@@ -4,8 +4,9 @@ import type { Session } from '../../lib/postgres/client/session.ts';
 import type { CopyFacts } from '../rules/copy-progress.ts';
 import { parseFactsRow } from './table-facts.ts';
 
-// pg_stat_progress_copy exists since PostgreSQL 14. pg_stat_subscription_stats, which counts the errors of a copy, exists since 15.
-const copySql = (version: number): string => `select json_build_object(
+// pg_stat_progress_copy exists since PostgreSQL 14. pg_stat_subscription_stats, which counts the errors of a copy, exists since PostgreSQL
+// 15.
+const copyFactsSql = (version: number): string => `select json_build_object(
  'states', (select coalesce(json_object_agg(c.relname, r.srsubstate), '{}') from pg_subscription_rel r
   join pg_class c on c.oid = r.srrelid join pg_subscription s on s.oid = r.srsubid where s.subname = $1),
  'copiedBytes', ${
@@ -17,12 +18,12 @@ const copySql = (version: number): string => `select json_build_object(
  'errors', ${version < 150000 ? '0' : '(select coalesce(sum(sync_error_count), 0) from pg_stat_subscription_stats where subname = $1 and subid in (select srsubid from pg_subscription_rel))'}
 )::text as facts`;
 
-const copySchema = z.object({
+const copyFactsSchema = z.object({
   states: z.record(z.string(), z.enum(['i', 'd', 'f', 's', 'r'])),
   copiedBytes: z.record(z.string(), z.number()),
   errors: z.number(),
 });
 
 export async function readCopyFacts(session: Session, subscription: string, version: number): Promise<CopyFacts> {
-  return parseFactsRow(await session.query(copySql(version), [subscription]), copySchema);
+  return parseFactsRow(await session.query(copyFactsSql(version), [subscription]), copyFactsSchema);
 }

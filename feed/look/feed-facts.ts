@@ -8,8 +8,8 @@ import { getRowFilters, getSubscriptionName, listExcludedTables, type FeedFile }
 import type { RegionSpec } from '../file/schema.ts';
 import type { GlobalFacts, MergeFacts, RegionFacts } from '../rules/facts.ts';
 import type { CandidateRegion } from '../rules/findings.ts';
-import { failoverDetectionOptions, type Secrets } from '../rules/steps/init-steps.ts';
-import { findTableChanges, hasNumericId, selectTables } from '../rules/publication.ts';
+import { failoverDetectionOptions, type LoginSecrets } from '../rules/steps/init-steps.ts';
+import { findTableChanges, hasNumericId, selectReplicatedTables } from '../rules/publication.ts';
 import { parseConnectionTarget } from '../rules/region-identity.ts';
 import { formatIdCondition } from '../rules/region-ids.ts';
 import { findServerPassword, withSession, type Login } from './connections.ts';
@@ -33,7 +33,7 @@ export function buildRegionLogin({ passwords }: FeedFile, region: RegionSpec): L
 }
 
 /** Returns the subscription's connection string, and the verifier of its password. */
-export function buildSecrets(file: FeedFile, region: RegionSpec, global: GlobalFacts): Secrets {
+export function buildSecrets(file: FeedFile, region: RegionSpec, global: GlobalFacts): LoginSecrets {
   const password = findServerPassword(file.passwords, region, file.spec.login.user) ?? '';
   return { conninfo: buildSubscriptionConninfo(file, region, global), verifier: createVerifier(password) };
 }
@@ -51,7 +51,7 @@ export function buildSubscriptionConninfo(
     ...{ host, port: String(port), dbname, user },
     ...(passfile === undefined ? { password } : { passfile }),
     ...(ca === undefined ? {} : { sslmode: 'verify-full', sslrootcert: ca }),
-    // libpq has require_auth since PostgreSQL 16. md5 stays allowed, because ManageIQ may have created the role.
+    // libpq has require_auth since PostgreSQL 16. md5 stays allowed, because a role that ManageIQ has created may have an md5 password.
     ...(version >= 160_000 ? addRequireAuth({}, 'md5') : {}),
     ...failoverDetectionOptions,
   });
@@ -82,8 +82,8 @@ export async function readFeedFacts(file: FeedFile, replaced: readonly number[])
 
 /**
  * Reads the facts of one region. `lockKey`: the key of an advisory lock that cfha holds in the global database. If that lock is also held
- * in the region, the region and the global database are the same database. The system identifier cannot show this, because a clone has the
- * same identifier.
+ * in the region, the region and the global database are the same database. The system identifier cannot show this, because a physical copy
+ * of a server has the same identifier.
  */
 async function readRegion(
   file: FeedFile,
@@ -122,7 +122,7 @@ async function readCandidateRegion(sources: CandidateSources, facts: RegionFacts
   const { file, region, global, replaced } = sources;
   const { spec, passwords } = file;
   const name = getSubscriptionName(region);
-  const tables = selectTables(facts, listExcludedTables(spec, region));
+  const tables = selectReplicatedTables(facts, listExcludedTables(spec, region));
   const wanted = buildSubscriptionConninfo(file, region, global);
   const present = (await readSubscriptionConninfo(sources.session, name)) ?? wanted;
   const isNew = !global.subscriptions.some((one) => one.name === name);
@@ -143,7 +143,7 @@ async function readCandidateRegion(sources: CandidateSources, facts: RegionFacts
   };
 }
 
-/** Returns the tables that already have rows in the global database with which an initial copy could conflict. */
+/** Returns the global tables whose existing rows could conflict with an initial copy of the region. */
 async function readOccupiedTables(
   session: Session,
   global: GlobalFacts,
@@ -158,10 +158,8 @@ async function readOccupiedTables(
   };
 }
 
-/**
- * Returns a copy of `region`, which must already have a feed, with `tables` and `merge` limited to the tables that the publication lacks.
- */
-export async function readAdditionCandidate(
+/** Returns `region` with `tables` and `merge` limited to the tables that its publication lacks. The region must already have a feed. */
+export async function readTableAdditions(
   file: FeedFile,
   { global }: FeedFacts,
   region: CandidateRegion,

@@ -5,8 +5,8 @@ import type { Session } from '../../lib/postgres/client/session.ts';
 import { quoteIdentifier, quoteLiteral } from '../../lib/postgres/sql/quoting.ts';
 import { disableStatementLoggingSql } from '../../lib/postgres/sql/secret-statements.ts';
 import type { GlobalFacts } from '../rules/facts.ts';
-import { optional, parseFactsRow, tableSchema, tablesSql } from './table-facts.ts';
-import { recordSchema, recordSql, timelineSql } from './continuity-facts.ts';
+import { optional, parseFactsRow, tableFactsSchema, tablesSql } from './table-facts.ts';
+import { feedRecordSchema, feedRecordSql, timelineSql } from './continuity-facts.ts';
 
 /** Selects whether keepalive options must be appended to the connection string. False for a URI, to which options cannot be appended. */
 const lacksKeepalivesSql = `subconninfo !~ '^postgres(ql)?://|keepalives'`;
@@ -17,18 +17,21 @@ const lacksKeepalivesSql = `subconninfo !~ '^postgres(ql)?://|keepalives'`;
  */
 const subscriptionsSql = `(select coalesce(json_agg(json_build_object('name', subname, 'isEnabled', subenabled, 'slot', subslotname,
   'publications', to_json(subpublications), 'failover', to_jsonb(s)->'subfailover', 'synchronousCommit', subsynccommit,
-  'lacksKeepalives', ${lacksKeepalivesSql}, 'record', ${recordSql},
+  'lacksKeepalives', ${lacksKeepalivesSql}, 'record', ${feedRecordSql},
   'tables', (select coalesce(json_object_agg(c.relname, r.srsubstate), '{}') from pg_subscription_rel r
    join pg_class c on c.oid = r.srrelid where r.srsubid = s.oid)) order by subname), '[]')
  from pg_subscription s where subdbid = (select oid from pg_database where datname = current_database()))`;
 
-const uniqueWithoutIdSql = `(select coalesce(json_object_agg(name, indexes), '{}') from (
+const uniqueIndexesWithoutIdSql = `(select coalesce(json_object_agg(name, indexes), '{}') from (
  select c.relname as name, json_agg(x.relname) as indexes from pg_index i join pg_class c on c.oid = i.indrelid join pg_class x on x.oid = i.indexrelid
  where c.relnamespace = 'public'::regnamespace and i.indisunique and not exists (select from pg_attribute a
   where a.attrelid = c.oid and a.attname = 'id' and a.attnum = any (i.indkey)) group by c.relname) u)`;
 
-/** Selects `GlobalFacts.standbys`. One asynchronous standby, such as that of another site, is enough to lose rows in a failover. */
-const standbysSql = `case when exists (select from pg_stat_replication where state = 'streaming' and sync_state = 'async'
+/**
+ * Selects `GlobalFacts.standbys`. The result is `asynchronous` if even one standby is asynchronous, such as another site's. A failover to
+ * that standby can lose rows.
+ */
+const standbyModeSql = `case when exists (select from pg_stat_replication where state = 'streaming' and sync_state = 'async'
   and application_name <> all ('{pg_receivewal, pg_basebackup, barman_receive_wal}')
   and pid not in (select active_pid from pg_get_replication_slots() where slot_type = 'logical' and active)) then 'asynchronous'
  when current_setting('synchronous_standby_names') <> '' then 'synchronous'
@@ -36,14 +39,14 @@ const standbysSql = `case when exists (select from pg_stat_replication where sta
   where state = 'streaming' and pid not in (select active_pid from pg_get_replication_slots() where active_pid is not null)) then 'asynchronous'
  else 'none' end`;
 
-const globalSql = `select json_build_object(
+const globalFactsSql = `select json_build_object(
  'version', current_setting('server_version_num')::int, 'inRecovery', pg_is_in_recovery(), 'timeline', ${timelineSql},
  'isSuperuser', (select rolsuper from pg_roles where rolname = current_user),
  'maxWorkers', current_setting('max_logical_replication_workers')::int,
  'maxOrigins', coalesce(current_setting('max_active_replication_origins', true), current_setting('max_replication_slots'))::int,
- 'standbys', ${standbysSql}, 'tables', ${tablesSql}, 'subscriptions', ${subscriptionsSql}, 'uniqueWithoutId', ${uniqueWithoutIdSql})::text as facts`;
+ 'standbys', ${standbyModeSql}, 'tables', ${tablesSql}, 'subscriptions', ${subscriptionsSql}, 'uniqueWithoutId', ${uniqueIndexesWithoutIdSql})::text as facts`;
 
-const subscriptionSchema = z.object({
+const subscriptionFactsSchema = z.object({
   name: z.string(),
   isEnabled: z.boolean(),
   slot: optional(z.string()),
@@ -51,11 +54,11 @@ const subscriptionSchema = z.object({
   failover: optional(z.boolean()),
   synchronousCommit: z.string(),
   lacksKeepalives: z.boolean(),
-  record: recordSchema,
+  record: feedRecordSchema,
   tables: z.record(z.string(), z.enum(['i', 'd', 'f', 's', 'r'])),
 });
 
-const globalSchema = z.object({
+const globalFactsSchema = z.object({
   version: z.number(),
   timeline: z.int(),
   inRecovery: z.boolean(),
@@ -63,13 +66,13 @@ const globalSchema = z.object({
   maxWorkers: z.number(),
   maxOrigins: z.number(),
   standbys: z.enum(['none', 'asynchronous', 'synchronous']),
-  tables: z.array(tableSchema),
-  subscriptions: z.array(subscriptionSchema),
+  tables: z.array(tableFactsSchema),
+  subscriptions: z.array(subscriptionFactsSchema),
   uniqueWithoutId: z.record(z.string(), z.array(z.string())),
 });
 
 export async function readGlobalFacts(session: Session): Promise<GlobalFacts> {
-  return parseFactsRow(await session.query(globalSql), globalSchema);
+  return parseFactsRow(await session.query(globalFactsSql), globalFactsSchema);
 }
 
 /** Returns the tables that have at least one row that meets the SQL `condition`. */

@@ -1,4 +1,4 @@
-// Reads the transaction that a region sends next, which is the first transaction that the global database has not applied.
+// Reads the first of a region's transactions that the global database has not applied yet.
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Session } from '../../lib/postgres/client/session.ts';
 import { quoteIdentifier } from '../../lib/postgres/sql/quoting.ts';
@@ -10,11 +10,11 @@ export type Transaction = {
   readonly end: string;
   /** The number of changed rows. */
   readonly size: number;
-  /** The first row changes of the transaction; a long transaction is cut off. */
+  /** The row changes of the transaction; for a long transaction, only the first changes. */
   readonly changes: readonly RowChange[];
 };
 
-/** Returns up to which position of the region's WAL the global database has applied all changes. */
+/** Returns the LSN in the region's WAL up to which the global database has applied all changes. */
 export async function readAppliedPosition(global: Session, subscription: string): Promise<string> {
   const sql = `select coalesce((select remote_lsn from pg_replication_origin_status o join pg_subscription s on o.external_id = 'pg_' || s.oid
  where subname = $1 and subdbid = (select oid from pg_database where datname = current_database())), '0/0')::text as position`;
@@ -24,8 +24,8 @@ export async function readAppliedPosition(global: Session, subscription: string)
 /** Creates a temporary copy of the slot. Reading a transaction advances only the copy. PostgreSQL drops the copy when the session ends. */
 const copySlotSql = "select from pg_copy_logical_replication_slot($1, 'cfha_feed_skip', true)";
 
-const maxShownChanges = 100;
-/** Only this many bytes of each row are read: the ID is among the first columns, and a row may have megabytes. */
+const maxReadMessages = 100;
+/** Only this many bytes of each row are read: the ID is among the first columns, and a row may be several megabytes long. */
 const maxRowBytes = 1000;
 
 // pgoutput message types: I, U, D and T change rows, and R describes a relation. C is the commit; its LSN is the end of the commit record.
@@ -34,9 +34,9 @@ const transactionSql = `with messages as materialized (
   from pg_logical_slot_get_binary_changes('cfha_feed_skip', null, 1, 'proto_version', '1', 'publication_names', $1))
  select kind, encode(case kind when 'R' then data else substr(data, 1, ${maxRowBytes}) end, 'hex') as content, lsn::text as lsn,
   lsn > $2::pg_lsn as is_next, (select count(*) from messages where kind in ('I', 'U', 'D', 'T'))::int as size
- from messages where kind = 'C' or n <= ${maxShownChanges} order by n`;
+ from messages where kind = 'C' or n <= ${maxReadMessages} order by n`;
 
-type SlotPosition = { readonly slot: string; readonly publication: string; readonly applied: string };
+type SlotReadOptions = { readonly slot: string; readonly publication: string; readonly applied: string };
 
 /**
  * Returns the first transaction after the LSN `applied` that changes published rows; undefined if there is none. The session needs a
@@ -44,7 +44,7 @@ type SlotPosition = { readonly slot: string; readonly publication: string; reado
  */
 export async function readNextTransaction(
   region: Session,
-  { slot, publication, applied }: SlotPosition,
+  { slot, publication, applied }: SlotReadOptions,
 ): Promise<Transaction | undefined> {
   await region.query(copySlotSql, [slot]);
   for (;;) {

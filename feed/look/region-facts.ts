@@ -5,14 +5,14 @@ import type { Session } from '../../lib/postgres/client/session.ts';
 import { quoteIdentifier, quoteLiteral } from '../../lib/postgres/sql/quoting.ts';
 import type { IdRange, RegionFacts, Table } from '../rules/facts.ts';
 import { creationComment } from '../rules/steps/init-steps.ts';
-import { formatPublicationSql, hasNumericId, selectTables } from '../rules/publication.ts';
-import { optional, parseFactsRow, tableSchema, tablesSql } from './table-facts.ts';
-import { isSlotOnStandbysSql, lineageShape, lineageSql } from './continuity-facts.ts';
+import { formatPublicationSql, hasNumericId, selectReplicatedTables } from '../rules/publication.ts';
+import { optional, parseFactsRow, tableFactsSchema, tablesSql } from './table-facts.ts';
+import { isSlotOnStandbysSql, systemAndTimelineShape, systemAndTimelineSql } from './continuity-facts.ts';
 
-// $1: the publication, $2: the role with which the global server logs in, $3: the SQL comment on objects that cfha has created.
-// Before PostgreSQL 16 only a superuser can create a role with REPLICATION. With every version, only a superuser can keep the role's
-// password verifier out of the server's log. So `createLogin` always requires a superuser.
-const regionSql = `select json_build_object(${lineageSql},
+// $1: the publication, $2: the role with which the global server logs in, $3: the SQL comment on objects that cfha has created. Before
+// PostgreSQL 16 only a superuser can create a role with REPLICATION. With every version, only a superuser can keep the role's password
+// verifier out of the server's log. So `createLogin` is true only if cfha's role is a superuser.
+const regionFactsSql = `select json_build_object(${systemAndTimelineSql},
  'version', current_setting('server_version_num')::int, 'inRecovery', pg_is_in_recovery(), 'walLevel', current_setting('wal_level'),
  'walLimitBytes', (select nullif(setting::bigint, -1) * 1048576 from pg_settings where name = 'max_slot_wal_keep_size'),
  'freeSlots', current_setting('max_replication_slots')::int - (select count(*) from pg_get_replication_slots()),
@@ -27,8 +27,8 @@ const regionSql = `select json_build_object(${lineageSql},
   from pg_get_replication_slots() s where slot_type = 'logical')
 )::text as facts`;
 
-const regionSchema = z.object({
-  ...lineageShape,
+const regionFactsSchema = z.object({
+  ...systemAndTimelineShape,
   version: z.number(),
   inRecovery: z.boolean(),
   walLevel: z.string(),
@@ -37,7 +37,7 @@ const regionSchema = z.object({
   freeSenders: z.number(),
   may: z.object({ publish: z.boolean(), createLogin: z.boolean() }),
   login: optional(z.object({ canLogin: z.boolean(), canReplicate: z.boolean(), isOurs: z.boolean() })),
-  tables: z.array(tableSchema),
+  tables: z.array(tableFactsSchema),
   publication: optional(z.object({ tables: z.array(z.string()), isOurs: z.boolean(), truncates: z.boolean() })),
   slots: z.array(z.object({ name: z.string(), isActive: z.boolean(), walStatus: z.string(), isCarried: z.boolean() })),
 });
@@ -51,8 +51,11 @@ export type RegionQueryOptions = {
 
 export async function readRegionFacts(session: Session, options: RegionQueryOptions): Promise<RegionFacts> {
   const { publication, login, excluded, filters } = options;
-  const facts = parseFactsRow(await session.query(regionSql, [publication, login, creationComment]), regionSchema);
-  const selected = selectTables(facts, excluded);
+  const facts = parseFactsRow(
+    await session.query(regionFactsSql, [publication, login, creationComment]),
+    regionFactsSchema,
+  );
+  const selected = selectReplicatedTables(facts, excluded);
   const withId = selected.filter(hasNumericId).map(({ name }) => name);
   const mayTry = facts.publication === undefined && facts.may.publish && selected.every(({ isOwned }) => isOwned);
   return {
@@ -62,7 +65,7 @@ export async function readRegionFacts(session: Session, options: RegionQueryOpti
   };
 }
 
-const idsSchema = z.record(z.string(), z.tuple([z.number().nullable(), z.number().nullable()]));
+const idRangesSchema = z.record(z.string(), z.tuple([z.number().nullable(), z.number().nullable()]));
 
 /** Reads the lowest and the highest ID of each table. The index of the primary key makes this query fast. */
 async function readIdRanges(session: Session, tables: readonly string[]): Promise<Readonly<Record<string, IdRange>>> {
@@ -72,7 +75,7 @@ async function readIdRanges(session: Session, tables: readonly string[]): Promis
       `select ${quoteLiteral(name)} as name, min(id) as least, max(id) as greatest from public.${quoteIdentifier(name)}`,
   );
   const sql = `select json_object_agg(name, json_build_array(least, greatest))::text as facts from (${rows.join(' union all ')}) ids`;
-  const ranges = parseFactsRow(await session.query(sql), idsSchema);
+  const ranges = parseFactsRow(await session.query(sql), idRangesSchema);
   return Object.fromEntries(
     Object.entries(ranges).map(([name, [least, greatest]]) => [
       name,
@@ -83,8 +86,8 @@ async function readIdRanges(session: Session, tables: readonly string[]): Promis
 
 /**
  * Tests the row filters: creates the publication and rolls it back. Returns PostgreSQL's error; undefined if the filters are valid. A
- * filter on a column outside the replica identity would make the application’s own changes fail. EXPLAIN of an UPDATE detects such a
- * filter. A real UPDATE, even of no rows, would run the table owner’s triggers with the rights of the role with which cfha logs in.
+ * filter on a column outside the replica identity would make the application’s UPDATE and DELETE statements fail. EXPLAIN of an UPDATE
+ * detects such a filter. A real UPDATE, even of no rows, would run the table owner’s triggers with the privileges of cfha’s role.
  */
 async function tryRowFilters(
   session: Session,

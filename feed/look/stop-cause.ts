@@ -9,7 +9,7 @@ import { findSchemaDifferences } from '../rules/schema-differences.ts';
 import type { StopCause } from '../rules/stream.ts';
 import { withSession, type Login } from './connections.ts';
 import { readAppliedPosition } from './next-transaction.ts';
-import { parseFactsRow, tableSchema, tablesSql } from './table-facts.ts';
+import { parseFactsRow, tableFactsSchema, tablesSql } from './table-facts.ts';
 
 type StoppedFeed = { readonly subscription: string; readonly publication: string; readonly region: Login };
 
@@ -17,7 +17,7 @@ type StoppedFeed = { readonly subscription: string; readonly publication: string
 export async function findStopCause(global: Session, feed: StoppedFeed): Promise<StopCause | undefined> {
   const login = await findLoginFailure(global, feed.subscription);
   if (login !== undefined) return { state: 'stopped', reason: login };
-  const schema = await findFatalDifference(global, feed);
+  const schema = await findFatalSchemaDifference(global, feed);
   if (schema !== undefined) return { state: 'schema', reason: schema };
   const error = await readPendingError(global, feed.subscription);
   return error === undefined ? undefined : { state: 'conflict', reason: error };
@@ -33,8 +33,8 @@ async function findLoginFailure(session: Session, name: string): Promise<string 
     // The DO block below does not catch a statement timeout. PostgreSQL would log that error's context, which contains the password.
     await session.query(disableStatementLoggingSql);
     await session.query("select set_config('cfha.subscription', $1, true)", [name]);
-    // The context of an error inside EXECUTE contains the statement, and would be logged. So the DO block catches the error, and raises a
-    // new error with only the message.
+    // The context of an error inside EXECUTE contains the statement with the password, and would be logged. So the DO block catches the
+    // error, and raises a new error with only the message.
     await session.query(`do $do$ begin execute (select format('create subscription cfha_feed_trial connection %L publication %I '
  'with (slot_name = none, create_slot = false, enabled = false, copy_data = false)', subconninfo, subpublications[1])
  from pg_subscription where subname = current_setting('cfha.subscription') and subdbid = (select oid from pg_database where datname = current_database()));
@@ -48,7 +48,7 @@ async function findLoginFailure(session: Session, name: string): Promise<string 
 }
 
 const readTables = async (session: Session) =>
-  parseFactsRow(await session.query(`select ${tablesSql}::text as facts`), z.array(tableSchema));
+  parseFactsRow(await session.query(`select ${tablesSql}::text as facts`), z.array(tableFactsSchema));
 
 async function readPublishedTables(region: Session, publication: string) {
   const rows = await region.query('select tablename::text from pg_publication_tables where pubname = $1', [
@@ -57,7 +57,10 @@ async function readPublishedTables(region: Session, publication: string) {
   return (await readTables(region)).filter(({ name }) => rows.some(({ tablename }) => tablename === name));
 }
 
-async function findFatalDifference(global: Session, { region, publication }: StoppedFeed): Promise<string | undefined> {
+async function findFatalSchemaDifference(
+  global: Session,
+  { region, publication }: StoppedFeed,
+): Promise<string | undefined> {
   try {
     const published = await withSession(region, (session) => readPublishedTables(session, publication));
     const found = findSchemaDifferences(published, await readTables(global)).find(({ isFatal }) => isFatal);
@@ -70,8 +73,8 @@ async function findFatalDifference(global: Session, { region, publication }: Sto
 
 const logTailBytes = 262_144;
 
-// The last bytes of the log may start inside a multibyte character, so the query returns them as base64.
-// Without logging_collector the query returns no row.
+// The tail of the log may start inside a multibyte character, so the query returns the tail as base64. Without logging_collector the query
+// returns no row.
 const logTailSql = `select 'pg_' || s.oid as origin,
  encode(pg_read_binary_file(file, greatest((pg_stat_file(file, true)).size - ${logTailBytes}, 0), ${logTailBytes}, true), 'base64') as log
  from pg_subscription s, pg_current_logfile('stderr') file

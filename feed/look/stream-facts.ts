@@ -10,27 +10,27 @@ import { buildGlobalLogin, buildRegionLogin } from './feed-facts.ts';
 import { optional, parseFactsRow } from './table-facts.ts';
 import {
   isSlotOnStandbysSql,
-  lineageShape,
-  lineageSql,
-  recordSchema,
-  recordSql,
+  systemAndTimelineShape,
+  systemAndTimelineSql,
+  feedRecordSchema,
+  feedRecordSql,
   timelineSql,
 } from './continuity-facts.ts';
 import { findStopCause } from './stop-cause.ts';
 
-// $1: the subscription. pg_stat_subscription_stats exists since PostgreSQL 15, its columns confl_* since 18.
-const subscriberSql = (version: number): string => `select json_build_object(
- 'isEnabled', subenabled, 'slot', subslotname, 'record', ${recordSql}, 'timeline', ${timelineSql},
+// $1: the subscription. pg_stat_subscription_stats exists since PostgreSQL 15, and has the columns confl_* since PostgreSQL 18.
+const subscriberFactsSql = (version: number): string => `select json_build_object(
+ 'isEnabled', subenabled, 'slot', subslotname, 'record', ${feedRecordSql}, 'timeline', ${timelineSql},
  'hasWorker', exists (select from pg_stat_get_subscription(s.oid) w where w.relid is null and w.pid is not null),
  'tables', (select coalesce(json_object_agg(c.relname, r.srsubstate), '{}') from pg_subscription_rel r join pg_class c on c.oid = r.srrelid where r.srsubid = s.oid),
  'statistics', ${version < 150000 ? 'null' : '(select to_jsonb(e) from pg_stat_get_subscription_stats(s.oid) e)'})::text as facts
  from pg_subscription s where subname = $1 and subdbid = (select oid from pg_database where datname = current_database())`;
 
-const subscriberSchema = z.object({
+const subscriberFactsSchema = z.object({
   isEnabled: z.boolean(),
   slot: optional(z.string()),
   hasWorker: z.boolean(),
-  record: recordSchema,
+  record: feedRecordSchema,
   timeline: z.int(),
   tables: z.record(z.string(), z.enum(['i', 'd', 'f', 's', 'r'])),
   statistics: z.record(z.string(), z.unknown()).nullable(),
@@ -38,9 +38,9 @@ const subscriberSchema = z.object({
 
 /** Reads the state of a subscription. Returns undefined if the subscription does not exist. */
 async function readSubscriber(session: Session, name: string, version: number): Promise<SubscriberFacts | undefined> {
-  const rows = await session.query(subscriberSql(version), [name]);
+  const rows = await session.query(subscriberFactsSql(version), [name]);
   if (rows.length === 0) return undefined;
-  const { statistics, ...facts } = parseFactsRow(rows, subscriberSchema);
+  const { statistics, ...facts } = parseFactsRow(rows, subscriberFactsSchema);
   const counts = Object.entries(statistics ?? {}).flatMap(([key, value]) =>
     typeof value === 'number' ? [[key, value] as const] : [],
   );
@@ -57,7 +57,7 @@ async function readSubscriber(session: Session, name: string, version: number): 
 
 // $1: the slot, $2: the publication. The lag of a connected subscriber is the replay_lag of its WAL sender.
 // A WAL sender without a logical slot counts as a standby of the region.
-const publisherSql = (version: number): string => `select json_build_object(${lineageSql},
+const publisherFactsSql = (version: number): string => `select json_build_object(${systemAndTimelineSql},
  'version', current_setting('server_version_num')::int, 'mayMonitor', pg_has_role('pg_read_all_stats', 'USAGE'),
  'walLimitBytes', (select nullif(setting::bigint, -1) * 1048576 from pg_settings where name = 'max_slot_wal_keep_size'),
  'walBytesPerSecond', ${version < 140000 ? 'null' : '(select wal_bytes / nullif(extract(epoch from now() - stats_reset), 0) from pg_stat_get_wal())'},
@@ -76,8 +76,8 @@ const publisherSql = (version: number): string => `select json_build_object(${li
   and w.pid not in (select active_pid from pg_get_replication_slots() where slot_type = 'logical' and active_pid is not null))
 )::text as facts`;
 
-const publisherSchema = z.object({
-  ...lineageShape,
+const publisherFactsSchema = z.object({
+  ...systemAndTimelineShape,
   version: z.number(),
   mayMonitor: z.boolean(),
   hasCopySlot: z.boolean(),
@@ -100,12 +100,12 @@ const publisherSchema = z.object({
   standbys: z.array(z.object({ name: z.string(), address: z.string() })),
 });
 
-const standbySql = `select json_build_object('inRecovery', pg_is_in_recovery(), 'hasCarrier', current_setting('shared_preload_libraries') like '%pg_failover_slots%',
+const standbyFactsSql = `select json_build_object('inRecovery', pg_is_in_recovery(), 'hasCarrier', current_setting('shared_preload_libraries') like '%pg_failover_slots%',
  'slot', (select json_build_object('isSynced', to_jsonb(s)->'synced', 'isTemporary', temporary,
    'invalidation', coalesce(to_jsonb(s)->>'invalidation_reason', case wal_status when 'lost' then 'wal_removed' end))
   from pg_get_replication_slots() s where slot_name = $1))::text as facts`;
 
-const standbySchema = z.object({
+const standbyFactsSchema = z.object({
   inRecovery: z.boolean(),
   hasCarrier: z.boolean(),
   slot: optional(
@@ -119,13 +119,13 @@ async function readPublisher(file: FeedFile, region: RegionSpec, slot: string): 
     const facts = await withSession(login, async (session) => {
       const [row] = await session.query("select current_setting('server_version_num')::int as version");
       return parseFactsRow(
-        await session.query(publisherSql(Number(row?.['version'])), [slot, file.spec.publication]),
-        publisherSchema,
+        await session.query(publisherFactsSql(Number(row?.['version'])), [slot, file.spec.publication]),
+        publisherFactsSchema,
       );
     });
     const nodes = region.nodes?.map((address) => ({ name: address, address }));
     const read = await Promise.all((nodes ?? facts.standbys).map((node) => readStandby({ file, region, slot }, node)));
-    // `nodes` in the feed file also lists the primary, which is removed here.
+    // `nodes` in the feed file also lists the primary, which must not count as a standby.
     const standbys = read.filter(({ inRecovery }) => inRecovery !== false);
     return { ...facts, mayMonitor: facts.mayMonitor || nodes !== undefined, standbys } satisfies PublisherFacts;
   } catch (error) {
@@ -136,7 +136,7 @@ async function readPublisher(file: FeedFile, region: RegionSpec, slot: string): 
 
 type RegionSlot = { readonly file: FeedFile; readonly region: RegionSpec; readonly slot: string };
 
-/** Reads the copy of a slot on a standby. The standby has the databases, the roles and the port of its primary. */
+/** Reads the copy of a slot on a standby. The session uses the same database, role and port as on the region's primary. */
 async function readStandby(
   { file, region, slot }: RegionSlot,
   standby: { name: string; address: string },
@@ -144,8 +144,8 @@ async function readStandby(
   const server = { ...region, host: standby.address };
   const login = { ...buildRegionLogin(file, region), server, label: standby.name, timeoutMs: 5000 };
   try {
-    const rows = await withSession(login, (session) => session.query(standbySql, [slot]));
-    return { ...standby, ...parseFactsRow(rows, standbySchema) };
+    const rows = await withSession(login, (session) => session.query(standbyFactsSql, [slot]));
+    return { ...standby, ...parseFactsRow(rows, standbyFactsSchema) };
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
     return { ...standby, readError: error.message };
@@ -153,8 +153,8 @@ async function readStandby(
 }
 
 /**
- * Returns true if the subscription is enabled and has a slot, but receives no changes. A running apply worker alone proves nothing, because
- * PostgreSQL restarts a failed worker repeatedly.
+ * Returns true if the subscription is enabled and has a slot, but receives no changes. A running apply worker does not prove that changes
+ * arrive, because PostgreSQL restarts a failed worker repeatedly.
  */
 function isStopped(subscriber: SubscriberFacts | undefined, publisher: StreamFacts['publisher']): boolean {
   if (subscriber?.isEnabled !== true || 'readError' in publisher || publisher.slot === undefined) return false;
@@ -163,10 +163,10 @@ function isStopped(subscriber: SubscriberFacts | undefined, publisher: StreamFac
 
 /** Returns the state of the feeds of all regions in the feed file. */
 export function readStreams(file: FeedFile): Promise<readonly StreamFacts[]> {
-  return withSession(buildGlobalLogin(file), (session) => readEachStream(file, session));
+  return withSession(buildGlobalLogin(file), (session) => readStreamsInSession(file, session));
 }
 
-async function readEachStream(file: FeedFile, session: Session): Promise<readonly StreamFacts[]> {
+async function readStreamsInSession(file: FeedFile, session: Session): Promise<readonly StreamFacts[]> {
   const [row] = await session.query("select current_setting('server_version_num')::int as version");
   const streams: StreamFacts[] = [];
   for (const region of file.spec.regions) {

@@ -1,4 +1,4 @@
-// Reads the tables of the schema `public`, in the same form from a region and from the global database.
+// Reads the definitions of the tables in the schema `public`. The same query serves a region and the global database.
 import * as z from 'zod';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { parseJson } from '../../lib/json.ts';
@@ -22,7 +22,7 @@ export const tablesSql = `(select coalesce(json_agg(json_build_object(
  ) order by c.relname), '[]')
  from pg_class c where c.relnamespace = 'public'::regnamespace and c.relkind in ('r', 'p') and not c.relispartition and c.relpersistence = 'p')`;
 
-export const tableSchema = z.object({
+export const tableFactsSchema = z.object({
   name: z.string(),
   isParent: z.boolean(),
   isOwned: z.boolean(),

@@ -1,8 +1,8 @@
-// Formats the page of `cfha feed status --html`: each region's status, and a chart of its backlog with promotions marked. No I/O.
+// Formats the page of `cfha feed status --html`: each region's status, and a chart of its backlog with promotions marked.
 import { formatSize } from '../../lib/host/size-text.ts';
 import { escapeMarkup, formatElement } from '../../lib/markup.ts';
-import { formatFeed } from '../rules/stream-text.ts';
-import type { RegionFeed } from '../rules/stream.ts';
+import { formatFeedStatus } from '../rules/stream-text.ts';
+import type { FeedStatus } from '../rules/stream.ts';
 import { formatSamplesElement, type BacklogSample } from './samples.ts';
 
 const plot = { left: 70, top: 34, width: 860, height: 160 } as const;
@@ -15,10 +15,10 @@ pre{white-space:pre-wrap;background:#f4f5f7;padding:.8em}text{font-size:12px;fil
 .halt{fill:#fbe3c4;shape-rendering:crispEdges}.region,.global{stroke:#b3261e;stroke-dasharray:4 3}.global{stroke:#6a3fb5}`;
 
 /** Returns a self-contained HTML page. */
-export function formatBacklogPage(feeds: readonly RegionFeed[], samples: readonly BacklogSample[]): string {
+export function formatBacklogPage(feeds: readonly FeedStatus[], samples: readonly BacklogSample[]): string {
   const sections = feeds.map((feed) => {
     const chart = formatChart(samples.filter(({ region }) => region === feed.region));
-    return `<h2>Region ${feed.region}</h2>\n<pre>${escapeMarkup(formatFeed(feed))}</pre>\n${chart}\n`;
+    return `<h2>Region ${feed.region}</h2>\n<pre>${escapeMarkup(formatFeedStatus(feed))}</pre>\n${chart}\n`;
   });
   return `<!doctype html>
 <html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width"><title>cfha feed: backlog</title>
@@ -47,7 +47,7 @@ function formatChart(samples: readonly BacklogSample[]): string {
     { viewBox: `0 0 ${plot.left + plot.width + 30} ${bottom + 26}`, role: 'img', 'aria-label': 'backlog over time' },
     ...formatInterruptions(samples, scales),
     ...grid,
-    formatElement('path', { class: 'backlog', d: formatLine(samples, scales) }),
+    formatElement('path', { class: 'backlog', d: formatBacklogLine(samples, scales) }),
     ...formatPromotionMarks(samples, 'region', scales),
     ...formatPromotionMarks(samples, 'global', scales),
     formatElement('text', { x: plot.left, y: bottom + 18 }, formatTime(fromMs)),
@@ -63,7 +63,7 @@ function formatGridLine(bytes: number, { y }: Scales): string {
 }
 
 /** Returns the SVG path of the backlog. The line is interrupted where the backlog is unknown. */
-function formatLine(samples: readonly BacklogSample[], { x, y }: Scales): string {
+function formatBacklogLine(samples: readonly BacklogSample[], { x, y }: Scales): string {
   const parts = samples.map(({ atMs, bytes }, n) => {
     if (bytes === undefined) return '';
     return samples[n - 1]?.bytes === undefined ? `M${x(atMs)} ${y(bytes)}h0` : `L${x(atMs)} ${y(bytes)}`;

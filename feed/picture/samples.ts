@@ -1,7 +1,7 @@
 // The backlog samples that a page of `cfha feed status --html` shows. The page itself stores the samples, and each run appends new ones.
 import * as z from 'zod';
 import { parseJson } from '../../lib/json.ts';
-import { judgeStream, type StreamFacts } from '../rules/stream.ts';
+import { computeFeedStatus, type StreamFacts } from '../rules/stream.ts';
 
 const sampleSchema = z.object({
   atMs: z.number().min(0).max(8e15),
@@ -26,20 +26,20 @@ export function addSamples(
   atMs: number,
 ): readonly BacklogSample[] {
   const added = streams.map((stream) => {
-    const { region, state, backlogBytes: bytes } = judgeStream(stream);
+    const { region, state, backlogBytes: bytes } = computeFeedStatus(stream);
     const timeline = 'readError' in stream.publisher ? undefined : stream.publisher.timeline;
     return { atMs, region, state, bytes, timeline, globalTimeline: stream.subscriber?.timeline };
   });
   return [...earlier, ...added].slice(-maxSamples);
 }
 
-const opening = '<script type="application/json" id="cfha-feed-samples">';
+const samplesStartTag = '<script type="application/json" id="cfha-feed-samples">';
 
 export function formatSamplesElement(samples: readonly BacklogSample[]): string {
-  return `${opening}${JSON.stringify(samples)}</script>`;
+  return `${samplesStartTag}${JSON.stringify(samples)}</script>`;
 }
 
 /** Returns the samples that a page stores; undefined if the text is not a page of `cfha feed status --html`. */
 export function parseSamples(page: string): readonly BacklogSample[] | undefined {
-  return z.array(sampleSchema).safeParse(parseJson(page.split(opening)[1]?.split('</script>')[0])).data;
+  return z.array(sampleSchema).safeParse(parseJson(page.split(samplesStartTag)[1]?.split('</script>')[0])).data;
 }

@@ -6,13 +6,13 @@ import { parseLsn } from '../../lib/postgres/wal/lsn.ts';
 /** How many log lines before a CONTEXT line are searched. The message, the detail and the hint of an error come before that line. */
 const maxErrorLines = 6;
 
-type Progress = { readonly origin: string; readonly applied: string };
+type OriginProgress = { readonly origin: string; readonly applied: string };
 
 /**
  * Returns the last error of a subscription, with its detail. Returns undefined if there is no error, or if the failed transaction was
  * applied later.
  */
-export function findPendingError(log: string, { origin, applied }: Progress): string | undefined {
+export function findPendingError(log: string, { origin, applied }: OriginProgress): string | undefined {
   const lines = log.split('\n');
   const at = lines.findLastIndex((line) =>
     line.includes(`CONTEXT:  processing remote data for replication origin "${origin}"`),
@@ -25,8 +25,8 @@ export function findPendingError(log: string, { origin, applied }: Progress): st
 }
 
 /**
- * Whether the failed transaction is still not applied. The CONTEXT line names the start of that transaction's commit record. `applied` is
- * the end of the last applied commit record.
+ * Whether the failed transaction is still not applied. The CONTEXT line has the LSN at which that transaction's commit record starts.
+ * `applied` is the LSN at the end of the last applied commit record.
  */
 function isPending(context: string, applied: string): boolean {
   const commit = parseLsn(/finished at (\S+)$/.exec(context)?.[1] ?? '');

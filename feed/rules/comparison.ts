@@ -1,7 +1,7 @@
-// Compares the rows of a region with those of the global database while both change. A change that is not replicated yet never counts as
-// a difference. The region is read before and after the global database. After the first reading of the region, cfha waits until the feed
-// has confirmed everything written so far. So a row with the same version in both readings of the region must be equal in the global
-// database.
+// Compares the rows of a region with those of the global database while both change. A change that is not replicated yet never counts as a
+// difference. The region is read before and after the global database. After the first reading of the region, cfha waits until the feed has
+// confirmed everything written so far. So if a row has the same xmin in both readings of the region, the global database must have an
+// identical row.
 import { quoteIdentifier } from '../../lib/postgres/sql/quoting.ts';
 import { hasNumericId } from './publication.ts';
 import type { Table } from './facts.ts';
@@ -10,10 +10,10 @@ import type { Table } from './facts.ts';
 const idsPerBlock = 10_000;
 
 /** Maps the number of each block to the block's row count and the sum of its row checksums. */
-export type Blocks = ReadonlyMap<bigint, string>;
+export type BlockChecksums = ReadonlyMap<bigint, string>;
 
 /** Maps each ID to the row's checksum and `version`. The version is the row's xmin, and is used only for the region's rows. */
-export type Rows = ReadonlyMap<string, { readonly checksum: string; readonly version: string }>;
+export type RowChecksums = ReadonlyMap<string, { readonly checksum: string; readonly version: string }>;
 
 export type Difference = {
   readonly table: string;
@@ -33,42 +33,50 @@ export function listComparableTables(region: readonly Table[], global: readonly 
 }
 
 /** Returns the table's name for FROM, DELETE and LOCK. ONLY excludes the rows of child tables. */
-export const formatOnlyTable = ({ name, isParent }: Table): string =>
+export const formatTableWithoutChildren = ({ name, isParent }: Table): string =>
   `${isParent ? 'only ' : ''}public.${quoteIdentifier(name)}`;
 
 /** Returns the SQL for a row's checksum. The checksum is the same on all servers if the sessions use the same output formats and UTC. */
-function formatChecksum({ columns }: Table): string {
+function formatChecksumExpression({ columns }: Table): string {
   const names = Object.keys(columns).toSorted().map(quoteIdentifier);
   return `('x' || left(md5(row(${names.join(', ')})::text), 16))::bit(64)::bigint`;
 }
 
-/** Returns the query for the columns `block` and `checksum`. `condition`: the SQL condition that selects the region's rows. */
-export function formatBlocksSql(table: Table, condition: string): string {
-  return `select (id / ${idsPerBlock})::text as block, count(*) || ' ' || sum(${formatChecksum(table)}) as checksum
- from ${formatOnlyTable(table)} where ${condition} group by id / ${idsPerBlock}`;
+/**
+ * Returns the query that selects the number and the checksum of each block of IDs. `condition`: the SQL condition that selects the region's
+ * rows.
+ */
+export function formatBlockChecksumsSql(table: Table, condition: string): string {
+  return `select (id / ${idsPerBlock})::text as block, count(*) || ' ' || sum(${formatChecksumExpression(table)}) as checksum
+ from ${formatTableWithoutChildren(table)} where ${condition} group by id / ${idsPerBlock}`;
 }
 
-/** Like `formatBlocksSql`, but the checksum covers only the IDs. This query is several times faster. */
-export function formatIdBlocksSql(table: Table, condition: string): string {
+/** Like `formatBlockChecksumsSql`, but the checksum covers only the IDs. This query is several times faster. */
+export function formatIdChecksumsSql(table: Table, condition: string): string {
   return `select (id / ${idsPerBlock})::text as block, count(*) || ' ' || sum(hashint8extended(id, 0)) as checksum
- from ${formatOnlyTable(table)} where ${condition} group by id / ${idsPerBlock}`;
+ from ${formatTableWithoutChildren(table)} where ${condition} group by id / ${idsPerBlock}`;
 }
 
 /**
  * Returns the query for `id`, `checksum` and `version` of the rows in one block. `block` may come from another server's answer, so its type
  * is `bigint`: a string would allow SQL injection.
  */
-export function formatRowsSql(table: Table, condition: string, block: bigint): string {
-  return `select id::text, (${formatChecksum(table)})::text as checksum, xmin::text as version
- from ${formatOnlyTable(table)} where (${condition}) and id >= ${block} * ${idsPerBlock}::bigint and id < (${block} + 1) * ${idsPerBlock}::bigint`;
+export function formatRowChecksumsSql(table: Table, condition: string, block: bigint): string {
+  return `select id::text, (${formatChecksumExpression(table)})::text as checksum, xmin::text as version
+ from ${formatTableWithoutChildren(table)} where (${condition}) and id >= ${block} * ${idsPerBlock}::bigint and id < (${block} + 1) * ${idsPerBlock}::bigint`;
 }
 
 /** Returns the blocks whose checksums differ, including blocks that only one database has. */
-export function listDifferentBlocks(region: Blocks, global: Blocks): readonly bigint[] {
+export function listDifferentBlocks(region: BlockChecksums, global: BlockChecksums): readonly bigint[] {
   return [...new Set([...region.keys(), ...global.keys()])].filter((block) => region.get(block) !== global.get(block));
 }
 
-export type RowReadings = { readonly before: Rows; readonly global: Rows; readonly after: Rows };
+/** The rows of one block. `before` and `after`: in the region, read before and after the rows of the global database. */
+export type RowReadings = {
+  readonly before: RowChecksums;
+  readonly global: RowChecksums;
+  readonly after: RowChecksums;
+};
 
 export type RowComparison = {
   readonly differences: readonly Difference[];
@@ -100,8 +108,8 @@ function classifyDifference(inRegion: boolean, inGlobal: boolean): Difference['k
 }
 
 /**
- * Returns the differences that both comparisons have found. One comparison is not enough: a row may have been inserted and deleted between
- * two readings.
+ * Returns the differences that both comparisons have found. One comparison is not enough: a row may be inserted and deleted between the two
+ * readings of the region, and appear only in the global database.
  */
 export function confirmDifferences(first: readonly Difference[], second: readonly Difference[]): readonly Difference[] {
   const known = new Set(first.map((one) => `${one.id} ${one.kind}`));

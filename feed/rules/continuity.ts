@@ -1,15 +1,15 @@
-// Decides whether the global database has received every change of a region. PostgreSQL continues a subscription with any slot of the
-// right name, and reports nothing if changes are missing. So cfha records in the subscription's SQL comment on which system and timeline
-// the slot was created. See docs/decisions/0026.
+// Decides whether the global database has received every change of a region. PostgreSQL continues a subscription with any slot of the right
+// name, and reports nothing if changes are missing. So cfha records in the subscription's SQL comment the region's system identifier and
+// timeline from the time when the slot was created. See docs/decisions/0026.
 import { parseJson } from '../../lib/json.ts';
 import { quoteIdentifier, quoteLiteral } from '../../lib/postgres/sql/quoting.ts';
 
 /** The system identifier and the timeline of a primary. The timeline rises with each promotion. */
-export type Lineage = { readonly system: string; readonly timeline: number };
+export type SystemAndTimeline = { readonly system: string; readonly timeline: number };
 
 /** The region's system identifier and timeline when the slot was created. Timeline 0 means that a repair is replacing the slot. */
-export type FeedRecord = Lineage & {
-  /** The timeline of the global database. Missing if the global standbys are synchronous, because a failover there then loses nothing. */
+export type FeedRecord = SystemAndTimeline & {
+  /** The timeline of the global database. Missing if that database has synchronous standbys, because its failover then loses no rows. */
   readonly globalTimeline?: number | undefined;
   /** Becomes false when a transaction is skipped or the slot is replaced. Becomes true again when a repair of all tables has finished. */
   readonly isCompared: boolean;
@@ -19,20 +19,20 @@ export type FeedRecord = Lineage & {
 
 const recordPrefix = 'cfha feed: ';
 
-/** Returns the record in the comment on a subscription; undefined for any other comment. */
+/** Returns the `FeedRecord` in a subscription's SQL comment; undefined if the comment contains none. */
 export function parseFeedRecord(comment: string | null): FeedRecord | undefined {
   if (comment?.startsWith(recordPrefix) !== true) return undefined;
   const record = parseJson(comment.slice(recordPrefix.length)) as Partial<FeedRecord> | null | undefined;
   return typeof record?.system === 'string' && typeof record.timeline === 'number' ? (record as FeedRecord) : undefined;
 }
 
-export function formatRecordSql(subscription: string, record: FeedRecord): string {
+export function formatWriteRecordSql(subscription: string, record: FeedRecord): string {
   return `comment on subscription ${quoteIdentifier(subscription)} is ${quoteLiteral(recordPrefix + JSON.stringify(record))}`;
 }
 
 /** Returns the `FeedRecord` for a feed whose rows are all in the global database now. */
 export function createFeedRecord(
-  region: Lineage,
+  region: SystemAndTimeline,
   global: Readonly<{ timeline: number; standbys: string }>,
 ): FeedRecord {
   const globalTimeline = global.standbys === 'synchronous' ? undefined : global.timeline;
@@ -41,7 +41,7 @@ export function createFeedRecord(
 
 export type ContinuityFacts = {
   readonly record: FeedRecord | undefined;
-  readonly region: Lineage;
+  readonly region: SystemAndTimeline;
   /** `isCarried`: the standbys have synchronised copies of the slot, so the slot stays valid after a promotion. */
   readonly slot: { readonly walStatus: string; readonly isCarried: boolean } | undefined;
   readonly globalTimeline: number;
@@ -75,15 +75,18 @@ function findSlotLoss({ record, region, slot }: ContinuityFacts): string | undef
   return `the slot is from timeline ${record.timeline}, and the region was promoted since then`;
 }
 
-/** Returns true if the region was promoted after the last repair of all tables. */
-export const isPromotedSince = (record: FeedRecord | undefined, region: Lineage): boolean =>
+/** Returns true if the region was promoted after the `FeedRecord` was created, by `cfha feed init` or by a repair of all tables. */
+export const isPromotedSince = (record: FeedRecord | undefined, region: SystemAndTimeline): boolean =>
   record !== undefined && record.timeline !== region.timeline;
 
 /**
  * Returns why only an administrator is allowed to start the repair; undefined if `cfha feed repair --watch` can start it. The restriction
  * exists because a repair deletes rows.
  */
-export function findRepairObstacle({ record, region }: ContinuityFacts, isEnabled: boolean): string | undefined {
+export function findAutomaticRepairObstacle(
+  { record, region }: ContinuityFacts,
+  isEnabled: boolean,
+): string | undefined {
   if (record === undefined) return 'the subscription has no record of the region’s system identifier and timeline';
   if (record.system !== region.system) return 'the system identifier of the region has changed';
   if (region.timeline < record.timeline) return 'the region is on an earlier timeline than before';

@@ -5,7 +5,7 @@ export type CopyFacts = {
   readonly states: Readonly<Record<string, TableState>>;
   /** The bytes copied so far, for each table whose copy is running. */
   readonly copiedBytes: Readonly<Record<string, number>>;
-  /** How often the copy of a table has failed. PostgreSQL tries again. */
+  /** How often the copy of a table has failed. PostgreSQL retries a failed copy by itself. */
   readonly errors: number;
 };
 
@@ -57,7 +57,7 @@ export function sumCopyProgress(all: readonly CopyProgress[]): CopyProgress {
   };
 }
 
-/** Returns the remaining time in seconds; undefined until something is copied. */
+/** Returns the remaining time of the copy in seconds; undefined if nothing was copied since `start`. `ms`: the time since `start`. */
 export function estimateSecondsLeft(
   { bytes, copiedBytes }: CopyProgress,
   start: CopyProgress,

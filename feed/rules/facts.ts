@@ -1,11 +1,11 @@
-// What cfha reads from the servers of a feed before it decides anything.
-import type { FeedRecord, Lineage } from './continuity.ts';
+// Types for the state that cfha reads from the regions and the global database before it plans a change.
+import type { FeedRecord, SystemAndTimeline } from './continuity.ts';
 
 export type Table = {
   readonly name: string;
   /** The type of each column, by name. Generated columns are omitted, because they are not replicated. */
   readonly columns: Readonly<Record<string, string>>;
-  /** Columns that need a value and have no default. */
+  /** The NOT NULL columns that have no default. */
   readonly required: readonly string[];
   /** True if the table has a primary key or another replica identity. A subscriber needs one to find the row of an UPDATE or a DELETE. */
   readonly hasIdentity: boolean;
@@ -29,7 +29,7 @@ export type Slot = {
 export type IdRange = readonly [least: number, greatest: number] | undefined;
 
 /** `isOurs`: `cfha feed` has created the role or the publication, and is therefore allowed to drop it. */
-export type RegionFacts = Lineage & {
+export type RegionFacts = SystemAndTimeline & {
   /** `server_version_num`, such as 150012. */
   readonly version: number;
   readonly inRecovery: boolean;
@@ -66,7 +66,7 @@ export type Subscription = {
   readonly synchronousCommit: string;
   /** True if the connection string has no keepalives. The global server then notices a power loss of the region only after a minute. */
   readonly lacksKeepalives: boolean;
-  /** Undefined until `cfha feed init` has written the record into the subscription's comment. */
+  /** The `FeedRecord` in the subscription's SQL comment; undefined until `cfha feed init` has written it. */
   readonly record: FeedRecord | undefined;
   readonly tables: Readonly<Record<string, TableState>>;
 };
@@ -82,7 +82,7 @@ export type GlobalFacts = {
   readonly standbys: 'none' | 'asynchronous' | 'synchronous';
   readonly tables: readonly Table[];
   readonly subscriptions: readonly Subscription[];
-  /** Unique indexes without the column `id`, by table. If two regions have the same value, their rows conflict in such an index. */
+  /** Unique indexes without the column `id`, by table. Rows of two regions conflict if they have the same key in such an index. */
   readonly uniqueWithoutId: Readonly<Record<string, readonly string[]>>;
 };
 
@@ -106,10 +106,10 @@ export function findUnsubscribedTable(
   return published.find((name) => !Object.hasOwn(subscribed, name));
 }
 
-/** The target of the global server's connection to a region, as text, and whether the connection verifies the region's certificate. */
-export type Link = { readonly address: string; readonly isVerified: boolean };
+/** The global server's connection to a region. `address`: host, port and database as text. `isVerified`: the certificate is checked. */
+export type RegionConnection = { readonly address: string; readonly isVerified: boolean };
 
-/** The facts of the global database that show whether a region's feed can be created. */
+/** What may prevent a region's initial copy into the global database: existing rows, or a failing login. */
 export type MergeFacts = {
   /** The global tables that already have rows with IDs of this region. */
   readonly occupied: readonly string[];

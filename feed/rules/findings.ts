@@ -3,7 +3,7 @@ import {
   findSubscription,
   type GlobalFacts,
   type IdRange,
-  type Link,
+  type RegionConnection,
   type MergeFacts,
   type RegionFacts,
   type Subscription,
@@ -70,7 +70,7 @@ export type CandidateRegion = {
    * `wanted`: the connection that the feed file describes. `present`: the connection that the subscription uses; equal to `wanted` if there
    * is no subscription.
    */
-  readonly links: { readonly wanted: Link; readonly present: Link };
+  readonly links: { readonly wanted: RegionConnection; readonly present: RegionConnection };
   /** The tables that are replicated to the global database. */
   readonly tables: readonly Table[];
   /** How an existing publication differs from the feed file. */
@@ -92,7 +92,7 @@ export function formatNames(names: readonly string[]): string {
 }
 
 export function findGlobalProblems(facts: GlobalFacts, regions: number): readonly Finding[] {
-  const at = (level: Finding['level']) => toFinding(level, 'global');
+  const at = (level: Finding['level']) => createFindingConverter(level, 'global');
   const errors = [
     ...unless(!facts.inRecovery, 'NOT_PRIMARY', 'the server is a standby', 'correct global.host: the address must lead to the primary'),
     ...unless(facts.version >= 130000, 'VERSION', 'PostgreSQL is older than 13', 'upgrade PostgreSQL'),
@@ -108,7 +108,7 @@ export function findGlobalProblems(facts: GlobalFacts, regions: number): readonl
 
 export function findRegionProblems(region: CandidateRegion, global: GlobalFacts): readonly Finding[] {
   const existing = findSubscription(global, region.name);
-  const tables = judgeTables(region, global);
+  const tables = collectTableProblems(region, global);
   const errors = [
     ...findServerProblems(region.facts),
     ...(existing === undefined
@@ -117,9 +117,9 @@ export function findRegionProblems(region: CandidateRegion, global: GlobalFacts)
     ...tables.errors,
   ];
   return [
-    ...errors.map(toFinding('error', `region ${region.number}`)),
-    ...[...findRisks(region, global), ...findConnectionRisks(region), ...tables.warnings].map(
-      toFinding('warning', `region ${region.number}`),
+    ...errors.map(createFindingConverter('error', `region ${region.number}`)),
+    ...[...findRegionWarnings(region, global), ...findConnectionRisks(region), ...tables.warnings].map(
+      createFindingConverter('warning', `region ${region.number}`),
     ),
   ];
 }
@@ -127,16 +127,16 @@ export function findRegionProblems(region: CandidateRegion, global: GlobalFacts)
 /** Returns the problems of tables that are added to an existing feed. */
 export function findAdditionProblems(region: CandidateRegion, global: GlobalFacts): readonly Finding[] {
   if (region.tables.length === 0) return [];
-  const { errors, warnings } = judgeTables(region, global);
+  const { errors, warnings } = collectTableProblems(region, global);
   return [
-    ...[...findPublicationProblems(region), ...findCopyProblems(region), ...errors].map(toFinding('error', `region ${region.number}`)),
-    ...warnings.map(toFinding('warning', `region ${region.number}`)),
+    ...[...findPublicationProblems(region), ...findInitialCopyProblems(region), ...errors].map(createFindingConverter('error', `region ${region.number}`)),
+    ...warnings.map(createFindingConverter('warning', `region ${region.number}`)),
   ];
 } // prettier-ignore
 
 type TableProblems = { readonly errors: readonly FeedProblem[]; readonly warnings: readonly FeedProblem[] };
 
-function judgeTables(region: CandidateRegion, global: GlobalFacts): TableProblems {
+function collectTableProblems(region: CandidateRegion, global: GlobalFacts): TableProblems {
   const differences = findSchemaDifferences(region.tables, global.tables);
   const judgeDifferences = (isFatal: boolean): readonly FeedProblem[] =>
     differences
@@ -152,7 +152,7 @@ function judgeTables(region: CandidateRegion, global: GlobalFacts): TableProblem
   };
 }
 
-function toFinding(level: Finding['level'], where: string) {
+function createFindingConverter(level: Finding['level'], where: string) {
   return ([code, problem, remedy]: FeedProblem): Finding => ({ level, code, where, problem, remedy });
 }
 
@@ -173,19 +173,19 @@ function findObstaclesToCreation(region: CandidateRegion): readonly FeedProblem[
     ...findLoginProblems(region),
     ...findPublicationProblems(region),
     ...unless(merge.loginFailure === undefined, 'LOGIN', `the global server cannot log in as ${login}: ${merge.loginFailure}`, 'allow the role in pg_hba.conf of the region’s servers, for the addresses of the global servers; check the password'),
-    ...findCopyProblems(region),
+    ...findInitialCopyProblems(region),
   ]; // prettier-ignore
 }
 
 /** Returns the problems that prevent the initial copy of the tables. */
-function findCopyProblems({ merge, mayReplace, number }: CandidateRegion): readonly FeedProblem[] {
+function findInitialCopyProblems({ merge, mayReplace, number }: CandidateRegion): readonly FeedProblem[] {
   return [
     ...unless(merge.occupied.length === 0 || mayReplace, 'OCCUPIED', `the global database already has rows of the region in ${formatNames(merge.occupied)}`, `add --replace-region ${number} to delete these rows from the global database and copy them again`),
     ...unless(merge.unclear.length === 0, 'OCCUPIED', `the global database has rows in ${formatNames(merge.unclear)}; without a numeric column id, the region of these rows is unknown`, 'exclude these tables, or delete their rows in the global database'),
   ]; // prettier-ignore
 }
 
-/** Returns the privileges that cfha's role lacks to create the publication, or to grant the global server access to the tables. */
+/** Returns problems if cfha's role lacks the privileges to create the publication, or to grant the global server access to the tables. */
 function findPublicationProblems({ facts, tables, login, user }: CandidateRegion): readonly FeedProblem[] {
   const foreign = tables.filter(({ isOwned }) => !isOwned).map(({ name }) => name);
   if (facts.publication !== undefined && login === user) return [];
@@ -206,8 +206,8 @@ function findLoginProblems({ facts, login, hasPassword }: CandidateRegion): read
 }
 
 /**
- * Returns the problems of an existing subscription's slot. A new slot would start at a later LSN, and rows would be missing without any
- * error.
+ * Returns the problems of an existing subscription's slot. A missing or lost slot needs a repair: a new slot alone would start at a later
+ * LSN, and rows would be missing without any error.
  */
 function findSlotProblems({ facts, name, number }: CandidateRegion, existing: Subscription): readonly FeedProblem[] {
   const slot = facts.slots.find((one) => one.name === existing.slot);
@@ -242,7 +242,7 @@ function isRangeInRegion(range: IdRange, region: number): boolean {
   return range === undefined || range.every((id) => findRegionOfId(id) === region);
 }
 
-function findRisks(
+function findRegionWarnings(
   { facts, publication, number, changes: { added, removed } }: CandidateRegion,
   global: GlobalFacts,
 ): readonly FeedProblem[] {

@@ -6,7 +6,7 @@ import type { RegionFacts, Table } from './facts.ts';
  * Returns the tables of the publication if it exists, otherwise all tables that are not excluded. `excluded` has no effect on an existing
  * publication.
  */
-export function selectTables(
+export function selectReplicatedTables(
   { tables, publication }: Pick<RegionFacts, 'tables' | 'publication'>,
   excluded: ReadonlySet<string>,
 ): readonly Table[] {
@@ -25,7 +25,7 @@ export function formatPublishedTable(name: string, filters: Readonly<Record<stri
   return `public.${quoteIdentifier(name)}${filter === undefined ? '' : ` where (${filter})`}`;
 }
 
-/** A published TRUNCATE would remove the rows of all regions from the global table. */
+/** The publication option that leaves out TRUNCATE. A published TRUNCATE would remove the rows of all regions from the global table. */
 export const publishWithoutTruncateOption = "publish = 'insert, update, delete'";
 
 export function formatPublicationSql(

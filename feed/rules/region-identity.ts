@@ -1,15 +1,15 @@
 // Checks that a server is the right source for a comparison. A repair deletes the rows that its source lacks, so a wrong address in the
 // feed file would delete the region's rows in the global database.
 import { parseConninfo, type Conninfo } from '../../lib/postgres/client/conninfo.ts';
-import type { Link } from './facts.ts';
+import type { RegionConnection } from './facts.ts';
 import type { CandidateRegion } from './findings.ts';
 import { findRegionOfId } from './region-ids.ts';
 
 /**
- * Returns the target of a connection string or a URI, without the password. For other forms that libpq accepts, the host is reported as
- * unknown.
+ * Returns the host, port and database of a connection string or a URI, and whether it verifies certificates. If the text cannot be parsed,
+ * the host is reported as unknown.
  */
-export function parseConnectionTarget(conninfo: string): Link {
+export function parseConnectionTarget(conninfo: string): RegionConnection {
   const pairs: Conninfo = { host: 'an unknown host', port: '5432', dbname: 'unknown', ...parseConninfoOrUri(conninfo) };
   const { host, hostaddr = host, port, dbname, sslmode = '' } = pairs;
   return { address: `${hostaddr} port ${port}, database ${dbname}`, isVerified: sslmode.startsWith('verify-') };

@@ -18,11 +18,11 @@ export function findSchemaDifferences(region: readonly Table[], global: readonly
     const other = others.get(table.name);
     if (other === undefined)
       return [{ table: table.name, isFatal: true, text: 'the global database has no such table' }];
-    return compareTable(table, other).map((difference) => ({ table: table.name, ...difference }));
+    return compareColumns(table, other).map((difference) => ({ table: table.name, ...difference }));
   });
 }
 
-function compareTable(here: Table, there: Table): readonly Omit<SchemaDifference, 'table'>[] {
+function compareColumns(here: Table, there: Table): readonly Omit<SchemaDifference, 'table'>[] {
   const missing = Object.keys(here.columns).filter((name) => !(name in there.columns));
   const required = there.required.filter((name) => !(name in here.columns));
   const changed = Object.entries(here.columns).filter(([name, type]) => (there.columns[name] ?? type) !== type);

@@ -1,8 +1,8 @@
 // Formats the status of feeds for administrators and for logs.
 import { formatSize } from '../../lib/host/size-text.ts';
-import type { RegionFeed } from './stream.ts';
+import type { FeedStatus } from './stream.ts';
 
-export function formatFeed(feed: RegionFeed): string {
+export function formatFeedStatus(feed: FeedStatus): string {
   const { region, state, reason, todo, failover, errors, tables } = feed;
   const unfinished = Object.entries(tables).filter(([, table]) => table !== 'r');
   const conflicts = Object.entries(feed.conflicts).filter(([, count]) => count > 0);
@@ -11,7 +11,7 @@ export function formatFeed(feed: RegionFeed): string {
     `  backlog:   ${formatBacklog(feed)}`,
     `  WAL:       ${formatRetention(feed)}`,
     `  failover:  ${failover.isReady ? 'ready' : 'not ready'}: ${failover.reason}`,
-    ...unfinished.map(([name, table]) => `  ${name}: ${tableStates[table]}`),
+    ...unfinished.map(([name, table]) => `  ${name}: ${tableStateTexts[table]}`),
     ...(errors === undefined || errors === 0 ? [] : [`  errors:    ${errors} since the statistics were reset`]),
     ...(conflicts.length === 0
       ? []
@@ -22,7 +22,7 @@ export function formatFeed(feed: RegionFeed): string {
     .join('');
 }
 
-const tableStates = {
+const tableStateTexts = {
   i: 'waits for its initial copy',
   d: 'is being copied',
   f: 'copied, catching up',
@@ -30,14 +30,14 @@ const tableStates = {
   r: 'streams',
 };
 
-function formatBacklog({ backlogBytes, backlogSeconds, backlogTransactions = 0 }: RegionFeed): string {
+function formatBacklog({ backlogBytes, backlogSeconds, backlogTransactions = 0 }: FeedStatus): string {
   if (backlogBytes === undefined) return 'not known';
   const age = backlogSeconds === undefined ? '' : `, ${backlogSeconds.toFixed(1)} s`;
   return `${formatSize(backlogBytes)}${age}${backlogTransactions === 0 ? '' : `, at most ${backlogTransactions} transactions`}`;
 }
 
 /** Returns how much WAL the region retains for the global database, and the time until the slot would reach its limit. */
-export function formatRetention({ retainedBytes, walLimitBytes, secondsToLimit }: RegionFeed): string {
+export function formatRetention({ retainedBytes, walLimitBytes, secondsToLimit }: FeedStatus): string {
   if (retainedBytes === undefined) return 'not known';
   const limit =
     walLimitBytes === undefined ? 'no limit: the disk of the region can fill' : `limit ${formatSize(walLimitBytes)}`;
@@ -53,13 +53,13 @@ function formatDuration(seconds: number): string {
 }
 
 /** The region's WAL write position, and the position that the global database has confirmed, in bytes. */
-export type Sample = { readonly written: number; readonly confirmed: number };
+export type WalPositions = { readonly written: number; readonly confirmed: number };
 
 /**
- * Returns the status line that CloudForms writes to evm.log. In CloudForms the numbers count rows of rubyrep’s table; here they count bytes
- * of WAL. The numbers are the backlog, the WAL written since the last line, and the WAL confirmed since the last line.
+ * Returns a status line in the format that CloudForms writes to evm.log. The three numbers are bytes of WAL: the backlog, and the WAL
+ * written and confirmed since the previous line. CloudForms counts rows in the queue table of its replication tool rubyrep.
  */
-export function formatReplicationStatus(last: Sample, now: Sample): string {
+export function formatReplicationStatus(last: WalPositions, now: WalPositions): string {
   const count = (bytes: number) => Math.max(0, bytes);
   return `Replication Status: Current Backlog=[${count(now.written - now.confirmed)}], Added=[${count(now.written - last.written)}], Deleted=[${count(now.confirmed - last.confirmed)}]`;
 }
@@ -68,7 +68,7 @@ export function formatReplicationStatus(last: Sample, now: Sample): string {
  * Returns the time until the slot is lost if the backlog keeps growing by `grownBytes` every `seconds`. Returns '' if the backlog has not
  * grown, or the slot has no limit.
  */
-export function formatTimeLeft(grownBytes: number, seconds: number, safeBytes: number | undefined): string {
+export function formatTimeUntilSlotLoss(grownBytes: number, seconds: number, safeBytes: number | undefined): string {
   if (safeBytes === undefined || grownBytes <= 0) return '';
   return `; at this rate the slot is lost in ${formatDuration(Math.max(0, Math.floor((safeBytes / grownBytes) * seconds)))}`;
 }

@@ -6,7 +6,7 @@ import {
   type ContinuityFacts,
   type FeedGap,
   type FeedRecord,
-  type Lineage,
+  type SystemAndTimeline,
 } from './continuity.ts';
 
 /** The subscription in the global database. */
@@ -15,9 +15,9 @@ export type SubscriberFacts = {
   readonly hasWorker: boolean;
   readonly slot: string | undefined;
   readonly tables: Readonly<Record<string, TableState>>;
-  /** How often a change or a copy has failed; undefined before PostgreSQL 15. */
+  /** How often applying a change or copying a table has failed; undefined before PostgreSQL 15. */
   readonly errors: number | undefined;
-  /** Conflicts by kind, from PostgreSQL 18 on. */
+  /** The number of replication conflicts of each kind; empty before PostgreSQL 18. */
   readonly conflicts: Readonly<Record<string, number>>;
   /** Why the global server cannot receive or apply changes; undefined if it can, or if the reason is not known. */
   readonly failure: StopCause | undefined;
@@ -30,7 +30,7 @@ export type SubscriberFacts = {
 export type StopCause = { readonly state: 'stopped' | 'schema' | 'conflict'; readonly reason: string };
 
 /** The state of the region's primary: its slot, its published tables and its standbys. */
-export type PublisherFacts = Lineage & {
+export type PublisherFacts = SystemAndTimeline & {
   readonly version: number;
   /** False if cfha's role lacks the privilege to see the standbys and the lag. The role then needs `pg_monitor`. */
   readonly mayMonitor: boolean;
@@ -58,7 +58,7 @@ export type PublisherSlot = {
   readonly writtenBytes: number;
   /** WAL that the global server has not confirmed. */
   readonly backlogBytes: number;
-  /** The age of the backlog; undefined if the server does not show it. */
+  /** The age of the backlog: the WAL sender's replay_lag, or the time since the slot became inactive; undefined if neither is known. */
   readonly backlogSeconds: number | undefined;
   readonly retainedBytes: number;
   /** The bytes of WAL that the region can still write before the slot is lost; undefined without a limit. */
@@ -85,7 +85,7 @@ export type StandbyFacts = {
 export type FeedState =
   'streaming' | 'copying' | 'paused' | StopCause['state'] | 'lost' | 'incomplete' | 'absent' | 'unknown';
 
-export type RegionFeed = {
+export type FeedStatus = {
   readonly region: number;
   readonly subscription: string;
   readonly state: FeedState;
@@ -100,14 +100,15 @@ export type RegionFeed = {
   readonly walLimitBytes: number | undefined;
   /** Seconds until the slot would be lost if the global database stopped receiving, at the region's average WAL write rate. */
   readonly secondsToLimit: number | undefined;
-  readonly failover: Readiness;
+  readonly failover: FailoverReadiness;
   readonly errors: number | undefined;
   readonly conflicts: Readonly<Record<string, number>>;
   readonly tables: Readonly<Record<string, TableState>>;
 };
 
-export type Readiness = { readonly isReady: boolean; readonly reason: string };
+export type FailoverReadiness = { readonly isReady: boolean; readonly reason: string };
 
+/** The state of one region's feed, as read from the global database and from the region. */
 export type StreamFacts = {
   readonly region: number;
   readonly subscription: string;
@@ -116,7 +117,7 @@ export type StreamFacts = {
   readonly publisher: PublisherFacts | { readonly readError: string };
 };
 
-export function judgeStream(facts: StreamFacts): RegionFeed {
+export function computeFeedStatus(facts: StreamFacts): FeedStatus {
   const { region, subscription, subscriber, publisher } = facts;
   const { state, reason, todo } = judgeState(facts);
   return {
@@ -129,7 +130,7 @@ export function judgeStream(facts: StreamFacts): RegionFeed {
 }
 
 type PublisherStatus = Pick<
-  RegionFeed,
+  FeedStatus,
   | 'backlogBytes'
   | 'backlogSeconds'
   | 'backlogTransactions'
@@ -185,15 +186,15 @@ function judgeState({ region, subscription, subscriber, publisher }: StreamFacts
     todo: `compare all rows: cfha feed repair --region ${region}`,
   };
   if (repair?.state === 'lost') return repair;
-  return findStopVerdict(region, subscriber, publisher) ?? repair ?? judgeTables(subscriber, publisher);
+  return judgeStoppedFeed(region, subscriber, publisher) ?? repair ?? judgeTableStates(subscriber, publisher);
 }
 
 const findGap = (subscriber: SubscriberFacts, publisher: PublisherFacts): FeedGap | undefined =>
   findLostCopySlot(subscriber, publisher) ?? findFeedGap(buildContinuityFacts(subscriber, publisher));
 
 /**
- * Returns the state `lost` if the slot of a table's initial copy was lost in a promotion. A table in the state `f` catches up through a
- * separate slot. Without that slot, the table's worker fails at every retry.
+ * Returns the state `lost` if the slot of a table's initial copy was lost in a promotion. A table in the state `f` (copy finished) catches
+ * up through a separate slot. Without that slot, the table's worker fails at every retry.
  */
 function findLostCopySlot(
   { tables, errors = 1, record }: SubscriberFacts,
@@ -210,7 +211,7 @@ export function buildContinuityFacts({ record, timeline }: SubscriberFacts, regi
   return { record, region, slot: region.slot, globalTimeline: timeline };
 }
 
-function findStopVerdict(region: number, subscriber: SubscriberFacts, { slot }: PublisherFacts): Verdict | undefined {
+function judgeStoppedFeed(region: number, subscriber: SubscriberFacts, { slot }: PublisherFacts): Verdict | undefined {
   if (!subscriber.isEnabled)
     return { state: 'paused', reason: 'the subscription is disabled', todo: `cfha feed resume --region ${region}` };
   if (subscriber.hasWorker && slot?.isActive === true) return undefined;
@@ -223,7 +224,7 @@ function findStopVerdict(region: number, subscriber: SubscriberFacts, { slot }: 
   return { ...cause, todo: remedies[cause.state] };
 }
 
-function judgeTables({ tables }: SubscriberFacts, publisher: PublisherFacts): Verdict {
+function judgeTableStates({ tables }: SubscriberFacts, publisher: PublisherFacts): Verdict {
   const ignored = findUnsubscribedTable(publisher.tables, tables);
   if (ignored !== undefined)
     return {
@@ -242,7 +243,7 @@ function estimateSecondsToLimit({ slot, walBytesPerSecond: rate = 0 }: Publisher
 }
 
 /** A feed is ready for a failover if each standby of the region has a usable copy of the slot. */
-function judgeFailoverReadiness({ mayMonitor, standbys, slot }: PublisherFacts): Readiness {
+function judgeFailoverReadiness({ mayMonitor, standbys, slot }: PublisherFacts): FailoverReadiness {
   if (slot === undefined) return { isReady: false, reason: 'the primary has no slot' };
   if (!mayMonitor)
     return {
@@ -251,7 +252,7 @@ function judgeFailoverReadiness({ mayMonitor, standbys, slot }: PublisherFacts):
     };
   if (standbys.length === 0) return { isReady: false, reason: 'the region has no standby' };
   const obstacles = standbys.flatMap((standby) => {
-    const obstacle = findSlotObstacle(standby);
+    const obstacle = findStandbySlotProblem(standby);
     return obstacle === undefined ? [] : [`${standby.name} (${standby.address}): ${obstacle}`];
   });
   return obstacles.length > 0
@@ -259,8 +260,11 @@ function judgeFailoverReadiness({ mayMonitor, standbys, slot }: PublisherFacts):
     : { isReady: true, reason: `the slot is on ${standbys.map(({ name }) => name).join(' and ')}` };
 }
 
-/** https://www.postgresql.org/docs/17/logical-replication-failover.html */
-function findSlotObstacle({ readError, slot, hasCarrier }: StandbyFacts): string | undefined {
+/**
+ * Returns why the standby's copy of the slot may not be usable after a promotion; undefined if the copy is usable.
+ * https://www.postgresql.org/docs/17/logical-replication-failover.html
+ */
+function findStandbySlotProblem({ readError, slot, hasCarrier }: StandbyFacts): string | undefined {
   if (readError !== undefined) return `not known: ${readError}`;
   if (slot === undefined) return 'the standby has no copy of the slot';
   if (slot.invalidation !== undefined) return `the copy of the slot is invalid: ${slot.invalidation}`;
@@ -273,7 +277,7 @@ function findSlotObstacle({ readError, slot, hasCarrier }: StandbyFacts): string
  * Returns the exit code of `cfha feed status`. 0: healthy; 3: all feeds stream or copy, but a failover would stop a feed; 4: a feed neither
  * streams nor copies.
  */
-export function selectExitCode(feeds: readonly RegionFeed[]): 0 | 3 | 4 {
+export function selectExitCode(feeds: readonly FeedStatus[]): 0 | 3 | 4 {
   if (feeds.some(({ state }) => state !== 'streaming' && state !== 'copying')) return 4;
   return feeds.every(({ failover }) => failover.isReady) ? 0 : 3;
 }

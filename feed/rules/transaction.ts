@@ -9,7 +9,7 @@ export type Message = { readonly kind: string; readonly content: string };
 export type RowChange = {
   readonly table: string;
   readonly kind: 'insert' | 'update' | 'delete' | 'truncate';
-  /** The value of the column `id`; undefined if the change does not have it. */
+  /** The value of the column `id`; undefined if the message does not contain the whole value. */
   readonly id: string | undefined;
 };
 
@@ -23,7 +23,7 @@ export function parseRowChanges(messages: readonly Message[]): readonly RowChang
   return messages.flatMap(({ kind, content }): readonly RowChange[] => {
     const reader = new MessageReader(content);
     if (kind === 'R') relations.set(reader.readInteger(4), readRelation(reader));
-    if (kind === 'T') return readTruncation(reader, relations);
+    if (kind === 'T') return readTruncateMessage(reader, relations);
     if (kind !== 'I' && kind !== 'U' && kind !== 'D') return [];
     const relation = relations.get(reader.readInteger(4));
     return [{ table: relation?.name ?? 'unknown', kind: rowKinds[kind], id: readId(reader, relation) }];
@@ -43,7 +43,7 @@ function readRelation(reader: MessageReader): Relation {
   return { name, columns };
 }
 
-function readTruncation(reader: MessageReader, relations: ReadonlyMap<number, Relation>): readonly RowChange[] {
+function readTruncateMessage(reader: MessageReader, relations: ReadonlyMap<number, Relation>): readonly RowChange[] {
   reader.readInteger(5); // the number of tables and the options
   const changes: RowChange[] = [];
   while (!reader.isAtEnd())

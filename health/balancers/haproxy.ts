@@ -7,7 +7,7 @@ import type { LoadBalancerRegion } from './region.ts';
  */
 export function formatHaproxyConfiguration(region: LoadBalancerRegion): string {
   const { name, appliances, port } = region;
-  const ui = appliances.map((address, n) => `  server ui${n + 1} ${formatHost(address)}:443 check`);
+  const ui = appliances.map((address, n) => `  server ui${n + 1} ${bracketIpv6Address(address)}:443 check`);
   return `# Clients of region ${name}, printed by cfha lb haproxy. Every node needs the endpoint: cfha serve --install
 defaults
   mode tcp
@@ -20,34 +20,39 @@ defaults
 # Writers: the only server that has just committed a write. Connections to a former primary are closed.
 listen ${name}_primary
   bind :${port}
-${formatServers(region, '/primary')}
+${formatCheckAndServerLines(region, '/primary')}
 
 # Readers: every server that lacks at most 16 MB. To keep them off the primary, write /replica instead of /read-only.
 listen ${name}_readers
   bind :${port + 1}
   balance leastconn
-${formatServers(region, '/read-only?lag=16MB')}
-${ui.length === 0 ? '' : formatUserInterface(name, ui)}`;
+${formatCheckAndServerLines(region, '/read-only?lag=16MB')}
+${ui.length === 0 ? '' : formatWebUiListener(name, ui)}`;
 }
 
 const tlsCheckOptions = ' check-ssl verify required ca-file /etc/haproxy/cfha-ca.pem';
-const checkOptions = {
+const checkOptionsByTlsMode = {
   none: '',
   server: tlsCheckOptions,
   both: `${tlsCheckOptions} crt /etc/haproxy/cfha-client.pem`,
 } as const;
 
-function formatServers({ nodes, port, healthPort, healthTls = 'none' }: LoadBalancerRegion, path: string): string {
+function formatCheckAndServerLines(
+  { nodes, port, healthPort, healthTls = 'none' }: LoadBalancerRegion,
+  path: string,
+): string {
   return [
     `  option httpchk OPTIONS ${path}`,
     '  http-check expect status 200',
     '  timeout check 1s',
-    `  default-server inter 500ms fastinter 250ms downinter 200ms fall 3 rise 1 on-marked-down shutdown-sessions${checkOptions[healthTls]}`,
-    ...nodes.map(({ name, address }) => `  server ${name} ${formatHost(address)}:${port} check port ${healthPort}`),
+    `  default-server inter 500ms fastinter 250ms downinter 200ms fall 3 rise 1 on-marked-down shutdown-sessions${checkOptionsByTlsMode[healthTls]}`,
+    ...nodes.map(
+      ({ name, address }) => `  server ${name} ${bracketIpv6Address(address)}:${port} check port ${healthPort}`,
+    ),
   ].join('\n');
 }
 
-function formatUserInterface(name: string, servers: readonly string[]): string {
+function formatWebUiListener(name: string, servers: readonly string[]): string {
   return `
 # The user interface. A browser stays on one appliance; with session_store: sql, its login is valid on the others, too.
 listen ${name}_ui
@@ -62,4 +67,4 @@ ${servers.join('\n')}
 `;
 }
 
-const formatHost = (address: string): string => (address.includes(':') ? `[${address}]` : address);
+const bracketIpv6Address = (address: string): string => (address.includes(':') ? `[${address}]` : address);

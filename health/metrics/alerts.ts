@@ -17,10 +17,11 @@ export type AlertDeclaration = {
   readonly drill: string;
 };
 
-const formatJobCondition = (job: keyof typeof maxJobAgeSeconds): string =>
+const formatFailedOrOverdueCondition = (job: keyof typeof maxJobAgeSeconds): string =>
   `cfha_backup_failed{step="${job}"} == 1 or time() - cfha_backup_success_timestamp_seconds{step="${job}"} > ${maxJobAgeSeconds[job]}`;
 
-const serverAlerts: Readonly<Record<string, AlertDeclaration>> = {
+/** The alerts that have their own PromQL condition. All other alerts are generated from the problem codes of `cfha status`. */
+const metricAlerts: Readonly<Record<string, AlertDeclaration>> = {
   CfhaNotWritable: {
     code: 'PRIMARY_MISSING',
     ...{ severity: 'critical', seconds: 15, when: 'sum by (region) (cfha_server_writable) == 0' },
@@ -92,13 +93,14 @@ const serverAlerts: Readonly<Record<string, AlertDeclaration>> = {
   },
   CfhaFeedStopped: {
     code: 'FEED_STOPPED',
-    // A subscriber that rejects a change reconnects repeatedly and stays connected only briefly. So the alert uses the minimum over 20 s.
+    // A subscriber that rejects a change reconnects repeatedly and stays connected only briefly. The alert uses the minimum over 20 s, so
+    // that these brief connections do not reset it.
     ...{ severity: 'warning', seconds: 60, when: 'min_over_time(cfha_feed_connected[20s]) == 0' },
     ...{ says: 'no subscriber reads a logical slot of the primary', drill: 'cfha feed pause' },
   },
   CfhaBackupOld: {
     code: 'BACKUP_OLD',
-    ...{ severity: 'warning', seconds: 15, when: formatJobCondition('backup') },
+    ...{ severity: 'warning', seconds: 15, when: formatFailedOrOverdueCondition('backup') },
     ...{
       says: 'the last backup has failed or is too old',
       drill: 'make ARCHIVE/backups read-only, then run cfha backup take',
@@ -111,7 +113,7 @@ const serverAlerts: Readonly<Record<string, AlertDeclaration>> = {
   },
   CfhaRestoreUnproven: {
     code: 'RESTORE_UNPROVEN',
-    ...{ severity: 'warning', seconds: 15, when: formatJobCondition('proof') },
+    ...{ severity: 'warning', seconds: 15, when: formatFailedOrOverdueCondition('proof') },
     ...{
       says: 'the last restore proof has failed or is too old',
       drill: 'change a byte in the newest backup, then run cfha backup prove',
@@ -133,8 +135,8 @@ const serverAlerts: Readonly<Record<string, AlertDeclaration>> = {
 };
 
 /**
- * For each problem of `cfha status`: how many seconds the problem must last before its alert fires, and how to cause it in a test. Problems
- * caused by planned work have the longest delay. Problems that a failover resolves have a delay that is longer than a failover.
+ * For each problem of `cfha status`: how many seconds the problem must last before its alert fires, and how to cause it in a test. Alerts
+ * for problems that planned work causes wait longest. If a failover resolves a problem, its alert waits longer than a failover takes.
  */
 const problemAlertSettings: Readonly<Record<ProblemCode, readonly [seconds: number, drill: string]>> = {
   CHANGE_UNDER_WAY: [300, 'set a fence delay of ten minutes, then cut the power of the primary'],
@@ -194,6 +196,6 @@ const problemAlerts = Object.entries(problemAlertSettings).map(
 
 /** The alerts by their names. */
 export const alerts: Readonly<Record<string, AlertDeclaration>> = {
-  ...serverAlerts,
+  ...metricAlerts,
   ...Object.fromEntries(problemAlerts),
 };

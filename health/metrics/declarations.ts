@@ -5,7 +5,13 @@ import { programVersion } from '../../meta/program-version.ts';
 import { selectRegion } from '../../lib/pacemaker/status-record.ts';
 import { isWritable, type HealthCheckResult } from '../answer.ts';
 import { isArchiveFailing } from '../../lib/postgres/server/warnings.ts';
-import { createSample, listSeries, readFromRegion, readFromServer, type MetricDeclaration } from './samples.ts';
+import {
+  createSample,
+  listLabelledSamples,
+  createRegionReader,
+  createServerReader,
+  type MetricDeclaration,
+} from './samples.ts';
 
 const findLastFailover = ({ record }: HealthCheckResult) =>
   record?.events?.findLast(({ event }) => event === 'failover');
@@ -32,7 +38,7 @@ export const metrics = {
   cfha_server_primary: {
     type: 'gauge',
     help: '1 if this server is not in recovery',
-    read: readFromServer((state) => !state.inRecovery),
+    read: createServerReader((state) => !state.inRecovery),
   },
   cfha_gate_open: {
     type: 'gauge',
@@ -42,127 +48,129 @@ export const metrics = {
   cfha_server_start_time_seconds: {
     type: 'gauge',
     help: 'When PostgreSQL started, in seconds since 1970',
-    read: readFromServer(({ server }) => Date.parse(server.started.replace(' ', 'T')) / 1000),
+    read: createServerReader(({ server }) => Date.parse(server.started.replace(' ', 'T')) / 1000),
   },
   cfha_server_timeline: {
     type: 'gauge',
     help: 'Timeline of this server',
-    read: readFromServer(({ server }) => server.timeline),
+    read: createServerReader(({ server }) => server.timeline),
   },
   cfha_server_restart_pending: {
     type: 'gauge',
     help: '1 if a changed setting waits for a restart of PostgreSQL',
-    read: readFromServer(({ server }) => server.restartPending),
+    read: createServerReader(({ server }) => server.restartPending),
   },
   cfha_wal_written_bytes: {
     type: 'gauge',
     help: 'End of WAL of this primary, as an LSN in bytes',
-    read: readFromServer(({ wal }) => wal.written),
+    read: createServerReader(({ wal }) => wal.written),
   },
   cfha_wal_received_bytes: {
     type: 'gauge',
     help: 'End of the WAL that this standby has on disk, as an LSN in bytes',
-    read: readFromServer(({ wal }) => wal.received),
+    read: createServerReader(({ wal }) => wal.received),
   },
   cfha_wal_replayed_bytes: {
     type: 'gauge',
     help: 'End of the WAL that this standby has replayed, as an LSN in bytes',
-    read: readFromServer(({ wal }) => wal.replayed),
+    read: createServerReader(({ wal }) => wal.replayed),
   },
   cfha_replay_paused: {
     type: 'gauge',
     help: '1 if the replay of this standby is paused',
-    read: readFromServer(({ wal }) => wal.replayPaused),
+    read: createServerReader(({ wal }) => wal.replayPaused),
   },
   cfha_standby_streams: {
     type: 'gauge',
     help: '1 if this standby streams from a primary; no series for a primary',
-    read: readFromServer(({ inRecovery, lagBytes }) => (inRecovery ? lagBytes !== undefined : undefined)),
+    read: createServerReader(({ inRecovery, lagBytes }) => (inRecovery ? lagBytes !== undefined : undefined)),
   },
   cfha_standby_lag_bytes: {
     type: 'gauge',
     help: 'WAL of the primary that this standby has not replayed',
-    read: readFromServer(({ lagBytes }) => lagBytes),
+    read: createServerReader(({ lagBytes }) => lagBytes),
   },
   cfha_standby_lag_seconds: {
     type: 'gauge',
     help: 'Upper bound of the time by which the data of this standby are behind the primary',
-    read: readFromServer(({ lagSeconds }) => lagSeconds),
+    read: createServerReader(({ lagSeconds }) => lagSeconds),
   },
   cfha_member_missing_bytes: {
     type: 'gauge',
     help: 'WAL that a standby of this server does not have on disk',
     label: 'member',
-    read: ({ state }) => listSeries(state?.standbys, 'member', ({ name, missingBytes }) => [name, missingBytes]),
+    read: ({ state }) =>
+      listLabelledSamples(state?.standbys, 'member', ({ name, missingBytes }) => [name, missingBytes]),
   },
   cfha_member_lag_bytes: {
     type: 'gauge',
     help: 'WAL that a standby of this server has not replayed',
     label: 'member',
-    read: ({ state }) => listSeries(state?.standbys, 'member', ({ name, lagBytes }) => [name, lagBytes]),
+    read: ({ state }) => listLabelledSamples(state?.standbys, 'member', ({ name, lagBytes }) => [name, lagBytes]),
   },
   cfha_member_lag_seconds: {
     type: 'gauge',
     help: 'Time from a commit on this server until a standby has replayed it',
     label: 'member',
-    read: ({ state }) => listSeries(state?.standbys, 'member', ({ name, lagSeconds }) => [name, lagSeconds ?? 0]),
+    read: ({ state }) =>
+      listLabelledSamples(state?.standbys, 'member', ({ name, lagSeconds }) => [name, lagSeconds ?? 0]),
   },
   cfha_slot_active: {
     type: 'gauge',
     help: '1 if a client reads the replication slot',
     label: 'slot',
-    read: ({ state }) => listSeries(state?.slots, 'slot', ({ name, active }) => [name, active]),
+    read: ({ state }) => listLabelledSamples(state?.slots, 'slot', ({ name, active }) => [name, active]),
   },
   cfha_slot_lost: {
     type: 'gauge',
     help: '1 if the slot is lost: WAL that its client needs has been removed',
     label: 'slot',
-    read: ({ state }) => listSeries(state?.slots, 'slot', ({ name, lost }) => [name, lost]),
+    read: ({ state }) => listLabelledSamples(state?.slots, 'slot', ({ name, lost }) => [name, lost]),
   },
   cfha_slot_retained_bytes: {
     type: 'gauge',
     help: 'WAL that the slot retains',
     label: 'slot',
-    read: ({ state }) => listSeries(state?.slots, 'slot', ({ name, retainedBytes }) => [name, retainedBytes]),
+    read: ({ state }) => listLabelledSamples(state?.slots, 'slot', ({ name, retainedBytes }) => [name, retainedBytes]),
   },
   cfha_slot_safe_bytes: {
     type: 'gauge',
     help: 'WAL that can still be written before the slot is lost; no series without a limit',
     label: 'slot',
-    read: ({ state }) => listSeries(state?.slots, 'slot', ({ name, safeBytes }) => [name, safeBytes]),
+    read: ({ state }) => listLabelledSamples(state?.slots, 'slot', ({ name, safeBytes }) => [name, safeBytes]),
   },
   cfha_feed_backlog_bytes: {
     type: 'gauge',
     help: 'WAL of this primary that the subscriber of a logical slot has not confirmed',
     label: 'slot',
-    read: ({ state }) => listSeries(state?.slots, 'slot', ({ name, backlogBytes }) => [name, backlogBytes]),
+    read: ({ state }) => listLabelledSamples(state?.slots, 'slot', ({ name, backlogBytes }) => [name, backlogBytes]),
   },
   cfha_feed_connected: {
     type: 'gauge',
     help: '1 if a subscriber reads the logical slot of this primary',
     label: 'slot',
     read: ({ state }) =>
-      listSeries(state?.slots, 'slot', (slot) => [slot.name, slot.backlogBytes === null ? null : slot.active]),
+      listLabelledSamples(state?.slots, 'slot', (slot) => [slot.name, slot.backlogBytes === null ? null : slot.active]),
   },
   cfha_archive_archived_total: {
     type: 'counter',
     help: 'Number of archived WAL files',
-    read: readFromServer(({ archive }) => archive.archived),
+    read: createServerReader(({ archive }) => archive.archived),
   },
   cfha_archive_failed_total: {
     type: 'counter',
     help: 'Failed attempts to archive a WAL file',
-    read: readFromServer(({ archive }) => archive.failed),
+    read: createServerReader(({ archive }) => archive.failed),
   },
   cfha_archive_last_success_timestamp_seconds: {
     type: 'gauge',
     help: 'When the last WAL file was archived, in seconds since 1970',
-    read: readFromServer(({ archive }) => archive.archivedAt),
+    read: createServerReader(({ archive }) => archive.archivedAt),
   },
   cfha_archive_failing: {
     type: 'gauge',
     help: '1 if the last attempt to archive a WAL file has failed',
-    read: readFromServer(isArchiveFailing),
+    read: createServerReader(isArchiveFailing),
   },
   cfha_cluster_answers: {
     type: 'gauge',
@@ -172,12 +180,12 @@ export const metrics = {
   cfha_region_writable: {
     type: 'gauge',
     help: 'Writable: 1 if clients can write',
-    read: readFromRegion(({ writable }) => writable),
+    read: createRegionReader(({ writable }) => writable),
   },
   cfha_failover_ready: {
     type: 'gauge',
     help: 'Failover works: 1 if no known problem would make a failover fail or lose data',
-    read: readFromRegion(({ problems }) => problems.length === 0),
+    read: createRegionReader(({ problems }) => problems.length === 0),
   },
   cfha_problem: {
     type: 'gauge',
@@ -195,53 +203,54 @@ export const metrics = {
   cfha_loss_bytes: {
     type: 'gauge',
     help: 'Lost on a failure now: bytes of WAL that a failover would lose; no series if the amount is unknown or unlimited',
-    read: readFromRegion(({ lossBytes }) => lossBytes),
+    read: createRegionReader(({ lossBytes }) => lossBytes),
   },
   cfha_action_needed: {
     type: 'gauge',
     help: 'To do: 1 if cfha status recommends a command to run',
-    read: readFromRegion(({ todo }) => todo !== null),
+    read: createRegionReader(({ todo }) => todo !== null),
   },
   cfha_quorate: {
     type: 'gauge',
     help: '1 if this node’s partition of the cluster has quorum',
-    read: readFromRegion(({ quorate }) => quorate),
+    read: createRegionReader(({ quorate }) => quorate),
   },
   cfha_maintenance: {
     type: 'gauge',
     help: '1 in maintenance mode, in which Pacemaker does not react to failures',
-    read: readFromRegion(({ maintenance }) => maintenance),
+    read: createRegionReader(({ maintenance }) => maintenance),
   },
   cfha_fencing_enabled: {
     type: 'gauge',
     help: '1 if fencing is on',
-    read: readFromRegion(({ fencing }) => fencing.enabled),
+    read: createRegionReader(({ fencing }) => fencing.enabled),
   },
   cfha_fence_device_failed: {
     type: 'gauge',
     help: '1 if the fence device did not answer Pacemaker’s last check',
     label: 'device',
-    read: ({ record }) => listSeries(selectRegion(record)?.fencing.devices, 'device', ({ id, failed }) => [id, failed]),
+    read: ({ record }) =>
+      listLabelledSamples(selectRegion(record)?.fencing.devices, 'device', ({ id, failed }) => [id, failed]),
   },
   cfha_fencing_last_timestamp_seconds: {
     type: 'gauge',
     help: 'When the last fencing ended, in seconds since 1970',
-    read: readFromRegion(({ fencing }) => fencing.last?.at),
+    read: createRegionReader(({ fencing }) => fencing.last?.at),
   },
   cfha_fencing_last_failed: {
     type: 'gauge',
     help: '1 if the last fencing has failed',
-    read: readFromRegion(({ fencing }) => fencing.last?.failed),
+    read: createRegionReader(({ fencing }) => fencing.last?.failed),
   },
   cfha_fence_proof_timestamp_seconds: {
     type: 'gauge',
     help: 'When this node last queried the fence devices for the power state of all nodes, in seconds since 1970',
-    read: readFromRegion(({ fenceProof }) => fenceProof && fenceProof.atMs / 1000),
+    read: createRegionReader(({ fenceProof }) => fenceProof && fenceProof.atMs / 1000),
   },
   cfha_fence_proof_duration_seconds: {
     type: 'gauge',
     help: 'Duration of the slowest power state query in this node’s last test of the fence devices',
-    read: readFromRegion(({ fenceProof }) => fenceProof && fenceProof.longestMs / 1000),
+    read: createRegionReader(({ fenceProof }) => fenceProof && fenceProof.longestMs / 1000),
   },
   cfha_failover_last_timestamp_seconds: {
     type: 'gauge',
@@ -253,14 +262,14 @@ export const metrics = {
     help: 'Duration of each phase of the last failover; the phase "fenced" is the time that fencing took',
     label: 'phase',
     read: (checkResult) =>
-      listSeries(findLastFailover(checkResult)?.phases, 'phase', (one) => [one.phase, one.took_ms / 1000]),
+      listLabelledSamples(findLastFailover(checkResult)?.phases, 'phase', (one) => [one.phase, one.took_ms / 1000]),
   },
   cfha_rejoin_progress_ratio: {
     type: 'gauge',
     help: 'Progress of a running rewind or clone, from 0 to 1',
     label: 'node',
     read: ({ record }) =>
-      listSeries(selectRegion(record)?.rejoins, 'node', (one) => [
+      listLabelledSamples(selectRegion(record)?.rejoins, 'node', (one) => [
         one.node,
         one.totalBytes && one.doneBytes / one.totalBytes,
       ]),
@@ -269,35 +278,39 @@ export const metrics = {
     type: 'gauge',
     help: 'Time of the last successful backup, check or restore proof in the region',
     label: 'step',
-    read: ({ record }) => listSeries(selectRegion(record)?.backups, 'step', (one) => [one.job, one.succeeded_at]),
+    read: ({ record }) =>
+      listLabelledSamples(selectRegion(record)?.backups, 'step', (one) => [one.job, one.succeeded_at]),
   },
   cfha_backup_failed: {
     type: 'gauge',
     help: '1 if the last backup, check or restore proof has failed',
     label: 'step',
-    read: ({ record }) => listSeries(selectRegion(record)?.backups, 'step', ({ job, failed }) => [job, failed]),
+    read: ({ record }) =>
+      listLabelledSamples(selectRegion(record)?.backups, 'step', ({ job, failed }) => [job, failed]),
   },
   cfha_settings_drift: {
     type: 'gauge',
     help: 'Number of settings of the region file that another file overrides on this node',
-    read: readFromRegion(({ drift }) => drift),
+    read: createRegionReader(({ drift }) => drift),
   },
   cfha_node_online: {
     type: 'gauge',
     help: '1 if the node is online in the cluster',
     label: 'node',
-    read: ({ record }) => listSeries(selectRegion(record)?.nodes, 'node', ({ name, online }) => [name, online]),
+    read: ({ record }) =>
+      listLabelledSamples(selectRegion(record)?.nodes, 'node', ({ name, online }) => [name, online]),
   },
   cfha_node_failures: {
     type: 'gauge',
     help: 'Fail count of PostgreSQL on the node; at 1000000, Pacemaker does not start PostgreSQL there',
     label: 'node',
-    read: ({ record }) => listSeries(selectRegion(record)?.nodes, 'node', ({ name, failures }) => [name, failures]),
+    read: ({ record }) =>
+      listLabelledSamples(selectRegion(record)?.nodes, 'node', ({ name, failures }) => [name, failures]),
   },
   cfha_certificate_expiry_timestamp_seconds: {
     type: 'gauge',
     help: 'When the TLS certificate of this server expires, in seconds since 1970',
-    read: readFromRegion(({ certificateExpiry }) => certificateExpiry),
+    read: createRegionReader(({ certificateExpiry }) => certificateExpiry),
   },
 } as const satisfies Record<string, MetricDeclaration>;
 

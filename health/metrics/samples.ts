@@ -14,27 +14,28 @@ export type MetricDeclaration = {
   readonly read: (checkResult: HealthCheckResult) => readonly Sample[];
 };
 
+/** Returns a list with one unlabelled sample; an empty list if the value is unknown. A boolean becomes 0 or 1. */
 export const createSample = (value: number | boolean | null | undefined): readonly Sample[] =>
   value === undefined || value === null ? [] : [{ value: Number(value) }];
 
-type ReadSamples = MetricDeclaration['read'];
+type SampleReader = MetricDeclaration['read'];
 
 /** Returns a `read` function for a value of PostgreSQL's state. The metric has no sample while PostgreSQL does not answer. */
-export const readFromServer =
-  (read: (state: HealthState) => number | boolean | null | undefined): ReadSamples =>
+export const createServerReader =
+  (read: (state: HealthState) => number | boolean | null | undefined): SampleReader =>
   ({ state }) =>
     createSample(state && read(state));
 
 /** Returns a `read` function for a value of the region's status record. The metric has no sample while Pacemaker does not answer. */
-export const readFromRegion =
-  (read: (region: RegionRecord) => number | boolean | null | undefined): ReadSamples =>
+export const createRegionReader =
+  (read: (region: RegionRecord) => number | boolean | null | undefined): SampleReader =>
   ({ record }) => {
     const region = selectRegion(record);
     return createSample(region && read(region));
   };
 
 /** Returns one labelled sample for each element. Elements whose name or value is null are skipped. */
-export function listSeries<T>(
+export function listLabelledSamples<T>(
   all: readonly T[] | undefined,
   label: string,
   read: (element: T) => readonly [string | null, number | boolean | null],

@@ -1,4 +1,4 @@
-// Creates the JSON Schema of a configuration file, for editors.
+// Creates the JSON Schema of a configuration file, so that text editors can complete and validate the file.
 import * as z from 'zod';
 import { keyDescriptions } from './values.ts';
 

@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import { keyDescriptions, type KeyDescription } from './values.ts';
 
+/** A key of a configuration file. `path`: the full name, such as `postgres.version`. */
 export type FileKey = KeyDescription & { readonly path: string };
 
 /** Returns all keys of a file with this schema. A mapping comes before its inner keys. */

@@ -19,13 +19,13 @@ const shortenedIpv6Patterns = [1, 2, 3, 4, 5, 6].map(
 const ipv6 = `((${ipv6Group}:){7}${ipv6Group}|(${ipv6Group}:){1,7}:|${shortenedIpv6Patterns.join('|')}|:(:${ipv6Group}){1,7}|::)`;
 
 const notLinkLocal = '(?![Ff][Ee][89ABab])';
-export const anyAddress = 'an IPv4 or IPv6 address';
+export const expectedAddressText = 'an IPv4 or IPv6 address';
 
-/** An IPv4 address, for files that do not support IPv6. */
+/** An IPv4 address, for configuration files that do not accept IPv6 addresses. */
 export const ipv4Address = text('an IPv4 address', new RegExp(`^${ipv4}$`));
 
 /** The IP address of one host. An IPv6 address is normalised to its short form (RFC 5952). */
-export const address = checkedText(anyAddress, new RegExp(`^(${ipv4}|${notLinkLocal}${ipv6})$`), {
+export const address = checkedText(expectedAddressText, new RegExp(`^(${ipv4}|${notLinkLocal}${ipv6})$`), {
   findFault: findAddressFault,
   print: normalizeAddress,
 });
@@ -34,22 +34,23 @@ export const address = checkedText(anyAddress, new RegExp(`^(${ipv4}|${notLinkLo
 export function findAddressFault(value: string): string | undefined {
   const [bare = '', zone] = value.replace(/^\[(.*)\]$/, '$1').split('%');
   if (findAddressFamily(bare) === undefined)
-    return parseAddressRange(bare) === undefined ? anyAddress : 'an address without a prefix';
-  const fault = findUnusableAddressFault(bare);
+    return parseAddressRange(bare) === undefined ? expectedAddressText : 'an address without a prefix';
+  const fault = findLinkLocalOrMappedFault(bare);
   if (fault !== undefined || bare === value) return fault;
   return zone === undefined ? `the address without brackets: ${bare}` : `an address without a zone: ${bare}`;
 }
 
-function findUnusableAddressFault(address: string): string | undefined {
+function findLinkLocalOrMappedFault(address: string): string | undefined {
   if (isInNetwork(address, 'fe80::/10')) return 'an address that is not link-local (fe80::/10)';
   if (!isInNetwork(address, '::ffff:0:0/96')) return undefined;
   return `the IPv4 address itself${address.includes('.') ? `: ${address.replace(/^.*:/, '')}` : ''}`;
 }
 
-const anyNetwork = 'a network such as 10.1.2.0/24 or fd00:1:2::/64, without host bits';
+const expectedNetworkText = 'a network such as 10.1.2.0/24 or fd00:1:2::/64, without host bits';
 
+/** A network in CIDR notation whose host bits are all zero. */
 export const network = checkedText(
-  anyNetwork,
+  expectedNetworkText,
   new RegExp(`^(${ipv4}/(3[0-2]|[12]?[0-9])|${ipv6}/(12[0-8]|1[01][0-9]|[1-9]?[0-9]))$`),
   { findFault: findNetworkFault, print: findEnclosingNetwork },
 );
@@ -58,7 +59,7 @@ export const network = checkedText(
 export function findNetworkFault(value: string): string | undefined {
   if (isNetwork(value)) return undefined;
   const enclosing = findEnclosingNetwork(value);
-  return enclosing === value ? anyNetwork : `a network without host bits: ${enclosing}`;
+  return enclosing === value ? expectedNetworkText : `a network without host bits: ${enclosing}`;
 }
 
 const hostNameLabel = '[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?';
@@ -84,6 +85,7 @@ export const nodeName = checkedText(node, new RegExp(`^(?=.{1,${maxNodeNameLengt
   findFault: (value) => findHostNameFault(value, { must: node, most: maxNodeNameLength }),
 });
 
+/** The key `prefix` of a virtual IP: the length of its network prefix in bits. */
 export const prefix = key(integer(8, 126), 'prefix length of the address; for IPv4 at most 30');
 export const virtualIp = mapping({
   address: key(address, 'an unused address in a network that all nodes share'),

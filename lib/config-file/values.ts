@@ -10,12 +10,13 @@ export const keyDescriptions = z.registry<KeyDescription>();
 
 /** Returns the Zod type of a key, with the key's description. `is`: the key's meaning. `without`: what applies if the key is missing. */
 export function key<T extends z.ZodType>(type: T, is: string, without = 'required'): T {
-  // Several keys may use one type, so the description is added to a copy.
+  // Several keys may share one Zod type but need different descriptions, so the description is added to a copy of the type.
   const copy = type.clone();
   keyDescriptions.add(copy, { ...keyDescriptions.get(type), is, without });
   return copy;
 }
 
+/** Stores `must`, the description of the permitted values, for a Zod type. Returns the type. */
 function registerExpectedValue<T extends z.ZodType>(type: T, must: string): T {
   keyDescriptions.add(type, { must });
   return type;
@@ -48,6 +49,7 @@ export function checkedText(
   return registerExpectedValue(checked.overwrite(print), must);
 }
 
+/** Returns the Zod type of a whole number from `min` to `max`, both included. */
 export function integer(min: number, max: number) {
   const must = `a whole number from ${String(min)} to ${String(max)}`;
   return registerExpectedValue(z.int({ error: must }).min(min, { error: must }).max(max, { error: must }), must);
@@ -77,12 +79,14 @@ export function formatSuggestion(meant: string | undefined): string {
   return meant === undefined ? '' : ` (did you mean ${meant}?)`;
 }
 
+/** Returns the Zod type of a value that must be one of `words`. The error message suggests the closest word. */
 export function oneOf<const W extends readonly [string, ...string[]]>(words: W) {
   const must = words.length > 4 ? `one of ${words.join(', ')}` : words.join(' or ');
   const error = ({ input }: { input?: unknown }) => `${must}${formatSuggestion(findClosestWord(String(input), words))}`;
   return registerExpectedValue(z.enum(words, { error }), must);
 }
 
+/** Returns the Zod type of a list with `min` to `max` elements of `type`. */
 export function valueList<T extends z.ZodType>(type: T, must: string, [min, max]: readonly [number, number]) {
   return registerExpectedValue(
     z.array(type, { error: must }).min(min, { error: must }).max(max, { error: must }),
@@ -99,6 +103,7 @@ export function textOrList(must: string, pattern: RegExp) {
   );
 }
 
+/** Returns the Zod type of a YAML mapping whose keys the administrator chooses, such as node names. */
 export function valueMap<K extends z.core.$ZodRecordKey, V extends z.ZodType>(keys: K, values: V, must: string) {
   return registerExpectedValue(z.record(keys, values, { error: must }), must);
 }
@@ -108,6 +113,7 @@ export const absolutePath = text(
   /^(?=.{1,80}$)(\/(?!\.{1,2}(\/|$))[A-Za-z0-9_.+@-]+)+$/,
 );
 export const filePath = text('the path of a file', /^[^\0]+$/);
+/** The Zod type of a key that names the source of a password: a file, an environment variable or a prompt. */
 export const password = mapping({
   file: key(
     filePath.optional(),
@@ -121,6 +127,7 @@ export const password = mapping({
   ),
   prompt: key(flag.optional(), 'cfha asks for the password at the terminal', 'one of the other two keys is required'),
 });
+/** The Zod type of a one-line text, a number or a boolean. The parsed value is always a text. */
 export const scalar = z
   .union([z.string().regex(/^[^\n\r\0]*$/), z.number(), z.boolean()], { error: 'a text of one line, or a number' })
   .transform(String);

@@ -21,8 +21,8 @@ type FilePosition = NonNullable<Problem['at']>;
 type KeyPath = readonly (string | number)[];
 
 /**
- * Returns the parsed value, and the function `placed`, which adds line and column to problems and sorts them. If the text is not valid
- * YAML, returns only its syntax errors.
+ * Returns the parsed value, and the function `placed`, which adds line and column to each problem and sorts the problems by position. If
+ * the text is not valid YAML, returns only its syntax errors.
  */
 export function parseYaml(
   text: string,
@@ -68,7 +68,7 @@ function findOffsetInMapping(node: YAMLMap, path: KeyPath): number | undefined {
     const pair = node.items.find(({ key }) => isScalar(key) && String(key.value) === name);
     if (pair === undefined) continue;
     const rest = path.slice(steps);
-    // A problem of a scalar is shown at its value, a problem of a mapping at its key.
+    // A problem with a scalar gets the position of the value. A problem with a mapping or list gets the position of its key.
     return rest.length === 0 && !isScalar(pair.value) ? findKeyOffset(pair.key, []) : findKeyOffset(pair.value, rest);
   }
   return undefined;
@@ -116,8 +116,8 @@ export function formatKeyPath(path: readonly PropertyKey[]): string {
     .join('');
 }
 
-// Error messages do not show the values of keys that match this pattern, because an administrator may have written a password instead of a
-// file name.
+// Error messages do not show the values of keys that match this pattern. An administrator may have written the password itself where a file
+// name belongs.
 const secretKeyPattern = /pass(word|wd|phrase)?$|secret|token/i;
 
 function describeGivenValue(value: unknown, path: readonly PropertyKey[] = []): string {

@@ -6,7 +6,7 @@ export function monotonicMs(): number {
   return Number(process.hrtime.bigint() / 1000n) / 1000;
 }
 
-/** Returns the milliseconds since 1970, for output, records and comparisons with records. This clock may jump. */
+/** Returns the milliseconds since 1970, for times that are printed, stored, or compared with stored times. This clock may jump. */
 export function timeOfDayMs(): number {
   return Date.now();
 }

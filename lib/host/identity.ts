@@ -17,8 +17,8 @@ export function findPasswdEntry(text: string, name: string): User | undefined {
 }
 
 /**
- * Returns a user of the operating system. The function first reads /etc/passwd, which needs no child process. For a user that is not listed
- * there, the function runs getent(1).
+ * Returns a user of the operating system. The function first reads /etc/passwd, which needs no child process. For a user that is not in
+ * that file, the function runs getent(1).
  */
 export async function findUser(name: string, exec: Exec): Promise<User | undefined> {
   if (name === '' || /[:\n]/.test(name)) return undefined;
@@ -36,8 +36,8 @@ export function listGroups(user: User): readonly number[] {
 }
 
 /**
- * Calls `start` with the effective uid of another user. A connection to a Unix socket that is opened during the call passes the server's
- * peer authentication as that user, without a process such as `su`.
+ * Calls `start` with the effective uid of another user. If `start` connects to PostgreSQL's Unix socket, peer authentication sees that
+ * user. No child process such as `su` is needed.
  */
 export function withEffectiveUser<T>(user: { uid: number; gid: number }, start: () => T): T {
   if (process.geteuid?.() !== 0 || user.uid === 0) return start();

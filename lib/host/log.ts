@@ -14,7 +14,7 @@ export const discardingLog: Log = { write: () => undefined, close: () => Promise
 
 /**
  * The source of a regular expression that matches the name of a setting with a secret, such as `passwd` and `AWS_SECRET_ACCESS_KEY`.
- * Settings that name a file or an authentication method do not match, because their values must stay visible. Each quantifier has an upper
+ * Settings that name a file or an authentication method do not match, because their values are not secret. Each quantifier has an upper
  * limit, so that no input makes the match slow.
  */
 export const secretNamePattern = String.raw`[\w.-]{0,40}(?:passw|pass\b|passphrase|secret|token|credential|community|(?:api|access|private)[_-]?key)[\w-]{0,40}(?![\w-])(?<!file|script|path|_auth|_encryption|_method)`;
@@ -22,7 +22,7 @@ export const secretNamePattern = String.raw`[\w.-]{0,40}(?:passw|pass\b|passphra
 export const isSecretName = (name: string): boolean => new RegExp(`${secretNamePattern}$`, 'i').test(name);
 
 /** Returns the value of a setting, with `(not shown)` instead of a secret. */
-export function hidePassword(name: string, value: string): string {
+export function hideSecretsInSetting(name: string, value: string): string {
   if (isSecretName(name)) return '(not shown)';
   return value.replace(
     new RegExp(String.raw`(${secretNamePattern})\s*=\s*('(\\[^]|[^'\\])*'|\S+)`, 'gi'),
@@ -40,7 +40,7 @@ export function maskSecrets(text: string, secrets: readonly string[]): string {
 
 /**
  * Returns every form in which a secret may be printed: unchanged, without control characters, and split into lines. Each form is also
- * returned with the escapes of shells, SQL, JSON, XML and URLs. The longest form comes first.
+ * returned as escaped for shells, SQL, JSON, XML and URLs. The longest form comes first.
  */
 function listEncodedSecrets(secrets: readonly string[]): readonly string[] {
   const plain = secrets.flatMap((secret) => [

@@ -10,7 +10,9 @@ export type SecretInput = {
 
 const secretsFromEnvironment = new Map<string, string>();
 
-/** Returns the value of an environment variable, and removes it from the environment, so that started programs do not inherit it. */
+/**
+ * Returns the value of an environment variable. The variable is removed from the environment, so that child processes do not inherit it.
+ */
 function moveSecretFromEnvironment(name: string): string | undefined {
   const value = process.env[name];
   if (value !== undefined) secretsFromEnvironment.set(name, value);

@@ -2,8 +2,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
 /**
- * Runs a task again and again until the signal is aborted. A repeated error is logged once. The loop continues after an error, because a
- * full disk must not prevent the task from reporting the full disk.
+ * Runs a task again and again until the signal is aborted. An error is logged only if it differs from the error of the previous run. The
+ * loop continues after an error, because a full disk must not prevent the task from reporting the full disk.
  */
 export async function repeatTask(
   task: () => Promise<void>,

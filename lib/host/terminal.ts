@@ -26,8 +26,8 @@ export const standardOutput: Output = {
 
 /**
  * Returns the terminal. After the first Ctrl-C, a command that reads `stopping` finishes its present step and stops; any other command ends
- * immediately. A second Ctrl-C, or a Ctrl-C at a prompt, ends every command immediately, except during work that must not be interrupted. A
- * lost terminal counts as one request to stop.
+ * immediately. A second Ctrl-C, or a Ctrl-C at a prompt, ends every command immediately, except during `runUninterrupted`. A
+ * lost terminal (SIGHUP) sets `stopping` too.
  */
 export function openTerminal() {
   let asked = false;
@@ -47,7 +47,7 @@ export function openTerminal() {
     if (questions > 0) process.exit(130);
     asked = true;
   });
-  // Output to a lost terminal is discarded.
+  // Write errors are ignored, so that a lost terminal does not crash the process.
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
   const line = async (text: string): Promise<string> => {
     questions += 1;
@@ -60,7 +60,7 @@ export function openTerminal() {
     arch: process.arch,
     pid: process.pid,
     root: process.getuid?.() === 0,
-    caller: findInvokingUser(),
+    caller: describeCaller(),
     get stopping(): () => boolean {
       stopsBetweenSteps = true;
       return () => asked;
@@ -99,7 +99,7 @@ export async function runReportingErrors({ err }: Pick<Output, 'err'>, work: () 
   }
 }
 
-function findInvokingUser(): string {
+function describeCaller(): string {
   const uid = String(process.getuid?.() ?? '');
   try {
     return formatCaller(process.env['SUDO_USER'], userInfo().username, hostname());

@@ -1,6 +1,6 @@
 // Builds the sandbox of cfha's systemd units: directives that restrict what a service may do.
 // https://www.freedesktop.org/software/systemd/man/latest/systemd.exec.html
-// PostgreSQL is never started inside a sandbox: a service starts it with `systemctl start`.
+// PostgreSQL never runs inside such a sandbox, because cfha's services start it in its own unit, with `systemctl start`.
 
 const commonDirectives = [
   'NoNewPrivileges=yes',
@@ -53,19 +53,20 @@ export function buildUnprivilegedSandbox({
     ...(isIsolated ? ['PrivateTmp=yes', 'ProtectProc=invisible', 'ProcSubset=pid'] : []),
     ...commonDirectives,
     'SystemCallFilter=~@privileged @resources',
-    // chown is permitted, because without capabilities root can only set the owner that a file has already.
+    // chown is permitted because it is harmless here: without capabilities, even root cannot give a file to another user.
     'SystemCallFilter=@chown',
   ]);
 }
 
 /**
  * Returns the directives for a service that reads the cluster and its PostgreSQL server as root. The service changes to PostgreSQL's user,
- * and opens the shared memory of Pacemaker's user. To query another node, the service runs psql, with a file in the agent's tmpdir.
+ * and opens the shared memory of Pacemaker's user. To query another node, the service runs psql, with a libpq service file in the agent's
+ * tmpdir.
  */
-export function buildReaderSandbox(runtimeDirectory: string): string {
+export function buildClusterReaderSandbox(runtimeDirectory: string): string {
   return joinLines([
     'CapabilityBoundingSet=CAP_SETUID CAP_SETGID CAP_DAC_OVERRIDE CAP_CHOWN CAP_FOWNER CAP_KILL CAP_SYS_PTRACE',
-    // ProtectSystem is not `strict`, because the service writes to the agent's tmpdir, whose path is known only from the CIB.
+    // ProtectSystem is not `strict`, because the service writes to the agent's tmpdir. That path is in the CIB, so the unit cannot list it.
     'ProtectSystem=full',
     `RuntimeDirectory=${runtimeDirectory}`,
     `StateDirectory=${runtimeDirectory}`,
@@ -93,7 +94,8 @@ export function buildWatcherSandbox(runtimeDirectory: string): string {
 export function buildJobSandbox(): string {
   return joinLines([
     'CapabilityBoundingSet=CAP_SETUID CAP_SETGID CAP_DAC_OVERRIDE',
-    // ProtectSystem is not `strict`, because pgBackRest and Barman write to directories that only their own configuration files name.
+    // ProtectSystem is not `strict`, because the unit cannot list the directories to which pgBackRest and Barman write. Each tool has these
+    // directories in its own configuration.
     'ProtectSystem=full',
     ...commonDirectives,
   ]);
@@ -103,7 +105,7 @@ export function buildJobSandbox(): string {
  * The Linux capabilities of the systemd services that manage a site of a pair. Such a service may change to another user, access that
  * user's files, signal processes and change the packet filter.
  */
-const siteCapabilities = [
+const siteServiceCapabilities = [
   ...['CAP_SETUID', 'CAP_SETGID', 'CAP_CHOWN', 'CAP_DAC_OVERRIDE', 'CAP_FOWNER'],
   ...['CAP_KILL', 'CAP_SYS_PTRACE', 'CAP_NET_ADMIN', 'CAP_NET_RAW'],
 ];
@@ -111,7 +113,7 @@ const siteCapabilities = [
 /** Returns the directives for a service that changes PostgreSQL and the host's firewall as root. */
 export function buildAdministrativeSandbox(): string {
   return joinLines([
-    `CapabilityBoundingSet=${siteCapabilities.join(' ')}`,
+    `CapabilityBoundingSet=${siteServiceCapabilities.join(' ')}`,
     // ProtectSystem is not `full`, because `systemctl enable` writes to /etc if a service has a System V script too.
     'ProtectSystem=yes',
     'ProtectHome=read-only',

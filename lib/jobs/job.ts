@@ -15,6 +15,7 @@ import { findNode, parseRegionView, type NodeView, type View } from '../pacemake
 import { queryCibArgv } from '../pacemaker/cib/state.ts';
 import { jobSettingsFile, readJobSettings, type JobSettings } from './settings.ts';
 
+/** The context that a running job receives: settings, cluster state, and functions for output. */
 export type Job = {
   readonly settings: JobSettings;
   /** The home directory of the service user. */
@@ -32,7 +33,7 @@ export type Job = {
 };
 
 /** `name`: the command, such as `backup take`. `lock`: commands with the same lock do not run together on a node. */
-export type JobCall = {
+export type JobInvocation = {
   readonly settings: string | undefined;
   readonly json: boolean;
   readonly name: string;
@@ -51,11 +52,15 @@ export const describeError = (error: unknown): string =>
   cleanLine(error instanceof Error ? error.message : String(error), 1000);
 
 /** Returns the exit code of `work`; 1 after an error, which is printed; 130 after an interruption. */
-export async function runJob(call: JobCall, output: Output, work: (job: Job) => Promise<number>): Promise<number> {
+export async function runJob(
+  call: JobInvocation,
+  output: Output,
+  work: (job: Job) => Promise<number>,
+): Promise<number> {
   const stopped = new AbortController();
   void waitForStopSignal().then(() => stopped.abort());
   try {
-    const { job, end } = await openJob(call, output, stopped.signal);
+    const { job, end } = await prepareJob(call, output, stopped.signal);
     return await work(job).finally(end);
   } catch (error) {
     output.err(`cfha ${call.name}: ${stopped.signal.aborted ? 'interrupted' : describeError(error)}\n`);
@@ -63,7 +68,7 @@ export async function runJob(call: JobCall, output: Output, work: (job: Job) => 
   }
 }
 
-async function openJob(call: JobCall, { out, err }: Output, signal: AbortSignal) {
+async function prepareJob(call: JobInvocation, { out, err }: Output, signal: AbortSignal) {
   if (getOwnIdentity().uid !== 0) throw new OperationalError('only root may run this command. Run it with sudo');
   const settings = readJobSettings(call.settings ?? jobSettingsFile);
   const user = await findUser('postgres', createSpawnExec());
@@ -86,7 +91,7 @@ async function openJob(call: JobCall, { out, err }: Output, signal: AbortSignal)
 }
 
 /** Takes the job's lock, which is released when the process exits. Throws if another process holds the lock. */
-async function takeJobLock({ name, lock }: JobCall): Promise<void> {
+async function takeJobLock({ name, lock }: JobInvocation): Promise<void> {
   if (lock === undefined) return;
   const taken = await takeFileLock(`/run/cfha-jobs/${lock}.lock`, `cfha ${name}`);
   if ('holder' in taken)

@@ -8,7 +8,7 @@ import { parseCopyProgress } from '../postgres/data/base-backup.ts';
 import type { Job } from './job.ts';
 import { cleanOutputEnd } from '../host/foreign-text.ts';
 
-/** The time limit of one program, such as the backup of some terabytes. */
+/** The time limit of one program. The limit is long enough for a backup of several terabytes. */
 export const maxProgramHours = 48;
 const progressIntervalMs = 10_000;
 
@@ -16,12 +16,13 @@ const progressIntervalMs = 10_000;
 export const locateProgram = ({ settings }: Job, name: string): string => join(settings.programs, name);
 
 /**
- * Returns the result of a program. Throws if the program is missing, killed or timed out, so that no caller mistakes such a failure for
- * damaged data.
+ * Runs a program and returns its result, even for a non-zero exit code. Throws if the program is missing, killed or timed out, so that no
+ * caller mistakes such a failure for damaged data.
  */
 export async function tryProgram({ signal, home, progress }: Job, argv: Argv): Promise<Result> {
   let printedMs = monotonicMs();
-  // Progress lines are left out. The result keeps only the end of standard error, so hours of progress would displace an early warning.
+  // `messages` collects standard error without the progress lines. The result keeps only the end of standard error, so hours of progress
+  // would displace an early warning.
   let messages = '';
   const onErrorOutput = (text: string): void => {
     messages += text.replaceAll(/^ *\d+\/\d+ kB \(.*\s?/gm, '');

@@ -1,4 +1,4 @@
-// Builds the commands that write node attributes. Each write starts a process, so only changed values are written. crm_attribute(8). Each
+// Builds the commands that write node attributes. Each write starts a process, so callers write only changed values. crm_attribute(8). Each
 // option is joined to its value with `=`, because Pacemaker 2.1 would read the `-INFINITY` in `--update -INFINITY` as options.
 import type { AttributeLifetime } from '../../meta/attributes.ts';
 import { cleanLine } from '../host/foreign-text.ts';

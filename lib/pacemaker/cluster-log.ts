@@ -20,11 +20,11 @@ const months = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', '
 const dayMs = 86_400_000;
 
 /**
- * Parses the lines of pacemaker.log, and skips lines in another format. A line has no year, so the function takes the latest year that puts
- * the line at most one day in the future.
+ * Parses the lines of pacemaker.log, and skips lines in another format. A timestamp has no year, so the function assumes the latest year in
+ * which the time is at most one day after `clock.nowMs`.
  */
 export function parseClusterLog(text: string, clock: NodeClock): readonly ClusterLogLine[] {
-  const offsetAt = createOffsetReader(clock);
+  const offsetAt = createUtcOffsetFinder(clock);
   const latestMs = clock.nowMs + dayMs;
   const nextYear = new Date(clock.nowMs).getUTCFullYear() + 1;
   return text.split('\n').flatMap((line) => {
@@ -42,7 +42,7 @@ export function parseClusterLog(text: string, clock: NodeClock): readonly Cluste
 }
 
 /** Returns a function that finds the offset from UTC at a local time, in minutes. The offset changes with daylight saving time. */
-function createOffsetReader({ zone, offsetMinutes }: NodeClock): (localMs: number) => number {
+function createUtcOffsetFinder({ zone, offsetMinutes }: NodeClock): (localMs: number) => number {
   const format = createZoneFormat(zone);
   const known = new Map<number, number>();
   return (localMs) => {

@@ -5,7 +5,10 @@ export type CorosyncConf = {
   readonly nodes: readonly { readonly name: string; readonly address: string; readonly second?: string }[];
   /** The option two_node: true if one of two nodes keeps quorum when the other is lost. */
   readonly twoNode: boolean;
-  /** True if a node that starts has no quorum until it has seen all others. The default is the value of two_node. */
+  /**
+   * The option wait_for_all: true if a starting node gets quorum only after it has seen all other nodes. The default is the value of
+   * two_node.
+   */
   readonly waitForAll: boolean;
   readonly device?: { readonly host: string; readonly algorithm: string };
   /** The token timeout in milliseconds; undefined: Corosync's default. */

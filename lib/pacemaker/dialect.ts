@@ -3,10 +3,11 @@
 //   pcs 0.10 (Debian 11, EL 8): the roles are Master and Slave. 0.10.1 to 0.10.6 have `resource defaults` without `update`.
 //                                  `stonith level remove LEVEL NODE` has no word `target` before the node.
 //   pcs 0.11 (Debian 12, EL 9), 0.12 (Debian 13, EL 10): the roles are Promoted and Unpromoted.
-//   Pacemaker 3.0.2: the properties stonith-… are called fencing-…; it reads both names.
+//   Pacemaker 3.0.2: the properties stonith-… are called fencing-…; both names are accepted.
 import type { Values } from './cib/element.ts';
 import { findClusterOption, parseRole, renamedOptions } from './cib/values.ts';
 
+/** The names and arguments that depend on the installed releases. `ours`: the name that cfha uses, such as Promoted or stonith-enabled. */
 export type Dialect = {
   /** Returns the name of a role in this release of pcs. */
   readonly role: (ours: string) => string;

@@ -20,7 +20,10 @@ export function parseLastFailure(log: string, resource: string): string | undefi
   return failures.at(-1)?.trim();
 }
 
-/** Matches a complete message of the agent. A truncated message is skipped, because the line before it has the complete text. */
+/**
+ * Matches a complete message of the agent. The pattern skips a truncated exit reason, because the agent logs the complete text in the line
+ * before.
+ */
 const failurePattern =
   / (\S+_[a-z-]+)_\d+(?:\[\d+\] error output|:\d+:stderr) \[ (?:ERROR: |ocf-exit-reason:)(\[[A-Z_]+\] (?!.*… cfha explain \]).*) \]$/;
 

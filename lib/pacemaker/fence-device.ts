@@ -16,18 +16,19 @@ export type FenceProof = {
   readonly failures: readonly { readonly node: string; readonly says: string }[];
 };
 
-/** Returns the names by which a fence device identifies the node, one for each plug; none if the device does not fence it. */
+/** Returns the names by which a fence device identifies the node, one for each plug; none if the device does not fence the node. */
 export function listNodePlugs({ attributes }: Device, node: string): readonly string[] {
   const map = attributes['pcmk_host_map'];
   const list = attributes['pcmk_host_list'];
   const mapped = findValueForNode(Object.fromEntries(parseHostMap(map ?? '')), node);
   if (mapped !== undefined) return mapped.split(',');
   if (list !== undefined) return list.split(/[;,\s]+/).some((name) => isSameNode(name, node)) ? [node] : [];
-  // Without a list, Pacemaker queries the device for its hosts, unless pcmk_host_check is static-list.
+  // Without pcmk_host_list and pcmk_host_map, Pacemaker queries the device for its hosts, unless pcmk_host_check is static-list. The node
+  // name is then assumed to be the plug.
   return map === undefined && attributes['pcmk_host_check'] !== 'static-list' ? [node] : [];
 }
 
-/** Returns the first plug of a node; undefined if the device does not fence it. */
+/** Returns the first plug of a node; undefined if the device does not fence the node. */
 export function findFirstPlug(device: Device, node: string): string | undefined {
   return listNodePlugs(device, node)[0];
 }

@@ -1,6 +1,6 @@
 // Reads Pacemaker's history of fencing from `stonith_admin --history`.
 import type { Argv, Result } from '../host/processes/exec.ts';
-import { scanXml } from './cib/xml-parser.ts';
+import { parseXmlDocument } from './cib/xml-parser.ts';
 import { descendants, type Values } from './cib/element.ts';
 
 /**
@@ -21,7 +21,7 @@ export type FenceEvent = {
   readonly origin: string;
 };
 
-/** Returns all recorded fencings, the oldest first and those under way last; empty if the output cannot be read. */
+/** Returns all recorded fencings, the oldest first and pending fencings last; empty if the output cannot be read. */
 export function parseFenceHistory({ code, stdout }: Pick<Result, 'code' | 'stdout'>): readonly FenceEvent[] {
   if (code !== 0) return [];
   const time = ({ endedMs }: FenceEvent) => endedMs ?? Infinity;
@@ -32,7 +32,7 @@ export function parseFenceHistory({ code, stdout }: Pick<Result, 'code' | 'stdou
 
 function parseFenceEvents(text: string): readonly Values[] {
   try {
-    return descendants(scanXml(text), 'fence_event').map(({ attributes }) => attributes);
+    return descendants(parseXmlDocument(text), 'fence_event').map(({ attributes }) => attributes);
   } catch {
     return [];
   }

@@ -1,7 +1,7 @@
 // Reads the options of a fence agent from its metadata (`AGENT -o metadata`).
 // https://github.com/ClusterLabs/fence-agents/blob/main/doc/FenceAgentAPI.md
 import { child, descendants, type Element } from './cib/element.ts';
-import { scanXmlWithText } from './cib/xml-parser.ts';
+import { parseXmlIgnoringText } from './cib/xml-parser.ts';
 
 export type FenceOption = {
   readonly name: string;
@@ -18,10 +18,10 @@ export type FenceOption = {
 
 export type FenceMetadata = { readonly options: readonly FenceOption[] };
 
-/** Returns the options in the output of `AGENT -o metadata`; none if it is not well-formed XML. */
+/** Returns the options in the output of `AGENT -o metadata`; none if the output is not well-formed XML. */
 export function parseFenceMetadata(xml: string): FenceMetadata {
   try {
-    const parameters = descendants(scanXmlWithText(xml), 'parameter');
+    const parameters = descendants(parseXmlIgnoringText(xml), 'parameter');
     return { options: parameters.map(readFenceOption).filter(({ name }) => name !== '') };
   } catch {
     return { options: [] };

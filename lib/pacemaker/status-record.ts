@@ -18,7 +18,7 @@ export const statusStateDirectory = '/var/lib/cfha-status';
 /** The file that configures where events are sent. `cfha bootstrap` writes the file from the key `monitoring`; only root may read it. */
 export const monitoringFile = '/etc/cfha/monitoring.json';
 
-/** The version of the file format. A record with another value was written by another version of cfha, and is not read. */
+/** The version of the file format. A record with another format number comes from another version of cfha, and is rejected. */
 export const statusRecordFormat = 2;
 
 export type NodeRecord = {
@@ -40,7 +40,7 @@ export type RegionRecord = {
   readonly node: string;
   readonly port: number;
   readonly writable: boolean;
-  /** The WAL that a failure of the primary would lose now, in bytes; null if it is unknown or without limit. */
+  /** The WAL that a failure of the primary would lose now, in bytes; null if the amount is unknown or has no upper bound. */
   readonly lossBytes: number | null;
   /** What prevents clients from writing, and why a failover would fail or lose data. */
   readonly problems: readonly Problem[];
@@ -60,7 +60,7 @@ export type RegionRecord = {
   readonly switchover: { readonly at: string; readonly to: string | null } | null;
   readonly nodes: readonly NodeRecord[];
   readonly rejoins: readonly { readonly node: string; readonly doneBytes: number; readonly totalBytes: number }[];
-  /** The number of settings of the region file that another file overrides on this node; null if it is unknown. */
+  /** How many PostgreSQL settings from the region file are overridden by another file on this node; null if the number is unknown. */
   readonly drift: number | null;
   readonly fenceProof: FenceProof | null;
   /** For each backup job: the time of its last success in seconds since 1970, and whether its last run has failed. */
@@ -80,7 +80,7 @@ export type EventRecord = {
 /** The end of a timeline, in the form of Patroni's /history. */
 export type TimelineEnd = readonly [timeline: number, lsn: number, reason: string, time?: string];
 
-/** The last events of this node's history, and the last ends of timelines; the oldest first. */
+/** The latest events that this node has recorded, and the latest timeline switches. Both lists start with the oldest entry. */
 export type HistoryRecord = { readonly events?: readonly EventRecord[]; readonly timelines?: readonly TimelineEnd[] };
 
 /** The content of the file. `at`: when it was written (monotonic clock, ms). `problem`: why the cluster could not be read. */

@@ -1,6 +1,7 @@
 // Lists where the PostgreSQL packages of Debian, PGDG and AppStream put the binaries, the data directory and the systemd unit. Every
 // default path comes from this table.
 
+/** The paths and names that one distribution's PostgreSQL packages use. */
 export type Packaging = {
   /** The directory of the programs, such as pg_ctl. */
   readonly programs: string;
@@ -23,7 +24,7 @@ const packagings = {
 } as const;
 
 /** The programs without which a region cannot start, or cannot rejoin a former primary. */
-export const serverPrograms = [
+export const requiredServerPrograms = [
   ...['initdb', 'pg_ctl', 'psql', 'pg_controldata', 'pg_basebackup', 'pg_verifybackup'],
   ...['pg_rewind', 'pg_waldump', 'pg_receivewal'],
 ];

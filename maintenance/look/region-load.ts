@@ -6,22 +6,22 @@ import { readBoolean, readCount, readOptionalNumber, requireRow } from '../../li
 import type { Session } from '../../lib/postgres/client/session.ts';
 import type { RegionLoad } from '../rules/governor.ts';
 
-const blocksSql = `exists (select from pg_stat_activity where case when wait_event = 'relation' and backend_type = 'client backend' then $1 = any (pg_blocking_pids(pid)) end)`;
+const isBlockingClientSql = `exists (select from pg_stat_activity where case when wait_event = 'relation' and backend_type = 'client backend' then $1 = any (pg_blocking_pids(pid)) end)`;
 
-// The query counts standbys, and no other replication clients. A standby reports a replay LSN, unlike pg_receivewal, and is connected to no
-// database, unlike a subscriber.
+// The query counts only standbys. The WHERE clause excludes pg_receivewal, which reports no replay LSN, and logical subscribers, which are
+// connected to a database.
 const loadSql = `select count(*) filter (where r.state = 'streaming')::int as standbys,
  greatest(max(pg_current_wal_lsn() - replay_lsn), 0)::float8 as lag,
  (select count(*) from pg_ls_archive_statusdir() where name like '%.ready')::int as archive,
  (select min(safe_wal_size) from pg_replication_slots)::float8 as safe,
- ${blocksSql} as blocks
+ ${isBlockingClientSql} as blocks
  from pg_stat_replication r join pg_stat_activity a using (pid) where replay_lsn is not null and datid is null`;
 
 /**
  * The test commit whose duration is measured. The statement writes WAL, so its commit waits for the disk and for synchronous standbys, like
  * a client's commit.
  */
-const commitSql = "select pg_logical_emit_message(true, 'cfha maintenance', '')";
+const testCommitSql = "select pg_logical_emit_message(true, 'cfha maintenance', '')";
 
 /** Returns a function that measures the load. `pid`: the backend of the running task; 0 if no task runs. */
 export function createLoadMeter({ query }: Session, expectedStandbys: number): (pid: number) => Promise<RegionLoad> {
@@ -32,7 +32,7 @@ export function createLoadMeter({ query }: Session, expectedStandbys: number): (
       readCount(row, 'standbys') < expectedStandbys ? 'a standby is not streaming' : findRecordedProblem();
     if (failoverProblem === undefined) {
       const beganMs = monotonicMs();
-      await query(commitSql);
+      await query(testCommitSql);
       commitsMs = [...commitsMs.slice(-2), monotonicMs() - beganMs];
     }
     return {
@@ -49,10 +49,16 @@ export function createLoadMeter({ query }: Session, expectedStandbys: number): (
 
 /** Returns true if a client waits for a table lock that the backend `pid` blocks. */
 export async function isBlockingSession(data: string, pid: number): Promise<boolean> {
-  return readBoolean(requireRow((await queryServer(data, `select ${blocksSql} as blocks`, [pid]))[0]), 'blocks');
+  return readBoolean(
+    requireRow((await queryServer(data, `select ${isBlockingClientSql} as blocks`, [pid]))[0]),
+    'blocks',
+  );
 }
 
-/** Returns the code of the first problem that `cfha status` reports. The status record exists only if the region file sets `monitoring`. */
+/**
+ * Returns the code of the first problem in the status that cfha-status.service has saved. A saved status exists only if the region file
+ * sets `monitoring`.
+ */
 function findRecordedProblem(): string | undefined {
   const record = readStatusRecord(monotonicMs());
   if (record === undefined) return undefined;

@@ -1,5 +1,5 @@
-// Estimates the bloat of tables and indexes from the system catalogs and PostgreSQL's statistics. No query reads a relation itself, and
-// none needs an extension.
+// Estimates the bloat of tables and indexes from the system catalogs and PostgreSQL's statistics. No query scans a user's table or index,
+// and none needs an extension.
 import * as z from 'zod';
 import { listDatabases, queryServer, withSession } from '../../lib/jobs/server.ts';
 import { readRebuiltIndexSizes } from '../index-records.ts';
@@ -11,24 +11,24 @@ const userTablesSql = `pg_class t join pg_namespace n on n.oid = t.relnamespace 
  and t.oid >= 16384 and nspname <> 'cfha_jobs'
  and t.oid <> all (array(select relation from pg_locks where locktype = 'relation' and mode = 'AccessExclusiveLock'))`;
 
-const selectOption = (name: string): string =>
+const buildTableOptionSql = (name: string): string =>
   `(select option_value from pg_options_to_table(t.reloptions) where option_name = '${name}')`;
 
-// The statistics start at zero after a failover, and reltuples was last updated by VACUUM or ANALYZE. Using the larger of the two row
-// counts avoids overstating the bloat.
-const tableRows = 'greatest(t.reltuples, pg_stat_get_live_tuples(t.oid))';
+// Both row counts can be too low: the count of live tuples restarts at zero after a failover, and reltuples dates from the last VACUUM or
+// ANALYZE. Using the larger of the two row counts avoids overstating the bloat.
+const rowCountSql = 'greatest(t.reltuples, pg_stat_get_live_tuples(t.oid))';
 
 const tablesSql = `select nspname as schema, relname as name, t.oid, coalesce(pg_relation_size(t.oid), 0)::float8 as bytes,
- ${tableRows}::float8 as rows, pg_stat_get_dead_tuples(t.oid)::float8 as "deadRows",
- case when coalesce(${selectOption('autovacuum_enabled')}::boolean, true)
- then coalesce(${selectOption('autovacuum_vacuum_scale_factor')}, current_setting('autovacuum_vacuum_scale_factor'))::float8 end as share
+ ${rowCountSql}::float8 as rows, pg_stat_get_dead_tuples(t.oid)::float8 as "deadRows",
+ case when coalesce(${buildTableOptionSql('autovacuum_enabled')}::boolean, true)
+ then coalesce(${buildTableOptionSql('autovacuum_vacuum_scale_factor')}, current_setting('autovacuum_vacuum_scale_factor'))::float8 end as share
  from ${userTablesSql}`;
 
 // A B-tree entry has an 8-byte header, its columns padded to a multiple of 8 bytes, and a 4-byte line pointer.
 // A new index fills 90 % of each page.
-// The index of an exclusion constraint cannot be rebuilt concurrently.
+// Indexes of exclusion constraints are omitted, because they cannot be rebuilt concurrently.
 const indexesSql = `select nspname as schema, c.relname as name, c.oid, t.relname as table, coalesce(pg_relation_size(c.oid), 0)::float8 as bytes,
- (${tableRows} * case when indpred is null then 1 else greatest(c.reltuples, 0) / greatest(t.reltuples, 1) end)::float8 as rows,
+ (${rowCountSql} * case when indpred is null then 1 else greatest(c.reltuples, 0) / greatest(t.reltuples, 1) end)::float8 as rows,
  (select (12 + 8 * ceil(sum(coalesce(stawidth, nullif(attlen, -1), 32)) / 8.0)) / 0.89 from pg_attribute
   left join pg_statistic on not stainherit and starelid = case indkey[attnum - 1] when 0 then c.oid else t.oid end
   and staattnum = coalesce(nullif(indkey[attnum - 1], 0), attnum) where attrelid = c.oid)::float8 as estimate
@@ -36,17 +36,18 @@ const indexesSql = `select nspname as schema, c.relname as name, c.oid, t.relnam
  where amname = 'btree' and indisvalid and not indisexclusion and t.reltuples >= 0`;
 
 const relation = { schema: z.string(), name: z.string(), oid: z.number(), bytes: z.number(), rows: z.number() };
-const tablesSchema = z.array(z.object({ ...relation, deadRows: z.number(), share: z.number().nullable() }));
-const indexesSchema = z.array(z.object({ ...relation, table: z.string(), estimate: z.number() }));
+const tableFactsSchema = z.array(z.object({ ...relation, deadRows: z.number(), share: z.number().nullable() }));
+const indexFactsSchema = z.array(z.object({ ...relation, table: z.string(), estimate: z.number() }));
 
+/** Returns the sizes and row counts of the user tables and their B-tree indexes, in all databases. */
 export async function measureRelations(data: string): Promise<RelationFacts> {
   const findRebuiltBytesPerRow = await readRebuiltIndexSizes(data);
   const facts = { tables: [] as TableFacts[], indexes: [] as IndexFacts[] };
   for (const database of await listDatabases(data))
     await withSession({ data, database, settings: { lock_timeout: '1s' } }, async ({ query }) => {
-      for (const { share, ...table } of tablesSchema.parse(await query(tablesSql)))
+      for (const { share, ...table } of tableFactsSchema.parse(await query(tablesSql)))
         facts.tables.push({ ...table, database, autovacuumShare: share ?? Infinity });
-      for (const { estimate, ...index } of indexesSchema.parse(await query(indexesSql)))
+      for (const { estimate, ...index } of indexFactsSchema.parse(await query(indexesSql)))
         facts.indexes.push({
           ...index,
           database,
@@ -56,13 +57,13 @@ export async function measureRelations(data: string): Promise<RelationFacts> {
   return facts;
 }
 
-const agedSql = `select 'database' as kind, datname::text as name, datname::text as database, greatest(age(datfrozenxid), mxid_age(datminmxid))::float8 as age from pg_database
+const agedObjectsSql = `select 'database' as kind, datname::text as name, datname::text as database, greatest(age(datfrozenxid), mxid_age(datminmxid))::float8 as age from pg_database
  union all select 'transaction', pid::text, datname, extract(epoch from now() - xact_start) from pg_stat_activity
   where backend_type = 'client backend' and xact_start is not null and coalesce(backend_xmin, backend_xid) is not null
  union all select 'prepared', gid, database, extract(epoch from now() - prepared) from pg_prepared_xacts
  union all select 'slot', slot_name, '', greatest(age(xmin), age(catalog_xmin), 0) from pg_replication_slots`;
 
-const agedSchema = z.array(
+const agedObjectsSchema = z.array(
   z.object({
     kind: z.enum(['database', 'transaction', 'prepared', 'slot']),
     name: z.string(),
@@ -72,5 +73,5 @@ const agedSchema = z.array(
 );
 
 export async function listAgedObjects(data: string): Promise<readonly AgedObject[]> {
-  return agedSchema.parse(await queryServer(data, agedSql));
+  return agedObjectsSchema.parse(await queryServer(data, agedObjectsSql));
 }

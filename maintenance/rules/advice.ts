@@ -5,8 +5,8 @@ import { quoteLiteral } from '../../lib/postgres/sql/quoting.ts';
 import { matchesTablePatterns, quoteRelation, type TableFacts } from './tasks.ts';
 
 /**
- * An object whose age can hinder VACUUM. `name`: the database's name, the backend's PID, the prepared transaction's GID, or the slot's
- * name.
+ * A database, transaction or replication slot, with its age. Old transactions and slots hold back VACUUM, and an old database risks
+ * wraparound. `name`: the database's name, the backend's PID, the prepared transaction's GID, or the slot's name.
  */
 export type AgedObject = {
   readonly kind: 'database' | 'transaction' | 'prepared' | 'slot';
@@ -16,6 +16,7 @@ export type AgedObject = {
   readonly age: number;
 };
 
+/** A problem that an administrator must repair. `says` describes the problem, and `todo` has the command. */
 export type Advice = { readonly code: string; readonly says: string; readonly todo: string };
 
 /**
@@ -23,7 +24,7 @@ export type Advice = { readonly code: string; readonly says: string; readonly to
  * rows at an age of 200 million.
  */
 const maxAges = { database: 500_000_000, slot: 10_000_000, transaction: 3600, prepared: 600 } as const;
-const consequence = 'so VACUUM cannot remove newer dead rows';
+const blockedVacuumText = 'so VACUUM cannot remove newer dead rows';
 
 export function listAdvice(
   aged: readonly AgedObject[],
@@ -55,19 +56,19 @@ function createAgeAdvice({ kind, name, database, age }: AgedObject): Advice {
     case 'transaction':
       return {
         code: 'TRANSACTION_LONG',
-        says: `process ${name} in ${database} has had a transaction open for ${minutes}, ${consequence}`,
+        says: `process ${name} in ${database} has had a transaction open for ${minutes}, ${blockedVacuumText}`,
         todo: `if the transaction can be aborted: select pg_terminate_backend(${name})`,
       };
     case 'prepared':
       return {
         code: 'PREPARED_OLD',
-        says: `a transaction in ${database} was prepared ${minutes} ago, ${consequence}`,
+        says: `a transaction in ${database} was prepared ${minutes} ago, ${blockedVacuumText}`,
         todo: `if the transaction manager has abandoned the transaction, in ${database}: rollback prepared ${quoteLiteral(name)}`,
       };
     case 'slot':
       return {
         code: 'SLOT_OLD',
-        says: `the slot ${name} is ${millions} behind, ${consequence}`,
+        says: `the slot ${name} is ${millions} behind, ${blockedVacuumText}`,
         todo: `start the slot’s client; if the slot is no longer needed: select pg_drop_replication_slot(${quoteLiteral(name)})`,
       };
   }

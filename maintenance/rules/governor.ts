@@ -6,7 +6,7 @@ import { warningLimits } from '../../meta/status-problems.ts';
 export type RegionLoad = {
   /** The time of day, such as `03:10`. */
   readonly time: string;
-  /** Why a failover would fail; undefined if it would work. */
+  /** Why a failover would fail now; undefined if no such problem is known. */
   readonly failoverProblem: string | undefined;
   readonly lagBytes: number;
   readonly archiveFiles: number;
@@ -19,10 +19,10 @@ export type RegionLoad = {
 };
 
 /**
- * A task stops when a standby's lag exceeds this fraction of `max_lag_mb`. The margin covers the WAL that the task writes between two
- * checks.
+ * A task stops when a standby's lag exceeds this fraction of `max_lag_mb`. The rest of `max_lag_mb` is a margin for the WAL that the task
+ * writes between two checks of the lag.
  */
-const lagShare = 0.5;
+const lagLimitFraction = 0.5;
 
 export const blockedSessionObstacle = 'another session waits for a lock on the table';
 
@@ -34,7 +34,7 @@ export function findObstacle(load: RegionLoad, limits: MaintenanceSettings): str
     [!isInWindow(load.time, limits.window), 'the time is outside maintenance.window'],
     [failoverProblem !== '', `a failover would not work: ${failoverProblem}`],
     [
-      lagBytes > lagShare * limits.max_lag_mb * 1024 ** 2,
+      lagBytes > lagLimitFraction * limits.max_lag_mb * 1024 ** 2,
       `a standby has ${formatSize(lagBytes)} to replay (maintenance.max_lag_mb)`,
     ],
     [

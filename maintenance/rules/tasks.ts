@@ -13,7 +13,10 @@ export type Relation = {
 
 export type TableFacts = Relation & {
   readonly deadRows: number;
-  /** The share of dead rows at which autovacuum begins; Infinity if autovacuum is off. */
+  /**
+   * The table's effective autovacuum_vacuum_scale_factor: the fraction of dead rows at which autovacuum begins; Infinity if autovacuum is
+   * off.
+   */
   readonly autovacuumShare: number;
 };
 
@@ -23,6 +26,7 @@ export type IndexFacts = Relation & {
   readonly freshBytesPerRow: number;
 };
 
+/** One VACUUM of a table, or one rebuild of an index. */
 export type Task = Relation & {
   readonly action: 'vacuum' | 'reindex';
   readonly wastedBytes: number;
@@ -30,8 +34,8 @@ export type Task = Relation & {
 };
 
 /**
- * A relation gets a task if both its bloat ratio and its wasted bytes reach these limits. `listed` applies to the tables in
- * `maintenance.tables` and their indexes.
+ * A table is vacuumed, or an index is rebuilt, if both its bloat ratio and its wasted bytes reach these limits. `listed` applies to the
+ * tables in `maintenance.tables` and their indexes.
  */
 const limits = {
   listed: { indexRatio: 1.25, deadShare: 0.1, wastedBytes: 128 * 1024 },

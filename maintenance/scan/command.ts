@@ -11,8 +11,8 @@ import { scanPages, type ScanResult } from './pages.ts';
 import { scanWal } from './wal.ts';
 
 /**
- * Returns exit code 3 if data are damaged, otherwise 0. `isScheduled`: true if the timer started the scan, which then runs only on a
- * standby.
+ * Scans the WAL, pages and indexes of the local server for damage. Returns exit code 3 if data are damaged, otherwise 0. `isScheduled`:
+ * true if the timer started the scan, which then runs only on a standby.
  */
 export async function scanServer(job: Job, isScheduled: boolean): Promise<0 | 3> {
   if (isScheduled && (await queryServerStatus(job.settings.data))?.inRecovery !== true) return 0;
@@ -39,7 +39,8 @@ export async function scanServer(job: Job, isScheduled: boolean): Promise<0 | 3>
  */
 async function runScans(job: Job): Promise<ScanResult> {
   const { data, scan = scanSchema.parse({}) } = job.settings;
-  // The WAL is scanned first, because the scan of the pages causes a restartpoint, after which less WAL would be checked.
+  // The WAL is scanned first, because the WAL scan starts at the last checkpoint or restartpoint, and the scan of the pages causes a new
+  // one.
   const steps = [
     ['the WAL', () => scanWal(job)] as const,
     ['all pages', () => scanPages(job, scan.rate_mb)] as const,

@@ -1,5 +1,5 @@
-// Finds overwritten page headers. pg_basebackup skips the checksum of a page that looks new, or whose LSN is later than the backup's start.
-// https://www.postgresql.org/docs/current/storage-page-layout.html
+// Finds overwritten page headers. The checksum scan in pages.ts can miss them, because pg_basebackup skips a page that looks new or has an
+// LSN after the backup's start. https://www.postgresql.org/docs/current/storage-page-layout.html
 import { createReadStream, globSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';

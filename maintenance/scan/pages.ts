@@ -17,7 +17,7 @@ export type ScanResult = {
   readonly isIncomplete?: boolean;
 };
 
-const maxNamedFiles = 20;
+const maxReportedFiles = 20;
 
 export async function scanPages(job: Job, rateMb: number): Promise<ScanResult> {
   const { data } = job.settings;
@@ -56,10 +56,10 @@ export async function scanPages(job: Job, rateMb: number): Promise<ScanResult> {
   return { damage: await describeDamagedFiles(data, files), skipped: [] };
 }
 
-/** Returns a message for each damaged file, up to `maxNamedFiles`. The paths in `files` are relative to the data directory. */
+/** Returns a message for each damaged file, up to `maxReportedFiles`. The paths in `files` are relative to the data directory. */
 export async function describeDamagedFiles(data: string, files: readonly string[]): Promise<readonly string[]> {
   const damage: string[] = [];
-  for (const file of files.slice(0, maxNamedFiles))
+  for (const file of files.slice(0, maxReportedFiles))
     damage.push(`${await queryRelationName(data, file).catch(() => 'a relation')} has a damaged page in ${file}`);
   return damage;
 }

@@ -52,7 +52,7 @@ export async function checkCommand(options: CheckOptions, { out }: Pick<Output, 
       (name): name is ServiceName => options.name === undefined || name === options.name,
     );
     const results = names.map((name) =>
-      judgeMeasurement(name, services[name].measure(facts), selectLimits(services[name], options)),
+      judgeMeasurement(name, services[name].measure(facts), selectThresholds(services[name], options)),
     );
     out(options.name === undefined ? formatAllResults(results) : results.map(formatCheckResult).join(''));
     return checkExitCodes[findWorstState(results.map(({ state }) => state))];
@@ -79,7 +79,7 @@ export function findOptionProblem({ name, warning, critical }: CheckOptions): st
     : `${wrong} is not a valid threshold. Examples: 10, 16MB, 80%, 30: (at least 30), 10:20`;
 }
 
-function selectLimits(service: Service, { warning, critical }: CheckOptions): Limits {
+function selectThresholds(service: Service, { warning, critical }: CheckOptions): Limits {
   const read = (text: string | undefined) => (text === undefined ? undefined : parseThreshold(text));
   return { warning: read(warning ?? service.warning), critical: read(critical ?? service.critical) };
 }

@@ -33,11 +33,14 @@ export function judgeMeasurement(name: string, { state, says, figures }: Measure
   };
 }
 
-/** The states from best to worst. `critical` is worse than `unknown`, because a critical problem is certain. */
-const severity: readonly CheckState[] = ['ok', 'warning', 'unknown', 'critical'];
+/**
+ * The states from best to worst. `critical` is worse than `unknown`, because `critical` reports a confirmed problem, and `unknown` only a
+ * failed measurement.
+ */
+const statesBySeverity: readonly CheckState[] = ['ok', 'warning', 'unknown', 'critical'];
 
 export function findWorstState(states: readonly CheckState[]): CheckState {
-  return severity.findLast((state) => states.includes(state)) ?? 'ok';
+  return statesBySeverity.findLast((state) => states.includes(state)) ?? 'ok';
 }
 
 /** Returns one line: `LAG OK - db2 is 512 bytes behind | lag=512B;16777216;268435456`. */

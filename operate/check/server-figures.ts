@@ -1,6 +1,7 @@
 // Queries the connection and archiver statistics of the local PostgreSQL server. Only `cfha check` needs these values.
 import type { Row } from '../../lib/postgres/client/session.ts';
 
+/** The connection and archiver statistics of the local PostgreSQL server. */
 export type ServerFigures = {
   readonly connections: number;
   /** max_connections minus the connections that are reserved for superusers. */

@@ -8,6 +8,7 @@ import type { FactsOutsideCib, RegionStatus } from '../status/region-status.ts';
 import type { ServerFigures } from './server-figures.ts';
 import type { Figure } from './threshold.ts';
 
+/** The input of all checks of `cfha check`. */
 export type ServiceFacts = {
   readonly view: View;
   readonly facts: FactsOutsideCib;
@@ -24,6 +25,7 @@ export type Measurement = {
   readonly figures: readonly Figure[];
 };
 
+/** One check of `cfha check`, such as `lag`: a service in the sense of Nagios. */
 export type Service = {
   readonly says: string;
   /** The default thresholds; undefined if the measurement alone decides the state. */
@@ -37,7 +39,7 @@ export type Service = {
   readonly measure: (facts: ServiceFacts) => Measurement;
 };
 
-const clusterRights = 'root, or a member of the group haclient';
+const clusterReadPrivileges = 'root, or a member of the group haclient';
 
 export const services = {
   writable: {
@@ -81,18 +83,18 @@ export const services = {
   },
   sync: {
     says: 'with rep_mode=sync, a synchronous standby has every acknowledged commit',
-    rights: clusterRights,
+    rights: clusterReadPrivileges,
     measure: measureSynchronousStandbys,
   },
   fencing: {
     says: 'fencing is on, its devices answer, and the last fencing succeeded',
-    rights: clusterRights,
+    rights: clusterReadPrivileges,
     measure: measureFencing,
   },
   failures: {
     says: 'failures of PostgreSQL that Pacemaker has on record',
     warning: '0',
-    rights: clusterRights,
+    rights: clusterReadPrivileges,
     measure: ({ view }) => {
       const counts = view.nodes.map(({ name, failures }) =>
         createFigure(name, Number.isFinite(failures) ? failures : 1_000_000),
@@ -184,7 +186,8 @@ function measureLag({ view, facts }: ServiceFacts): Measurement {
 
 /**
  * Returns the check state for standbys without a measured lag. The primary reports a lag for each standby that streams, so on the primary a
- * missing lag is critical. On another node the state is unknown, because the cause might be merely an unanswered query.
+ * missing lag is critical. If the check runs on another node, a missing lag gives `unknown`, because the standby might merely have left a
+ * query unanswered.
  */
 function judgeMissingLags(
   standbys: readonly NodeView[],

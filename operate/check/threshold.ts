@@ -9,7 +9,7 @@ export type Threshold = {
   readonly text: string;
 };
 
-const sizes: Readonly<Record<string, number>> = { kB: 1024, MB: 1024 ** 2, GB: 1024 ** 3 };
+const bytesPerUnit: Readonly<Record<string, number>> = { kB: 1024, MB: 1024 ** 2, GB: 1024 ** 3 };
 
 /** Parses `10`, `10:`, `~:10`, `10:20` and `@10:20`. A number may have the unit kB, MB, GB or %. Returns undefined for other text. */
 export function parseThreshold(text: string): Threshold | undefined {
@@ -31,7 +31,7 @@ function parseUpperBound(text: string): number {
 
 function parseNumber(text: string): number {
   const [, number, unit = ''] = /^(\d+(?:\.\d+)?)([kMG]B|%)?$/.exec(text) ?? [];
-  return Number(number) * (sizes[unit] ?? 1);
+  return Number(number) * (bytesPerUnit[unit] ?? 1);
 }
 
 function formatRange(from: number, to: number): string {
@@ -49,6 +49,7 @@ export function isExceeded(threshold: Threshold | undefined, value: number): boo
 
 /** One value of the performance data, from which a monitoring system draws graphs. `unit`: B, s, % or none. */
 export type Figure = { readonly name: string; readonly value: number; readonly unit: '' | 'B' | 's' | '%' };
+/** The warning threshold and the critical threshold of one check. */
 export type Limits = { readonly warning: Threshold | undefined; readonly critical: Threshold | undefined };
 
 /** Returns `'name'=value[unit];warning;critical`. */

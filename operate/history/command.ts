@@ -55,7 +55,7 @@ export type RegionHistory = {
   readonly entries: readonly HistoryEntry[];
   /** The nodes whose logs could not be read, and why. */
   readonly missing: readonly { readonly node: string; readonly problem: string }[];
-  /** The CIB file of the first node that has such a file; undefined if no node has one. */
+  /** The content of cib.xml from the first node that has this file; undefined if no node has one. */
   readonly cib: string | undefined;
 };
 
@@ -68,7 +68,7 @@ export async function readRegionHistory(
   const missing = answers.filter((answer) => 'problem' in answer);
   const found = answers.filter((answer) => 'records' in answer);
   if (found.length === 0) return { entries: [], missing, cib: undefined };
-  const entries = findEntries(found, options).filter(({ atMs }) => atMs >= options.sinceMs);
+  const entries = buildEntriesFromRecords(found, options).filter(({ atMs }) => atMs >= options.sinceMs);
   return { entries, missing, cib: findCibText(found) };
 }
 
@@ -98,11 +98,11 @@ async function fetchNodeRecords(
   return { node, records, offsetMs };
 }
 
-function findEntries(
+function buildEntriesFromRecords(
   nodes: readonly NodeWithRecords[],
   { resource }: Pick<HistoryOptions, 'resource'>,
 ): readonly HistoryEntry[] {
-  const resources = findResources(nodes, resource);
+  const resources = findResourceIds(nodes, resource);
   const lines = nodes.flatMap(({ node, records, offsetMs }) =>
     records.lines.map((line) => ({ ...line, node, atMs: line.atMs - offsetMs })),
   );
@@ -113,7 +113,7 @@ function findEntries(
 }
 
 /** Returns the resource IDs of PostgreSQL and of the virtual IP, from the first node that has a CIB file. */
-function findResources(nodes: readonly NodeWithRecords[], wanted: string | undefined): RegionResources {
+function findResourceIds(nodes: readonly NodeWithRecords[], wanted: string | undefined): RegionResources {
   const cib = findCibText(nodes);
   if (cib === undefined) throw new OperationalError('no node has a Pacemaker configuration (cib.xml)');
   const { resource, vip } = buildRegionView(parseCib(cib), wanted);

@@ -3,7 +3,7 @@
 import { reasons } from '../../agent/reasons.ts';
 import { sameHistoryPrefix } from '../../agent/rules/rejoin/divergence.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
-import { asyncFailureExplanation } from '../../meta/watcher.ts';
+import { asyncmonFailureExplanation } from '../../meta/watcher.ts';
 import { isPromotionPlan, type LoggedEvent } from './signs.ts';
 
 export type PhaseName =
@@ -19,7 +19,7 @@ export type HistoryEntry = {
   /** `restart`: the same node was promoted again. `start`: the logs have no earlier primary. */
   readonly kind: 'failover' | 'switchover' | 'restart' | 'start' | 'fencing' | 'rejoin' | 'refusal';
   readonly atMs: number;
-  /** The node that was promoted, was fenced or has rejoined, or whose agent has refused an action. */
+  /** The node that the entry is about: the promoted, fenced or rejoined node, or the node whose agent refused an action. */
   readonly node: string;
   /** The primary before a failover or a switchover. */
   readonly from?: string | undefined;
@@ -34,7 +34,7 @@ export type HistoryEntry = {
 
 const automaticInitiator = 'Pacemaker';
 /** The longest time from an administrator's confirmation of a plan to the role change that the plan causes. */
-const maxRequestAgeMs = 600_000;
+const maxConfirmationAgeMs = 600_000;
 /** The longest time between Corosync's first report of an unreachable node and the new membership without that node. */
 const maxMembershipDelayMs = 30_000;
 
@@ -49,7 +49,7 @@ export function findHistoryEntries(events: readonly LoggedEvent[]): readonly His
     const later = events.filter(({ atMs }) => atMs > promotion.atMs && atMs <= (after?.atMs ?? Infinity));
     return buildPromotionEntry(promotion, { ...findFormerPrimary(before?.node, during), later });
   });
-  const others = [...findFencings(events, changes), ...findMessageEntries(events)];
+  const others = [...findStandaloneFencings(events, changes), ...findMessageEntries(events)];
   return [...changes, ...others].toSorted((a, b) => a.atMs - b.atMs);
 }
 
@@ -89,7 +89,7 @@ function buildPromotionEntry(promotion: Promotion, around: EventsAroundPromotion
     return { kind: 'start', atMs, node, cause: 'the region was started', by: automaticInitiator, phases };
   }
   const phases = measurePhases([
-    ...findFirstPhases(around, trigger),
+    ...findOutageStartPhases(around, trigger),
     ...findFormerPrimaryPhases(around, trigger),
     ['promoted', atMs],
     ['address', address],
@@ -107,16 +107,25 @@ function findManualFailoverInitiator(during: readonly LoggedEvent[], endMs: numb
   return request !== undefined && request.beganMs > endMs ? request.by : undefined;
 }
 
-type KnownPhase = readonly [phase: PhaseName, atMs: number | undefined];
+type PhaseWithOptionalTime = readonly [phase: PhaseName, atMs: number | undefined];
 
-/** The cluster detects a frozen primary within this time. If the last commit is older, the database was only idle. */
+/**
+ * The cluster detects a frozen primary within this time. If the last commit precedes the detection by more than this time, the database was
+ * idle, and the outage did not start at that commit.
+ */
 const maxDetectionMs = 180_000;
 
-/** Returns the first phases of the write outage. In a planned role change, clients still write after the administrator's request. */
-function findFirstPhases({ during }: EventsAroundPromotion, { beganMs, isPlanned }: Trigger): readonly KnownPhase[] {
+/**
+ * Returns the first phases of the write outage. In a planned role change, the outage starts later than the administrator's request, because
+ * clients can still write at first.
+ */
+function findOutageStartPhases(
+  { during }: EventsAroundPromotion,
+  { beganMs, isPlanned }: Trigger,
+): readonly PhaseWithOptionalTime[] {
   const [writtenMs, stoppingMs] = [findLastEventMs(during, 'last write'), findLastEventMs(during, 'stopping')];
   // Without an administrator's request, the first logged event of a planned role change is the end of the primary's demotion.
-  if (isPlanned && beganMs - stoppingMs < maxRequestAgeMs)
+  if (isPlanned && beganMs - stoppingMs < maxConfirmationAgeMs)
     return [writtenMs >= Math.min(beganMs, stoppingMs) ? ['last write', writtenMs] : ['stopping', stoppingMs]];
   if (writtenMs >= beganMs) return [['last write', writtenMs]];
   const isWriteRecent = !isPlanned && beganMs - writtenMs <= maxDetectionMs;
@@ -131,7 +140,10 @@ const findLastEventMs = (events: readonly LoggedEvent[], wanted: LoggedEvent['ki
   events.findLast(({ kind }) => kind === wanted)?.atMs ?? -Infinity;
 
 /** Returns when the former primary left the membership, was fenced and was demoted. */
-function findFormerPrimaryPhases({ from, during }: EventsAroundPromotion, { beganMs }: Trigger): readonly KnownPhase[] {
+function findFormerPrimaryPhases(
+  { from, during }: EventsAroundPromotion,
+  { beganMs }: Trigger,
+): readonly PhaseWithOptionalTime[] {
   const own = during.filter((event) => event.atMs >= beganMs && 'node' in event && isSameNode(event.node, from ?? ''));
   const timeOf = (kind: LoggedEvent['kind']) =>
     own.find((event) => event.kind === kind && !('ok' in event && !event.ok))?.atMs;
@@ -142,6 +154,7 @@ function findFormerPrimaryPhases({ from, during }: EventsAroundPromotion, { bega
   ];
 }
 
+/** What made the previous primary lose its role, when, and who initiated that. */
 type Trigger = { readonly beganMs: number; readonly isPlanned: boolean; readonly cause: string; readonly by: string };
 
 /** Returns why the previous primary lost its role: an administrator's request, or the first logged failure, shutdown or demotion. */
@@ -158,13 +171,13 @@ function findTrigger({ from = '', during }: EventsAroundPromotion): Trigger | un
 }
 
 /**
- * Returns the last plan that names a new primary and that an administrator confirmed shortly before the promotion. Returns undefined if
- * there is none, or if the confirmation came after the previous primary had lost its role.
+ * Returns an administrator's last confirmation of a role change, shortly before the promotion. Returns undefined if there is none, or if
+ * the confirmation came after the previous primary had lost its role.
  */
 function findConfirmedPlan(during: readonly LoggedEvent[], end: LoggedEvent | undefined): Trigger | undefined {
   const lastMs = during.at(-1)?.atMs ?? 0;
   const request = during.findLast(
-    (event) => event.kind === 'requested' && isPromotionPlan(event.plan) && lastMs - event.atMs < maxRequestAgeMs,
+    (event) => event.kind === 'requested' && isPromotionPlan(event.plan) && lastMs - event.atMs < maxConfirmationAgeMs,
   );
   if (request?.kind !== 'requested' || request.atMs > (end?.atMs ?? Infinity)) return undefined;
   return { beganMs: request.atMs, isPlanned: true, cause: request.plan, by: request.by };
@@ -180,8 +193,8 @@ const roleLossKinds: readonly LoggedEvent['kind'][] = [
 ];
 
 /**
- * Removes the events that report a running primary as lost. A standby that is cut off logs the primary as lost. After its return, that
- * standby finds the same primary again, and has later commits of that primary.
+ * Removes the events that report a running primary as lost. A standby that is cut off logs the primary as lost. Such an event is false if
+ * the log later shows the same node as the primary, or shows later commits of that node.
  */
 function removeFalseNodeLosses(events: readonly LoggedEvent[]): readonly LoggedEvent[] {
   // If only Corosync's network is cut, the standby receives commits until the fencing. So only a much later commit proves that the primary
@@ -198,7 +211,7 @@ const maxIncidentGapMs = 3_600_000;
 
 /**
  * Returns the first event of the incident in which the primary lost its role. A failed primary logs `resigned` before Pacemaker logs the
- * failure, so every other kind of event takes precedence.
+ * failure, so `resigned` is returned only if the incident has no other event.
  */
 function findRoleLossEvent(events: readonly LoggedEvent[]): LoggedEvent | undefined {
   const ends = events.filter(({ kind }) => roleLossKinds.includes(kind) || kind === 'resigned');
@@ -213,7 +226,7 @@ function describeRoleLoss(event: LoggedEvent, from: string): Pick<Trigger, 'isPl
     case 'failed':
       return {
         isPlanned: false,
-        cause: `PostgreSQL failed on ${from} (${event.operation}): ${event.operation === 'asyncmon' ? asyncFailureExplanation : (event.because ?? 'see its log')}`,
+        cause: `PostgreSQL failed on ${from} (${event.operation}): ${event.operation === 'asyncmon' ? asyncmonFailureExplanation : (event.because ?? 'see its log')}`,
       };
     case 'shut down':
       return { isPlanned: true, cause: `Pacemaker was stopped on ${from}` };
@@ -227,6 +240,7 @@ function describeRoleLoss(event: LoggedEvent, from: string): Pick<Trigger, 'isPl
   }
 }
 
+/** Sorts the phases by time, and adds the time since the previous phase. Phases without a time are dropped. */
 function measurePhases(found: readonly (readonly [PhaseName, number | undefined])[]): readonly Phase[] {
   const known = found.flatMap(([phase, atMs]) => (atMs === undefined ? [] : [{ phase, atMs }]));
   const sorted = known.toSorted((a, b) => a.atMs - b.atMs);
@@ -242,9 +256,9 @@ function findLoss(
   from: string,
   { during, later }: Pick<EventsAroundPromotion, 'during' | 'later'>,
 ): Loss | undefined {
-  const [compared] = listMessages(later, from).flatMap((message) => describeComparedLoss(message, from) ?? []);
+  const [compared] = listMessages(later, from).flatMap((message) => parseLossFromRejoinMessage(message, from) ?? []);
   const promoting = listMessages([...during, ...later], node).find(({ code }) => code === 'PROMOTING');
-  return compared ?? describeExpectedLoss(promoting?.text, from);
+  return compared ?? parseLossFromPromotionMessage(promoting?.text, from);
 }
 
 type Message = Extract<LoggedEvent, { readonly kind: 'message' }>;
@@ -260,7 +274,7 @@ function listMessages(events: readonly LoggedEvent[], node: string): readonly Me
 const losslessUnlockPrefix = reasons.UNLOCKED({ evidence: sameHistoryPrefix });
 
 /** Returns the loss that the former primary found by comparing its WAL with the new primary's; undefined for any other message. */
-function describeComparedLoss({ code, text }: Message, from: string): Loss | undefined {
+function parseLossFromRejoinMessage({ code, text }: Message, from: string): Loss | undefined {
   if (code === 'UNLOCKED' && text.startsWith(losslessUnlockPrefix))
     return { bytes: 0, says: `none: the new primary has all WAL of ${from}` };
   if (code !== 'REWINDING' && code !== 'DIVERGED') return undefined;
@@ -270,8 +284,8 @@ function describeComparedLoss({ code, text }: Message, from: string): Loss | und
     : { bytes: Number(bytes), says: `${bytes} bytes of WAL that only ${from} had` };
 }
 
-/** `text`: the message of the new primary at its promotion. */
-function describeExpectedLoss(text: string | undefined, from: string): Loss | undefined {
+/** Returns the loss according to `text`, the message of the new primary at its promotion; undefined without that message. */
+function parseLossFromPromotionMessage(text: string | undefined, from: string): Loss | undefined {
   if (text === undefined) return undefined;
   return /with every commit that was acknowledged|with everything that its primary wrote/.test(text)
     ? { bytes: 0, says: 'none: the new primary had every acknowledged commit' }
@@ -279,11 +293,14 @@ function describeExpectedLoss(text: string | undefined, from: string): Loss | un
 }
 
 /** Returns the fencings that are not a phase of a failover. */
-function findFencings(events: readonly LoggedEvent[], changes: readonly HistoryEntry[]): readonly HistoryEntry[] {
+function findStandaloneFencings(
+  events: readonly LoggedEvent[],
+  changes: readonly HistoryEntry[],
+): readonly HistoryEntry[] {
   const phases = new Set(changes.flatMap((entry) => entry.phases.map(({ atMs }) => atMs)));
   const fencings = events.filter((event) => event.kind === 'fenced');
   return fencings.flatMap((event, n) => {
-    if (phases.has(event.atMs) || isRetry(event, fencings[n - 1])) return [];
+    if (phases.has(event.atMs) || isFencingRetry(event, fencings[n - 1])) return [];
     const { node, atMs, client, by: executor, ok } = event;
     const reason = events.findLast((one) => one.kind === 'fencing' && isSameNode(one.node, node) && one.atMs <= atMs);
     const because = reason?.kind === 'fencing' ? reason.because : `requested by ${client}`;
@@ -299,7 +316,7 @@ type Fencing = Extract<LoggedEvent, { readonly kind: 'fenced' }>;
  * Returns true if a failed fencing is a retry of the previous failed fencing of the same node. Pacemaker repeats a failed fencing
  * indefinitely.
  */
-function isRetry({ ok, node, atMs }: Fencing, before: Fencing | undefined): boolean {
+function isFencingRetry({ ok, node, atMs }: Fencing, before: Fencing | undefined): boolean {
   return !ok && before?.ok === false && isSameNode(before.node, node) && atMs - before.atMs < repetitionWindowMs;
 }
 
@@ -320,7 +337,7 @@ const refusalCodes = [
 ];
 
 /** The codes of the agent's messages that appear in the history. */
-export const historyCodes = [...rejoinCodes, ...refusalCodes, 'PROMOTING'];
+export const historyMessageCodes = [...rejoinCodes, ...refusalCodes, 'PROMOTING'];
 
 /**
  * Returns a key that is the same for all repetitions of a message. For a clone or a rewind the key includes the text, so that each reason
@@ -344,7 +361,7 @@ function findMessageEntries(events: readonly LoggedEvent[]): readonly HistoryEnt
   const last = new Map<string, Message>();
   return events.flatMap((event) => {
     if (event.kind !== 'message') {
-      for (const [key, { node }] of last) if (resetsRepetitions(event, node)) last.delete(key);
+      for (const [key, { node }] of last) if (endsMessageRepetition(event, node)) last.delete(key);
       return [];
     }
     const { node, code, text: cause, atMs } = event;
@@ -355,5 +372,5 @@ function findMessageEntries(events: readonly LoggedEvent[]): readonly HistoryEnt
   });
 }
 
-const resetsRepetitions = (event: LoggedEvent, node: string): boolean =>
+const endsMessageRepetition = (event: LoggedEvent, node: string): boolean =>
   event.kind === 'promoted' || (event.kind === 'streaming' && isSameNode(event.node, node));

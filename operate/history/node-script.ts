@@ -6,7 +6,7 @@ import { parseFenceHistory } from '../../lib/pacemaker/fence-history.ts';
 import { parseClusterLog, type ClusterLogLine } from '../../lib/pacemaker/cluster-log.ts';
 import { loggedEventPatterns, type LoggedEvent } from './signs.ts';
 
-/** The file in which the recorder saves log lines for a year, because the logs are rotated sooner. */
+/** The file in which the recorder saves log lines for a year, because log rotation deletes the original logs sooner. */
 export const savedLinesFile = `${statusStateDirectory}/history.json`;
 
 /** The CIB, the log lines and the fencing history of one node. All times come from that node's clock. */
@@ -79,10 +79,12 @@ function parseJournal(text: string): readonly ClusterLogLine[] {
   });
 }
 
-const linesSchema = z.array(z.object({ atMs: z.number().min(0).max(8e15), program: z.string(), text: z.string() }));
+const savedLinesSchema = z.array(
+  z.object({ atMs: z.number().min(0).max(8e15), program: z.string(), text: z.string() }),
+);
 
 const parseSavedLines = (text: string | undefined): readonly ClusterLogLine[] =>
-  linesSchema.safeParse(parseJson(text)).data ?? [];
+  savedLinesSchema.safeParse(parseJson(text)).data ?? [];
 
 export function removeRepeatedLines(lines: readonly ClusterLogLine[]): readonly ClusterLogLine[] {
   return [...new Map(lines.map((line) => [`${line.atMs} ${line.text}`, line])).values()];

@@ -3,7 +3,7 @@ import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { formatLocalTime } from '../status/pause-text.ts';
 import type { HistoryEntry } from './entries.ts';
 
-export const entryNames: Readonly<Record<HistoryEntry['kind'], string>> = {
+export const entryKindLabels: Readonly<Record<HistoryEntry['kind'], string>> = {
   failover: 'failover',
   switchover: 'switchover',
   restart: 'restart of the primary',
@@ -33,7 +33,7 @@ function formatEntry(entry: HistoryEntry): string {
     ['Phases', phases.length < 2 ? '' : steps],
     ['Lost', loss?.says ?? ''],
   ].filter(([, text]) => text !== '');
-  const title = `${formatLocalTime(atMs)}  ${entryNames[kind]}: ${nodes}${duration === undefined ? '' : `, ${(duration / 1000).toFixed(1)} s`}`;
+  const title = `${formatLocalTime(atMs)}  ${entryKindLabels[kind]}: ${nodes}${duration === undefined ? '' : `, ${(duration / 1000).toFixed(1)} s`}`;
   return `${title}\n${rows.map(([name = '', text = '']) => `  ${`${name}:`.padEnd(12)}${cleanLine(text, 400)}\n`).join('')}`;
 }
 

@@ -12,9 +12,9 @@ export type LoggedEvent = { readonly atMs: number } & (
   | { readonly kind: 'found primary' | 'stopping' | 'resigned'; readonly node: string }
   /** The primary has recorded that the standby on the node streams. */
   | { readonly kind: 'streaming'; readonly node: string }
-  /** The last commit of the former primary that the promoted node has replayed. */
+  /** The time of the last commit that the promoted node had replayed before its promotion. */
   | { readonly kind: 'last write' }
-  /** A Pacemaker operation of the PostgreSQL resource has failed on the node. Only that node logs the reason. */
+  /** A Pacemaker operation of the PostgreSQL resource has failed on the node. Only that node logs the reason (`because`). */
   | { readonly kind: 'failed'; readonly node: string; readonly operation: string; readonly because?: string }
   /** Corosync has logged that it cannot reach another node. */
   | { readonly kind: 'silence' }
@@ -43,7 +43,7 @@ type EventLine = ClusterLogLine & {
 type EventParser = (found: readonly string[], line: EventLine, resources: RegionResources) => LoggedEvent | undefined;
 
 /** The agent of the primary withdraws its promotion score just before it stops the server. */
-const scoreWithdrawal: `${PromotionScore} -> ${PromotionScore}` = '1000 -> -INFINITY';
+const scoreWithdrawalText: `${PromotionScore} -> ${PromotionScore}` = '1000 -> -INFINITY';
 
 /**
  * Pairs of a pattern and the function that converts its match into an event. Each pattern contains a fixed text, so that grep can select
@@ -82,7 +82,7 @@ const eventParsers: readonly (readonly [RegExp, EventParser])[] = [
     ([name, node = ''], { atMs }, { resource }) => (name === resource ? { kind: 'streaming', node, atMs } : undefined),
   ],
   [
-    new RegExp(String.raw`^Setting (\S+)\[(\S+)\](?: in \S+)?: ${scoreWithdrawal}`),
+    new RegExp(String.raw`^Setting (\S+)\[(\S+)\](?: in \S+)?: ${scoreWithdrawalText}`),
     ([name, node = ''], { atMs }, { resource }) =>
       name === attributes.score.name(resource) ? { kind: 'stopping', node, atMs } : undefined,
   ],
@@ -137,7 +137,7 @@ export const loggedEventPatterns = [
   'Actions: Fence ',
   "Operation '(reboot|off)' targeting",
   'Setting (standby|shutdown|.*-status|fail-count-.*)\\[',
-  `Setting ${attributes.score.name('.*')}: ${scoreWithdrawal}`,
+  `Setting ${attributes.score.name('.*')}: ${scoreWithdrawalText}`,
   'error output \\[ ((INFO|WARNING|ERROR): |ocf-exit-reason:)\\[[A-Z]',
   'link: host: .* is down',
   'Token has not been received',
@@ -159,13 +159,13 @@ function parseOperationResult(
   const [operation = '', name, node = '', result = ''] = found;
   const isOk = /^ok\b/i.test(result);
   if (name === vip) return operation === 'start' && isOk ? { kind: 'address', node, atMs } : undefined;
-  return name === resource ? parsePostgresResult({ operation, node, result, atMs }) : undefined;
+  return name === resource ? parsePostgresOperationResult({ operation, node, result, atMs }) : undefined;
 }
 
 type OperationResult = Readonly<Record<'operation' | 'node' | 'result', string>> & { readonly atMs: number };
 
 /** Parses an operation result such as `ok | CIB update 7` or `error (reason) | CIB update 7`. */
-function parsePostgresResult({ operation, node, result, atMs }: OperationResult): LoggedEvent | undefined {
+function parsePostgresOperationResult({ operation, node, result, atMs }: OperationResult): LoggedEvent | undefined {
   const [code = '', because] = /^(.*?)(?: \((.*)\))?(?: \| .*)?$/.exec(result)?.slice(1) ?? [];
   if (!harmlessResults.includes(code.toLowerCase()))
     return { kind: 'failed', node, operation, because: because ?? code, atMs };
@@ -175,8 +175,8 @@ function parsePostgresResult({ operation, node, result, atMs }: OperationResult)
 }
 
 /**
- * Returns the events in the log lines together with `others`, in order of time. An event that several nodes have logged at the same time is
- * returned once.
+ * Returns the events parsed from `lines` together with the events in `others`, in order of time. An event that several nodes have logged at
+ * the same time is returned once.
  */
 export function parseLoggedEvents(
   lines: readonly EventLine[],
@@ -210,7 +210,10 @@ function isRepetition(event: LoggedEvent, earlier: readonly LoggedEvent[]): bool
 }
 
 const sameEventWindowMs = 1500;
-/** Two log lines within this time count as one promotion. The agent records a promotion before Pacemaker logs the end of the operation. */
+/**
+ * Two log lines about a node's promotion count as one promotion if they are at most this far apart. The agent records a promotion before
+ * Pacemaker logs the end of the operation.
+ */
 const samePromotionWindowMs = 20_000;
 
 function isSameEvent(a: LoggedEvent, b: LoggedEvent): boolean {

@@ -10,7 +10,7 @@ export function parseSince(text: string, nowMs: number): number | undefined {
   const [, count, unit] = /^(\d{1,4})(min|h|d|w)$/.exec(text) ?? [];
   if (count !== undefined) return nowMs - Number(count) * unitMs[unit as keyof typeof unitMs];
   if (!/^\d{4}-\d\d-\d\d([ T]\d\d:\d\d(:\d\d)?)?$/.test(text)) return undefined;
-  // Without a time, JavaScript would read a date in UTC instead of the time zone of this host.
+  // Midnight is appended to a bare date. Otherwise JavaScript would parse the date as UTC, not in the time zone of this host.
   const ms = Date.parse(text.length === 10 ? `${text}T00:00` : text.replace(' ', 'T'));
   return Number.isNaN(ms) || ms > nowMs ? undefined : ms;
 }

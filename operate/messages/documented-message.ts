@@ -14,11 +14,11 @@ export type DocumentedMessage = {
   readonly page: string;
 };
 
-const namedDetails = new Proxy({}, { get: (_, name) => `<${String(name)}>` });
+const placeholderProxy = new Proxy({}, { get: (_, name) => `<${String(name)}>` });
 
 /** Calls a message function with placeholders such as `<node>` instead of real details, and returns the result. */
 export function fillPlaceholders<T>(text: (details: never) => T): T {
-  return text(namedDetails as never);
+  return text(placeholderProxy as never);
 }
 
 /** Returns a message code with an HTML anchor, so that a link can point to the code's line in a documentation page. */
@@ -26,13 +26,17 @@ export function formatAnchor(code: string): string {
   return `<a id="${code}"></a>\`${code}\``;
 }
 
-type CodeOptions = { readonly json: boolean; readonly messages: readonly DocumentedMessage[] };
+type ExplainCodeOptions = { readonly json: boolean; readonly messages: readonly DocumentedMessage[] };
 
 /**
- * Prints every message with this code. Returns the exit code: 0, or 2 for a misspelt code. Returns undefined if the word is not a code: the
- * word might be the ID of a resource. Codes consist of capital letters and underscores.
+ * Prints every message with this code. Returns the exit code: 0, or 2 for a misspelt code. Returns undefined if `word` is neither a code
+ * nor close to one, so that the caller can treat `word` as a resource ID. Codes consist of capital letters and underscores.
  */
-export function explainCode(word: string, { json, messages }: CodeOptions, { out, err }: Output): number | undefined {
+export function explainCode(
+  word: string,
+  { json, messages }: ExplainCodeOptions,
+  { out, err }: Output,
+): number | undefined {
   const code = word.replace(/^\[(.*)\]$/, '$1');
   const found = messages.filter((message) => message.code === code);
   if (found.length > 0) {

@@ -43,7 +43,7 @@ type MigrateOptions = {
 type InterruptibleOutput = Output & Pick<Terminal, 'stopping'>;
 
 const pollIntervalMs = 500;
-const replacementLimitMs = 120_000;
+const agentReplacementTimeoutMs = 120_000;
 
 /** Returns the exit code. 0: done, or nothing to do; 1: failed, the old agent is in place; 2: refused, nothing was changed. */
 export async function migrateCommand(options: MigrateOptions, terminal: InterruptibleOutput): Promise<number> {
@@ -83,20 +83,20 @@ async function replaceAgent(
 ): Promise<number> {
   const exec = createSpawnExec();
   let phaseBegan = monotonicMs();
-  const first = await readRunningAgent(resource, exec);
+  const first = await readResourceState(resource, exec);
   err(describeNewBehaviour(first, resource));
   const files = configuration === undefined ? undefined : buildCibPairPaths(configuration);
   let progress: MigrationProgress = {
     ...{ resource, target, done: [], before: listMonitorExitCodes(first) },
     replacesParameters: files !== undefined,
   };
-  for (let running = first; ; running = await readRunningAgent(resource, exec)) {
-    const step = applyLimits(nextMigrationStep(running, progress), progress, {
+  for (let running = first; ; running = await readResourceState(resource, exec)) {
+    const step = refuseIfInterruptedOrLate(nextMigrationStep(running, progress), progress, {
       isStopping: stopping(),
-      isLate: monotonicMs() - phaseBegan > replacementLimitMs,
+      isLate: monotonicMs() - phaseBegan > agentReplacementTimeoutMs,
     });
     if (step.do === 'finished') return reportCompletion(step, { resource, target, out, err });
-    if (step.do === 'refused' && !canRestoreAgent(progress))
+    if (step.do === 'refused' && !needsRollback(progress))
       return reportRefusal(step.because, { progress, running, err });
     printStep(step, out);
     await performStep(stepArgv(step, resource, files), exec);
@@ -111,7 +111,7 @@ async function replaceAgent(
  */
 async function printPlanNotes(resource: string, err: Output['err']): Promise<void> {
   try {
-    err(describeNewBehaviour(await readRunningAgent(resource, createSpawnExec()), resource));
+    err(describeNewBehaviour(await readResourceState(resource, createSpawnExec()), resource));
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
   }
@@ -134,7 +134,7 @@ async function printStalePromotions(resource: string, err: Output['err']): Promi
   }
 }
 
-function canRestoreAgent({ done, rollback }: MigrationProgress): boolean {
+function needsRollback({ done, rollback }: MigrationProgress): boolean {
   return done.length > 0 && rollback === undefined;
 }
 
@@ -150,21 +150,21 @@ function printStep(step: MigrationStep, out: Output['out']): void {
   else if (step.do !== 'wait') out(`${step.do}\n`);
 }
 
-type LimitsReached = { readonly isStopping: boolean; readonly isLate: boolean };
+type AbortConditions = { readonly isStopping: boolean; readonly isLate: boolean };
 
 /**
  * Replaces the next step by a refusal after Ctrl-C, or if a wait exceeds the time limit. The refusal starts the rollback to the old agent.
  * If the rollback also exceeds the time limit, the migration ends.
  */
-function applyLimits(
+function refuseIfInterruptedOrLate(
   next: MigrationStep,
   { rollback }: MigrationProgress,
-  { isStopping, isLate }: LimitsReached,
+  { isStopping, isLate }: AbortConditions,
 ): MigrationStep {
   if (next.do === 'finished') return next;
   if (isStopping && rollback === undefined) return { do: 'refused', because: 'interrupted' };
   return isLate && next.do === 'wait'
-    ? { do: 'refused', because: `not reached within ${replacementLimitMs / 1000} s: ${next.for}` }
+    ? { do: 'refused', because: `not reached within ${agentReplacementTimeoutMs / 1000} s: ${next.for}` }
     : next;
 }
 
@@ -175,11 +175,11 @@ type RefusedMigration = {
 };
 
 function reportRefusal(because: string, { progress: { done }, running, err }: RefusedMigration): number {
-  err(`cfha: ${because}\n${describeRefusalResult(done.length === 0, running)}\n`);
+  err(`cfha: ${because}\n${describeStateAfterRefusal(done.length === 0, running)}\n`);
   return done.length === 0 ? 2 : 1;
 }
 
-function describeRefusalResult(nothingDone: boolean, { agent, maintenance }: ResourceState): string {
+function describeStateAfterRefusal(nothingDone: boolean, { agent, maintenance }: ResourceState): string {
   if (nothingDone) return 'Nothing was changed.';
   const there = `The agent is ocf:${agent?.provider ?? '?'}:${agent?.type ?? '?'}`;
   return maintenance
@@ -206,7 +206,7 @@ function reportCompletion(
   return 0;
 }
 
-async function readRunningAgent(resource: string, exec: Exec): Promise<ResourceState> {
+async function readResourceState(resource: string, exec: Exec): Promise<ResourceState> {
   const cib = await exec({ argv: queryCibArgv, timeoutMs: 10_000 });
   if (cib.code !== 0)
     throw new OperationalError(
@@ -238,7 +238,7 @@ function stepArgv(step: MigrationStep, resource: string, files: CibPair | undefi
   }
 }
 
-/** Runs the command of a step. Without a command, the function waits for one poll interval. */
+/** Runs the command of a step. If `argv` is undefined, the function waits for one poll interval instead. */
 async function performStep(argv: Argv | undefined, exec: Exec): Promise<void> {
   if (argv === undefined) {
     await new Promise((resolve) => setTimeout(resolve, pollIntervalMs));

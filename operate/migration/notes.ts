@@ -12,12 +12,12 @@ export function describeNewBehaviour({ agent, parameters }: ResourceState, resou
   const restartsOnPromote = parameterTypes.boolean.read(parameters['restart_on_promote'] ?? '') === true;
   const waits = parameters['rep_mode'] === 'sync' && parameters['go_alone'] !== 'unproven';
   return [
-    ...(restartsOnPromote ? [describeMissingTimelines(resource)] : []),
+    ...(restartsOnPromote ? [formatRestartOnPromoteNote(resource)] : []),
     ...(waits ? [describeWaitingCommits(resource)] : []),
   ].join('');
 }
 
-function describeMissingTimelines(resource: string): string {
+function formatRestartOnPromoteNote(resource: string): string {
   return `note: restart_on_promote=true stays set, so a promotion starts no new timeline. After a partition with writes on both sides, the LSN of the divergence is then unknown. To change it: pcs resource update ${resource} restart_on_promote=false\n`;
 }
 

@@ -10,7 +10,9 @@ export const agentNames = {
 
 export type TargetAgent = keyof typeof agentNames;
 
-/** One step of `cfha migrate`. `finished` ends the migration; so does `refused`, after the old agent is restored. */
+/**
+ * One step of `cfha migrate`. `finished` ends the migration. `refused` restores the old agent if necessary, and then ends the migration.
+ */
 export type MigrationStep =
   | { readonly do: 'maintenance on' | 'maintenance off' }
   | { readonly do: 'refresh'; readonly node: string }
@@ -64,8 +66,8 @@ function nextStepBeforeAgentChange(
     return progress.done.at(-1)?.do === 'maintenance on'
       ? { do: 'wait', for: 'maintenance mode' }
       : { do: 'maintenance on' };
-  // Wait for the monitors to stop. Once the primary's operation history is deleted, a standby's monitor would find no primary and start an
-  // election.
+  // Wait for the monitors to stop. The migration later deletes the primary's operation history. A monitor that still ran on a standby would
+  // then find no primary and start an election.
   const watched = Object.entries(running.probes).filter(([, probe]) => probe?.recurring === true);
   if (watched.length === 0) return { do: 'set agent', agent: wanted };
   return { do: 'wait', for: `the recurring monitors on ${watched.map(([node]) => node).join(', ')} to end` };
@@ -85,7 +87,7 @@ function findMigrationObstacle(running: ResourceState, progress: MigrationProgre
 }
 
 /**
- * Returns the parameters that are set on the resource and that the target agent lacks. The list is empty if the migration also replaces the
+ * Returns the resource's parameters that the target agent does not support. The list is empty if the migration also replaces the
  * parameters.
  */
 function listUnsupportedParameters(
@@ -209,8 +211,9 @@ function describeUnfinishedMigration(running: ResourceState, { resource, target 
 }
 
 /**
- * Describes the nodes whose role the new agent reports differently from the old agent; undefined if there are none. After a killed run,
- * `before` might be incomplete. In that case the function only checks for one primary and its standbys.
+ * Describes the nodes whose role the new agent reports differently from the old agent; undefined if there are none. If an earlier `cfha
+ * migrate` was killed, `before` might be incomplete. In that case the function only checks that one node is promoted and all others are
+ * unpromoted.
  */
 function describeRoleChanges(roles: MonitorExitCodes, before: MonitorExitCodes): string | undefined {
   const known = isRegionHealthy(before);

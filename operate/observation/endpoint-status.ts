@@ -12,9 +12,9 @@ export const nodeStatusSchema = z.object({
     role: z.enum(['primary', 'standby']).nullable(),
     /** Why the server does not answer. */
     failure: z.string().nullable(),
-    /** True for a primary whose recent test write has succeeded, and whose site's gate admits clients. */
+    /** True if the server is a primary and a recent test write has succeeded. In a pair of sites, the gate must also admit clients. */
     writable: z.boolean(),
-    /** Null unless the server is a standby that streams. */
+    /** The standby's lag in bytes; null unless the server is a standby that streams. */
     lag_bytes: z.number().nullable(),
     warnings: z.array(problemSchema),
   }),
@@ -46,14 +46,14 @@ export function combineStatus(answers: readonly NodeStatus[], silent: readonly F
         'systemctl status cfha-serve',
       ]),
     ),
-    ...(silent.length === 0 ? findOmittedNodes(base, answers) : []),
+    ...(silent.length === 0 ? findUnqueriedNodes(base, answers) : []),
     ...answers.flatMap(({ server, region }) => [...server.warnings, ...(region?.warnings ?? [])]),
   ]);
   const status = { ...base, ...outage, problems, warnings, failover_ready: problems.length === 0 };
-  return { ...status, ...selectCodeAndAdvice(status) };
+  return { ...status, ...selectExitCodeAndAdvice(status) };
 }
 
-function selectCodeAndAdvice({
+function selectExitCodeAndAdvice({
   writable,
   problems,
   warnings,
@@ -88,7 +88,7 @@ function detectOutage(
   };
 }
 
-function findOmittedNodes({ nodes }: StatusObject, answers: readonly NodeStatus[]): readonly ReportedProblem[] {
+function findUnqueriedNodes({ nodes }: StatusObject, answers: readonly NodeStatus[]): readonly ReportedProblem[] {
   return nodes
     .filter(({ name, online }) => online && !answers.some(({ node }) => isSameNode(node, name)))
     .map(({ name }) => ({

@@ -12,12 +12,12 @@ import { formatRegion } from '../watch/screen.ts';
 import { combineStatus, nodeStatusSchema, type NodeStatus, type FailedEndpoint } from './endpoint-status.ts';
 import type { RemoteRegion } from './remote-status.ts';
 
-const endpointForm = 'a host such as db1, db1:8008 or https://db1:8008';
+const endpointFormatHint = 'a host such as db1, db1:8008 or https://db1:8008';
 
 const fleetSchema = mapping({
   regions: valueMap(
     text('a name without blanks', /^\S{1,40}$/),
-    valueList(text(endpointForm, /^\S+$/), 'a list of all its hosts', [1, 10]),
+    valueList(text(endpointFormatHint, /^\S+$/), 'a list of all its hosts', [1, 10]),
     'a mapping from the names of regions to their hosts',
   ),
   tls: mapping({ ca: filePath, cert: filePath.optional(), key: filePath.optional() }).optional(),
@@ -46,7 +46,10 @@ function readFile(path: string): string {
   return read.text;
 }
 
-/** Throws `OperationalError` if a host is not written like `db1`, `db1:8008` or `https://db1:8008`. */
+/**
+ * Returns a region whose status is read from the HTTP endpoints of `hosts`. Throws `OperationalError` if a host is not written like `db1`,
+ * `db1:8008` or `https://db1:8008`.
+ */
 export function createEndpointRegion(name: string, hosts: readonly string[], tls?: ClientTls): RemoteRegion {
   const urls = hosts.map((host) => buildStatusUrl(host, tls === undefined ? 'http://' : 'https://'));
   return {
@@ -70,11 +73,11 @@ function buildStatusUrl(endpoint: string, defaultScheme: string): URL {
   const [, scheme = defaultScheme, host, port = ':8008'] =
     pattern.exec(isAddress(endpoint) ? formatUrlHost(endpoint) : endpoint) ?? [];
   const url = host === undefined ? null : URL.parse(`${scheme}${host}${port}/status`);
-  if (url === null) throw new OperationalError(`"${endpoint}" is not ${endpointForm}`);
+  if (url === null) throw new OperationalError(`"${endpoint}" is not ${endpointFormatHint}`);
   return url;
 }
 
-/** An endpoint answers within 0.7 s, even if PostgreSQL hangs. */
+/** The time limit for the answer of an endpoint. An endpoint answers within 0.7 s, even if PostgreSQL hangs. */
 const answerTimeoutMs = 950;
 /**
  * The time limit for connecting. The limit is below `answerTimeoutMs`, so that a powered-off host is detected sooner. The longest

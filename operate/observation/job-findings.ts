@@ -38,15 +38,18 @@ const backupJobs = [
   },
 ] as const;
 
-/** Returns true if the backup timer was started more than `maxAge` seconds ago. A job without any result is then late. */
-const isBackupTimerOlder = (nodes: View['nodes'], maxAge: number, now: Date): boolean =>
+/**
+ * Returns true if the backup timer was started more than `maxAge` seconds ago. A backup job that has never reported a result then counts as
+ * overdue.
+ */
+const isBackupTimerOlderThan = (nodes: View['nodes'], maxAge: number, now: Date): boolean =>
   now.getTime() / 1000 - (findBackupTimerInstallTime(nodes) ?? Infinity) > maxAge;
 
 export function findBackupWarnings({ nodes }: View, now: Date): readonly Warning[] {
   return backupJobs.flatMap(({ job, code, noun, maxAge, command }): Warning | [] => {
     const result = findNewestJobResult(nodes, job);
     if (result === undefined)
-      return isBackupTimerOlder(nodes, maxAge, now)
+      return isBackupTimerOlderThan(nodes, maxAge, now)
         ? { code, says: `no ${noun} has finished yet`, todo: `journalctl -u cfha-backup on each node, then ${command}` }
         : [];
     const { node, problem, succeededAt } = result;
@@ -59,13 +62,13 @@ export function findBackupWarnings({ nodes }: View, now: Date): readonly Warning
 }
 
 /**
- * Returns an entry for each backup job that has run or is late. The entry has the time of the last success in seconds since 1970, and
+ * Returns an entry for each backup job that has run or is overdue. The entry has the time of the last success in seconds since 1970, and
  * whether the last run failed.
  */
 export function listBackupResults({ nodes }: View, now: Date) {
   return backupJobs.flatMap(({ job, maxAge }) => {
     const result = findNewestJobResult(nodes, job);
-    if (result === undefined && !isBackupTimerOlder(nodes, maxAge, now)) return [];
+    if (result === undefined && !isBackupTimerOlderThan(nodes, maxAge, now)) return [];
     return { job, succeeded_at: result?.succeededAt ?? 0, failed: result?.problem !== undefined };
   });
 }

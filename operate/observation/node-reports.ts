@@ -7,17 +7,17 @@ import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import type { Warning } from '../../meta/status-problems.ts';
 import { judgeRegion, type FactsOutsideCib, type RegionStatus } from '../status/region-status.ts';
 
-const reportAttribute = 'cfha-reports';
+const problemCodesAttribute = 'cfha-reports';
 
-const listCodes = ({ notWritable, problems, warnings }: RegionStatus): readonly string[] => [
+const listProblemCodes = ({ notWritable, problems, warnings }: RegionStatus): readonly string[] => [
   ...new Set([notWritable ?? [], [...problems, ...warnings].map(({ code }) => code)].flat()),
 ];
 
 /** Returns the command that publishes a node's problem codes in its node attribute; without codes, the command deletes the attribute. */
-export function publishReportArgv(node: string, codes = ''): Argv {
+export function publishProblemCodesArgv(node: string, codes = ''): Argv {
   return writeAttributeArgv({
     node,
-    name: reportAttribute,
+    name: problemCodesAttribute,
     lifetime: 'reboot',
     value: codes === '' ? undefined : codes,
   });
@@ -27,24 +27,27 @@ export function publishReportArgv(node: string, codes = ''): Argv {
  * Returns the command that updates this node's published problem codes; undefined if they are current. Also returns undefined during a
  * failover, because a write to the CIB would delay the failover.
  */
-export function planReportUpdate(view: View, facts: FactsOutsideCib, node: string): Argv | undefined {
+export function planProblemCodesUpdate(view: View, facts: FactsOutsideCib, node: string): Argv | undefined {
   const status = judgeRegion(view, facts);
   const { fencing, servers, now } = facts;
   const silent = Object.fromEntries(Object.entries(facts.silent ?? {}).filter(([name]) => !isSameNode(name, node)));
-  const visible = listCodes(judgeRegion(view, { local: undefined, fencing, silent, servers, now }));
-  const codes = listCodes(status)
+  const visible = listProblemCodes(judgeRegion(view, { local: undefined, fencing, silent, servers, now }));
+  const codes = listProblemCodes(status)
     .filter((code) => !visible.includes(code))
     .join(' ');
   const own = findNode(view, node);
   if (own === undefined || status.change !== undefined) return undefined;
-  return codes === (own.attributes[reportAttribute] ?? '') ? undefined : publishReportArgv(node, codes);
+  return codes === (own.attributes[problemCodesAttribute] ?? '') ? undefined : publishProblemCodesArgv(node, codes);
 }
 
-/** Adds a warning to `facts` for each other online node that has published a problem which this node has not detected itself. */
-export function addNodeReports(view: View, facts: FactsOutsideCib, ownNode: string): FactsOutsideCib {
-  const known = listCodes(judgeRegion(view, facts));
+/**
+ * Adds a warning to `facts` for each other online node that has published problem codes. Codes that this node has detected itself are left
+ * out.
+ */
+export function addPeerProblemWarnings(view: View, facts: FactsOutsideCib, ownNode: string): FactsOutsideCib {
+  const known = listProblemCodes(judgeRegion(view, facts));
   const reports = view.nodes.flatMap(({ name: node, online, attributes }): Warning | [] => {
-    const published = attributes[reportAttribute]?.match(/[A-Z_]{1,40}/g) ?? [];
+    const published = attributes[problemCodesAttribute]?.match(/[A-Z_]{1,40}/g) ?? [];
     const codes = published.filter((code) => !known.includes(code)).slice(0, 10);
     return online && codes.length > 0 && !isSameNode(node, ownNode)
       ? { code: 'NODE_REPORTS', node, says: `${node} reports ${codes.join(', ')}`, todo: `cfha status, on ${node}` }

@@ -9,6 +9,7 @@ import { queryInContext } from '../local-query.ts';
 import { localReplicationSql, parseLocalReplication, type LocalReplication } from '../status/local-server.ts';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 
+/** What the PostgreSQL server of this node reports for `cfha status`. */
 export type OwnServer = {
   /** Undefined if the server does not answer. */
   readonly local: LocalReplication | undefined;
@@ -34,8 +35,8 @@ const driftSql = `with lines as materialized (select lower(name) as name, settin
 export async function readOwnServer(context: ActionContext): Promise<OwnServer> {
   const { node, parameters } = context.call;
   const statements = [localReplicationSql, healthStateSql, ...(parameters.monitor_user === '' ? [driftSql] : [])];
-  // The session does not override default_transaction_read_only, so that the query reports the server's value. With `monitor_user` the
-  // session sets it to off, because that role might be read-only on purpose.
+  // Without `monitor_user`, the session does not override default_transaction_read_only, so that the query reports the server's value. With
+  // `monitor_user`, the session turns that setting off, because that role might be read-only on purpose.
   const settings = parameters.monitor_user === '' ? { default_transaction_read_only: undefined } : {};
   const answers = await queryInContext(context, statements, settings);
   const state = parseFirstRow(answers[1], readHealthState);

@@ -19,7 +19,7 @@ type SshNodes = {
   readonly run: (node: string, command: Command) => Promise<Result>;
 };
 
-/** `cfha status` on a node answers within two seconds. The rest of this limit is for ssh and for a slow node. */
+/** `cfha status` on a node answers within two seconds. This time limit adds a margin for ssh and for a slow node. */
 const answerTimeoutMs = 6000;
 
 /** The exit codes with which `cfha status` reports a region. Any other exit code means that the node has no report. */
@@ -42,19 +42,19 @@ export async function remoteStatusCommand(
   const codes: number[] = [];
   for (const { name, answering } of pending) {
     const answer = await answering;
-    if (!isSingle || json) out(json ? formatJsonLine(name, answer) : formatLine(name, answer));
+    if (!isSingle || json) out(json ? formatJsonLine(name, answer) : formatRegionSummary(name, answer));
     else if ('problem' in answer) err(`cfha: ${name}: no node answers: ${answer.problem}\n`);
     else out(answer.stdout);
     codes.push(answer.code);
   }
-  return findWorstCode(codes);
+  return findWorstExitCode(codes);
 }
 
 /**
  * Returns the worst exit code. An unreachable region (code 1) might be down, so it ranks worse than a writable region with a problem (code
  * 3).
  */
-export function findWorstCode(codes: readonly number[]): number {
+export function findWorstExitCode(codes: readonly number[]): number {
   return [4, 1, 3].find((code) => codes.includes(code)) ?? 0;
 }
 
@@ -64,8 +64,8 @@ export function createSshRegion(nodes: SshNodes): RemoteRegion {
 
 /**
  * How long to wait for the other nodes after the first report, in ms. The key is the exit code of that report. The wait is needed because
- * only the primary reports the warnings about its archive and its slots. In a healthy region all nodes run, so each node gets the full time
- * limit.
+ * only the primary reports the warnings about its archive and its slots. After a healthy report (code 0), all nodes should answer, so the
+ * wait is the full `answerTimeoutMs`.
  */
 const extraWaitMsByExitCode: Readonly<Record<number, number>> = { 0: answerTimeoutMs, 3: 700, 4: 0 };
 
@@ -113,7 +113,7 @@ function formatJsonLine(region: string, answer: RemoteAnswer): string {
 }
 
 /** Returns one line: the region, its verdict, the primary and what to do. */
-function formatLine(name: string, answer: RemoteAnswer): string {
+function formatRegionSummary(name: string, answer: RemoteAnswer): string {
   const format = (verdict: string, text: string) => `${name.padEnd(16)} ${verdict.padEnd(16)} ${cleanLine(text)}\n`;
   if ('problem' in answer) return format('NO ANSWER', answer.problem);
   const { primary, todo, problems } = parseObject(answer.stdout);

@@ -1,7 +1,7 @@
 // Finds nodes and PostgreSQL servers that do not answer, although Pacemaker still lists them as running. Pacemaker detects such a failure
 // only at the next monitor, or when Corosync's token is lost.
 import type { Exec } from '../../lib/host/processes/exec.ts';
-import { probeServer } from '../../lib/postgres/server/ssl-probe.ts';
+import { probeWithSslRequest } from '../../lib/postgres/server/ssl-probe.ts';
 import { corosyncLinksArgv, parseUnreachableNodes } from '../../lib/pacemaker/corosync-links.ts';
 import { findPrimaryNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
 
@@ -26,11 +26,11 @@ async function probePrimary(view: View): Promise<Readonly<Record<string, string>
   const primary = findPrimaryNode(view);
   if (primary === undefined || vip?.on !== primary.name || vip.address !== parameters['master_ip']) return {};
   const port = Number(parameters['pgport'] ?? 5432);
-  const answer = await probeServer({ host: vip.address, port }, answerLimitMs);
-  return answer === 'answers' ? {} : { [primary.name]: reasons[answer] ?? answer };
+  const answer = await probeWithSslRequest({ host: vip.address, port }, answerLimitMs);
+  return answer === 'answers' ? {} : { [primary.name]: reasonsByErrorCode[answer] ?? answer };
 }
 
-const reasons: Readonly<Record<string, string>> = {
+const reasonsByErrorCode: Readonly<Record<string, string>> = {
   ETIMEDOUT: `no answer within ${answerLimitMs / 1000} s`,
   ECONNREFUSED: 'no server listens',
   EHOSTUNREACH: 'the node is not reachable',

@@ -56,7 +56,7 @@ function formatTime(ms: number | undefined): string | undefined {
   return ms === undefined ? undefined : new Date(ms).toISOString();
 }
 
-const roles = { Promoted: 'primary', Unpromoted: 'standby' } as const;
+const jsonRoleNames = { Promoted: 'primary', Unpromoted: 'standby' } as const;
 
 function buildNodeJson(view: View, node: NodeView, { lags, silent }: FactsOutsideCib) {
   const lag = lags?.find((one) => isSameNode(one.node, node.name));
@@ -64,7 +64,7 @@ function buildNodeJson(view: View, node: NodeView, { lags, silent }: FactsOutsid
     name: node.name,
     online: node.online,
     answers: node.online && silent?.[node.name] === undefined,
-    role: node.role && roles[node.role],
+    role: node.role && jsonRoleNames[node.role],
     in_standby: node.standby,
     status: getAttribute(view, node, 'status'),
     data_status: getAttribute(view, node, 'dataStatus'),

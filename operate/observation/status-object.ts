@@ -30,7 +30,7 @@ export const statusSchema = z.looseObject({
 export type StatusObject = z.infer<typeof statusSchema>;
 export type ReportedProblem = z.infer<typeof problemSchema>;
 
-/** Returns undefined if the text is not the JSON output of `cfha status`. */
+/** Parses the output of `cfha status --json`; undefined for any other text. */
 export function parseStatusJson(json: string): StatusObject | undefined {
   return statusSchema.safeParse(parseJson(json)).data;
 }

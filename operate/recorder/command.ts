@@ -26,7 +26,7 @@ import type { Warning } from '../../meta/status-problems.ts';
 import { queryCib } from '../command-run.ts';
 import type { HistoryEntry } from '../history/entries.ts';
 import { buildEntryJson } from '../history/report.ts';
-import { planReportUpdate, publishReportArgv } from '../observation/node-reports.ts';
+import { planProblemCodesUpdate, publishProblemCodesArgv } from '../observation/node-reports.ts';
 import { collectStatusFacts } from '../status.ts';
 import type { EventFacts } from './events.ts';
 import { createFenceProver, listPowerQueries } from './fence-proof.ts';
@@ -43,12 +43,13 @@ const intervalMs = 5000;
  * The interval between two status updates while clients cannot write. The interval is shorter than `intervalMs`, because the status changes
  * faster during a failover.
  */
-const changeIntervalMs = 1000;
+const outageIntervalMs = 1000;
 /** The time limit for publishing this node's problem codes in its node attribute. The next run repeats a failed write. */
 const reportTimeoutMs = 2000;
 const hourMs = 3_600_000;
 const maxRecordedEvents = 50;
 
+/** The result of one poll of the region by the recorder. */
 type Observation = HistorySource & {
   readonly cib: Cib;
   readonly region: RegionRecord;
@@ -80,8 +81,8 @@ export async function recordStatusCommand(resource: string | undefined, { out, e
   const recordStatus = async (): Promise<void> => {
     const at = monotonicMs();
     recorderState.present = await observeRegion(resource, exec);
-    writeRecord(recorderState, at);
-    outbox.collect(listEventFacts(recorderState), readCorosync()?.name ?? '');
+    writeStatusRecord(recorderState, at);
+    outbox.collect(buildEventFacts(recorderState), readCorosyncConf()?.name ?? '');
     const argv = 'report' in recorderState.present ? recorderState.present.report : undefined;
     if (argv !== undefined) await exec({ argv, timeoutMs: reportTimeoutMs });
   };
@@ -93,19 +94,19 @@ export async function recordStatusCommand(resource: string | undefined, { out, e
     });
   await Promise.all([
     repeat(recordStatus, () =>
-      'region' in recorderState.present && !recorderState.present.region.writable ? changeIntervalMs : intervalMs,
+      'region' in recorderState.present && !recorderState.present.region.writable ? outageIntervalMs : intervalMs,
     ),
-    ...[createHistoryTask(recorderState, exec), createFenceTask(recorderState, exec, err), outbox.deliver].map((task) =>
-      repeat(task),
+    ...[createHistoryTask(recorderState, exec), createFenceTestTask(recorderState, exec, err), outbox.deliver].map(
+      (task) => repeat(task),
     ),
     waitForStopSignal().then(() => stopped.abort()),
   ]);
   if ('node' in recorderState.present)
-    await exec({ argv: publishReportArgv(recorderState.present.node), timeoutMs: reportTimeoutMs });
+    await exec({ argv: publishProblemCodesArgv(recorderState.present.node), timeoutMs: reportTimeoutMs });
   return 0;
 }
 
-function readCorosync() {
+function readCorosyncConf() {
   const text = readText('/etc/corosync/corosync.conf');
   return text === undefined ? undefined : parseCorosyncConf(text);
 }
@@ -115,22 +116,22 @@ async function observeRegion(resource: string | undefined, exec: Exec): Promise<
     const cib = parseCibadminOutput(await queryCib(exec));
     const view = buildRegionView(cib, resource, timeOfDayMs());
     const [facts, node] = await Promise.all([collectStatusFacts(view, exec), readLocalName(exec)]);
-    const region = buildRegionRecord(view, facts, { node, corosync: readCorosync() });
+    const region = buildRegionRecord(view, facts, { node, corosync: readCorosyncConf() });
     const { warnings } = judgeRegion(view, facts);
-    return { cib, view, node, region, state: facts.state, warnings, report: planReportUpdate(view, facts, node) };
+    return { cib, view, node, region, state: facts.state, warnings, report: planProblemCodesUpdate(view, facts, node) };
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
     return { problem: error.message };
   }
 }
 
-function writeRecord({ present, entries, timelines }: RecorderState, at: number): void {
+function writeStatusRecord({ present, entries, timelines }: RecorderState, at: number): void {
   const events = entries.slice(-maxRecordedEvents).map(buildEntryJson);
   const record = { at, events, timelines, ...('region' in present ? { region: present.region } : present) };
   replaceFile(statusRecordFile, formatStatusRecord(record), { uid: 0, gid: 0, mode: 0o644 });
 }
 
-function listEventFacts({ present, entries }: RecorderState): EventFacts {
+function buildEventFacts({ present, entries }: RecorderState): EventFacts {
   const common = { entries, nowMs: timeOfDayMs() };
   if ('problem' in present) {
     const node = hostname();
@@ -154,8 +155,8 @@ function listEventFacts({ present, entries }: RecorderState): EventFacts {
 }
 
 /**
- * Returns the task that reads the logs. The task runs each hour, after each change of the nodes' state, and shortly afterwards for lines
- * that were logged late.
+ * Returns the task that reads the logs. The task runs each hour, and after each change of the nodes' state. Shortly after such a change the
+ * task runs again, to read lines that were logged late.
  */
 function createHistoryTask(recorderState: RecorderState, exec: Exec): () => Promise<void> {
   let last = { state: '', readMs: timeOfDayMs() - retentionMs, dueMs: 0 };
@@ -183,7 +184,7 @@ function createHistoryTask(recorderState: RecorderState, exec: Exec): () => Prom
  * Returns the task that tests fencing. The test waits while a node is absent or clients cannot write, because a real fencing might need the
  * device.
  */
-function createFenceTask(recorderState: RecorderState, exec: Exec, log: Output['err']): () => Promise<void> {
+function createFenceTestTask(recorderState: RecorderState, exec: Exec, log: Output['err']): () => Promise<void> {
   const findStableObservation = ({ present }: RecorderState): Observation | undefined =>
     'region' in present && present.region.writable && present.view.nodes.every(({ online }) => online)
       ? present

@@ -2,7 +2,7 @@
 // problem is solved. Pure.
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import type { HistoryEntry } from '../history/entries.ts';
-import { buildEntryJson, entryNames } from '../history/report.ts';
+import { buildEntryJson, entryKindLabels } from '../history/report.ts';
 import { statusWarnings } from '../../meta/status-problems.ts';
 
 export type RegionEvent = {
@@ -34,6 +34,7 @@ type TrackedProblem = PresentProblem & {
   readonly goneMs?: number | undefined;
 };
 
+/** The state between two calls of `findEvents`: the IDs of the sent events, and the problems that are being tracked. */
 export type EventMemory = {
   /** The time at which the recorder first started on this node. Earlier entries of the history are not sent. */
   readonly sinceMs: number;
@@ -46,21 +47,24 @@ export type EventFacts = {
   readonly nowMs: number;
   readonly entries: readonly HistoryEntry[];
   readonly problems: readonly PresentProblem[];
-  /** The node that sends the problems of the whole region; undefined while the cluster does not answer. */
+  /** The node that sends the events about region-wide problems; undefined while the cluster does not answer. */
   readonly reporter: string | undefined;
   readonly isServerSilent?: boolean;
 };
 
-/** A problem is sent when it has lasted this long, and is solved when it has been absent this long. So a flapping problem is sent once. */
+/**
+ * The event `problem` is sent when a problem has lasted this long, and `solved` when the problem has been absent this long. So a flapping
+ * problem causes only one `problem` event.
+ */
 const debounceMs = 30_000;
 const maxEntryAgeMs = 7 * 86_400_000;
 
 /** The codes of the warnings that every node can detect. */
-const regionWarnings = ['STANDBY_LAGGING', 'BACKUP_OLD', 'BACKUP_DAMAGED', 'RESTORE_UNPROVEN'];
+const regionWideWarningCodes = ['STANDBY_LAGGING', 'BACKUP_OLD', 'BACKUP_DAMAGED', 'RESTORE_UNPROVEN'];
 
 /** The codes of the problems that only the affected node can detect. */
-const localCodes = [
-  ...Object.keys(statusWarnings).filter((code) => !regionWarnings.includes(code)),
+const nodeLocalProblemCodes = [
+  ...Object.keys(statusWarnings).filter((code) => !regionWideWarningCodes.includes(code)),
   'CERTIFICATE_EXPIRES',
   'CLONE_IMPOSSIBLE',
   'FENCE_PROOF_FAILED',
@@ -123,7 +127,7 @@ function createHistoryEvent(entry: HistoryEntry): RegionEvent {
   const { atMs } = phases.find(({ phase }) => phase === 'promoted') ?? entry;
   const loss = entry.loss?.says ?? null;
   const todo = selectAdvice(entry);
-  const title = `${entryNames[kind]}: ${[...new Set([from, node])].join(' to ')}`;
+  const title = `${entryKindLabels[kind]}: ${[...new Set([from, node])].join(' to ')}`;
   const text = [`${title}: ${cause}`, loss && `Lost: ${loss}`, todo && `To do: ${todo}`].filter(Boolean).join('. ');
   return { ...buildEntryJson(entry), id: `${node}-${Math.round(atMs)}`, code, loss, todo, text };
 }
@@ -135,19 +139,20 @@ function selectAdvice({ kind, code = '' }: HistoryEntry): string | null {
     : null;
 }
 
-type Tracking = { readonly problem?: TrackedProblem; readonly event?: RegionEvent };
+type TrackingResult = { readonly problem?: TrackedProblem; readonly event?: RegionEvent };
 
-function trackPresentProblem(found: TrackedProblem, { node, nowMs, reporter = '' }: EventFacts): Tracking {
+function trackPresentProblem(found: TrackedProblem, { node, nowMs, reporter = '' }: EventFacts): TrackingResult {
   const problem = { ...found, goneMs: undefined };
-  const isOwn = localCodes.includes(problem.code) || isSameNode(node, reporter);
+  const isOwn = nodeLocalProblemCodes.includes(problem.code) || isSameNode(node, reporter);
   if (problem.isSent || !isOwn || nowMs - problem.sinceMs < debounceMs) return { problem };
   return { problem: { ...problem, isSent: true }, event: createProblemEvent('problem', problem, problem.sinceMs) };
 }
 
-function trackAbsentProblem(problem: TrackedProblem, { nowMs, reporter, isServerSilent }: EventFacts): Tracking {
+function trackAbsentProblem(problem: TrackedProblem, { nowMs, reporter, isServerSilent }: EventFacts): TrackingResult {
   if (!problem.isSent) return {};
   // While the cluster or PostgreSQL does not answer, a problem might exist without being detected. So the problem does not count as solved.
-  if (reporter === undefined || (isServerSilent === true && localCodes.includes(problem.code))) return { problem };
+  if (reporter === undefined || (isServerSilent === true && nodeLocalProblemCodes.includes(problem.code)))
+    return { problem };
   const { goneMs = nowMs } = problem;
   return nowMs - goneMs < debounceMs
     ? { problem: { ...problem, goneMs } }

@@ -17,13 +17,14 @@ const dayMs = 86_400_000;
  * the account of the device.
  */
 const retryDelaysMs = [20_000, 600_000, 3_600_000];
-const limitSeconds = 60;
+const powerQueryTimeoutSeconds = 60;
 
 /** Returns the result of this node's last fence device test since the boot; undefined if there is none. */
 export function readFenceProof(): FenceProof | undefined {
   return readJsonFile(fenceProofFile) as FenceProof | undefined;
 }
 
+/** A query of one node's power state at one fence device. */
 export type PowerQuery = { readonly device: Primitive; readonly node: string; readonly plug: string };
 
 /**
@@ -50,7 +51,7 @@ type FenceTestContext = { readonly exec: Exec; readonly log: (line: string) => v
 
 /**
  * Returns a function that runs the test if it is due: at the recorder's start, daily, and after a change of the nodes or fence devices. A
- * failure is saved only if the next test fails, too.
+ * failed result is saved only from the second failed test in a row.
  */
 export function createFenceProver(context: FenceTestContext): (queries: readonly PowerQuery[]) => Promise<void> {
   let last = { queries: '', dueMs: 0, failed: 0 };
@@ -59,7 +60,7 @@ export function createFenceProver(context: FenceTestContext): (queries: readonly
     const proof = monotonicMs() < last.dueMs ? undefined : await proveFencing(queries, context);
     if (proof === undefined) return;
     const failed = proof.failures.length === 0 ? 0 : Math.min(last.failed + 1, retryDelaysMs.length);
-    // The random part keeps the nodes from using a device at the same time.
+    // The delay has random jitter, so that the nodes do not query a fence device at the same time.
     last = { ...last, failed, dueMs: monotonicMs() + (retryDelaysMs[failed - 1] ?? dayMs) * (1 - Math.random() / 2) };
     if (failed !== 1) writeJsonIfChanged(fenceProofFile, proof, 0o644);
   };
@@ -93,7 +94,7 @@ export async function proveFencing(
 export async function queryPower(
   { device, plug }: PowerQuery,
   exec: Exec,
-  seconds = limitSeconds,
+  seconds = powerQueryTimeoutSeconds,
 ): Promise<{ power?: 'on' | 'off'; problem?: string }> {
   const { code, stderr, failure } = await exec({
     argv: runInOwnUnitArgv([device.agent.replace('stonith:', '')], seconds),

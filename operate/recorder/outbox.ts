@@ -15,7 +15,7 @@ import { isRootControlledFile } from '../../lib/host/files/as-owner.ts';
 const outboxFile = `${statusStateDirectory}/events.json`;
 /** Beyond this number the oldest waiting events are dropped. The journal still has all events. */
 const maxWaitingEvents = 1000;
-const limitSeconds = 30;
+const deliveryTimeoutSeconds = 30;
 /** The retry delay starts at `firstRetryDelayMs`, and doubles after each failed delivery up to `maxRetryDelayMs`. */
 const [firstRetryDelayMs, maxRetryDelayMs] = [5000, 600_000];
 
@@ -71,7 +71,11 @@ export function openOutbox(exec: Exec, log: (line: string) => void): Outbox {
 
 async function sendEvent(json: string, { command, url, ca }: Receiver, exec: Exec): Promise<void> {
   if (url !== undefined) {
-    const answer = await sendRequest(url, { json, timeoutMs: limitSeconds * 1000, tls: { ca: ca && readText(ca) } });
+    const answer = await sendRequest(url, {
+      json,
+      timeoutMs: deliveryTimeoutSeconds * 1000,
+      tls: { ca: ca && readText(ca) },
+    });
     if ('problem' in answer)
       throw new OperationalError(
         `events stay queued, because the request to monitoring.events.url failed: ${answer.problem}`,
@@ -83,9 +87,9 @@ async function sendEvent(json: string, { command, url, ca }: Receiver, exec: Exe
       `events stay queued: ${command} is missing, or users other than root can change it. Install it below /usr/local/sbin`,
     );
   const result = await exec({
-    argv: runInOwnUnitArgv([command], limitSeconds),
+    argv: runInOwnUnitArgv([command], deliveryTimeoutSeconds),
     input: json,
-    timeoutMs: (limitSeconds + 10) * 1000,
+    timeoutMs: (deliveryTimeoutSeconds + 10) * 1000,
   });
   if (result.code !== 0)
     throw new OperationalError(`events stay queued, because ${command} failed: ${describeProgramExit(result)}`);

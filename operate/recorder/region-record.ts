@@ -44,7 +44,7 @@ export function buildRegionRecord(view: View, facts: FactsOutsideCib, { node, co
 
 function buildOwnNodeFields({ local, drift, fenceProof }: FactsOutsideCib) {
   return {
-    certificateExpiry: convertToSeconds(local?.certificateExpiry),
+    certificateExpiry: convertToEpochSeconds(local?.certificateExpiry),
     drift: drift?.length ?? null,
     fenceProof: fenceProof ?? null,
   };
@@ -55,7 +55,7 @@ function buildSwitchoverRecord({ schedule }: View): RegionRecord['switchover'] {
   return { at: new Date(schedule.at).toISOString(), to: schedule.to ?? null };
 }
 
-function convertToSeconds(date: Date | undefined): number | null {
+function convertToEpochSeconds(date: Date | undefined): number | null {
   return date === undefined ? null : Math.floor(date.getTime() / 1000);
 }
 

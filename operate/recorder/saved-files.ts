@@ -2,7 +2,7 @@
 import { readText, replaceFile } from '../../lib/host/files/disk.ts';
 import { parseJson } from '../../lib/json.ts';
 
-/** Returns undefined if the file is missing, or is not valid JSON. */
+/** Returns the parsed content; undefined if the file is missing, or is not valid JSON. */
 export function readJsonFile(file: string): unknown {
   return parseJson(readText(file));
 }

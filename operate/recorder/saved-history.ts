@@ -8,8 +8,8 @@ import { findPrimaryNode, type View } from '../../lib/pacemaker/cib/region-view.
 import type { ClusterLogLine } from '../../lib/pacemaker/cluster-log.ts';
 import type { TimelineEnd } from '../../lib/pacemaker/status-record.ts';
 import type { HealthState } from '../../lib/postgres/server/health-state.ts';
-import { buildHistoryName, parseHistoryFile } from '../../lib/postgres/wal/timeline-history.ts';
-import { findHistoryEntries, historyCodes, buildMessageKey, type HistoryEntry } from '../history/entries.ts';
+import { buildHistoryFileName, parseHistoryFile } from '../../lib/postgres/wal/timeline-history.ts';
+import { findHistoryEntries, historyMessageCodes, buildMessageKey, type HistoryEntry } from '../history/entries.ts';
 import { buildHistoryScript, parseNodeRecords, removeRepeatedLines, savedLinesFile } from '../history/node-script.ts';
 import { createLastWriteLine, createPrimaryLine, parseLoggedEvents, type RegionResources } from '../history/signs.ts';
 import { queryLocalServer } from '../local-query.ts';
@@ -17,7 +17,7 @@ import { writeJsonIfChanged } from './saved-files.ts';
 
 export const retentionMs = 366 * 86_400_000;
 /** The maximum number of saved log lines. A failover causes about twenty lines. */
-const maxLines = 20_000;
+const maxSavedLines = 20_000;
 /** The agent logs a refusal again at each monitor. One saved line in this interval is enough to show that the refusal continues. */
 const repetitionWindowMs = 300_000;
 
@@ -69,7 +69,7 @@ export function selectHistoryLines(
     if (event.kind === 'promoted' || event.kind === 'streaming') lastMs.clear();
     if (event.kind !== 'message') return true;
     if (
-      !historyCodes.includes(event.code) ||
+      !historyMessageCodes.includes(event.code) ||
       line.atMs - (lastMs.get(buildMessageKey(event)) ?? -Infinity) < repetitionWindowMs
     )
       return false;
@@ -80,19 +80,19 @@ export function selectHistoryLines(
     .filter(({ atMs, text }) => Math.abs(nowMs - atMs) < retentionMs && text.length < 2000)
     .toSorted((a, b) => a.atMs - b.atMs)
     .filter(isNeeded)
-    .slice(-maxLines);
+    .slice(-maxSavedLines);
 }
 
 /**
- * Returns where the last hundred timelines ended; undefined if the server does not answer. The time of each end is the modification time of
- * the next timeline's history file on this node.
+ * Returns the LSN and the time at which each of the last hundred timelines ended; undefined if the server does not answer. The time of each
+ * end is the modification time of the next timeline's history file on this node.
  */
 export async function readTimelineEnds(
   { view, state }: HistorySource,
   exec: Exec,
 ): Promise<readonly TimelineEnd[] | undefined> {
   if (state === undefined) return undefined;
-  const sql = `select pg_read_file('pg_wal/${buildHistoryName(state.server.timeline)}', 0, 1000000, true) as history,
+  const sql = `select pg_read_file('pg_wal/${buildHistoryFileName(state.server.timeline)}', 0, 1000000, true) as history,
  (select json_object_agg(name, modification)::text from pg_ls_waldir() where name like '%.history') as times`;
   const { history, times } = (await queryLocalServer(sql, view, exec)) ?? {};
   if (typeof history !== 'string') return undefined;
@@ -100,7 +100,7 @@ export async function readTimelineEnds(
   return parseHistoryFile(history)
     .slice(-100)
     .map(({ timeline, until }, n, all): TimelineEnd => {
-      const time: unknown = files.get(buildHistoryName(all[n + 1]?.timeline ?? state.server.timeline));
+      const time: unknown = files.get(buildHistoryFileName(all[n + 1]?.timeline ?? state.server.timeline));
       const end = [timeline, Number(until), 'no recovery target specified'] as const;
       return typeof time === 'string' ? [...end, cleanLine(time, 40)] : end;
     });

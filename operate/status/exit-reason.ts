@@ -24,10 +24,10 @@ function findCodeByPrefix(letters: string): ReasonCode | undefined {
 export function parseExitReason(text: string): ExitReason {
   const [, first, after = ''] = /^\[([A-Z_]+)\] ([^]*)$/.exec(text) ?? [];
   if (first !== undefined) return { code: findCode(first), words: markTruncation(after, text) };
-  return parseFormerFormat(text) ?? { code: undefined, words: markTruncation(text, text) };
+  return parseLegacyExitReason(text) ?? { code: undefined, words: markTruncation(text, text) };
 }
 
-function parseFormerFormat(text: string): ExitReason | undefined {
+function parseLegacyExitReason(text: string): ExitReason | undefined {
   const [, words, last, whole] = /^([^]*?) \[([A-Z_]+)(\]?)$/.exec(text) ?? [];
   if (words === undefined || last === undefined) return undefined;
   return { code: whole === ']' ? findCode(last) : findCodeByPrefix(last), words };

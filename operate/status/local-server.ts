@@ -8,7 +8,7 @@ export type StandbyLag = {
   readonly node: string;
   readonly state: string;
   readonly bytes: number;
-  /** Undefined if only LSNs were compared. */
+  /** The lag in seconds; undefined if the lag was measured only by comparing LSNs. */
   readonly seconds: number | undefined;
 };
 
@@ -16,7 +16,7 @@ export type StandbyLag = {
 type SlotFacts = {
   readonly count: number;
   readonly limit: string | undefined;
-  /** Logical slots that no client reads, and that are not synchronised from a primary. */
+  /** The names of the inactive logical slots, except slots that are synchronised from a primary. */
   readonly strays: readonly string[];
 };
 
@@ -38,7 +38,7 @@ export type LocalReplication = ReplicationRole & {
   readonly certificateExpiry?: Date | undefined;
 };
 
-// The query works with PostgreSQL 12 and later. The CASE is for a standby from which other standbys stream.
+// The query works with PostgreSQL 12 and later. The CASE expression covers cascading replication: pg_current_wal_lsn() fails on a standby.
 export const localReplicationSql = `select pg_is_in_recovery() as standby,
  coalesce((select json_agg(json_build_array(application_name, state,
    pg_wal_lsn_diff(case when pg_is_in_recovery() then pg_last_wal_receive_lsn() else pg_current_wal_lsn() end, flush_lsn),

@@ -24,18 +24,21 @@ const maxRebootMs = 300_000;
 /** The time in which Pacemaker usually reacts to a failed operation. */
 const maxReactionMs = 30_000;
 
-/** Returns undefined if nothing is under way, or if Pacemaker cannot act: in maintenance mode and without quorum. */
+/**
+ * Returns the failover, switchover or restart that is under way; undefined if there is none. Also returns undefined in maintenance mode or
+ * without quorum, because Pacemaker then cannot act.
+ */
 export function findOngoingChange(view: View, facts: ChangeFacts): OngoingChange | undefined {
   if (view.maintenance || !view.quorate) return undefined;
   return (
-    findFencing(view, facts) ??
+    findOngoingFencing(view, facts) ??
     findRoleChange(view) ??
     findPrimaryTransition(view, facts) ??
-    findReturningNode(view, facts)
+    findRebootAfterFencing(view, facts)
   );
 }
 
-function findFencing(view: View, { fencing: fencings = [] }: ChangeFacts): OngoingChange | undefined {
+function findOngoingFencing(view: View, { fencing: fencings = [] }: ChangeFacts): OngoingChange | undefined {
   const lastOf = (name: string) => fencings.findLast(({ target }) => isSameNode(target, name));
   const lost = view.nodes.find(
     ({ name, lost: isLost }) =>
@@ -91,7 +94,7 @@ function findPrimaryTransition(view: View, { silent, now }: ChangeFacts): Ongoin
     : { phase: 'promotion', node: name, says: `${name} is promoted, and its first monitor has not finished yet` };
 }
 
-function findReturningNode({ nodes }: View, { fencing = [], now }: ChangeFacts): OngoingChange | undefined {
+function findRebootAfterFencing({ nodes }: View, { fencing = [], now }: ChangeFacts): OngoingChange | undefined {
   const absent = nodes.filter(({ online }) => !online);
   for (const { name } of absent) {
     const last = fencing.findLast(({ target }) => isSameNode(target, name));

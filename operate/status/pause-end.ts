@@ -16,13 +16,13 @@ type PacemakerReaction = { readonly lines: readonly string[]; readonly wait: str
 /**
  * Returns what Pacemaker does when the pause ends. Returns a refusal if Pacemaker would stop a server that an administrator has promoted.
  */
-export function predictReaction(
+export function predictReactionToResume(
   view: View,
   servers: ServerStates,
 ): PacemakerReaction | Extract<CommandPlan, { refused: string }> {
   const expected = getNodeName(findPrimaryNode(view));
   const rogues = Object.keys(servers).filter((name) => servers[name]?.role === 'primary' && name !== expected);
-  if (rogues.length > 0) return refuseRogues(rogues, expected, servers);
+  if (rogues.length > 0) return refuseResumeWithRoguePrimaries(rogues, expected, servers);
   if (expected === '')
     return {
       lines: [
@@ -71,7 +71,7 @@ function describeServer(state: ServerState | undefined): string {
     : 'the server there runs as a standby now';
 }
 
-function refuseRogues(
+function refuseResumeWithRoguePrimaries(
   rogues: readonly string[],
   expected: string,
   servers: ServerStates,

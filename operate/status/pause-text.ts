@@ -6,20 +6,20 @@ export function isManualMaintenance({ maintenance, pause }: Pick<View, 'maintena
   return maintenance && pause === undefined;
 }
 
-type MigratedResource = Pick<View, 'resource' | 'formerAgent'>;
+type ResourceMigrationState = Pick<View, 'resource' | 'formerAgent'>;
 
 /**
  * Returns the command that ends maintenance mode without a restart of PostgreSQL. After an interrupted `cfha migrate`, that command
  * finishes the migration.
  */
-export function formatEndMaintenanceCommand({ resource, formerAgent }: MigratedResource): string {
+export function formatEndMaintenanceCommand({ resource, formerAgent }: ResourceMigrationState): string {
   if (formerAgent === undefined) return 'pcs property set maintenance-mode=false';
   return `cfha migrate ${resource}${formerAgent === 'pgsql' ? '' : ' --back'} --yes`;
 }
 
 /** Returns why maintenance mode forbids a command, and the command that ends that mode; undefined outside maintenance mode. */
 export function findMaintenanceObjection(
-  view: MigratedResource & Pick<View, 'maintenance' | 'pause'>,
+  view: ResourceMigrationState & Pick<View, 'maintenance' | 'pause'>,
 ): { says: string; todo: string } | undefined {
   if (!view.maintenance) return undefined;
   return view.pause === undefined

@@ -1,5 +1,5 @@
 // Calculates which WAL a promotion would lose, from the LSNs and timelines that the nodes have published.
-import { isEligibleRecord } from '../../agent/rules/sync/standby-record.ts';
+import { isEligibleDataStatus } from '../../agent/rules/sync/standby-record.ts';
 import { parsePublishedHistory } from '../../agent/rules/election/wal-completeness.ts';
 import { parseTimelineId } from '../../agent/rules/election/timeline-record.ts';
 import { compareTimelineHistories, type TimelineHistory } from '../../lib/postgres/wal/timeline-history.ts';
@@ -10,7 +10,10 @@ import { getAttribute, type NodeView, type View } from '../../lib/pacemaker/cib/
 /** The end of a node's WAL. `timeline`: 8 hexadecimal digits. */
 type PublishedLsn = { readonly position: bigint; readonly timeline: string | undefined };
 
-/** Returns the highest LSN in the node's attributes. A node publishes its LSN as a standby without a primary, and as a demoted primary. */
+/**
+ * Returns the highest LSN in the node's attributes. A node publishes its LSN while it is a standby without a primary, and when it is
+ * demoted.
+ */
 export function readPublishedLsn(view: View, node: NodeView): PublishedLsn | undefined {
   const [received, handedOver] = [
     parsePublishedLsn(getAttribute(view, node, 'xlogLoc')),
@@ -39,18 +42,20 @@ function parseTimeline(text: string | undefined): string | undefined {
 
 /** True if the node has every acknowledged commit, according to its node attribute. */
 export function isRecordedEligible(view: View, node: NodeView | undefined): boolean {
-  return isEligibleRecord(getAttribute(view, node, 'dataStatus'), { parameters: readAgentParameters(view) });
+  return isEligibleDataStatus(getAttribute(view, node, 'dataStatus'), { parameters: readAgentParameters(view) });
 }
 
 /** Returns a message for each other node that has or might have WAL that `node` lacks. */
 export function listPossibleLosses(view: View, node: NodeView): readonly string[] {
   const own = readPublishedLsn(view, node);
-  return view.nodes.filter((other) => other !== node).flatMap((other) => findLossAgainst(view, other, { node, own }));
+  return view.nodes
+    .filter((other) => other !== node)
+    .flatMap((other) => describeWalOnlyOnOtherNode(view, other, { node, own }));
 }
 
 type PromotionTarget = { readonly node: NodeView; readonly own: PublishedLsn | undefined };
 
-function findLossAgainst(view: View, other: NodeView, { node, own }: PromotionTarget): readonly string[] {
+function describeWalOnlyOnOtherNode(view: View, other: NodeView, { node, own }: PromotionTarget): readonly string[] {
   // According to the node attributes, `node` has every acknowledged commit and `other` is out of date.
   if (isRecordedEligible(view, node) && !isRecordedEligible(view, other)) return [];
   if (!other.online) return [`${other.name} is offline, and its WAL is unknown`];
@@ -81,7 +86,7 @@ function describeUnknownWal(view: View, { name, attributes }: NodeView): string 
   return `PostgreSQL does not run on ${name}, which has published no LSN${attributes[`${view.resource}-data-status`] === 'LATEST' ? ': it was the last primary' : ''}`;
 }
 
-/** Describes the WAL that the node `name` has and the node to promote lacks. LSNs are comparable only on the same timeline. */
+/** Describes the WAL of the node `name` that is missing on the node to promote. LSNs are comparable only on the same timeline. */
 function describeMissingWal({ name }: NodeView, theirs: PublishedLsn, own: PublishedLsn): readonly string[] {
   if (theirs.timeline !== undefined && own.timeline !== undefined && theirs.timeline !== own.timeline)
     return [

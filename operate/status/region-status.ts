@@ -14,7 +14,7 @@ import {
   type NodeView,
   type View,
 } from '../../lib/pacemaker/cib/region-view.ts';
-import { describeLostPrimary, predictReaction, type ServerStates } from './pause-end.ts';
+import { describeLostPrimary, predictReactionToResume, type ServerStates } from './pause-end.ts';
 import { findReadOnlyPrimary, judgeWritability, type Writability } from './writability.ts';
 import type { FenceProof } from '../../lib/pacemaker/fence-device.ts';
 import type { HealthState } from '../../lib/postgres/server/health-state.ts';
@@ -47,7 +47,7 @@ export type FactsOutsideCib = {
 };
 
 export type RegionStatus = {
-  /** The exit code without regard to warnings, because a warning must not prevent a switchover. */
+  /** The exit code without regard to warnings. A scheduled switchover needs 0 here, and a warning must not cancel that switchover. */
   readonly code: StatusExitCode;
   readonly warnings: readonly Warning[];
   /** One line for each logical slot, if this node is the primary. */
@@ -78,7 +78,7 @@ export function judgeRegion(view: View, facts: FactsOutsideCib): RegionStatus {
   const problems = findFailoverProblems(view, facts, change);
   const warnings = [
     ...(facts.warnings ?? []),
-    ...(verifiesCertificates(view) ? [] : findCertificateExpiry(facts)),
+    ...(verifiesCertificates(view) ? [] : findCertificateExpiryWarning(facts)),
     ...findBackupWarnings(view, facts.now),
   ];
   const code = write.yes ? (problems.length === 0 ? 0 : 3) : 4;
@@ -90,7 +90,7 @@ export function judgeRegion(view: View, facts: FactsOutsideCib): RegionStatus {
     scheduled: describeScheduledSwitchover(view, facts.now),
     write: write.says,
     loss: describePossibleLoss(view, facts),
-    failover: problems.length === 0 ? [describeReadyFailover(view, facts)] : problems.map(({ says }) => says),
+    failover: problems.length === 0 ? [describeFailoverReadiness(view, facts)] : problems.map(({ says }) => says),
     nodes: view.nodes.map((node) => formatNode(view, node, facts.lags)),
     rejoins: listRejoins(view, facts.now),
     todo: write.todo ?? selectAdvice(code === 4 ? problems : [...problems, ...warnings], code),
@@ -151,7 +151,7 @@ function describeMeasuredLag({ lags = [], local }: FactsOutsideCib): string | un
   return local?.role === 'standby' ? `${bytes}, as of ${(local.silentSeconds ?? 0).toFixed(0)} s ago` : bytes;
 }
 
-function describeReadyFailover(view: View, { fencing }: FactsOutsideCib): string {
+function describeFailoverReadiness(view: View, { fencing }: FactsOutsideCib): string {
   const names = listStreamingStandbys(view).map(({ name }) => name);
   const last = findLastFencing(fencing);
   return `yes: ${names.join(', ')} streams; fencing is on and its devices answer${last === undefined ? ' (never used)' : ` (last: ${describeFencing(last)})`}; the cluster has quorum`;
@@ -238,7 +238,7 @@ function findFailoverProblems(
     })),
     ...findFenceProofProblems(facts),
     ...findFencingProblem(facts.fencing),
-    ...(verifiesCertificates(view) ? findCertificateExpiry(facts) : []).map((one) => ({
+    ...(verifiesCertificates(view) ? findCertificateExpiryWarning(facts) : []).map((one) => ({
       ...one,
       says: `unsure: ${one.says}`,
     })),
@@ -255,9 +255,9 @@ function findFailoverProblems(
       'move the data directory below the mount point, with pg_wal inside it; or set rejoin=rewind',
     ),
     ...listProblemIf(
-      listUnusedSlots(facts.local) !== '',
+      formatUnusedSlotNames(facts.local) !== '',
       'SLOTS_UNUSED',
-      `unsure: logical slots of a former primary retain WAL on this standby: ${listUnusedSlots(facts.local)}`,
+      `unsure: logical slots of a former primary retain WAL on this standby: ${formatUnusedSlotNames(facts.local)}`,
       'if no client will read them again, here: select pg_drop_replication_slot(NAME); or set logical_slots=drop',
     ),
     ...listProblemIf(
@@ -277,14 +277,14 @@ function findWaitAdvice(view: View, { phase }: OngoingChange): string {
 
 /** Returns a problem if an administrator has promoted a server during a pause. Pacemaker will stop that server when the pause ends. */
 function findManualPromotion(view: View, { servers }: FactsOutsideCib): readonly Problem[] {
-  const changes = view.pause && servers && predictReaction(view, servers);
+  const changes = view.pause && servers && predictReactionToResume(view, servers);
   return changes !== undefined && 'refused' in changes
     ? [{ code: 'PROMOTED_BY_HAND', says: `no: ${changes.refused}`, todo: changes.todo }]
     : [];
 }
 
 /**
- * Returns a problem for each server that Pacemaker lists as running and that does not answer. If that server is the primary, the status
+ * Returns a problem for each server that does not answer although Pacemaker lists it as running. If that server is the primary, the status
  * line `Writable` reports it too.
  */
 function findUnresponsiveServers({ silent = {} }: FactsOutsideCib): readonly Problem[] {
@@ -302,7 +302,7 @@ function hasUnlimitedSlots({ parameters }: View, local: LocalReplication | undef
 }
 
 /** Returns the names of unused logical slots on this standby; `cfha verify` checks the other nodes. */
-function listUnusedSlots(local: LocalReplication | undefined): string {
+function formatUnusedSlotNames(local: LocalReplication | undefined): string {
   return local?.role === 'standby' ? local.slots.strays.join(', ') : '';
 }
 
@@ -333,7 +333,7 @@ const certificateWarningMs = 30 * 86_400_000;
 const verifiesCertificates = ({ parameters }: View): boolean =>
   /sslmode=verify-(ca|full)/.test(parameters['primary_conninfo_opt'] ?? '');
 
-function findCertificateExpiry({ local, now }: FactsOutsideCib): readonly (Problem & Warning)[] {
+function findCertificateExpiryWarning({ local, now }: FactsOutsideCib): readonly (Problem & Warning)[] {
   const expiry = local?.certificateExpiry;
   if (expiry === undefined || expiry.getTime() - now.getTime() > certificateWarningMs) return [];
   const date = expiry.toISOString().slice(0, 10);

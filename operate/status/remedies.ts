@@ -17,10 +17,10 @@ import type { Problem } from '../../meta/status-problems.ts';
 
 /** Returns why a failover to the node would fail; empty if the failover would succeed. */
 export function findNodeProblems(view: View, node: NodeView, now: Date): readonly Problem[] {
-  return findProblemsWithoutNodeName(view, node, now).map((problem) => ({ ...problem, node: node.name }));
+  return diagnoseNode(view, node, now).map((problem) => ({ ...problem, node: node.name }));
 }
 
-function findProblemsWithoutNodeName(view: View, node: NodeView, now: Date): readonly Problem[] {
+function diagnoseNode(view: View, node: NodeView, now: Date): readonly Problem[] {
   const { name } = node;
   if (!node.online)
     return [
@@ -41,7 +41,7 @@ function findProblemsWithoutNodeName(view: View, node: NodeView, now: Date): rea
         todo: 'wait: no action is needed',
       },
     ];
-  if (node.role === undefined) return [describeStoppedNode(view, node, now)];
+  if (node.role === undefined) return [diagnoseStoppedServer(view, node, now)];
   return findServerProblem(view, node);
 }
 
@@ -49,11 +49,11 @@ function findServerProblem(view: View, node: NodeView): readonly Problem[] {
   const obstacle = readPromotionObstacle(view, node);
   if (obstacle !== undefined) return [{ code: 'STANDBY_HINDERED', ...obstacle }];
   return node.role === 'Unpromoted' && findPrimaryNode(view) !== undefined && !isStreaming(view, node)
-    ? [describeMissingStream(view, node)]
+    ? [diagnoseDisconnectedStandby(view, node)]
     : [];
 }
 
-function describeMissingStream(view: View, node: NodeView): Problem {
+function diagnoseDisconnectedStandby(view: View, node: NodeView): Problem {
   const { name } = node;
   const code = 'STANDBY_DISCONNECTED';
   const slot = getAttribute(view, node, 'slot');
@@ -75,7 +75,7 @@ function describeMissingStream(view: View, node: NodeView): Problem {
 /** Codes with which the agent refuses to start a former primary: its data might have WAL that the new primary lacks. */
 const lockedStartCodes: readonly (string | undefined)[] = ['LOCKED', 'DIVERGED', 'FOREIGN_DATA'];
 
-function describeStoppedNode(view: View, node: NodeView, now: Date): Problem {
+function diagnoseStoppedServer(view: View, node: NodeView, now: Date): Problem {
   const { name, pendingOperation: what } = node;
   if (what !== undefined)
     return {
@@ -84,21 +84,21 @@ function describeStoppedNode(view: View, node: NodeView, now: Date): Problem {
       todo: 'wait: no action is needed',
     };
   const reason = node.reason === undefined ? undefined : parseExitReason(node.reason);
-  const locked = describeLock(view, node, reason);
+  const locked = describeStartRefusal(view, node, reason);
   if (locked !== undefined)
     return {
       code: 'FORMER_PRIMARY_LOCKED',
       says: `no: ${name} was the primary and waits for an administrator: ${locked}`,
       todo: `cfha unlock ${name}; see "A former primary does not start" in docs/operations.md`,
     };
-  return node.failures > 0 ? describeFailedNode(view, node, { reason, now }) : describeStopWithoutFailure(view, node);
+  return node.failures > 0 ? diagnoseFailedServer(view, node, { reason, now }) : diagnoseStopWithoutFailure(view, node);
 }
 
 /**
  * Returns why the agent refused to start a former primary; undefined if it did not. The node attribute `evidence` is read too, because
  * Pacemaker might have cut the code off the exit reason.
  */
-function describeLock(view: View, node: NodeView, reason: ExitReason | undefined): string | undefined {
+function describeStartRefusal(view: View, node: NodeView, reason: ExitReason | undefined): string | undefined {
   const evidence = node.failures > 0 ? describeDivergence(view, node) : undefined;
   return lockedStartCodes.includes(reason?.code) ? reason?.words : evidence && (reason?.words ?? evidence);
 }
@@ -113,7 +113,7 @@ function formatParticiple(operation: string): string {
 
 type RecordedFailure = { readonly reason: ExitReason | undefined; readonly now: Date };
 
-function describeFailedNode(view: View, node: NodeView, { reason, now }: RecordedFailure): Problem {
+function diagnoseFailedServer(view: View, node: NodeView, { reason, now }: RecordedFailure): Problem {
   const { name } = node;
   const says = `no: PostgreSQL failed on ${name}: ${reason?.words ?? 'no reason is recorded'}`;
   return {
@@ -136,7 +136,7 @@ function describeNextStart(view: View, node: NodeView, now: Date): string {
     : '; Pacemaker tries again at its next check (failure-timeout has expired)';
 }
 
-/** Codes of refused promotions: nothing on the node needs repair. */
+/** The codes with which the agent refuses a promotion. After such a refusal, nothing on the node needs repair. */
 const refusedPromotionCodes: readonly (string | undefined)[] = [
   'OUT_OF_DATE',
   'BEHIND_TIMELINE',
@@ -149,7 +149,7 @@ const refusedPromotionCodes: readonly (string | undefined)[] = [
 /** Codes of failures after which the agent rejoins the node automatically. */
 const automaticRejoinCodes: readonly (string | undefined)[] = ['ROGUE_PRIMARY', 'COMPARE_FIRST'];
 
-function findSpecialRemedy(name: string, { code, words }: ExitReason): string | undefined {
+function findRemedyByReasonCode(name: string, { code, words }: ExitReason): string | undefined {
   if (code === 'COPY_FAILS') return `repair the cause on the primary: ${words}; then cfha rejoin ${name} --clone`;
   return automaticRejoinCodes.includes(code)
     ? `wait: ${name} rejoins automatically (cfha explain ${code ?? ''})`
@@ -157,14 +157,14 @@ function findSpecialRemedy(name: string, { code, words }: ExitReason): string | 
 }
 
 function findFailureRemedy(view: View, { name }: NodeView, reason: ExitReason | undefined): string {
-  const known = reason === undefined ? undefined : findSpecialRemedy(name, reason);
+  const known = reason === undefined ? undefined : findRemedyByReasonCode(name, reason);
   if (known !== undefined) return known;
   return refusedPromotionCodes.includes(reason?.code)
-    ? findRefusalRemedy(view, name)
+    ? findRefusedPromotionRemedy(view, name)
     : `${describeRepair(name, reason)}; then cfha cleanup ${name}`;
 }
 
-function findRefusalRemedy(view: View, name: string): string {
+function findRefusedPromotionRemedy(view: View, name: string): string {
   const primary = findPrimaryNode(view);
   if (primary !== undefined) return `cfha cleanup ${name}: it starts as a standby of ${primary.name}`;
   return findRemedyWithoutPrimary(view) ?? `cfha cleanup ${name}: it starts as a standby`;
@@ -177,7 +177,7 @@ function describeRepair(name: string, reason: ExitReason | undefined): string {
 }
 
 /** Returns why PostgreSQL does not run on a node without a recorded failure, such as a disabled resource or a location constraint. */
-function describeStopWithoutFailure(view: View, { name }: NodeView): Problem {
+function diagnoseStopWithoutFailure(view: View, { name }: NodeView): Problem {
   const code = 'SERVER_STOPPED';
   const says = `no: PostgreSQL does not run on ${name}`;
   const ban = view.bans.find(({ node, bans }) => bans && isSameNode(node ?? '', name));

@@ -17,7 +17,8 @@ import {
 export type PrimaryTimeline = { readonly timeline: number; readonly system: string };
 
 /**
- * Selects the timeline from the name of the current WAL file: the last checkpoint might have an earlier timeline. A standby returns no row.
+ * Selects the timeline from the name of the current WAL file: the last checkpoint might have an earlier timeline. On a standby the query
+ * returns no row.
  */
 export const primaryTimelineSql = `select ('x' || pg_catalog.substr(pg_catalog.pg_walfile_name(pg_catalog.pg_current_wal_lsn()), 1, 8))::bit(32)::int as timeline,
  system_identifier::text as system from pg_catalog.pg_control_system() where not pg_catalog.pg_is_in_recovery()`;

@@ -15,7 +15,7 @@ export type Writability = { readonly says: string; readonly todo?: string } & (
   { readonly yes: true; readonly code?: undefined } | { readonly yes: false; readonly code: ProblemCode }
 );
 
-/** If a commit waits longer than this, the cause is taken to be a standby that does not acknowledge. */
+/** If a commit has waited this long for a synchronous standby, the status reports the region as not writable. */
 const maxCommitWaitSeconds = 5;
 
 export function judgeWritability(view: View, local: LocalReplication | undefined, now: Date): Writability {
@@ -26,7 +26,7 @@ export function judgeWritability(view: View, local: LocalReplication | undefined
     return notWritable('PRIMARY_NOT_READY', `not yet: ${primary.name} is being promoted, or does not answer`);
   const waits = describeCommitWait(view, primary, { local, now });
   return waits === undefined
-    ? checkVirtualIp(view, primary)
+    ? judgeVirtualIpLocation(view, primary)
     : notWritable('COMMITS_WAIT', `reads only, at ${formatClientAddress(view, primary)}: ${waits}`);
 }
 
@@ -44,7 +44,7 @@ function formatClientAddress({ vip }: View, { name }: NodeView): string {
   return vip === undefined ? name : `${vip.address} (${name})`;
 }
 
-function checkVirtualIp(view: View, primary: NodeView): Writability {
+function judgeVirtualIpLocation(view: View, primary: NodeView): Writability {
   const { vip } = view;
   if (vip === undefined || vip.on === primary.name)
     return { yes: true, says: `yes, at ${formatClientAddress(view, primary)}` };

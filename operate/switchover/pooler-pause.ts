@@ -21,12 +21,15 @@ const guardUnit = 'cfha-resume-poolers.service';
 /** After this time the guard resumes the poolers, even if cfha still holds the lock. */
 const maxPauseSeconds = 100;
 
-/** The deadline that is passed to `runCheckpoint`, which lets the checkpoint take a third of this time. */
+/**
+ * The time limit that is passed to `runCheckpoint`. That function gives the checkpoint a third of the limit, so the checkpoint gets one
+ * minute.
+ */
 const checkpointDeadlineMs = 180_000;
 
 /**
- * Writes a checkpoint if this node is the primary, for at most a minute. Paused clients then need not wait for a long checkpoint during the
- * demotion.
+ * Runs CHECKPOINT if this node is the primary, and waits at most a minute for the result. Paused clients then need not wait for a long
+ * checkpoint during the demotion.
  */
 export async function checkpointBeforePause(view: View, exec: Exec, report: (line: string) => void): Promise<void> {
   const isPrimaryHere = findNode(view, await readLocalName(exec)) === findPrimaryNode(view);
@@ -43,7 +46,7 @@ export async function checkpointBeforePause(view: View, exec: Exec, report: (lin
  * Returns a function that pauses or resumes the poolers. The function throws `OperationalError` if a pause fails; the caller must then
  * resume the poolers.
  */
-export function createPoolerSwitch(
+export function createPoolerPauseToggle(
   poolers: Poolers,
   exec: Exec,
   report: (line: string) => void,
@@ -52,7 +55,7 @@ export function createPoolerSwitch(
   return async (paused) => {
     if (paused && lock === undefined) {
       throwOnPoolerProblems(await callEachPoolerDatabase(poolers, expectNotPaused), 'cannot be paused');
-      lock = await startGuard(exec);
+      lock = await startResumeGuard(exec);
       report(`pause the poolers: open transactions have ${poolers.wait} s to end`);
       throwOnPoolerProblems(
         await callEachPoolerDatabase(poolers, ({ query }, name) => query(`PAUSE ${quoteIdentifier(name)}`)),
@@ -79,7 +82,7 @@ function throwOnPoolerProblems(problems: readonly string[], says: string): void 
     );
 }
 
-async function startGuard(exec: Exec): Promise<{ readonly release: () => void }> {
+async function startResumeGuard(exec: Exec): Promise<{ readonly release: () => void }> {
   const lock = await takeFileLock(lockFile, 'cfha switchover');
   if ('holder' in lock)
     throw new OperationalError(`${lock.holder} has paused the poolers. Wait until that command has finished`);

@@ -35,14 +35,14 @@ export async function scheduleSwitchoverCommand(
   const by = formatCaller(sudoUser, userInfo().username, hostname());
   const wanted = { at, to, by, node: await readLocalName(createSpawnExec()), result: undefined };
   return performRegionCommand(
-    scheduleSwitchover(wanted, getInvokedPath(), await findObstacle(options.resource)),
+    scheduleSwitchover(wanted, getInvokedPath(), await findCurrentSwitchoverObstacle(options.resource)),
     options,
     terminal,
   );
 }
 
 /** Returns why a switchover now would be cancelled; undefined if it would take place, or the cluster does not answer. */
-async function findObstacle(resource: string | undefined): Promise<string | undefined> {
+async function findCurrentSwitchoverObstacle(resource: string | undefined): Promise<string | undefined> {
   const exec = createSpawnExec();
   try {
     return findHealthObstacle(await readRegionStatus(await readRegion(exec, resource), exec));

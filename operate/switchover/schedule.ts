@@ -2,7 +2,7 @@
 // on all nodes.
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import { formatExecStart } from '../../lib/host/processes/shell.ts';
-import { deleteScheduleArgv, scheduleArgv, type ScheduledSwitchover } from '../../lib/pacemaker/cib/schedule.ts';
+import { deleteScheduleArgv, recordScheduleArgv, type ScheduledSwitchover } from '../../lib/pacemaker/cib/schedule.ts';
 import { formatCibTime } from '../../lib/pacemaker/cib/pause.ts';
 import { getNodeName, findPrimaryNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { formatLocalTime } from '../status/pause-text.ts';
@@ -20,7 +20,7 @@ import {
 const unitName = 'cfha-switchover';
 const unitFolder = '/etc/systemd/system';
 
-/** A switchover must be at least this far in the future, so that the timer and the record exist by then. */
+/** A switchover must be scheduled at least this far ahead, so that the systemd timer and the CIB record are created in time. */
 const minLeadTimeMs = 5000;
 
 /**
@@ -78,7 +78,7 @@ function nextScheduleStep(
         do: 'run',
         mark: 'record',
         says: 'record the schedule',
-        argv: scheduleArgv({ ...wanted, to: getNodeName(findSwitchoverTarget(before, wanted.to)) }),
+        argv: recordScheduleArgv({ ...wanted, to: getNodeName(findSwitchoverTarget(before, wanted.to)) }),
       }
     : {
         do: 'run',
@@ -96,8 +96,8 @@ const deleteScheduleStep: CommandStep = {
 };
 
 /**
- * Deletes the record of the scheduled switchover. The systemd timer stays, and changes nothing without the record. `now`: milliseconds
- * since 1970.
+ * Deletes the record of the scheduled switchover. The systemd timer still fires, but starts no switchover without the record. `now`:
+ * milliseconds since 1970.
  */
 export function cancelScheduledSwitchover(now: number): RegionCommand {
   return {
@@ -143,7 +143,7 @@ export function findDueSchedule(
 
 /**
  * Returns the command that installs the systemd timer and its service. With `Persistent=true`, a node that was off at the scheduled time
- * runs the service at its next boot. The service then cancels the switchover if it is too late. See systemd.timer(5).
+ * runs the service at its next boot. The service then cancels the switchover if the delay exceeds `maxStartDelayMs`. See systemd.timer(5).
  */
 function createTimerArgv(resource: string, at: number, program: string): Argv {
   const argv = [program, 'switchover', '--resource', resource, '--scheduled', String(at)];

@@ -7,7 +7,7 @@ import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
 import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
 import type { Terminal } from '../../lib/host/terminal.ts';
 import { readLocalName } from '../../lib/pacemaker/attributes.ts';
-import { recordResultArgv, type ScheduledSwitchover } from '../../lib/pacemaker/cib/schedule.ts';
+import { recordSwitchoverResultArgv, type ScheduledSwitchover } from '../../lib/pacemaker/cib/schedule.ts';
 import type { View } from '../../lib/pacemaker/cib/region-view.ts';
 import { findShutdownBlockers } from './blocker-query.ts';
 import { calculateConstraintExpiry, performRegionCommand, readRegion } from '../command-run.ts';
@@ -19,7 +19,10 @@ import { createSwitchoverCommand } from './switchover.ts';
 /** A switchover is cancelled if its start would be delayed by more than this time. */
 const maxStartDelayMs = 300_000;
 
-/** `at`: the time of the systemd timer. If the switchover was cancelled or moved to another time, nothing is done, and 0 is returned. */
+/**
+ * Runs the scheduled switchover, and returns the exit code. `at`: the time of the systemd timer, in ms since 1970. If the switchover was
+ * cancelled or moved to another time, nothing is done, and 0 is returned.
+ */
 export async function runScheduledSwitchover(
   resource: string | undefined,
   at: number,
@@ -63,7 +66,9 @@ type SwitchoverOutcome = { readonly at: number; readonly node: string; readonly 
 async function recordResult(present: View, exec: Exec, { at, node, result }: SwitchoverOutcome): Promise<void> {
   const isPresent = findDueSchedule(present, at, node) !== undefined;
   const recorded =
-    isPresent && result !== undefined ? await exec({ argv: recordResultArgv(result), timeoutMs: 60_000 }) : undefined;
+    isPresent && result !== undefined
+      ? await exec({ argv: recordSwitchoverResultArgv(result), timeoutMs: 60_000 })
+      : undefined;
   if (isPresent || present.schedule?.node !== node) await exec({ argv: removeTimerArgv, timeoutMs: 60_000 });
   if (recorded !== undefined && recorded.code !== 0)
     throw new OperationalError(`the result could not be recorded in the CIB: ${recorded.stderr.trim()}`);

@@ -3,8 +3,8 @@ import type { Row } from '../../lib/postgres/client/session.ts';
 import type { View } from '../../lib/pacemaker/cib/region-view.ts';
 import { parseJson } from '../../lib/json.ts';
 
-// The query works with PostgreSQL 12 and later. The query lists a WAL receiver that has not replied for 30 s, or for 2 s if it has not
-// confirmed all WAL that was sent to it.
+// The query works with PostgreSQL 12 and later. The query lists each WAL receiver that has not replied for 30 s. For a receiver that has
+// not confirmed all sent WAL, the limit is 2 s.
 export const shutdownBlockersSql = `select pg_is_in_recovery() as in_recovery,
  (select count(*)::int from pg_ls_archive_statusdir() where name like '%.ready') as waiting,
  coalesce((select json_agg(json_build_array(application_name, pid, coalesce(client_addr::text, 'this node'),
@@ -13,7 +13,7 @@ export const shutdownBlockersSql = `select pg_is_in_recovery() as in_recovery,
      or (clock_timestamp() - reply_time > interval '2 s' and write_lsn is distinct from sent_lsn))), '[]')::text as silent`;
 
 /** The number of WAL files that an archiver usually copies within the time limit of a shutdown. */
-const archivableFiles = 10;
+const maxFilesArchivedAtShutdown = 10;
 
 /** Returns the names of the cluster's nodes and of the external standbys, in lower case. A shutdown waits for these receivers. */
 export function listKnownReceivers({ nodes, parameters }: Pick<View, 'nodes' | 'parameters'>): readonly string[] {
@@ -30,7 +30,7 @@ export function parseShutdownBlockers(row: Row | undefined, known: readonly stri
   const { waiting, silent } = row;
   const list = parseJson(typeof silent === 'string' ? silent : '');
   const files =
-    typeof waiting === 'number' && waiting > archivableFiles
+    typeof waiting === 'number' && waiting > maxFilesArchivedAtShutdown
       ? [
           `${waiting} WAL files wait for the archiver (show archive_command; its errors are in the server's log). The shutdown gives the archiver 10 s; the remaining files are archived when this node is the primary again`,
         ]

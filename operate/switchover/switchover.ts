@@ -13,7 +13,7 @@ import {
   type CommandProgress,
   type RegionCommand,
   refuseIf,
-  runStep,
+  buildRunStep,
 } from '../region-command.ts';
 import {
   isPrimary,
@@ -32,7 +32,10 @@ import { findDamagedNodes } from '../observation/job-findings.ts';
 const constraintId = 'cfha-switchover';
 const limitSeconds = { promotion: 120, cancelled: 90, standby: 60 } as const;
 
-/** `until`: when the constraint expires. `blockers`: what would delay the shutdown of the primary; undefined with --force. */
+/**
+ * Returns the command `cfha switchover`. `until`: when the temporary location constraint expires. `blockers`: what would delay the shutdown
+ * of the primary; undefined with --force.
+ */
 export function createSwitchoverCommand(
   to: string | undefined,
   until: Date,
@@ -43,7 +46,10 @@ export function createSwitchoverCommand(
       const plan = planSwitchover(view, to);
       return blockers === undefined
         ? plan
-        : refuseIfBlocked(refuseIfSubscribersStop(refuseIfDamaged(plan, view, to), view, to), blockers);
+        : refuseIfShutdownBlocked(
+            refuseIfLogicalSlotsMissing(refuseIfTargetDamaged(plan, view, to), view, to),
+            blockers,
+          );
     },
     next: (view, progress) => nextSwitchoverStep(view, progress, { to, until }),
     pausesPoolers: (view, { before, done }) => {
@@ -54,14 +60,14 @@ export function createSwitchoverCommand(
   };
 }
 
-function refuseIfDamaged(plan: CommandPlan, view: View, to: string | undefined): CommandPlan {
+function refuseIfTargetDamaged(plan: CommandPlan, view: View, to: string | undefined): CommandPlan {
   const damage = findDamagedNodes(view).find(({ node }) => node === findSwitchoverTarget(view, to)?.name);
   return 'plan' in plan && damage !== undefined
     ? refusePlan(damage.says.replace(/^no: /, ''), `${damage.todo}; or switch over anyway: cfha switchover --force`)
     : plan;
 }
 
-function refuseIfBlocked(plan: CommandPlan, blockers: readonly string[]): CommandPlan {
+function refuseIfShutdownBlocked(plan: CommandPlan, blockers: readonly string[]): CommandPlan {
   return 'plan' in plan && blockers.length > 0
     ? refusePlan(
         `something would delay the shutdown of the primary: ${blockers.join('; ')}`,
@@ -74,7 +80,7 @@ function refuseIfBlocked(plan: CommandPlan, blockers: readonly string[]): Comman
  * Refuses a plan if the node to promote has not synchronised all logical slots of the primary. The subscribers of the missing slots would
  * stop.
  */
-function refuseIfSubscribersStop(plan: CommandPlan, view: View, to: string | undefined): CommandPlan {
+function refuseIfLogicalSlotsMissing(plan: CommandPlan, view: View, to: string | undefined): CommandPlan {
   const target = findSwitchoverTarget(view, to);
   const there = listLogicalSlots(view, target);
   const missing = listLogicalSlots(view, findPrimaryNode(view)).filter((name) => !there.includes(name));
@@ -103,7 +109,7 @@ function planSwitchover(view: View, to: string | undefined): CommandPlan {
 }
 
 function buildSwitchoverPlan(view: View, old: string, target: string): CommandPlan {
-  const stays = startsAsStandby(view);
+  const stays = demotesToStandby(view);
   return {
     plan: [
       `${old} writes a checkpoint while clients continue`,
@@ -134,7 +140,7 @@ function listSwitchoverRefusals(
     refuseIf(
       target === undefined,
       'the node to promote is missing or unknown',
-      `name one with --to: ${listOtherNames(view, getNodeName(primary)).join(', ')}`,
+      `name one with --to: ${listOtherNodeNames(view, getNodeName(primary)).join(', ')}`,
     ),
     maintenance && refusePlan(maintenance.says, maintenance.todo),
     refuseIf(!view.quorate, 'this partition of the cluster has no quorum', quorumRemedy),
@@ -155,7 +161,7 @@ function listSwitchoverRefusals(
   ];
 }
 
-function listOtherNames(view: View, name: string): readonly string[] {
+function listOtherNodeNames(view: View, name: string): readonly string[] {
   return view.nodes.map((node) => node.name).filter((other) => other !== name);
 }
 
@@ -168,9 +174,9 @@ function nextSwitchoverStep(view: View, progress: CommandProgress, { to, until }
   if (done.includes('begin')) return waitForPromotion(view, progress, pair.target);
   return stopping
     ? endCommand(1, 'interrupted; nothing was changed')
-    : runStep(
+    : buildRunStep(
         'begin',
-        `forbid the promotion of ${listOtherNames(before, pair.target).join(' and ')} temporarily`,
+        `forbid the promotion of ${listOtherNodeNames(before, pair.target).join(' and ')} temporarily`,
         createConstraintArgv(before.clone, pair.target, until),
       );
 }
@@ -179,21 +185,21 @@ type SwitchedNodes = { readonly old: string; readonly target: string };
 
 function waitForPromotion(view: View, progress: CommandProgress, target: string): CommandStep {
   return findPrimaryNode(view)?.name === target || mustCancel(view, progress, target)
-    ? runStep('end', 'remove the constraint', deleteConstraintArgv)
+    ? buildRunStep('end', 'remove the constraint', deleteConstraintArgv)
     : { do: 'wait', for: `${target} is promoted`, seconds: limitSeconds.promotion };
 }
 
 function waitForFormerPrimary(view: View, progress: CommandProgress, pair: SwitchedNodes): CommandStep {
   const { old, target } = pair;
   if (findPrimaryNode(view)?.name !== target) return waitForAnyPrimary(view, progress, pair);
-  const isDone = isStreaming(view, findNode(view, old)) || !startsAsStandby(view);
+  const isDone = isStreaming(view, findNode(view, old)) || !demotesToStandby(view);
   if (isDone && isPrimary(view, findNode(view, target))) return endWithLossReport(view, pair);
   return progress.sinceMs < limitSeconds.standby * 1000
     ? { do: 'wait', for: `${old} streams as a standby`, seconds: limitSeconds.standby }
     : endCommand(1, `${target} is the primary, but ${old} does not stream`, 'see cfha status for the remedy');
 }
 
-function startsAsStandby(view: View): boolean {
+function demotesToStandby(view: View): boolean {
   return view.parameters['demote_to'] === 'standby';
 }
 

@@ -30,7 +30,7 @@ export async function watchStatusCommand(sources: readonly StatusSource[], scree
     reading[n] = true;
     const answer = await read().finally(() => (reading[n] = false));
     const atMs = timeOfDayMs();
-    events.push(...describeAnswer(before, answer).map((says) => ({ atMs, region: name, says })));
+    events.push(...describeChangesSinceLastAnswer(before, answer).map((says) => ({ atMs, region: name, says })));
     events.splice(0, events.length - maxEvents);
     regions[n] = 'report' in answer ? { name, ...answer, problem: undefined, atMs } : { ...before, ...answer };
     draw();
@@ -48,7 +48,7 @@ export async function watchStatusCommand(sources: readonly StatusSource[], scree
   return 0;
 }
 
-function describeAnswer({ report, problem }: WatchedRegion, answer: StatusAnswer): readonly string[] {
+function describeChangesSinceLastAnswer({ report, problem }: WatchedRegion, answer: StatusAnswer): readonly string[] {
   if ('problem' in answer) return problem === undefined ? [answer.problem] : [];
   return [...(problem === undefined ? [] : ['the region answers again']), ...describeChanges(report, answer.report)];
 }

@@ -20,11 +20,12 @@ export type ScreenSize = { readonly columns: number; readonly rows: number };
 
 const labelWidth = 12;
 
+/** Returns a sort key: higher is worse. A region that does not answer ranks between the exit codes 3 and 4. */
 const rankSeverity = ({ problem, report }: WatchedRegion): number =>
   problem === undefined ? (report?.code ?? 0) : 3.5;
 
 /** Each press of the key `s` selects the next sort order. */
-const orders = [
+const sortOrders = [
   ['as listed', () => 0],
   ['worst first', (a: WatchedRegion, b: WatchedRegion) => rankSeverity(b) - rankSeverity(a)],
   ['by name', (a: WatchedRegion, b: WatchedRegion) => a.name.localeCompare(b.name)],
@@ -40,7 +41,7 @@ export function formatScreen(
   { columns, rows, nowMs, sortings = 0 }: ScreenSize & { readonly nowMs: number; readonly sortings?: number },
 ): readonly string[] {
   const [only] = regions;
-  const [order, compare] = orders[sortings % orders.length] ?? orders[0];
+  const [order, compare] = sortOrders[sortings % sortOrders.length] ?? sortOrders[0];
   const keys = regions.length > 1 ? `s: sort (${order})  q: quit` : 'q: quit';
   const state =
     regions.length === 1 && only !== undefined

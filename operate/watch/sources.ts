@@ -15,7 +15,7 @@ export function createLocalSource(resource: string | undefined): StatusSource {
     try {
       const view = await readRegion(exec, resource);
       const facts = await collectRegionFacts(view, exec);
-      return toAnswer(formatStatusJson(view, facts, judgeRegion(view, facts)));
+      return parseStatusAnswer(formatStatusJson(view, facts, judgeRegion(view, facts)));
     } catch (error) {
       if (!(error instanceof OperationalError)) throw error;
       return { problem: error.message };
@@ -27,12 +27,12 @@ export function createLocalSource(resource: string | undefined): StatusSource {
 export function createRemoteSource(region: RemoteRegion): StatusSource {
   const read = async () => {
     const answer = await region.query(true);
-    return 'problem' in answer ? answer : toAnswer(answer.stdout);
+    return 'problem' in answer ? answer : parseStatusAnswer(answer.stdout);
   };
   return { name: region.name, read };
 }
 
-function toAnswer(text: string): StatusAnswer {
+function parseStatusAnswer(text: string): StatusAnswer {
   const report = parseStatusJson(text);
   return report === undefined ? { problem: 'cfha status printed no report' } : { report };
 }

@@ -4,7 +4,7 @@ import { createInterface } from 'node:readline';
 import { buildPacemakerEnvironment } from '../../agent/context.ts';
 import { findSteadyExit, type SteadyExit } from '../../agent/steady-monitor.ts';
 import { monotonicMs } from '../../lib/host/clock.ts';
-import { deleteFile, replaceLink } from '../../lib/host/files/disk.ts';
+import { deleteFile, replaceWithSymlink } from '../../lib/host/files/disk.ts';
 import { createNamedPipe } from '../../lib/host/files/named-pipe.ts';
 import { getOwnPid, readEnvironment } from '../../lib/host/processes/processes.ts';
 import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
@@ -16,15 +16,15 @@ import type { WatcherContext } from './region.ts';
 export type MonitorCheck = (pid: number) => Promise<SteadyExit | undefined>;
 
 /**
- * The watcher leaves one monitor to the agent in each such interval. The interval limits the harm if the watcher's check ever gives another
- * result than the agent's.
+ * Once in this interval, the watcher lets the agent run a monitor even if PostgreSQL is healthy. The interval limits the harm if the
+ * watcher's check ever gives another result than the agent's.
  */
-const agentIntervalMs = 60_000;
+const forcedAgentRunIntervalMs = 60_000;
 /**
  * If the watcher's check gives no result in time, the watcher leaves all monitors to the agent for this time. During a failover, the
  * watcher's extra check would only delay each monitor.
  */
-const agentOnlyMs = 10_000;
+const agentOnlyPeriodMs = 10_000;
 
 /** Answers each request of a launcher, until the signal is aborted. Throws if the pipes cannot be created. */
 export async function answerMonitors(
@@ -37,7 +37,7 @@ export async function answerMonitors(
   try {
     const requests = await createNamedPipe(channel.requests, 'read', exec);
     try {
-      replaceLink(channel.program, `/proc/${getOwnPid()}/exe`);
+      replaceWithSymlink(channel.program, `/proc/${getOwnPid()}/exe`);
       for await (const ticket of createInterface({ input: requests, signal }))
         void checkMonitor(Number.parseInt(ticket)).then((exit) => {
           if (replies.writable) replies.write(`${ticket} ${exit === undefined ? 'agent' : exitCodes[exit].code}\n`);
@@ -69,7 +69,7 @@ export function createMonitorCheck(log: WatcherContext['log']): MonitorCheck {
 
 /**
  * Wraps a check so that the agent still runs some monitors. The agent runs once a minute, and whenever another check is in progress. The
- * agent also runs for `agentOnlyMs` after a check without a timely result.
+ * agent also runs for `agentOnlyPeriodMs` after a check without a timely result.
  */
 export function throttleMonitorCheck(
   checkMonitor: MonitorCheck,
@@ -79,13 +79,13 @@ export function throttleMonitorCheck(
   return async (pid) => {
     const startMs = readClockMs();
     if (startMs < resumeMs || startMs >= agentDueMs) {
-      agentDueMs = startMs + agentIntervalMs;
+      agentDueMs = startMs + forcedAgentRunIntervalMs;
       return undefined;
     }
     resumeMs = Infinity;
     const exit = await checkMonitor(pid);
     const isUseful = exit !== undefined && readClockMs() - startMs < watcherReplyTimeoutSeconds * 1000;
-    resumeMs = isUseful ? 0 : readClockMs() + agentOnlyMs;
+    resumeMs = isUseful ? 0 : readClockMs() + agentOnlyPeriodMs;
     return exit;
   };
 }

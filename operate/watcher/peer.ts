@@ -13,11 +13,14 @@ import { hasRecentFencing, listPowerOffProofQueries } from './power-proof.ts';
 import type { WatcherContext } from './region.ts';
 import { findDelayedFenceTarget, parseLinkChange } from './rules.ts';
 
-/** If Pacemaker has fenced the node first, the node is booting already. So a fencing within this time satisfies the watcher's request. */
+/**
+ * The value of `stonith_admin --tolerance`. If Pacemaker has fenced the node within this time, the node is booting already and is not
+ * fenced again.
+ */
 const toleranceSeconds = 10;
 /**
- * The time without further queries after a fence device has not answered. Frequent logins with a wrong password would lock the account on
- * the device.
+ * After a fence device has not answered, the watcher sends no power query for this time. Frequent logins with a wrong password would lock
+ * the account on the device.
  */
 const retryMs = 600_000;
 
@@ -35,7 +38,7 @@ export async function watchPeer(context: WatcherContext): Promise<void> {
     last = change ?? last;
     if (change !== 'lost' || monotonicMs() < dueMs) continue;
     dueMs = Infinity;
-    void fenceIfOff(context, () => last === 'lost')
+    void fenceIfPoweredOff(context, () => last === 'lost')
       .catch((error: unknown) => context.log(`the power state of the other node is unknown: ${String(error)}`))
       .then((hasAnswered) => (dueMs = hasAnswered === true ? 0 : monotonicMs() + retryMs));
   }
@@ -48,7 +51,7 @@ function ignoreUnavailableCluster(error: unknown): undefined {
 }
 
 /** Fences the primary's node if its fence devices prove that it is off. Returns false if a fence device has not answered. */
-async function fenceIfOff(context: WatcherContext, isStillLost: () => boolean): Promise<boolean> {
+async function fenceIfPoweredOff(context: WatcherContext, isStillLost: () => boolean): Promise<boolean> {
   const { exec, log, readRegion } = context;
   const region = await readRegion().catch(ignoreUnavailableCluster);
   const target = region && findDelayedFenceTarget(region);

@@ -18,18 +18,18 @@ import {
   type ServerIdentity,
 } from '../../lib/host/processes/processes.ts';
 import { parsePidFile } from '../../lib/postgres/server/pidfile.ts';
-import { probeServer } from '../../lib/postgres/server/ssl-probe.ts';
+import { probeWithSslRequest } from '../../lib/postgres/server/ssl-probe.ts';
 import { readAgentParameters } from '../status/agent-parameters.ts';
 import type { WatcherContext } from './region.ts';
 import { findReasonNotToReport, findReasonNotToAct } from './rules.ts';
 
 const pollMs = 100;
 /**
- * If a signal keeps the postmaster stopped for this time, the watcher connects to it. Without an answer within `probeMs`, the postmaster
- * counts as frozen.
+ * If a signal keeps the postmaster stopped for this time, the watcher tries to connect to the server. Without an answer within
+ * `probeTimeoutMs`, the postmaster counts as frozen.
  */
 const maxStoppedMs = 8000;
-const probeMs = 2000;
+const probeTimeoutMs = 2000;
 /** The interval at which the watcher checks whether an action of the agent still runs. */
 const agentPollMs = 300;
 
@@ -67,12 +67,12 @@ async function findRunningPostmaster({ readRegion, exec }: WatcherContext): Prom
   const user = await findUser(pgdba, exec);
   if (user === undefined) throw new OperationalError(`the user ${pgdba} does not exist`);
   const identity = { data: pgdata, uid: user.uid, programs: dirname(realPath(pgctl)) };
-  const pid = readRecordedPid({ identity, user });
+  const pid = readPostmasterPid({ identity, user });
   const postmaster = pid !== undefined && isServerProcess(pid, identity) ? findProcess(pid) : undefined;
   return postmaster && { postmaster, identity, user, address: { host, port: pgport } };
 }
 
-function readRecordedPid({ identity, user }: Pick<WatchedServer, 'identity' | 'user'>): number | undefined {
+function readPostmasterPid({ identity, user }: Pick<WatchedServer, 'identity' | 'user'>): number | undefined {
   return parsePidFile(asServiceUser(user, () => readTextIfSmall(`${identity.data}/postmaster.pid`, 4096)) ?? '')?.pid;
 }
 
@@ -83,7 +83,7 @@ function readRecordedPid({ identity, user }: Pick<WatchedServer, 'identity' | 'u
 async function reportDeadPostmaster(server: WatchedServer, context: WatcherContext): Promise<void> {
   const { exec, log, signal, readRegion } = context;
   const { pid } = server.postmaster;
-  const isUnclean = (): boolean => readRecordedPid(server) === pid;
+  const isUnclean = (): boolean => readPostmasterPid(server) === pid;
   while (isUnclean() && isProgramRunning('cfpgsql')) await sleep(agentPollMs, undefined, { signal });
   if (!isUnclean()) return;
   const { view, node } = await readRegion();
@@ -103,7 +103,7 @@ async function reportDeadPostmaster(server: WatchedServer, context: WatcherConte
  */
 async function killIfFrozen(server: WatchedServer, { log, readRegion }: WatcherContext): Promise<void> {
   const { postmaster, identity, address } = server;
-  if ((await probeServer(address, probeMs)) !== 'ETIMEDOUT') return;
+  if ((await probeWithSslRequest(address, probeTimeoutMs)) !== 'ETIMEDOUT') return;
   if (findReasonNotToAct(await readRegion()) !== undefined || readProcessState(postmaster) !== 'T') return;
   log(`the postmaster ${postmaster.pid} is stopped by a signal and answers no connection; killing the server`);
   for (const one of [postmaster, ...listServerProcesses(identity)]) sendSignal(one, 'SIGKILL');

@@ -1,4 +1,5 @@
-// Decides which answers of fence devices prove that a node is powered off, and when the watcher is allowed to power it on again.
+// Decides which answers of fence devices prove that a node is powered off, and when the watcher is allowed to reboot such a node by
+// fencing.
 import { descendants } from '../../lib/pacemaker/cib/element.ts';
 import { readPrimitive, type Cib } from '../../lib/pacemaker/cib/sections.ts';
 import { listNodePlugs } from '../../lib/pacemaker/fence-device.ts';
@@ -15,7 +16,8 @@ export function listPowerOffProofQueries(cib: Cib, node: string): readonly Power
   const plugs = descendants(cib.resources, 'primitive')
     .map(readPrimitive)
     .flatMap((one) => (one.agent.startsWith('stonith:') ? listNodePlugs(one, node) : []));
-  // A query covers only the first plug of a device, and only a device that reports the power state.
+  // A query covers only the first plug of a device, and only a device that reports the power state. With fewer queries than plugs, an
+  // unchecked plug might still power the node.
   const queries = listPowerQueries(cib, [node]);
   return action === 'reboot' && queries.length === plugs.length ? queries : [];
 }

@@ -1,5 +1,5 @@
-// The commands of cfha as data. yargs has no API that lists its declarations, so this file records them while the builders of cli/commands/
-// run.
+// The commands of cfha as data. yargs has no API that lists its declarations, so this file runs the functions of cli/commands/ and records
+// their calls to yargs.
 import type { Argv, Options } from 'yargs';
 import { commands } from '../../cli/command-list.ts';
 import type { CommandContext } from '../../cli/context.ts';

@@ -3,7 +3,7 @@
 import { quoted } from '../../lib/host/processes/shell.ts';
 import { getLastCommandWord, listCommands, listFlags, takesValue, type Command, type Parameter } from './commands.ts';
 
-/** https://www.gnu.org/software/bash/manual/html_node/Programmable-Completion.html */
+/** Returns the completion script for bash. https://www.gnu.org/software/bash/manual/html_node/Programmable-Completion.html */
 export function formatBashCompletion(program: Command): string {
   const commands = listCommands(program);
   return `# Completion of cfha for bash. Where no word fits, bash completes a file name.
@@ -34,17 +34,17 @@ function formatBashCase({ name, subcommands, positionals, options }: Command): s
   return `    ${quoted(name)}) words=${quoted(words.join(' '))} options=${quoted(flags.join(' '))} ;;`;
 }
 
-/** https://zsh.sourceforge.io/Doc/Release/Completion-System.html#Completion-Functions */
+/** Returns the completion script for zsh. https://zsh.sourceforge.io/Doc/Release/Completion-System.html#Completion-Functions */
 export function formatZshCompletion(program: Command): string {
   return `#compdef cfha\n\n${listCommands(program).map(formatZshFunction).join('\n')}\n_cfha "$@"\n`;
 }
 
 function formatZshFunction({ name, subcommands, positionals, options }: Command): string {
   const own = `_${name.replaceAll(' ', '-')}`;
-  const flags = [...options.flatMap(describeZshOption), '--help[Show the help]'];
+  const flags = [...options.flatMap(formatZshOptionSpecs), '--help[Show the help]'];
   const formatCall = (specs: readonly string[]) =>
     ['_arguments', ...[...flags, ...specs].map(quoted)].join(' \\\n    ');
-  if (subcommands.length === 0) return `${own}() {\n  ${formatCall(positionals.map(describeZshValue))}\n}\n`;
+  if (subcommands.length === 0) return `${own}() {\n  ${formatCall(positionals.map(formatZshValueSpec))}\n}\n`;
   const verbs = subcommands.map((one) => quoted(`${getLastCommandWord(one)}:${one.summary}`));
   return `${own}() {
   local context state state_descr line
@@ -61,13 +61,13 @@ function formatZshFunction({ name, subcommands, positionals, options }: Command)
 `;
 }
 
-function describeZshOption(option: Parameter): readonly string[] {
+function formatZshOptionSpecs(option: Parameter): readonly string[] {
   const description = (option.describe ?? '').replaceAll(/[\\[\]]/g, '\\$&');
   return listFlags(option).map(
-    (flag) => `${flag}[${description}]${takesValue(option) ? describeZshValue(option) : ''}`,
+    (flag) => `${flag}[${description}]${takesValue(option) ? formatZshValueSpec(option) : ''}`,
   );
 }
 
-function describeZshValue({ name, choices }: Parameter): string {
+function formatZshValueSpec({ name, choices }: Parameter): string {
   return `:${name}:${choices === undefined ? '_files' : `(${choices.join(' ')})`}`;
 }

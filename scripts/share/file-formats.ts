@@ -7,7 +7,7 @@ import { listFileKeys, type FileKey } from '../../lib/config-file/key-list.ts';
 import { pairSchema } from '../../sites/config/schema.ts';
 import { formatBold, formatEntry, formatProse, formatReferences, joinParagraphs, type ManualPage } from './roff.ts';
 
-/** `command` is the command of cfha that reads the file, and also the name of that command's page in docs/. */
+/** A configuration file of cfha. `command`: the command that reads the file; docs/COMMAND.md documents that command. */
 type FileFormat = Readonly<{ name: string; title: string; command: string; schema: ZodType }>;
 
 export const fileFormats: readonly FileFormat[] = [
@@ -16,7 +16,7 @@ export const fileFormats: readonly FileFormat[] = [
   { name: 'feed', title: 'Feed file of cfha feed', command: 'feed', schema: feedSchema },
 ];
 
-export function formatFileSchema({ schema, title }: FileFormat): string {
+export function formatFileJsonSchema({ schema, title }: FileFormat): string {
   return `${JSON.stringify(convertToJsonSchema(schema, title), null, 2)}\n`;
 }
 

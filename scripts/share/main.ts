@@ -8,7 +8,7 @@ import { buildAgentPage } from './agent-page.ts';
 import { buildCommandPages } from './command-pages.ts';
 import { recordCommandTree } from './commands.ts';
 import { formatBashCompletion, formatZshCompletion } from './completion.ts';
-import { buildFileFormatPage, fileFormats, formatFileSchema } from './file-formats.ts';
+import { buildFileFormatPage, fileFormats, formatFileJsonSchema } from './file-formats.ts';
 import { formatManualPage, type PageFooter } from './roff.ts';
 
 function generateFiles(edition: PageFooter): readonly (readonly [path: string, content: string | Buffer])[] {
@@ -20,7 +20,7 @@ function generateFiles(edition: PageFooter): readonly (readonly [path: string, c
   });
   return [
     ...pages,
-    ...fileFormats.map((format) => [`cfha/schemas/${format.name}.schema.json`, formatFileSchema(format)] as const),
+    ...fileFormats.map((format) => [`cfha/schemas/${format.name}.schema.json`, formatFileJsonSchema(format)] as const),
     ['bash-completion/completions/cfha', formatBashCompletion(program)],
     ['zsh/site-functions/_cfha', formatZshCompletion(program)],
   ];

@@ -4,7 +4,7 @@ import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { withServiceClient, type ServiceClient } from '../../lib/postgres/client/service-file.ts';
 import { parseSourceSize, sourceSizeArgv } from '../../lib/postgres/data/base-backup.ts';
 import { runControlData, type ControlData } from '../../lib/postgres/data/controldata.ts';
-import { buildDataPaths, checkReplacementSpace } from '../../lib/postgres/data/data-directory.ts';
+import { buildDataPaths, inspectDataDirectoryParent } from '../../lib/postgres/data/data-directory.ts';
 import {
   takeVerifiedBackup,
   markCopyComplete,
@@ -21,8 +21,8 @@ import { buildTlsConninfo } from '../config/tls.ts';
 const dayMs = 86_400_000;
 
 /**
- * Calls `work` with a client for the other site's PostgreSQL. The client has two libpq services: `replication` for pg_basebackup, and
- * `database` for pg_rewind.
+ * Calls `work` with a client for the other site's PostgreSQL. The client has two entries in its libpq connection service file:
+ * `replication` for pg_basebackup, and `database` for pg_rewind.
  */
 export function withOtherSiteClient<T>(site: Site, work: (client: ServiceClient) => Promise<T>): Promise<T> {
   const { database, postgres } = site.spec;
@@ -47,7 +47,7 @@ export function withOtherSiteClient<T>(site: Site, work: (client: ServiceClient)
 }
 
 /** Throws `OperationalError` if this site has too little space for a base backup, or the other site has tablespaces. */
-export async function requireCopySpace(site: Site): Promise<void> {
+export async function requireBaseBackupSpace(site: Site): Promise<void> {
   const { programs, data } = site.spec.postgres;
   const source = parseSourceSize(
     await withOtherSiteClient(site, (other) =>
@@ -62,19 +62,21 @@ export function requireFreeBytes(
   data: string,
   source: { readonly bytes: number; readonly tablespaces?: readonly string[] },
 ): void {
-  const obstacle = findBaseBackupObstacle({ ...source, ...checkReplacementSpace(data) });
+  const obstacle = findBaseBackupObstacle({ ...source, ...inspectDataDirectoryParent(data) });
   if (obstacle !== undefined) throw new OperationalError(`${obstacle}: the data are unchanged`);
 }
 
+/** The parts of `Site` that are needed to work on the data directory. */
 type SiteData = Pick<Site, 'spec' | 'user' | 'exec'>;
 
+/** Returns the paths, the user and the pg_ctl with which this site's data directory is replaced. */
 export function buildDataReplacement({ spec: { postgres }, user, exec }: SiteData): DataReplacement {
   return { pgctl: `${postgres.programs}/pg_ctl`, user, exec, paths: buildDataPaths(postgres.data) };
 }
 
 /** Takes a base backup of the other site into a directory next to this site's data directory, and verifies the backup. */
 export async function takeOtherSiteBackup(site: Site): Promise<void> {
-  await requireCopySpace(site);
+  await requireBaseBackupSpace(site);
   const replacement = buildDataReplacement(site);
   const failed = await takeVerifiedBackup(replacement, {
     run: (argv) => withOtherSiteClient(site, (other) => other.run(argv, { timeoutMs: dayMs })),
@@ -89,7 +91,10 @@ export function readControlData(site: SiteData, data: string): Promise<ControlDa
   return runControlData(buildDataReplacement(site), data);
 }
 
-/** Makes the complete base backup the data directory. The old directory is renamed, and stays until PostgreSQL runs with the new data. */
+/**
+ * Replaces the data directory with the finished base backup. The old directory is renamed, and stays until PostgreSQL runs with the new
+ * data.
+ */
 export function replaceSiteData(site: Site): Promise<void> {
   return replaceData(buildDataReplacement(site));
 }

@@ -1,4 +1,5 @@
-// Creates directories next to the data directory, with the rights of the parent directory's owner: docs/decisions/0019.
+// Creates directories next to the data directory: as root if only root can write there, otherwise as the service user.
+// docs/decisions/0019 explains why.
 import { lchownSync, mkdirSync } from 'node:fs';
 import { removeDirectoryTree } from '../../lib/host/files/directories.ts';
 import { getOwnIdentity, type User } from '../../lib/host/identity.ts';

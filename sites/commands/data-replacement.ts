@@ -7,14 +7,14 @@ import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { buildDataPaths } from '../../lib/postgres/data/data-directory.ts';
 import { takeStep, takeSteps } from '../site/steps.ts';
 import { sendBackup, requireBackupSpace, unpackBackup } from './failback-backup.ts';
-import { getBackupPath, readBackup, removeBackup } from './failback-folder.ts';
+import { getBackupPath, readBackupDescription, removeBackup } from './failback-folder.ts';
 import { readControlData, takeOtherSiteBackup, removeReplacedSiteData, replaceSiteData } from './base-backup.ts';
 import { dropRetentionSlot } from '../wal-retention/slot.ts';
 import { lookAtSite, lookAtOwnServer } from '../site/site-facts.ts';
 import type { Decision, Facts } from '../rules/facts.ts';
 import { decidePrimaryInitialize, decideStandbyInitialize, decideStandbyRelease } from '../rules/job-rules.ts';
 import { findSituation } from '../rules/classification.ts';
-import { planAcquisition, decideSiteSteps } from '../rules/situations.ts';
+import { planEpochAcquisition, decideSiteSteps } from '../rules/situations.ts';
 import { calculateNextEpoch } from '../lease/majority.ts';
 import type { Site } from '../config/site.ts';
 
@@ -46,14 +46,14 @@ export async function runStandbyInitialize(site: Site): Promise<0 | 1> {
   site.log(['INFO', 'Starting and enabling database']);
   await takeStep({ do: 'start at boot', enabled: true }, site);
   await takeStep({ do: 'start server' }, site);
-  return confirmStreaming(site);
+  return confirmStreamingAndRemoveOldData(site);
 }
 
 /**
  * Waits until this site streams from the other site, then removes the replaced data. Returns the exit code: 1 if the standby does not
  * stream after 60 s.
  */
-export async function confirmStreaming(site: Site): Promise<0 | 1> {
+export async function confirmStreamingAndRemoveOldData(site: Site): Promise<0 | 1> {
   const { old } = buildDataPaths(site.spec.postgres.data);
   if (await waitUntil(() => isStreaming(site), 60)) {
     removeReplacedSiteData(site);
@@ -78,10 +78,11 @@ async function saveStreamedEpoch(site: Site): Promise<void> {
 export async function runStandbyRelease(site: Site): Promise<0 | 1> {
   const facts = await lookAtSite(site);
   const decision = decideStandbyRelease(facts);
-  // Free space and the ssh connection to the first site are tested while clients can still write.
+  // Free space and the ssh connection to the first site are tested before the gate closes, so that a failed test causes no outage.
   if (decision.exit === 0) await requireBackupSpace(site);
   if (!(await logAndTakeSteps(decision, site))) return decision.exit;
-  // The first site gets all data, so the WAL that the retention slot holds is not needed. The shutdown checkpoint then removes old WAL.
+  // The first site gets all data, so the WAL that the retention slot holds is not needed. Without the slot, the shutdown checkpoint removes
+  // that WAL, which makes the backup smaller.
   await dropRetentionSlot(site);
   site.log(['INFO', 'Shutting down and disabling database']);
   await takeStep({ do: 'start at boot', enabled: false }, site);
@@ -98,7 +99,7 @@ export async function runStandbyRelease(site: Site): Promise<0 | 1> {
 
 export async function runPrimaryInitialize(site: Site): Promise<0 | 1> {
   const facts = await lookAtSite(site);
-  const backup = readBackup(site.spec);
+  const backup = readBackupDescription(site.spec);
   const decision = decidePrimaryInitialize(facts, backup === undefined ? getBackupPath(site.spec) : undefined);
   if (!(await logAndTakeSteps(decision, site)) || backup === undefined) return decision.exit;
   await unpackBackup(site, backup);
@@ -130,5 +131,5 @@ export async function runPrimaryInitialize(site: Site): Promise<0 | 1> {
 /** Tries for up to 30 s to acquire the next epoch. Returns whether the epoch was granted; always true in a pair without witnesses. */
 async function acquireNextEpoch(site: Site, facts: Facts): Promise<boolean> {
   if (facts.reports === undefined) return true;
-  return waitUntil(() => takeSteps(planAcquisition(calculateNextEpoch(facts)), site), 30);
+  return waitUntil(() => takeSteps(planEpochAcquisition(calculateNextEpoch(facts)), site), 30);
 }

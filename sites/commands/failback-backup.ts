@@ -94,7 +94,8 @@ async function runWithBackupAsInput(site: Pick<Site, 'spec' | 'user'>, argv: Arg
   }
 }
 
-// Files keep their group permissions, which a data directory from initdb --allow-group-access needs. Other users get no permissions.
+// Unpacked files keep their group read permission, because the data directory may have been created with initdb --allow-group-access. Other
+// users get no permissions.
 const unpackScript = 'umask 027; exec tar -C "$1" --no-same-owner --no-same-permissions -xzf -';
 
 /**

@@ -15,28 +15,28 @@ import {
 import * as z from 'zod';
 import { exists, makeDirectory, readText, syncDirectory, replaceFile } from '../../lib/host/files/disk.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
-import { isWritableByRootOnly } from '../../lib/host/files/as-owner.ts';
+import { isRootControlledPath } from '../../lib/host/files/as-owner.ts';
 import { parseJson } from '../../lib/json.ts';
 import type { PairSpec } from '../config/schema.ts';
 
-const backupSchema = z.object({
+const backupDescriptionSchema = z.object({
   systemId: z.string().regex(/^\d{1,20}$/),
   bytes: z.number().int().min(0),
   sha256: z.string().regex(/^[0-9a-f]{64}$/),
 });
 /** A backup of the second site's data. `bytes`: size of the unpacked data directory. `sha256`: checksum of the tar file. */
-export type FailbackBackup = z.infer<typeof backupSchema>;
+export type FailbackBackup = z.infer<typeof backupDescriptionSchema>;
 export const parseBackupDescription = (text: string): FailbackBackup | undefined =>
-  backupSchema.safeParse(parseJson(text)).data;
+  backupDescriptionSchema.safeParse(parseJson(text)).data;
 
 /** Returns the path of the backup for a failback. The reference architecture uses the same file name. */
 export const getBackupPath = ({ failback }: Pick<PairSpec, 'failback'>): string => `${failback.folder}/pgbackup.tar.gz`;
 
 type FailbackSpec = Pick<PairSpec, 'failback'>;
-const rootOnly = { uid: 0, gid: 0 };
+const rootOwner = { uid: 0, gid: 0 };
 
 /** Returns the description of the received backup; undefined if there is no complete backup. */
-export function readBackup(spec: FailbackSpec): FailbackBackup | undefined {
+export function readBackupDescription(spec: FailbackSpec): FailbackBackup | undefined {
   const file = getBackupPath(spec);
   if (!exists(file) || !exists(`${file}.json`)) return undefined;
   for (const one of [file, `${file}.json`]) requireRootOnlyFile(one);
@@ -53,7 +53,7 @@ export function openBackup(spec: FailbackSpec): number {
 /** Throws `OperationalError` if a user other than root could have written the file. */
 function requireRootOnlyFile(file: string): void {
   const found = lstatSync(file);
-  if (isWritableByRootOnly(file) && found.isFile() && found.uid === 0 && (found.mode & 0o022) === 0) return;
+  if (isRootControlledPath(file) && found.isFile() && found.uid === 0 && (found.mode & 0o022) === 0) return;
   throw new OperationalError(
     `${file} could have been changed by a user other than root (owner uid ${found.uid}, or a writable directory above it): nothing was changed`,
   );
@@ -67,12 +67,12 @@ export function removeBackup(spec: FailbackSpec): void {
  * Creates `failback.folder` if it is missing. Throws `OperationalError` if a backup of `bytes` does not fit there, or if users other than
  * root can write there.
  */
-export function requireBackupFolder(spec: FailbackSpec, bytes: number): void {
+export function prepareBackupFolder(spec: FailbackSpec, bytes: number): void {
   const { folder } = spec.failback;
   try {
-    if (!isWritableByRootOnly(`${folder}/file`))
+    if (!isRootControlledPath(`${folder}/file`))
       throw new Error('users other than root can write to it, or to a directory above it');
-    makeDirectory(folder, { ...rootOnly, mode: 0o700 });
+    makeDirectory(folder, { ...rootOwner, mode: 0o700 });
     closeSync(createPartFile(spec));
     rmSync(`${getBackupPath(spec)}.part`);
     const { bavail, bsize } = statfsSync(folder);
@@ -99,7 +99,7 @@ function createPartFile(spec: FailbackSpec): number {
 }
 
 /** Returns the largest accepted size of the tar file, in bytes: the size of the data, plus 20 % and 64 MB for tar headers. */
-const calculateTarLimit = (bytes: number): number => Math.ceil(bytes * 1.2) + 64 * 1024 * 1024;
+const calculateMaxTarBytes = (bytes: number): number => Math.ceil(bytes * 1.2) + 64 * 1024 * 1024;
 
 /** Writes an incoming backup to the disk. The file gets its final name only if its checksum equals `about.sha256`. */
 export async function receiveBackup(
@@ -107,12 +107,12 @@ export async function receiveBackup(
   about: FailbackBackup,
   input: AsyncIterable<Buffer>,
 ): Promise<void> {
-  requireBackupFolder(spec, 0);
+  prepareBackupFolder(spec, 0);
   const file = getBackupPath(spec);
   rmSync(`${file}.json`, { force: true });
   const handle = createPartFile(spec);
   try {
-    const sha256 = await writeAndHash(handle, input, calculateTarLimit(about.bytes));
+    const sha256 = await writeAndHash(handle, input, calculateMaxTarBytes(about.bytes));
     if (sha256 !== about.sha256) throw new OperationalError('the backup is incomplete or damaged');
     fsyncSync(handle);
   } catch (error) {
@@ -123,7 +123,7 @@ export async function receiveBackup(
   }
   renameSync(`${file}.part`, file);
   syncDirectory(spec.failback.folder);
-  replaceFile(`${file}.json`, `${JSON.stringify(about)}\n`, { ...rootOnly, mode: 0o600 });
+  replaceFile(`${file}.json`, `${JSON.stringify(about)}\n`, { ...rootOwner, mode: 0o600 });
 }
 
 async function writeAndHash(handle: number, input: AsyncIterable<Buffer>, maxBytes: number): Promise<string> {

@@ -35,10 +35,10 @@ export function findTarProblem(listing: string, maxBytes: number): string | unde
   return undefined;
 }
 
-const memberPattern = /^(\S)(\S{9})\S? +\d+\/\d+ +(\d+)(,\d+)? +\d{4}-\S+ \S+ (.+)$/;
+const tarListingLinePattern = /^(\S)(\S{9})\S? +\d+\/\d+ +(\d+)(,\d+)? +\d{4}-\S+ \S+ (.+)$/;
 
 function parseTarMember(line: string): TarMember | undefined {
-  const [, kind = '', mode = '', size = '', device, rest = ''] = memberPattern.exec(line) ?? [];
+  const [, kind = '', mode = '', size = '', device, rest = ''] = tarListingLinePattern.exec(line) ?? [];
   return kind === ''
     ? undefined
     : splitLinkTarget({ kind, mode, bytes: device === undefined ? Number(size) : 0 }, rest);
@@ -57,21 +57,22 @@ function findTypeOrModeProblem({ kind, mode }: TarMember): string | undefined {
 
 function findNameProblem({ kind, name, target }: TarMember, links: Set<string>): string | undefined {
   const path = posix.normalize(name).replace(/\/$/, '');
-  if (leadsOutside(name)) return 'has a path outside the target directory';
-  if (links.has(path) || listParents(path).some((parent) => links.has(parent)))
+  if (mayEscapeTargetDirectory(name)) return 'has a path outside the target directory';
+  if (links.has(path) || listParentDirectories(path).some((parent) => links.has(parent)))
     return 'would be written through a symbolic link';
   if (kind !== 'l') return undefined;
   links.add(path);
-  const isOut = target === undefined || target.startsWith('/') || leadsOutside(posix.join(posix.dirname(path), target));
+  const isOut =
+    target === undefined || target.startsWith('/') || mayEscapeTargetDirectory(posix.join(posix.dirname(path), target));
   return isOut ? 'is a link to a path outside the target directory' : undefined;
 }
 
-function leadsOutside(name: string): boolean {
+function mayEscapeTargetDirectory(name: string): boolean {
   const parts = name.split('/');
   return name.startsWith('/') || parts.includes('..') || name.includes('\\');
 }
 
-function listParents(path: string): readonly string[] {
+function listParentDirectories(path: string): readonly string[] {
   const parts = path.split('/');
   return parts.slice(1).map((_, end) => parts.slice(0, end + 1).join('/'));
 }

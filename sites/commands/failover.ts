@@ -39,18 +39,18 @@ export async function failOverToSite(
       site.log(['INFO', `${site.spec[site.site].host} is the primary by an administrator's command`]);
       return 0;
     }
-    if (last.refused !== undefined) return logError(site, last.refused, 2);
+    if (last.refused !== undefined) return logErrorAndReturnCode(site, last.refused, 2);
   }
   return stopping()
-    ? logError(site, 'Interrupted: no site was promoted', 130)
-    : logError(
+    ? logErrorAndReturnCode(site, 'Interrupted: no site was promoted', 130)
+    : logErrorAndReturnCode(
         site,
         `The next epoch was not granted to this site within ${epochWaitSeconds} s: cfha sites status shows which witnesses answer. Then run the same command again`,
         1,
       );
 }
 
-function logError<T>(site: Site, text: string, code: T): T {
+function logErrorAndReturnCode<T>(site: Site, text: string, code: T): T {
   site.log(['ERROR', text]);
   return code;
 }

@@ -5,14 +5,14 @@ import type { Exec } from '../../lib/host/processes/exec.ts';
 import { isOwnAddress } from '../../lib/host/network/own-addresses.ts';
 import { createLogFile } from '../../lib/host/files/open-file.ts';
 import { runProgram } from '../site/steps.ts';
-import { createVoterRecord } from '../lease/voter-service.ts';
+import { writeInitialVoterRecord } from '../lease/voter-service.ts';
 import { parseWitnessAddress } from '../lease/voter-keys.ts';
 import { openFirewallPort } from '../gate/host-firewall.ts';
 import { voterFile, logFolder, findScriptName, jobsByScriptName, stateFolder } from '../paths.ts';
 import { checkPassfilePrivacy } from '../config/passfile.ts';
 import { findReferenceScriptCalls } from '../config/reference-calls.ts';
 import { removeHostFiles } from './removal.ts';
-import { leaseDurationMs } from '../lease/majority.ts';
+import { calculateLeaseMs } from '../lease/majority.ts';
 import { listObsoleteHostFiles, listHostFiles, type HostRole, type HostFile } from '../rules/host-files.ts';
 import { findServiceUser, type PairHost } from '../config/site.ts';
 import { readCaCertificate } from '../config/tls.ts';
@@ -24,7 +24,7 @@ export type InstallOptions = PairHost & {
   readonly out: (text: string) => void;
 };
 
-const rootOnly = { uid: 0, gid: 0 };
+const rootOwner = { uid: 0, gid: 0 };
 
 /** Returns whether this host is the first site, the second site or a witness; undefined if it does not belong to the pair. */
 export function findHostRole({ spec, site }: PairHost): HostRole | undefined {
@@ -34,7 +34,7 @@ export function findHostRole({ spec, site }: PairHost): HostRole | undefined {
 export async function installOnHost(options: InstallOptions): Promise<0 | 2> {
   const { out } = options;
   const host = findHostRole(options);
-  const problems = await findProblems(options, host);
+  const problems = await findInstallProblems(options, host);
   if (host === undefined || problems.length > 0) {
     out(problems.map((problem) => `${problem}\n`).join(''));
     return 2;
@@ -49,7 +49,7 @@ export async function installOnHost(options: InstallOptions): Promise<0 | 2> {
 function printWarnings({ spec, secret, cron, out }: InstallOptions, host: HostRole): void {
   if (spec.witnesses === undefined) out(`${withoutWitnessesText}\n`);
   if (host === 'witness' && secret !== undefined && parseWitnessAddress(secret) === undefined)
-    out(`${sharedSecretText}\n`);
+    out(`${siteSecretOnWitnessText}\n`);
   if (cron && host === 'first') out(`${cronOnFirstSiteText}\n`);
 }
 
@@ -59,8 +59,8 @@ async function openHostFirewall({ spec, exec, out }: InstallOptions): Promise<0 
   return logLine?.[0] === 'WARNING' ? 2 : 0;
 }
 
-async function findProblems(options: InstallOptions, host: HostRole | undefined): Promise<readonly string[]> {
-  if (host === undefined) return [describeForeignHost(options)];
+async function findInstallProblems(options: InstallOptions, host: HostRole | undefined): Promise<readonly string[]> {
+  if (host === undefined) return [describeHostOutsidePair(options)];
   const byCron = options.cron && options.spec.witnesses !== undefined;
   const problem =
     '--cron is not possible with witnesses: the lease expires within seconds, but cron runs only once a minute';
@@ -71,23 +71,23 @@ async function findProblems(options: InstallOptions, host: HostRole | undefined)
 async function writeHostFiles(options: InstallOptions, host: HostRole): Promise<readonly HostFile[]> {
   const { spec, cfha, cron, exec } = options;
   const hasWitnesses = spec.witnesses !== undefined;
-  makeDirectory(stateFolder, { ...rootOnly, mode: 0o755 });
-  if (hasWitnesses) prepareVoter(options);
+  makeDirectory(stateFolder, { ...rootOwner, mode: 0o755 });
+  if (hasWitnesses) prepareVoterRecord(options);
   const wanted = { host, cfha, service: spec.postgres.service, hasWitnesses, cron };
   const files = listHostFiles(wanted);
   const changed = files.filter(({ path, text }) => readText(path) !== text);
   await removeHostFiles(listObsoleteHostFiles(wanted), exec);
-  for (const { path, text } of changed) replaceFile(path, text, { ...rootOnly, mode: 0o644 });
-  if (host !== 'witness') linkScripts(cfha);
-  if (host === 'first') await createArchiveLog(options);
-  await enableUnits(files, exec);
+  for (const { path, text } of changed) replaceFile(path, text, { ...rootOwner, mode: 0o644 });
+  if (host !== 'witness') linkJobScripts(cfha);
+  if (host === 'first') await createArchiveJobLog(options);
+  await enableAndStartUnits(files, exec);
   return changed;
 }
 
 const withoutWitnessesText = `WITHOUT WITNESSES, two primaries are possible: if the connection between the sites fails, the second site is promoted while the first
 continues, and the writes of one site will be lost. To prevent that, set "witnesses" in global.yaml.`;
 
-const sharedSecretText = `This witness has the secret of the sites, with which it could forge their messages. On a site, run cfha sites witness-secret ADDRESS with
+const siteSecretOnWitnessText = `This witness has the secret of the sites, with which it could forge their messages. On a site, run cfha sites witness-secret ADDRESS with
 the address of this witness. Put the output into witnesses.secret.file here, then run cfha sites install again.`;
 
 const cronOnFirstSiteText =
@@ -110,11 +110,11 @@ async function warnIfPostgresStartsAtBoot({ spec: { postgres }, exec, out }: Ins
 }
 
 /** Creates the log file of the job archive-wal. The job runs as the service user, who cannot create files in /var/log. */
-async function createArchiveLog({ spec, exec }: InstallOptions): Promise<void> {
+async function createArchiveJobLog({ spec, exec }: InstallOptions): Promise<void> {
   createLogFile(`${logFolder}/${findScriptName('archive-wal')}.log`, await findServiceUser(spec, exec));
 }
 
-function describeForeignHost({ spec }: PairHost): string {
+function describeHostOutsidePair({ spec }: PairHost): string {
   return `this host does not belong to the pair: it has neither the address of ${spec.first.host} or ${spec.second.host}, nor that of a witness`;
 }
 
@@ -144,19 +144,19 @@ function listMissingPrograms(spec: InstallOptions['spec']): readonly string[] {
 
 /**
  * Creates the voter's record, the file with its last granted lease, at the first installation. If the record is missing at a later
- * installation, only prints a warning: a voter that has lost its record could grant both sites a lease.
+ * installation, prints a warning and creates no new record. A voter that has lost its record could grant both sites a lease.
  */
-function prepareVoter({ out, spec }: InstallOptions): void {
+function prepareVoterRecord({ out, spec }: InstallOptions): void {
   const mark = `${voterFile}.made`;
-  if (!exists(voterFile) && !exists(mark)) createVoterRecord(voterFile, leaseDurationMs(spec.failover));
+  if (!exists(voterFile) && !exists(mark)) writeInitialVoterRecord(voterFile, calculateLeaseMs(spec.failover));
   else if (!exists(voterFile))
     out(
       `${voterFile} is missing, although this host was a voter before, so the voter does not start: see docs/sites.md, "A voter that restarts"\n`,
     );
-  replaceFile(mark, '', { ...rootOnly, mode: 0o644 });
+  replaceFile(mark, '', { ...rootOwner, mode: 0o644 });
 }
 
-function linkScripts(cfha: string): void {
+function linkJobScripts(cfha: string): void {
   for (const name of Object.keys(jobsByScriptName)) {
     const path = `/usr/sbin/${name}`;
     if (existsSync(path) && !lstatSync(path).isSymbolicLink()) continue; // the reference architecture's own script: cfha does not replace it
@@ -166,7 +166,7 @@ function linkScripts(cfha: string): void {
   }
 }
 
-async function enableUnits(files: readonly HostFile[], exec: Exec): Promise<void> {
+async function enableAndStartUnits(files: readonly HostFile[], exec: Exec): Promise<void> {
   const units = files.flatMap(({ enable: name }) => name ?? []);
   await runProgram({ exec }, ['systemctl', 'daemon-reload'], 60);
   await runProgram({ exec }, ['systemctl', 'enable', '--quiet', ...units], 60);

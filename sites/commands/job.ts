@@ -15,12 +15,12 @@ import { decideCheckAccess, decideCheckPromote, decideCheckStart } from '../rule
 import { findServiceUser, type PairHost, type Site } from '../config/site.ts';
 import { wakeWatch } from '../site/saved-state.ts';
 
-export type JobCaller = { readonly exec: Exec; readonly out: (text: string) => void };
+export type JobExecAndOutput = { readonly exec: Exec; readonly out: (text: string) => void };
 
 /** How long a job waits for the site's lock, in ms. */
 const lockWaitMs = 15_000;
 
-export async function runJob(job: Job, rest: readonly string[], found: PairHost & JobCaller): Promise<0 | 1> {
+export async function runJob(job: Job, rest: readonly string[], found: PairHost & JobExecAndOutput): Promise<0 | 1> {
   const say = createJobLog(job, found.out);
   if (job === 'archive-wal') {
     // If root calls the job, the job drops its privileges and continues as the service user.
@@ -42,7 +42,7 @@ export async function runJob(job: Job, rest: readonly string[], found: PairHost 
     return 1;
   }
   try {
-    return await performJob(job, here);
+    return await dispatchJob(job, here);
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
     say(['ERROR', error.message]);
@@ -65,7 +65,7 @@ export async function waitForSiteLock(command: string, ms = lockWaitMs): Promise
   }
 }
 
-function performJob(job: Exclude<Job, 'archive-wal'>, site: Site): Promise<0 | 1> {
+function dispatchJob(job: Exclude<Job, 'archive-wal'>, site: Site): Promise<0 | 1> {
   const { passfile } = site.spec.database;
   switch (job) {
     case 'check-start':

@@ -28,7 +28,7 @@ import {
 } from './base-backup.ts';
 import { lookAtSite } from '../site/site-facts.ts';
 import { rewindMarkFile, stateFolder } from '../paths.ts';
-import { confirmStreaming } from './data-replacement.ts';
+import { confirmStreamingAndRemoveOldData } from './data-replacement.ts';
 import { planRejoin } from '../rules/role-change.ts';
 import { createUserDirectory } from './data-folders.ts';
 import type { Site } from '../config/site.ts';
@@ -43,8 +43,8 @@ const checkpointWaitMs = 600_000;
 
 /** Whether pg_rewind was interrupted on this site. The data are then inconsistent, and only a base backup repairs them. */
 function isRewindInterrupted(site: Site): boolean {
-  // Earlier versions of cfha wrote the file that marks a running rewind next to the data directory. The service user could forge that file,
-  // but a forged file only causes a base backup.
+  // Earlier versions of cfha kept the marker file for a running rewind next to the data directory, so that location is checked too. The
+  // service user could forge that file, but a forged file only causes a base backup.
   return exists(rewindMarkFile) || asServiceUser(site.user, () => exists(getLegacyRewindMarkPath(site)));
 }
 
@@ -68,13 +68,13 @@ export async function rejoinSite(site: Site, clone: boolean): Promise<0 | 1 | 2>
   }
   await takeStep({ do: 'close gate' }, site);
   if (decision.stopFirst) await takeStep({ do: 'stop server' }, site);
-  if (decision.way === 'clone' || !(await rewindSite(site))) await replaceByClone(site);
+  if (decision.way === 'clone' || !(await rewindSite(site))) await replaceDataWithBaseBackup(site);
   await takeStep({ do: 'start server' }, site);
   if (site.site === 'second') await takeStep({ do: 'start at boot', enabled: true }, site);
-  return confirmStreaming(site);
+  return confirmStreamingAndRemoveOldData(site);
 }
 
-async function replaceByClone(site: Site): Promise<void> {
+async function replaceDataWithBaseBackup(site: Site): Promise<void> {
   site.log(['INFO', 'Taking a base backup of the other site']);
   await takeOtherSiteBackup(site);
   await replaceSiteData(site);
@@ -82,13 +82,13 @@ async function replaceByClone(site: Site): Promise<void> {
 }
 
 /**
- * Rewinds this site's data with pg_rewind, with the other site as the source. Returns false if a rewind is impossible; the data are then
- * unchanged.
+ * Rewinds this site's data with pg_rewind, with the other site as the source. Returns false, without running the rewind, if the dry run of
+ * pg_rewind fails.
  */
 async function rewindSite(site: Site): Promise<boolean> {
   const { data, programs } = site.spec.postgres;
   const where = { pgctl: `${programs}/pg_ctl`, data };
-  await shutDownCleanly(site);
+  await runCrashRecoveryIfNeeded(site);
   const run = (argv: Argv): Promise<Result> => {
     const end = monotonicMs() + checkpointWaitMs;
     const limits = { psql: `${programs}/psql`, checkpointMs: () => end - monotonicMs(), timeoutMs: () => dayMs };
@@ -113,7 +113,7 @@ async function rewindSite(site: Site): Promise<boolean> {
 }
 
 /** Runs crash recovery on a former primary that was not shut down cleanly, because pg_rewind requires a clean shutdown. */
-async function shutDownCleanly(site: Site): Promise<void> {
+async function runCrashRecoveryIfNeeded(site: Site): Promise<void> {
   const { data } = site.spec.postgres;
   const { state } = await readControlData(site, data);
   const { isStandby, options } = asServiceUser(site.user, () => ({

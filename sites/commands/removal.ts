@@ -7,7 +7,7 @@ import { runProgram } from '../site/steps.ts';
 import { jobsByScriptName } from '../paths.ts';
 import { gateRecordFile } from '../gate/record.ts';
 import { retentionSlotName } from '../wal-retention/policy.ts';
-import { listPossibleHostFiles, gateUnit, type HostFile } from '../rules/host-files.ts';
+import { listPossibleHostFiles, gateUnitName, type HostFile } from '../rules/host-files.ts';
 
 /** The arguments of `removeInstallation`. `dropSlot` drops the retention slot, and is called after the watch has stopped. */
 export type RemovalOptions = {
@@ -57,7 +57,7 @@ async function stopWatch(exec: Exec): Promise<void> {
     );
 }
 
-/** Returns the command that removes the gate by hand, if the gate still exists. */
+/** If the gate still exists, returns a message with the command that removes it by hand; otherwise an empty list. */
 function describeRemainingGate(last: Result | undefined): readonly string[] {
   const isGone = last !== undefined && (last.code === 0 || last.stderr.includes('No such file'));
   return isGone
@@ -89,8 +89,9 @@ export async function removeHostFiles(files: readonly HostFile[], exec: Exec): P
     await runProgram({ exec }, ['systemctl', 'stop', unit], 60);
   for (const { path } of existing) removeFile(path);
   if (units.length === 0) return existing.map(({ path }) => path);
-  // PostgreSQL's unit requires the gate's unit until systemd has reloaded. Before the reload, stopping the gate would stop PostgreSQL.
+  // PostgreSQL's unit requires the gate's unit until systemd has reloaded. Before the reload, stopping the gate's unit would also stop
+  // PostgreSQL.
   await runProgram({ exec }, ['systemctl', 'daemon-reload'], 60);
-  if (units.includes(gateUnit)) await exec({ argv: ['systemctl', 'stop', gateUnit], timeoutMs: 60_000 });
+  if (units.includes(gateUnitName)) await exec({ argv: ['systemctl', 'stop', gateUnitName], timeoutMs: 60_000 });
   return existing.map(({ path }) => path);
 }

@@ -3,7 +3,7 @@ import { readFirstLine } from '../../lib/host/files/bounded-read.ts';
 import { readText, deleteFile, replaceFile } from '../../lib/host/files/disk.ts';
 import {
   authRequirements,
-  requireAuthMajorVersion,
+  firstVersionWithRequireAuth,
   type PasswordMethod,
 } from '../../lib/postgres/client/authentication.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
@@ -39,12 +39,12 @@ export function buildRestoreCommand({ spec, site }: Pick<Site, 'spec' | 'site'>)
 }
 
 /**
- * Returns the libpq option require_auth, which refuses password methods weaker than `passwords`. Returns '' before PostgreSQL 16, whose
- * libpq introduced the option.
+ * Returns the libpq option require_auth, which refuses password methods weaker than `passwords`. Returns '' for versions before PostgreSQL
+ * 16, because their libpq lacks the option.
  */
-function buildAuthOption(data: string, passwords: PasswordMethod): string {
+function buildRequireAuthOption(data: string, passwords: PasswordMethod): string {
   const value = authRequirements[passwords];
-  const isOlder = Number(readFirstLine(`${data}/PG_VERSION`, 16) ?? 0) < requireAuthMajorVersion;
+  const isOlder = Number(readFirstLine(`${data}/PG_VERSION`, 16) ?? 0) < firstVersionWithRequireAuth;
   return value === undefined || isOlder ? '' : ` require_auth=${value}`;
 }
 
@@ -55,7 +55,7 @@ export function writeStandbyFiles(site: Pick<Site, 'spec' | 'site' | 'user'>, da
   const file = `${data}/postgresql.auto.conf`;
   const settings = {
     primary_conninfo:
-      `host=${getOtherHost(site).address} port=${postgres.port} user=${database.replication_user} passfile=${database.passfile} application_name=${site.spec[site.site].host} connect_timeout=5${buildAuthOption(data, database.password_auth)} ${formatConninfo(buildTlsConninfo(site.spec))}`.trimEnd(),
+      `host=${getOtherHost(site).address} port=${postgres.port} user=${database.replication_user} passfile=${database.passfile} application_name=${site.spec[site.site].host} connect_timeout=5${buildRequireAuthOption(data, database.password_auth)} ${formatConninfo(buildTlsConninfo(site.spec))}`.trimEnd(),
     ...(restore === undefined ? {} : { restore_command: restore }),
     recovery_target_timeline: 'latest',
   };

@@ -7,14 +7,14 @@ import { calculateLagBytes, summarizePairStatus, type PairStatus } from '../rule
 import { getOtherHost, type Site } from '../config/site.ts';
 import type { ServerStatus } from '../../lib/postgres/server/queries.ts';
 import { query } from '../../lib/postgres/client/session.ts';
-import { findLocalTarget, findPostmaster } from '../site/local-server.ts';
+import { buildLocalConnectionTarget, readLivePidFile } from '../site/local-server.ts';
 
 /** The query for a standby's replay lag: seconds since the last replayed commit, or 0 if all received WAL is replayed. */
 const replayLagSql = `select case when pg_last_wal_receive_lsn() = pg_last_wal_replay_lsn() then 0
  else extract(epoch from now() - pg_last_xact_replay_timestamp()) end::float8 as seconds`;
 
 async function queryReplayLag(site: Site): Promise<number | undefined> {
-  const target = findLocalTarget(site, findPostmaster(site));
+  const target = buildLocalConnectionTarget(site, readLivePidFile(site));
   if (target === undefined) return undefined;
   const [answer] = await query(target, (rows) => (rows.length === 0 ? replayLagSql : undefined));
   const seconds = answer !== undefined && 'rows' in answer ? answer.rows[0]?.['seconds'] : undefined;

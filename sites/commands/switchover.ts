@@ -10,12 +10,12 @@ import { formatLsn, parseLsn, type Lsn } from '../../lib/postgres/wal/lsn.ts';
 import { query } from '../../lib/postgres/client/session.ts';
 import { takeStep, takeSteps } from '../site/steps.ts';
 import { lookAtSite, lookAtOwnServer } from '../site/site-facts.ts';
-import { findLocalTarget, findPostmaster } from '../site/local-server.ts';
+import { buildLocalConnectionTarget, readLivePidFile } from '../site/local-server.ts';
 import { waitUntil } from './data-replacement.ts';
 import { calculateLagBytes } from '../rules/pair-status.ts';
 import { findSwitchoverObstacle } from '../rules/role-change.ts';
 import type { Facts, Step } from '../rules/facts.ts';
-import { planAcquisition } from '../rules/situations.ts';
+import { planEpochAcquisition } from '../rules/situations.ts';
 import { calculateNextEpoch } from '../lease/majority.ts';
 import { remoteCommand } from '../paths.ts';
 import { getOtherHost, type Site } from '../config/site.ts';
@@ -38,19 +38,22 @@ async function runOnOtherSiteOrThrow(site: Site, command: readonly string[], sec
   return result.stdout;
 }
 
-/** `hand-over` prints this line before the primary closes its gate. If the line is missing, the primary has changed nothing. */
+/**
+ * `hand-over` prints this line before the primary closes its gate. If the output of a failed `hand-over` lacks this line, the primary has
+ * changed nothing.
+ */
 const gateClosingMarker = 'closing';
 
 const findLastLine = (text: string): string => text.trim().split('\n').pop() ?? '';
 
-async function findObstacle(site: Site): Promise<string | undefined> {
+async function findCurrentSwitchoverObstacle(site: Site): Promise<string | undefined> {
   const facts = await lookAtSite(site);
   const { says } = await lookAtOwnServer(site);
   return findSwitchoverObstacle(facts, calculateLagBytes(facts, { here: says?.received, sent: undefined }));
 }
 
 export async function switchOverToSite(site: Site): Promise<0 | 1 | 2> {
-  const because = await findObstacle(site);
+  const because = await findCurrentSwitchoverObstacle(site);
   if (because !== undefined) {
     site.log(['ERROR', because]);
     return 2;
@@ -59,12 +62,12 @@ export async function switchOverToSite(site: Site): Promise<0 | 1 | 2> {
   if (typeof answer === 'number') return answer;
   const checkpoint = parseLsn(/^checkpoint (\S+)$/m.exec(answer)?.[1] ?? '');
   if (checkpoint === undefined || !(await waitUntil(() => hasReceivedCheckpoint(site, checkpoint), 15))) {
-    await resumeOtherSite(site, `The last WAL of ${getOtherHost(site).host} did not arrive`);
+    await restartOtherPrimary(site, `The last WAL of ${getOtherHost(site).host} did not arrive`);
     return 1;
   }
   site.log(['INFO', `All WAL has arrived, up to the shutdown checkpoint at ${formatLsn(checkpoint)}`]);
   if (!(await waitUntil(() => acquireEpochAndPromote(site), 30))) {
-    await resumeOtherSite(site, 'The next epoch was not granted to this site');
+    await restartOtherPrimary(site, 'The next epoch was not granted to this site');
     return 1;
   }
   site.log(['INFO', `${site.spec[site.site].host} is the primary`]);
@@ -86,7 +89,7 @@ async function requestHandover(site: Site): Promise<string | 1 | 2> {
     ]);
     return 2;
   }
-  await resumeOtherSite(site, 'The switchover failed');
+  await restartOtherPrimary(site, 'The switchover failed');
   return 1;
 }
 
@@ -100,7 +103,7 @@ function isPrimaryUnchanged({ code, stdout, stderr }: Result): boolean {
 }
 
 /** Starts the stopped primary again after a failed switchover, and logs the result. */
-async function resumeOtherSite(site: Site, because: string): Promise<void> {
+async function restartOtherPrimary(site: Site, because: string): Promise<void> {
   const there = getOtherHost(site).host;
   try {
     await runOnOtherSiteOrThrow(site, ['take-back']);
@@ -115,12 +118,12 @@ async function resumeOtherSite(site: Site, because: string): Promise<void> {
 }
 
 /** Time limit for the rejoin of the other site, in seconds. The rejoin may need a base backup. */
-const rejoinSeconds = 24 * 3600;
+const rejoinTimeoutSeconds = 24 * 3600;
 
 /** Makes the former primary a standby of this newly promoted site. Returns the exit code. */
 export async function rejoinOtherSite(site: Site): Promise<0 | 1> {
   try {
-    await runOnOtherSiteOrThrow(site, ['rejoin', '--yes'], rejoinSeconds);
+    await runOnOtherSiteOrThrow(site, ['rejoin', '--yes'], rejoinTimeoutSeconds);
     return 0;
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
@@ -151,12 +154,15 @@ export async function acquireEpochAndPromote(
   if (acquired === undefined) return false;
   const { epoch, server } = acquired;
   if (server === 'standby') await takeStep({ do: 'promote' }, site);
-  // If this command is interrupted now, the watch opens the gate.
+  // If this command is interrupted between the promotion and the next step, the watch opens the gate instead.
   await takeStep(site.spec.witnesses === undefined ? { do: 'open gate' } : { do: 'renew lease', epoch }, site);
   return true;
 }
 
-/** Acquires the next epoch for this site; returns undefined if that fails. PostgreSQL is not promoted yet, so the caller can try again. */
+/**
+ * Acquires the next epoch for this site; returns undefined if that fails. This function does not promote PostgreSQL, so the caller can
+ * safely try again after a failure.
+ */
 async function acquireNextEpoch(
   site: Site,
   permits: (facts: Facts) => boolean,
@@ -166,7 +172,7 @@ async function acquireNextEpoch(
     const facts = await lookAtSite(site);
     if (!permits(facts)) return undefined;
     const epoch = calculateNextEpoch(facts);
-    const steps: readonly Step[] = facts.reports === undefined ? [{ do: 'save state', state: { epoch, requested: epoch } }] : planAcquisition(epoch);
+    const steps: readonly Step[] = facts.reports === undefined ? [{ do: 'save state', state: { epoch, requested: epoch } }] : planEpochAcquisition(epoch);
     return (await takeSteps(steps, site)) ? { epoch, server: facts.server } : undefined;
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
@@ -185,7 +191,7 @@ export async function handOverPrimary(site: Site, out: (text: string) => void): 
     site.log(['ERROR', `The local database is not the primary (${facts.server})`]);
     return 1;
   }
-  const target = findLocalTarget(site, findPostmaster(site));
+  const target = buildLocalConnectionTarget(site, readLivePidFile(site));
   // A checkpoint before the gate closes shortens the shutdown checkpoint, so clients wait less.
   if (target !== undefined)
     await query({ ...target, timeoutMs: 300_000 }, (rows) => (rows.length === 0 ? 'checkpoint' : undefined));
@@ -203,7 +209,7 @@ export async function handOverPrimary(site: Site, out: (text: string) => void): 
   return 0;
 }
 
-/** Runs on the former primary after a failed switchover: starts PostgreSQL again, and the watch opens the gate. */
+/** Runs on the former primary after a failed switchover: starts PostgreSQL again. The watch then opens the gate. */
 export async function resumeAsPrimary(site: Site): Promise<0> {
   await takeStep({ do: 'start server' }, site);
   return 0;

@@ -55,8 +55,8 @@ async function copyToArchive(from: string, name: string, archive: PairSpec['arch
 }
 
 /**
- * Returns the names of WAL files that are more than `days` older than the newest file. The age counts from the newest file, so that a clock
- * that jumps ahead expires nothing. Timeline history files never expire.
+ * Returns the names of WAL files that are more than `days` older than the newest file. The age counts from the newest file, so that no file
+ * expires only because the clock has jumped ahead. Timeline history files never expire.
  */
 export function selectExpiredFiles(
   files: readonly { readonly name: string; readonly mtimeMs: number }[],

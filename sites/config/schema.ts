@@ -4,30 +4,30 @@ import { passwordMethods } from '../../lib/postgres/client/authentication.ts';
 import { ipv4Address as address } from '../../lib/config-file/network-values.ts';
 import { absolutePath, filePath, key, mapping, text, integer } from '../../lib/config-file/values.ts';
 
-const roleName = text('a PostgreSQL role name: lower-case letters, digits and _', /^[a-z_][a-z0-9_]{0,62}$/);
-const hostName = text(
+const roleNameSchema = text('a PostgreSQL role name: lower-case letters, digits and _', /^[a-z_][a-z0-9_]{0,62}$/);
+const hostNameSchema = text(
   'a host name in lower case',
   /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?(\.[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)*$/,
 );
-const userName = text('the name of a user', /^[a-z_][a-z0-9_.-]{0,31}$/);
-const serviceName = 'the name of a systemd service without .service';
+const userNameSchema = text('the name of a user', /^[a-z_][a-z0-9_.-]{0,31}$/);
+const serviceNameDescription = 'the name of a systemd service without .service';
 
-const site = mapping({
-  host: key(hostName, 'name of the host'),
+const siteSection = mapping({
+  host: key(hostNameSchema, 'name of the host'),
   address: key(
     address,
     'IPv4 address of the host; a host recognises which site it is by this address, else by its name',
   ),
 });
 
-const database = mapping({
+const databaseSection = mapping({
   name: key(
     text('a database name: letters, digits, _ and -', /^[A-Za-z_][A-Za-z0-9_-]{0,62}$/),
     'database to which the checks of the other site connect',
   ),
-  user: key(roleName, 'role with which the checks of the other site log in'),
+  user: key(roleNameSchema, 'role with which the checks of the other site log in'),
   replication_user: key(
-    roleName.default('replicator'),
+    roleNameSchema.default('replicator'),
     'role for streaming replication, pg_basebackup and pg_rewind',
     'replicator',
   ),
@@ -44,20 +44,20 @@ const database = mapping({
   ),
 });
 
-const postgres = mapping({
+const postgresSection = mapping({
   programs: key(absolutePath, 'directory with pg_ctl and the other PostgreSQL binaries'),
   data: key(absolutePath, 'data directory, which must not be a mount point itself'),
   port: key(integer(1024, 65535).default(5432), 'port of PostgreSQL', '5432'),
-  user: key(userName.default('postgres'), 'operating system user that runs PostgreSQL', 'postgres'),
+  user: key(userNameSchema.default('postgres'), 'operating system user that runs PostgreSQL', 'postgres'),
   service: key(
-    text(serviceName, /^[A-Za-z0-9_.@:\\-]{1,200}$/).refine((name) => !name.endsWith('.service'), {
-      error: serviceName,
+    text(serviceNameDescription, /^[A-Za-z0-9_.@:\\-]{1,200}$/).refine((name) => !name.endsWith('.service'), {
+      error: serviceNameDescription,
     }),
     'systemd service of PostgreSQL; on the first site it must not start at boot',
   ),
 });
 
-const failover = mapping({
+const failoverSection = mapping({
   failures: key(
     integer(1, 100).default(2),
     'number of consecutive failed checks of the first site after which the second site is promoted',
@@ -66,13 +66,13 @@ const failover = mapping({
   interval: key(integer(1, 3600).default(60), 'seconds between two checks', '60'),
 });
 
-const archive = mapping({
+const archiveSection = mapping({
   write: key(absolutePath, 'directory of the archive on the first site'),
   read: key(absolutePath, 'path of the same directory on the second site'),
   days: key(integer(1, 3650).default(7), 'days to keep WAL files, counted back from the newest file', '7'),
 });
 
-const gate = mapping({
+const gateSection = mapping({
   firewall: key(
     z.enum(['nftables', 'iptables', 'firewalld'], { error: 'nftables, iptables or firewalld' }).default('nftables'),
     'the host’s own firewall, in which cfha opens the port: nftables, iptables or firewalld',
@@ -80,8 +80,8 @@ const gate = mapping({
   ),
 });
 
-const ssh = mapping({
-  user: key(userName.default('root'), 'root, or a user who may run `sudo cfha` without a password', 'root'),
+const sshSection = mapping({
+  user: key(userNameSchema.default('root'), 'root, or a user who may run `sudo cfha` without a password', 'root'),
   port: key(integer(1, 65535).default(22), 'port of sshd', '22'),
   identity: key(absolutePath.optional(), 'private key file', 'the default keys of ssh'),
   known_hosts: key(
@@ -91,7 +91,7 @@ const ssh = mapping({
   ),
 });
 
-const failback = mapping({
+const failbackSection = mapping({
   folder: key(
     absolutePath.default('/var/lib/cfha/failback'),
     'the first site’s folder for the backup of `standby-release`; only root may write there',
@@ -99,7 +99,7 @@ const failback = mapping({
   ),
 });
 
-const witnesses = mapping({
+const witnessesSection = mapping({
   port: key(integer(1024, 65535).default(5480), 'port of the voters, also on the sites', '5480'),
   secret: key(
     mapping({ file: key(filePath, 'file with mode 0600; a relative path starts at the folder of global.yaml') }),
@@ -118,19 +118,27 @@ const witnesses = mapping({
   ),
 });
 
-const innerDefaults = 'the defaults of its keys';
+const sectionDefaultsText = 'the defaults of its keys';
 
 export const pairSchema = mapping({
-  first: key(site, 'the site that normally runs the primary'),
-  second: key(site, 'the site that normally runs the standby'),
-  database: key(database, 'how the sites log in to PostgreSQL'),
-  postgres: key(postgres, 'the PostgreSQL installation, which must be the same on both sites'),
-  failover: key(failover.prefault({}), 'when the second site is promoted', innerDefaults),
-  archive: key(archive.optional(), 'the first site’s WAL archive', 'no archive'),
-  gate: key(gate.prefault({}), 'the packet filter for PostgreSQL’s port', innerDefaults),
-  ssh: key(ssh.prefault({}), 'login on the other site, for `switchover` and `standby-release`', innerDefaults),
-  failback: key(failback.prefault({}), 'the return of the primary’s role to the first site', innerDefaults),
-  witnesses: key(witnesses.optional(), 'the hosts that vote on the lease', 'no witnesses'),
+  first: key(siteSection, 'the site that normally runs the primary'),
+  second: key(siteSection, 'the site that normally runs the standby'),
+  database: key(databaseSection, 'how the sites log in to PostgreSQL'),
+  postgres: key(postgresSection, 'the PostgreSQL installation, which must be the same on both sites'),
+  failover: key(failoverSection.prefault({}), 'when the second site is promoted', sectionDefaultsText),
+  archive: key(archiveSection.optional(), 'the first site’s WAL archive', 'no archive'),
+  gate: key(gateSection.prefault({}), 'the packet filter for PostgreSQL’s port', sectionDefaultsText),
+  ssh: key(
+    sshSection.prefault({}),
+    'login on the other site, for `switchover` and `standby-release`',
+    sectionDefaultsText,
+  ),
+  failback: key(
+    failbackSection.prefault({}),
+    'the return of the primary’s role to the first site',
+    sectionDefaultsText,
+  ),
+  witnesses: key(witnessesSection.optional(), 'the hosts that vote on the lease', 'no witnesses'),
 });
 
 /** The content of a valid global.yaml, with the defaults of missing keys. */

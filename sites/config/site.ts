@@ -11,6 +11,7 @@ import type { LogLine } from '../rules/facts.ts';
 import { findOtherSite, siteNames, type SiteName } from './site-name.ts';
 import type { PairSpec } from './schema.ts';
 
+/** What a command needs to act on this host as one of the two sites: the configuration, the site's name, the service user and a log. */
 export type Site = {
   readonly spec: PairSpec;
   readonly secret: string | undefined;
@@ -22,6 +23,7 @@ export type Site = {
   readonly lock?: string;
 };
 
+/** The configuration as read on one host of the pair. `site` is undefined on a host that is no site, such as a witness. */
 export type PairHost = {
   readonly spec: PairSpec;
   readonly secret: string | undefined;
@@ -68,6 +70,7 @@ export async function findServiceUser(spec: PairSpec, exec: Exec): Promise<User>
   return user;
 }
 
+/** Returns the host name and the address of the other site. */
 export function getOtherHost({ spec, site }: Pick<Site, 'spec' | 'site'>): PairSpec['first'] {
   return spec[findOtherSite(site)];
 }

@@ -20,8 +20,8 @@ export function readCaCertificate(file: string, user: User): string | undefined 
 }
 
 /**
- * Returns the TLS options for the health check of the other site. In a pair without witnesses, the check accepts any certificate. In such a
- * pair, failed checks alone promote the second site, so an expired certificate would cause two primaries.
+ * Returns the TLS options for the health check of the other site. In a pair without witnesses, the check accepts any certificate. Without
+ * witnesses, failed checks are enough to promote the second site, so rejecting an expired certificate would cause two primaries.
  */
 export function selectHealthCheckTls(
   { database: { ca }, witnesses }: PairSpec,

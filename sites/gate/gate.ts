@@ -6,7 +6,7 @@ import {
   buildGateRuleset,
   listGateArgv,
   nftArgv,
-  buildGateOpening,
+  buildOpenGateInput,
   parseGateState,
   type GateRules,
   type GateState,
@@ -18,7 +18,7 @@ import { getOtherHost, type Site } from '../config/site.ts';
 
 const nftTimeoutMs = 5000;
 
-/** Returns the gate's port, and the address that is always allowed to connect: that of the other site, for replication and checks. */
+/** Returns the gate's port and the other site's address. The gate always admits that address, for replication and health checks. */
 export function buildGateRules(site: Pick<Site, 'spec' | 'site'>): GateRules {
   return { port: site.spec.postgres.port, always: [getOtherHost(site).address] };
 }
@@ -27,7 +27,7 @@ export async function readGateState(exec: Exec, port: number): Promise<GateState
   return parseGateState(await exec({ argv: listGateArgv, timeoutMs: nftTimeoutMs }), port);
 }
 
-async function changeGate(
+async function changeAndVerifyGate(
   { exec, spec }: Pick<Site, 'exec' | 'spec'>,
   input: string,
   expected: GateState,
@@ -41,8 +41,8 @@ async function changeGate(
 }
 
 /**
- * Writes the gate's state to a file for `cfha serve`. Callers must record `open` after the gate has opened, and `closed` before the gate
- * closes.
+ * Writes the gate's state to a file for `cfha serve`. Callers must record `open` only after opening the gate, and `closed` before closing
+ * it, so that the file never shows a closed gate as open.
  */
 function writeGateRecord(gate: GateRecord): void {
   makeDirectory(dirname(gateRecordFile), { uid: 0, gid: 0, mode: 0o755 });
@@ -52,18 +52,18 @@ const recordClosedGate = (): void => writeGateRecord({ open: false, untilMs: nul
 
 /** Creates the gate in closed state. An existing gate is replaced in the same nftables transaction. */
 export async function createGate(site: Pick<Site, 'exec' | 'spec' | 'site'>): Promise<void> {
-  await changeGate(site, buildGateRuleset(buildGateRules(site)), 'closed');
+  await changeAndVerifyGate(site, buildGateRuleset(buildGateRules(site)), 'closed');
   recordClosedGate();
 }
 
 export async function closeGate(site: Pick<Site, 'exec' | 'spec'>): Promise<void> {
   recordClosedGate();
-  await changeGate(site, closeGateInput, 'closed');
+  await changeAndVerifyGate(site, closeGateInput, 'closed');
 }
 
 /**
- * Opens the gate. With `until`, the gate closes by itself at `until.untilMs` (monotonic clock, ms). Returns false if less than 50 ms are
- * left, or if nft failed or was too slow.
+ * Opens the gate. With `until`, the gate closes by itself at `until.untilMs` (monotonic clock, ms). Returns false if that time is less than
+ * 50 ms away, or if nft failed or was too slow.
  */
 export async function openGate(
   { exec, spec }: Pick<Site, 'exec' | 'spec'>,
@@ -71,13 +71,13 @@ export async function openGate(
 ): Promise<boolean> {
   const { port } = spec.postgres;
   if (until === undefined) {
-    await changeGate({ exec, spec }, buildGateOpening(port), 'open');
+    await changeAndVerifyGate({ exec, spec }, buildOpenGateInput(port), 'open');
     writeGateRecord({ open: true, untilMs: null });
     return true;
   }
   const forMs = until.untilMs - until.now();
   if (forMs < 50) return false;
-  const { code } = await exec({ argv: nftArgv, input: buildGateOpening(port, forMs), timeoutMs: nftTimeoutMs });
+  const { code } = await exec({ argv: nftArgv, input: buildOpenGateInput(port, forMs), timeoutMs: nftTimeoutMs });
   // The timeout after which the kernel closes the gate starts only when nft runs. After a slow nft call the gate could stay open beyond the
   // lease, so the gate is closed again.
   if (code === 0 && until.now() <= until.untilMs - forMs + forMs / 6) {
@@ -89,6 +89,6 @@ export async function openGate(
 }
 
 /** Resets all client connections to PostgreSQL, so that clients notice at once that they must connect again. */
-export async function resetConnections({ exec, ...site }: Pick<Site, 'exec' | 'spec' | 'site'>): Promise<void> {
+export async function resetClientConnections({ exec, ...site }: Pick<Site, 'exec' | 'spec' | 'site'>): Promise<void> {
   await exec({ argv: endConnectionsArgv(buildGateRules(site)), timeoutMs: nftTimeoutMs });
 }

@@ -5,6 +5,7 @@ import { buildPortOpening } from '../../lib/host/network/firewall-openers.ts';
 import type { LogLine } from '../rules/facts.ts';
 import type { PairSpec } from '../config/schema.ts';
 
+/** The time limit for one call of iptables or firewall-cmd. */
 const timeoutMs = 20_000;
 
 /** Opens PostgreSQL's port in the host's firewall. Returns a log line about the change or its failure; undefined if the port was open. */

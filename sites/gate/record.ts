@@ -1,4 +1,5 @@
-// The file from which the health endpoint reads the gate's state. Only root can read the nftables rules themselves.
+// The file from which the health endpoint reads the gate's state. The endpoint does not run as root, so it cannot read the nftables rules
+// directly.
 import { parseJson } from '../../lib/json.ts';
 
 /** The file with the gate's state. Every user can read the file. A reboot removes both the file and the gate. */

@@ -3,7 +3,7 @@ import type { Server, Socket } from 'node:net';
 
 export type ConnectionLimits = {
   readonly total: number;
-  /** The most connections from one address: `ofPair` if the address belongs to a site, `ofOther` for any other address. */
+  /** The maximum number of connections from one address: `ofPair` if the address belongs to a site, `ofOther` for any other address. */
   readonly ofPair: number;
   readonly ofOther: number;
   /** Time after which a connection is closed, in ms. */
@@ -20,8 +20,8 @@ type OpenConnection = {
 };
 
 /**
- * Calls `handle` for each accepted connection. `handle` must call `busy` after receiving a request, so that the connection is no longer
- * closed as idle. `pair`: the addresses of the sites.
+ * Calls `handle` for each accepted connection. `handle` must call `busy` after receiving a request, so that the connection is not closed to
+ * make room for a new connection. `pair`: the addresses of the sites.
  */
 export function limitConnections(
   server: Server,

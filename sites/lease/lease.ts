@@ -6,16 +6,16 @@ import { monotonicMs } from '../../lib/host/clock.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { askVoter } from './voter-client.ts';
 import { deriveVoterKey, parseWitnessAddress } from './voter-keys.ts';
-import type { LeaseRequest, FalseWitnessLimit, VoterAnswer, VoterReports } from './voter.ts';
+import type { LeaseRequest, LyingWitnessLimit, VoterAnswer, VoterReports } from './voter.ts';
 import { getOtherHost, type Site } from '../config/site.ts';
 import {
-  getDefaultFalseWitnessLimit,
-  holderLeaseMs,
+  getDefaultLyingWitnessLimit,
+  calculateHolderLeaseMs,
   isAcquisitionGranted,
   isRenewalGranted,
-  leaseDurationMs,
-  requestLifetimeMs,
-  requestTimeoutMs,
+  calculateLeaseMs,
+  calculateRequestLifetimeMs,
+  calculateRequestTimeoutMs,
   type Votes,
 } from './majority.ts';
 
@@ -65,7 +65,7 @@ async function askVoterAndLogProblem(
     loggedProblems.set(host, problem);
     site.log(['ERROR', `${host} ${problem}`]);
   };
-  const answer = await askVoter({ host, port, key, onProblem }, request, requestTimeoutMs(request.leaseMs));
+  const answer = await askVoter({ host, port, key, onProblem }, request, calculateRequestTimeoutMs(request.leaseMs));
   if (answer !== undefined) loggedProblems.delete(host);
   return answer;
 }
@@ -81,7 +81,7 @@ async function askVoters(
 ): Promise<VoterAnswers | undefined> {
   const { witnesses } = site.spec;
   if (witnesses === undefined || site.secret === undefined) return undefined;
-  const leaseMs = leaseDurationMs(site.spec.failover);
+  const leaseMs = calculateLeaseMs(site.spec.failover);
   const request: LeaseRequest = { site: site.site, leaseMs, attempt: '', ...operation };
   const ask = (host: string) => askVoterAndLogProblem(site, { host, port: witnesses.port }, request);
   const hosts = [site.spec[site.site].address, getOtherHost(site).address, ...witnesses.hosts];
@@ -90,13 +90,13 @@ async function askVoters(
   );
 }
 
-export async function readVoters(site: Site): Promise<VoterReports | undefined> {
+export async function fetchVoterReports(site: Site): Promise<VoterReports | undefined> {
   const answers = await askVoters(site, { operation: 'read', epoch: 0 });
-  return answers && { ...answers, lying: selectFalseWitnessLimit(site) };
+  return answers && { ...answers, lying: selectLyingWitnessLimit(site) };
 }
 
-function selectFalseWitnessLimit({ spec: { witnesses } }: Site): FalseWitnessLimit {
-  return witnesses?.lying ?? getDefaultFalseWitnessLimit(witnesses?.hosts.length ?? 0);
+function selectLyingWitnessLimit({ spec: { witnesses } }: Site): LyingWitnessLimit {
+  return witnesses?.lying ?? getDefaultLyingWitnessLimit(witnesses?.hosts.length ?? 0);
 }
 
 function convertAnswersToVotes({ own, other, witnesses }: VoterAnswers): Votes {
@@ -109,7 +109,7 @@ export async function renewLease(site: Site, epoch: number): Promise<number | un
   const askedMs = monotonicMs();
   const answers = await askVoters(site, { operation: 'renew', epoch }, isRenewalGranted);
   if (answers === undefined || !isRenewalGranted(convertAnswersToVotes(answers))) return undefined;
-  return askedMs + holderLeaseMs(leaseDurationMs(site.spec.failover));
+  return askedMs + calculateHolderLeaseMs(calculateLeaseMs(site.spec.failover));
 }
 
 /**
@@ -118,7 +118,7 @@ export async function renewLease(site: Site, epoch: number): Promise<number | un
  */
 export async function acquireLease(site: Site, epoch: number): Promise<boolean> {
   const attempt = randomBytes(8).toString('hex');
-  const enough = (votes: Votes): boolean => isAcquisitionGranted(votes, selectFalseWitnessLimit(site));
+  const enough = (votes: Votes): boolean => isAcquisitionGranted(votes, selectLyingWitnessLimit(site));
   const answers = await askVoters(site, { operation: 'acquire', epoch, attempt }, enough);
   if (answers === undefined || enough(convertAnswersToVotes(answers))) return true;
   await askVoters(site, { operation: 'cancel', epoch, attempt });
@@ -141,7 +141,7 @@ export async function releaseLease(site: Site, epoch: number): Promise<void> {
   const askedMs = monotonicMs();
   const answers = await askVoters(site, { operation: 'release', epoch });
   if (answers === undefined || [answers.own, answers.other, ...answers.witnesses].every(Boolean)) return;
-  // A slow voter may accept the release late, and so end a lease that this site renews later. So this site waits until the release request
-  // is too old for any voter to accept.
-  await sleep(askedMs + requestLifetimeMs(leaseDurationMs(site.spec.failover)) - monotonicMs());
+  // A voter that has not answered might still process the release, and thus end a lease that this site has renewed in the meantime. So this
+  // site waits until the release request is too old for any voter to accept.
+  await sleep(askedMs + calculateRequestLifetimeMs(calculateLeaseMs(site.spec.failover)) - monotonicMs());
 }

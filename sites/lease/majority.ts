@@ -6,7 +6,7 @@
 // renewed lease expires.
 import type { SiteName } from '../config/site-name.ts';
 import type { Facts } from '../rules/facts.ts';
-import type { FalseWitnessLimit, VoterReport, VoterReports } from './voter.ts';
+import type { LyingWitnessLimit, VoterReport, VoterReports } from './voter.ts';
 
 /** Whether each voter has granted a request: the site's own voter, the other site's, and those of the witnesses. */
 export type Votes = { readonly own: boolean; readonly other: boolean; readonly witnesses: readonly boolean[] };
@@ -21,33 +21,33 @@ export function isRenewalGranted({ other, witnesses }: Votes): boolean {
   return other || isMajority(countTrue(witnesses), witnesses.length);
 }
 
-export function isAcquisitionGranted({ own, witnesses }: Votes, lying: FalseWitnessLimit): boolean {
+export function isAcquisitionGranted({ own, witnesses }: Votes, lying: LyingWitnessLimit): boolean {
   return own && countTrue(witnesses) >= countWitnessesNeeded(witnesses.length, lying);
 }
 
 /** Returns how many witnesses must grant a new epoch: a majority, and one more if a witness may give false answers (`lying: 1`). */
-export function countWitnessesNeeded(total: number, lying: FalseWitnessLimit): number {
+export function countWitnessesNeeded(total: number, lying: LyingWitnessLimit): number {
   return Math.min(total, Math.floor(total / 2) + 1 + lying);
 }
 
 /**
  * Returns the default of `witnesses.lying`, the number of tolerated witnesses with false answers: 1 with five or more witnesses, else 0.
  */
-export function getDefaultFalseWitnessLimit(total: number): FalseWitnessLimit {
+export function getDefaultLyingWitnessLimit(total: number): LyingWitnessLimit {
   return total >= 5 ? 1 : 0;
 }
 
 /** Whether enough witnesses answer for a site to acquire a new epoch. */
-export function canAcquireEpoch({ witnesses, lying }: VoterReports): boolean {
+export function hasEnoughWitnessAnswers({ witnesses, lying }: VoterReports): boolean {
   return witnesses.filter(Boolean).length >= countWitnessesNeeded(witnesses.length, lying);
 }
 
-/** A reported epoch is plausible up to this distance above the confirmed epoch. A voter that reports a higher epoch is ignored. */
+/** A voter's report is ignored if its epoch exceeds the result of `findConfirmedEpoch` by more than this number. */
 const maxEpochGap = 1000;
 
 /**
- * Returns the highest epoch that certainly exists. An epoch is certain if this site was primary or streaming standby in that epoch, or if a
- * majority of the witnesses has reached it.
+ * Returns the highest epoch that certainly exists. An epoch certainly exists if this site was primary or streaming standby in it. The same
+ * is true if a majority of the witnesses reports that epoch or a later one.
  */
 function findConfirmedEpoch(
   { witnesses }: Pick<VoterReports, 'witnesses'>,
@@ -78,13 +78,14 @@ export function calculateNextEpoch({ reports, state }: Pick<Facts, 'reports' | '
 /** Returns after how many ms enough voters would grant this site a new epoch; undefined if too few voters answer. */
 export function calculateEpochWaitMs({ own, witnesses, lying }: VoterReports, site: SiteName): number | undefined {
   const waits = witnesses
-    .flatMap((report) => (report === undefined ? [] : [remainingLeaseMs(report, site)]))
+    .flatMap((report) => (report === undefined ? [] : [getOtherSiteLeaseMs(report, site)]))
     .toSorted((a, b) => a - b);
   const last = waits[countWitnessesNeeded(witnesses.length, lying) - 1];
-  return own === undefined || last === undefined ? undefined : Math.max(remainingLeaseMs(own, site), last);
+  return own === undefined || last === undefined ? undefined : Math.max(getOtherSiteLeaseMs(own, site), last);
 }
 
-function remainingLeaseMs({ holder, waitMs }: VoterReport, site: SiteName): number {
+/** Returns for how many ms the other site's lease still runs at this voter; 0 if `site` is the holder. */
+function getOtherSiteLeaseMs({ holder, waitMs }: VoterReport, site: SiteName): number {
   return holder === site ? 0 : waitMs;
 }
 
@@ -127,35 +128,37 @@ export function findAgreedEpoch({
 
 /**
  * Returns the duration of a lease, in ms. During this time the voters grant no epoch to the other site. The holder uses only three quarters
- * of the duration (`holderLeaseMs`), because the holder's clock may run slower than the voters' clocks.
+ * of the duration (`calculateHolderLeaseMs`), because the holder's clock may run slower than the voters' clocks.
  */
-export function leaseDurationMs({ interval, failures }: { interval: number; failures: number }): number {
+export function calculateLeaseMs({ interval, failures }: { interval: number; failures: number }): number {
   return Math.min(30_000, Math.max(3000, interval * failures * 1000));
 }
 
 /**
- * Returns how long a site waits for a voter's answer, in ms. If one voter does not answer, the lease holder still has time to renew its
- * lease with the other voters.
+ * Returns how long a site waits for a voter's answer, in ms. The timeout is much shorter than the lease, so that waiting for an unreachable
+ * voter does not make the lease expire.
  */
-export function requestTimeoutMs(leaseMs: number): number {
+export function calculateRequestTimeoutMs(leaseMs: number): number {
   return Math.min(1000, leaseMs / 6);
 }
 
 /**
- * Whether a request arrives so late that the voter must refuse it. `sinceMs`: time since the voter sent its nonce. A late release could
- * end a lease that the site has renewed meanwhile.
+ * Whether a request arrives so late that the voter must refuse it. `sinceMs`: time since the voter sent its nonce. A delayed `release`
+ * request could otherwise end a lease that the site has renewed meanwhile.
  */
 export function isStaleRequest(sinceMs: number, leaseMs: number): boolean {
-  return sinceMs > requestTimeoutMs(leaseMs);
+  return sinceMs > calculateRequestTimeoutMs(leaseMs);
 }
 
 /**
- * Returns how long after sending a request a voter may still accept it, in ms. The value covers the time to connect and the time to answer.
+ * Returns the maximum time from when a site starts a request until a voter accepts it, in ms. The value covers the site's own timeout and
+ * the delay that `isStaleRequest` tolerates.
  */
-export function requestLifetimeMs(leaseMs: number): number {
-  return requestTimeoutMs(leaseMs) * 2.4;
+export function calculateRequestLifetimeMs(leaseMs: number): number {
+  return calculateRequestTimeoutMs(leaseMs) * 2.4;
 }
 
-export function holderLeaseMs(leaseMs: number): number {
+/** Returns for how many ms the holder keeps its gate open after a renewal: three quarters of the lease, as a margin for clock drift. */
+export function calculateHolderLeaseMs(leaseMs: number): number {
   return leaseMs * 0.75;
 }

@@ -9,8 +9,9 @@ import { siteNames, type SiteName } from '../config/site-name.ts';
 import type { LeaseRequest, VoterAnswer, VoterRecord } from './voter.ts';
 
 /**
- * Maps the names of the operations in protocol version 2 to their names in the code. Voters of other releases and the records on disk use
- * the protocol's names, including `held` for `renewed`. Only this file translates the names.
+ * Maps the names of the operations in protocol version 2 to their names in the code. The protocol's names must not change, because other
+ * releases of cfha use them. Likewise, messages and records on disk use `held` for the field `renewed`. Only this file translates the
+ * names.
  */
 const operationsByWireName = {
   look: 'read',
@@ -25,7 +26,7 @@ const wireOperations = Object.keys(operationsByWireName) as WireOperation[];
 
 const siteSchema = z.enum(['first', 'second']);
 const epochSchema = z.number().int().min(0).max(1e12);
-const msSchema = z.number().min(0).max(3_600_000);
+const durationMsSchema = z.number().min(0).max(3_600_000);
 const nonceSchema = z.string().regex(/^[0-9a-f]{32}$/);
 
 const requestSchema = z
@@ -34,7 +35,7 @@ const requestSchema = z
     site: siteSchema,
     epoch: epochSchema,
     attempt: z.string().max(64),
-    leaseMs: msSchema,
+    leaseMs: durationMsSchema,
   })
   .transform(({ what, ...rest }) => ({ ...rest, operation: operationsByWireName[what] }));
 const signedRequestSchema = z.strictObject({ nonce: nonceSchema, request: requestSchema });
@@ -44,16 +45,16 @@ export const voterAnswerSchema = z
     epoch: epochSchema,
     holder: siteSchema.optional(),
     held: z.boolean(),
-    waitMs: msSchema,
+    waitMs: durationMsSchema,
   })
   .transform(({ held, ...rest }) => ({ ...rest, renewed: held }));
-const recordSchema = z
+const voterRecordSchema = z
   .object({
     epoch: epochSchema,
     holder: siteSchema.optional(),
     attempt: z.string(),
     held: z.boolean().default(false),
-    leaseMs: msSchema,
+    leaseMs: durationMsSchema,
   })
   .transform(({ held, holder, ...rest }) => ({ ...rest, holder, renewed: held }));
 
@@ -74,7 +75,7 @@ export function formatVoterRecord({ epoch, holder, attempt, renewed, leaseMs }: 
 
 /** Parses the text of a voter's file. Returns undefined if the file is damaged. */
 export function parseVoterRecord(text: string): VoterRecord | undefined {
-  return recordSchema.safeParse(parseJson(text)).data;
+  return voterRecordSchema.safeParse(parseJson(text)).data;
 }
 
 const signedLineSchema = z.strictObject({ body: z.string().max(1000), seal: z.string().regex(/^[0-9a-f]{64}$/) });
@@ -132,7 +133,8 @@ export function formatGreeting(nonce: string): string {
 }
 
 /**
- * Parses a voter's first line. Returns the voter's nonce, or why this site cannot use the voter. Protocol version 1 sent only the nonce.
+ * Parses a voter's first line. Returns the voter's nonce, or why this site cannot use the voter. A line with only a nonce comes from a
+ * voter with protocol version 1.
  */
 export function parseGreeting(line: string): { readonly nonce: string } | { readonly because: string } {
   const [, version, nonce] = /^(?:cfha-pair (\d{1,3}) )?([0-9a-f]{32})$/.exec(line) ?? [];

@@ -16,13 +16,13 @@ export type VoterTarget = {
   /** The voter's address in global.yaml. */
   readonly host: string;
   readonly port: number;
-  /** The key that signs the messages of this voter. */
+  /** The key from which the HMAC keys for this voter's requests and answers are derived. */
   readonly key: Buffer;
   /** Called with the reason if the voter was reached but gave no valid answer. */
   readonly onProblem?: (problem: string) => void;
 };
 
-type VoterLine = { readonly nonce: string } | { readonly answer: VoterAnswer } | { readonly because: string };
+type ParsedVoterLine = { readonly nonce: string } | { readonly answer: VoterAnswer } | { readonly because: string };
 
 /** Sends a request to a voter. Returns undefined if the voter does not answer in time, or if the answer has no valid HMAC. */
 export function askVoter(
@@ -43,7 +43,7 @@ export function askVoter(
     };
     const timer = setTimeout(() => end(undefined), timeoutMs);
     const receive = (line: string): void => {
-      const read: VoterLine =
+      const read: ParsedVoterLine =
         voterNonce === undefined
           ? parseGreeting(line)
           : parseVoterAnswer(line, { ...hmacInputs, direction: 'answer', nonce: `${ownNonce} ${voterNonce}` }, request);
@@ -66,7 +66,7 @@ export function askVoter(
   });
 }
 
-function parseVoterAnswer(line: string, hmacInputs: HmacInputs, request: LeaseRequest): VoterLine {
+function parseVoterAnswer(line: string, hmacInputs: HmacInputs, request: LeaseRequest): ParsedVoterLine {
   const answer = voterAnswerSchema.safeParse(verifyLine(hmacInputs, line));
   if (!answer.success)
     return { because: 'answers with an invalid signature: check witnesses.secret.file on that host and on this host' };
@@ -76,7 +76,10 @@ function parseVoterAnswer(line: string, hmacInputs: HmacInputs, request: LeaseRe
   };
 }
 
-/** Whether an answer names the requested epoch and site. A grant of another epoch does not count. */
+/**
+ * Whether an answer names the requested epoch and site. If a voter grants a different epoch than the requested one, the site treats the
+ * answer as a refusal.
+ */
 function matchesRequest(
   { operation, epoch, site }: LeaseRequest,
   answer: Pick<VoterAnswer, 'epoch' | 'holder'>,

@@ -7,9 +7,9 @@ import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { limitConnections } from './connections.ts';
 import { deriveVoterKey, parseWitnessAddress } from './voter-keys.ts';
 import {
-  answerRequest,
+  decideLeaseRequest,
   emptyVoterRecord,
-  restartVoter,
+  buildRestartedVoter,
   type LeaseRequest,
   type Voter,
   type VoterAnswer,
@@ -29,7 +29,7 @@ import {
 
 export type VoterOptions = {
   readonly file: string;
-  /** This voter's address in global.yaml. The voter listens only there. */
+  /** This voter's address in global.yaml. The voter listens only on this address. */
   readonly address: string;
   readonly port: number;
   /** On a site: the secret that both sites share. On a witness: its own secret. */
@@ -39,7 +39,7 @@ export type VoterOptions = {
   readonly log: (text: string) => void;
 };
 
-type VoterService = VoterOptions & {
+type VoterServiceState = VoterOptions & {
   readonly key: Buffer;
   voter: Voter;
   /** When a rejected request was last logged, by the sender's address (monotonic clock, ms). */
@@ -65,10 +65,10 @@ export function writeVoterRecord(file: string, record: VoterRecord): void {
 }
 
 /**
- * Creates the record of a new voter. The voter grants nothing during its first `leaseMs`, because a voter that it replaces may have granted
- * a lease.
+ * Creates the record of a new voter. The new voter grants no lease during its first `leaseMs` milliseconds, because its predecessor may
+ * have granted a lease that is still valid.
  */
-export function createVoterRecord(file: string, leaseMs: number): void {
+export function writeInitialVoterRecord(file: string, leaseMs: number): void {
   writeVoterRecord(file, { ...emptyVoterRecord, leaseMs });
 }
 
@@ -82,8 +82,8 @@ export function serveVoter(options: VoterOptions, record: VoterRecord): Promise<
         `the secret belongs to the witness ${parseWitnessAddress(secret) ?? ''}, and this voter is ${address}: run cfha sites witness-secret ${address} on a site, and put the output into witnesses.secret.file here`,
       ),
     );
-  const voter = restartVoter(record, monotonicMs());
-  const service: VoterService = { ...options, key, voter, rejectedAtMs: new Map() };
+  const voter = buildRestartedVoter(record, monotonicMs());
+  const service: VoterServiceState = { ...options, key, voter, rejectedAtMs: new Map() };
   const server = createServer();
   const pair = [ports.first.host, ports.second.host];
   limitConnections(server, { pair }, (socket, busy) => handleConnection(socket, service, busy));
@@ -93,7 +93,7 @@ export function serveVoter(options: VoterOptions, record: VoterRecord): Promise<
   });
 }
 
-function handleConnection(socket: Socket, service: VoterService, busy: () => void): void {
+function handleConnection(socket: Socket, service: VoterServiceState, busy: () => void): void {
   const challenge: Challenge = { nonce: randomBytes(16).toString('hex'), sentMs: monotonicMs() };
   let text = '';
   const receive = (more: string): void => {
@@ -120,7 +120,7 @@ const rejectionLogIntervalMs = 60_000;
 const maxLoggedAddresses = 1000;
 
 /** Closes the connection of an invalid request. Logs such a request at most once a minute for each address. */
-function rejectRequest(socket: Socket, { rejectedAtMs, log }: VoterService): void {
+function rejectRequest(socket: Socket, { rejectedAtMs, log }: VoterServiceState): void {
   const address = socket.remoteAddress ?? '';
   socket.destroy();
   if (monotonicMs() - (rejectedAtMs.get(address) ?? -Infinity) < rejectionLogIntervalMs) return;
@@ -134,7 +134,7 @@ function rejectRequest(socket: Socket, { rejectedAtMs, log }: VoterService): voi
 async function answerRequestLine(
   line: string,
   challenge: Challenge,
-  service: VoterService,
+  service: VoterServiceState,
 ): Promise<string | undefined> {
   const { key, address: voter } = service;
   const verified = verifyRequest({ key, voter, nonce: challenge.nonce }, line);
@@ -149,9 +149,9 @@ async function answerRequestLine(
 }
 
 /** Grants or refuses a request. Writes a changed record to the disk before returning the answer. */
-function decideAndRecordRequest(request: LeaseRequest, service: VoterService): VoterAnswer {
+function decideAndRecordRequest(request: LeaseRequest, service: VoterServiceState): VoterAnswer {
   const { record } = service.voter;
-  const { voter, answer } = answerRequest(service.voter, request, monotonicMs());
+  const { voter, answer } = decideLeaseRequest(service.voter, request, monotonicMs());
   if (voter.record !== record && JSON.stringify(voter.record) !== JSON.stringify(record)) {
     writeVoterRecord(service.file, voter.record);
     service.log(`epoch ${voter.record.epoch}: ${voter.record.holder ?? 'nobody'} (was ${record.epoch})`);

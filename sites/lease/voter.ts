@@ -6,7 +6,7 @@ import type { SiteName } from '../config/site-name.ts';
 export type VoterRecord = {
   readonly epoch: number;
   readonly holder: SiteName | undefined;
-  /** Identifies the request that acquired the epoch. Only a cancel request with the same value can undo the acquisition. */
+  /** Identifies the request that acquired the epoch. Only a cancel request with the same `attempt` can undo the acquisition. */
   readonly attempt: string;
   /** Whether the holder has renewed its lease. If false, the holder may have requested the epoch and never used it. */
   readonly renewed: boolean;
@@ -16,6 +16,7 @@ export type VoterRecord = {
 
 export const emptyVoterRecord: VoterRecord = { epoch: 0, holder: undefined, attempt: '', renewed: false, leaseMs: 0 };
 
+/** A voter's state in memory: its record on disk, and the expiry of the current lease. */
 export type Voter = {
   readonly record: VoterRecord;
   /**
@@ -53,15 +54,15 @@ export type VoterReports = {
   readonly own: VoterReport | undefined;
   readonly other: VoterReport | undefined;
   readonly witnesses: readonly (VoterReport | undefined)[];
-  readonly lying: FalseWitnessLimit;
+  readonly lying: LyingWitnessLimit;
 };
 
 /** How many witnesses can give false answers without causing both gates to be open at the same time. */
-export type FalseWitnessLimit = 0 | 1;
+export type LyingWitnessLimit = 0 | 1;
 
 /**
- * A voter refuses an epoch that exceeds its recorded epoch by more than this number. A site that works correctly requests the highest known
- * epoch plus one.
+ * A voter refuses an epoch that exceeds its recorded epoch by more than this number. Such a gap is implausible, because a correct site
+ * requests only the highest known epoch plus one.
  */
 const maxEpochGap = 1_000_000;
 
@@ -74,11 +75,12 @@ function isPlausibleEpoch({ epoch }: VoterRecord, requested: number): boolean {
  * Returns the state of a voter after a restart. The voter assumes that its last granted lease starts again now, because the holder may
  * still use that lease.
  */
-export function restartVoter(record: VoterRecord, nowMs: number): Voter {
+export function buildRestartedVoter(record: VoterRecord, nowMs: number): Voter {
   return { record, previous: undefined, leasedUntilMs: nowMs + record.leaseMs };
 }
 
-export function answerRequest(
+/** Grants or refuses a request. Returns the voter's new state and the answer to send. */
+export function decideLeaseRequest(
   voter: Voter,
   request: LeaseRequest,
   nowMs: number,
@@ -126,6 +128,7 @@ function canAcquire(voter: Voter, request: LeaseRequest, nowMs: number): boolean
   return request.epoch > record.epoch && (record.holder === request.site || nowMs >= leasedUntilMs);
 }
 
+/** Whether the request has the same site, epoch and attempt ID as the acquisition that the voter has recorded. */
 function isSameAttempt({ record }: Voter, { site, epoch, attempt }: LeaseRequest): boolean {
   return record.epoch === epoch && record.holder === site && record.attempt === attempt;
 }
@@ -133,7 +136,7 @@ function isSameAttempt({ record }: Voter, { site, epoch, attempt }: LeaseRequest
 function grantLease(voter: Voter, { operation, site, epoch, attempt, leaseMs }: LeaseRequest, nowMs: number): Voter {
   const { record, previous } = voter;
   const isRenewal = operation === 'renew';
-  // A request never shortens a lease, because the holder keeps its gate open for the whole duration of an earlier grant.
+  // A new grant never shortens the current lease, because the holder may keep its gate open for as long as the earlier grant allows.
   const leasedUntilMs = Math.max(nowMs + leaseMs, record.holder === site ? voter.leasedUntilMs : 0);
   if (record.epoch === epoch && record.holder === site) {
     const longest = Math.max(record.leaseMs, leaseMs);

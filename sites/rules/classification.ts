@@ -44,7 +44,7 @@ function findPrimarySituation(facts: Facts): Situation {
   if (isOtherPrimaryPromotedLater(facts)) return 'later timeline there';
   if (reports === undefined) return 'primary without witnesses';
   if (isSupersededByOtherSite(facts)) return 'later epoch there';
-  // The voters have granted the epoch, and the site runs as the primary already, but it has not saved the epoch yet.
+  // This primary was interrupted after the voters had granted its requested epoch, and before it saved that epoch.
   if (state.requested > state.epoch && isRequestedEpochGranted(facts, reports)) return 'epoch granted';
   return state.epoch === 0 && isFirstEpochFree(facts, reports) ? 'first epoch' : 'primary';
 }
@@ -61,7 +61,8 @@ function findStandbySituation(facts: Facts): Situation {
   const { site, other, state, limit, reports } = facts;
   if (reports !== undefined && isRequestedEpochGranted(facts, reports)) return 'promotion interrupted';
   if (other.answers) return other.inRecovery ? 'two standbys' : 'standby';
-  // Failed checks promote only the second site, as in the reference architecture. Only an administrator promotes the first site.
+  // Only the second site is promoted automatically after failed checks, as in the reference architecture. Only an administrator promotes
+  // the first site.
   if (site === 'first' || state.failures + 1 < limit) return 'failed check';
   if (reports === undefined) return 'limit without witnesses';
   return findSituationAtFailureLimit(facts, reports);

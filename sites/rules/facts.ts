@@ -5,6 +5,7 @@ import type { VoterReports } from '../lease/voter.ts';
 /** The state of PostgreSQL on a site. `hung`: the postmaster runs, but does not answer. */
 export type ServerState = 'stopped' | 'starting' | 'standby' | 'primary' | 'hung';
 
+/** The result of a check of the other site's PostgreSQL: its role and WAL position, or why it did not answer. */
 export type OtherServer =
   | {
       readonly answers: true;
@@ -29,6 +30,7 @@ export type SiteState = {
 
 export type GateStatus = 'open' | 'closed' | 'absent';
 
+/** Everything that a site reads before it decides: PostgreSQL on both sites, the saved state, the voters' reports and the gate. */
 export type Facts = {
   readonly site: SiteName;
   /** The host names of both sites, for log lines. */
@@ -45,6 +47,7 @@ export type Facts = {
   /** The voters' reports; undefined if the pair has no witnesses. */
   readonly reports: VoterReports | undefined;
   readonly gate: GateStatus;
+  /** `failover.failures`: the number of consecutive failed checks after which the second site is promoted. */
   readonly limit: number;
   readonly passfile: 'private' | 'missing' | 'open to others';
 };
@@ -70,6 +73,7 @@ export type Step =
 export type LogLevel = 'DEBUG' | 'INFO' | 'WARNING' | 'ERROR';
 export type LogLine = readonly [level: LogLevel, text: string];
 
+/** The result of a rule: the steps to take, the lines to log, and the exit code of a job. */
 export type Decision = { readonly exit: 0 | 1; readonly steps: readonly Step[]; readonly log: readonly LogLine[] };
 
 export function createDecision(line: LogLine, ...steps: readonly Step[]): Decision {

@@ -13,27 +13,28 @@ export type HostFileOptions = {
   readonly service: string;
   readonly hasWitnesses: boolean;
   /**
-   * Whether the second site runs `check-promote` from cron instead of running the watch. The first site always runs the watch, because only
-   * the watch opens that site's gate.
+   * Whether the second site runs `check-promote` from cron instead of running the watch. The first site runs the watch regardless of this
+   * option, because nothing else opens that site's gate.
    */
   readonly cron: boolean;
 };
 
+/** A file that `cfha sites install` writes. `enable`: the name of the systemd unit to enable, if any. */
 export type HostFile = { readonly path: string; readonly text: string; readonly enable?: string };
 
-const fileHead = '# Written by cfha global install.\n';
-const createUnitFile = (name: string, text: string): HostFile => ({
+const generatedFileHeader = '# Written by cfha global install.\n';
+const buildUnitFile = (name: string, text: string): HostFile => ({
   path: `/etc/systemd/system/${name}`,
-  text: fileHead + text,
+  text: generatedFileHeader + text,
   enable: name,
 });
 
-export const gateUnit = 'cfha-global-gate.service';
+export const gateUnitName = 'cfha-global-gate.service';
 
 /** Returns the unit that creates the closed gate at boot, before the network and PostgreSQL start. */
-const createGateUnit = ({ cfha, service }: HostFileOptions): HostFile =>
-  createUnitFile(
-    gateUnit,
+const buildGateUnit = ({ cfha, service }: HostFileOptions): HostFile =>
+  buildUnitFile(
+    gateUnitName,
     `[Unit]
 Description=The gate before PostgreSQL's port, closed
 Wants=network-pre.target
@@ -51,9 +52,9 @@ RequiredBy=${service}.service
 `,
   );
 
-type ServiceUnitText = Readonly<{ what: string; command: string; sandbox: string; after?: string; more?: string }>;
+type ServiceUnitOptions = Readonly<{ what: string; command: string; sandbox: string; after?: string; more?: string }>;
 
-const formatServiceUnit = ({ what, command, sandbox, after = '', more = '' }: ServiceUnitText): string => `[Unit]
+const formatServiceUnit = ({ what, command, sandbox, after = '', more = '' }: ServiceUnitOptions): string => `[Unit]
 Description=${what}
 Wants=network-online.target
 After=network-online.target${after}
@@ -69,8 +70,8 @@ ${sandbox}${more}
 WantedBy=multi-user.target
 `;
 
-const createVoterUnit = ({ cfha }: HostFileOptions): HostFile =>
-  createUnitFile(
+const buildVoterUnit = ({ cfha }: HostFileOptions): HostFile =>
+  buildUnitFile(
     'cfha-global-keeper.service',
     formatServiceUnit({
       what: 'A witness of the pair of sites',
@@ -86,8 +87,8 @@ WatchdogSec=60
 NotifyAccess=all
 `;
 
-const createWatchUnit = ({ cfha }: HostFileOptions): HostFile =>
-  createUnitFile(
+const buildWatchUnit = ({ cfha }: HostFileOptions): HostFile =>
+  buildUnitFile(
     'cfha-global-watch.service',
     formatServiceUnit({
       what: 'The pair of sites: watches both',
@@ -98,8 +99,8 @@ const createWatchUnit = ({ cfha }: HostFileOptions): HostFile =>
     }),
   );
 
-const createBootJobUnit = ({ cfha }: HostFileOptions, job: 'check-start' | 'check-access'): HostFile =>
-  createUnitFile(
+const buildBootJobUnit = ({ cfha }: HostFileOptions, job: 'check-start' | 'check-access'): HostFile =>
+  buildUnitFile(
     `cfha-global-${job}.service`,
     `[Unit]
 Description=The pair of sites: ${job} at boot
@@ -117,12 +118,12 @@ WantedBy=multi-user.target
 `,
   );
 
-const createPruneUnits = ({ cfha }: HostFileOptions): readonly HostFile[] => [
+const buildPruneUnits = ({ cfha }: HostFileOptions): readonly HostFile[] => [
   {
     path: '/etc/systemd/system/cfha-global-prune.service',
-    text: `${fileHead}[Unit]\nDescription=Old files of the WAL archive\n\n[Service]\nType=oneshot\nExecStart=${cfha} global prune\n${buildAdministrativeSandbox()}`,
+    text: `${generatedFileHeader}[Unit]\nDescription=Old files of the WAL archive\n\n[Service]\nType=oneshot\nExecStart=${cfha} global prune\n${buildAdministrativeSandbox()}`,
   },
-  createUnitFile(
+  buildUnitFile(
     'cfha-global-prune.timer',
     '[Unit]\nDescription=Old files of the WAL archive, daily\n\n[Timer]\nOnCalendar=daily\nPersistent=true\n\n[Install]\nWantedBy=timers.target\n',
   ),
@@ -130,7 +131,7 @@ const createPruneUnits = ({ cfha }: HostFileOptions): readonly HostFile[] => [
 
 const logrotateFile: HostFile = {
   path: '/etc/logrotate.d/cfha-global',
-  text: `${fileHead}/var/log/pgsql-primary-*.log /var/log/pgsql-standby-*.log /var/log/cfha-global*.log {
+  text: `${generatedFileHeader}/var/log/pgsql-primary-*.log /var/log/pgsql-standby-*.log /var/log/cfha-global*.log {
   weekly
   rotate 4
   missingok
@@ -142,14 +143,14 @@ const logrotateFile: HostFile = {
 `,
 };
 
-const createCronFile = ({ cfha }: HostFileOptions): HostFile => ({
+const buildCronFile = ({ cfha }: HostFileOptions): HostFile => ({
   path: '/etc/cron.d/cfha-global',
-  text: `${fileHead}* * * * * root ${cfha} global check-promote >/dev/null 2>&1\n`,
+  text: `${generatedFileHeader}* * * * * root ${cfha} global check-promote >/dev/null 2>&1\n`,
 });
 
-const isPromotedByCron = ({ host, cron: wanted }: HostFileOptions): boolean => wanted && host === 'second';
+const usesCronForPromotionCheck = ({ host, cron: wanted }: HostFileOptions): boolean => wanted && host === 'second';
 
-/** Returns the files that an earlier installation may have written, and that this host does not need with its current role and options. */
+/** Returns the files that this host does not need with its current role and options. An earlier installation may have left such files. */
 export function listObsoleteHostFiles(wanted: HostFileOptions): readonly HostFile[] {
   const now = new Set(listHostFiles(wanted).map(({ path }) => path));
   return listPossibleHostFiles(wanted).filter(({ path }) => !now.has(path));
@@ -160,7 +161,7 @@ export function listPossibleHostFiles({
   cfha,
   service,
 }: Pick<HostFileOptions, 'cfha' | 'service'>): readonly HostFile[] {
-  // A witness has no file that a site lacks, so the files of the two sites are the complete list.
+  // The files of a witness are a subset of a site's files, so listing the two sites is enough.
   const files = (['first', 'second'] as const).flatMap((host) =>
     listHostFiles({ host, cfha, service, hasWitnesses: true, cron: true }),
   );
@@ -169,13 +170,13 @@ export function listPossibleHostFiles({
 
 /** Returns the files that a host with this role needs. */
 export function listHostFiles(wanted: HostFileOptions): readonly HostFile[] {
-  if (wanted.host === 'witness') return [createVoterUnit(wanted), logrotateFile];
+  if (wanted.host === 'witness') return [buildVoterUnit(wanted), logrotateFile];
   return [
-    createGateUnit(wanted),
-    ...(wanted.hasWitnesses ? [createVoterUnit(wanted)] : []),
-    isPromotedByCron(wanted) ? createCronFile(wanted) : createWatchUnit(wanted),
-    createBootJobUnit(wanted, wanted.host === 'first' ? 'check-start' : 'check-access'),
-    ...createPruneUnits(wanted),
+    buildGateUnit(wanted),
+    ...(wanted.hasWitnesses ? [buildVoterUnit(wanted)] : []),
+    usesCronForPromotionCheck(wanted) ? buildCronFile(wanted) : buildWatchUnit(wanted),
+    buildBootJobUnit(wanted, wanted.host === 'first' ? 'check-start' : 'check-access'),
+    ...buildPruneUnits(wanted),
     logrotateFile,
   ];
 }

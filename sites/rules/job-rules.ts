@@ -8,8 +8,11 @@ import { isEpochSuperseded } from '../lease/majority.ts';
 const getOwnHostName = ({ hosts, site }: Facts): string => hosts[site];
 const getOtherHostName = ({ hosts, site }: Facts): string => hosts[findOtherSite(site)];
 
-/** Refuses a job if the password file is missing or readable by other users. libpq ignores a readable file, so every check would fail. */
-function requirePassfile(facts: Facts, passfile: string, rule: (facts: Facts) => Decision): Decision {
+/**
+ * Refuses a job if the password file is missing or readable by other users. libpq ignores a password file that other users can read, so
+ * every check of the other site would fail.
+ */
+function decideIfPassfileUsable(facts: Facts, passfile: string, rule: (facts: Facts) => Decision): Decision {
   if (facts.passfile === 'missing') return createRefusal(['ERROR', `Please create ${passfile}`]);
   if (facts.passfile === 'open to others')
     return createRefusal([
@@ -22,7 +25,7 @@ function requirePassfile(facts: Facts, passfile: string, rule: (facts: Facts) =>
 /** Decides `check-start`, which runs at boot of the first site: whether PostgreSQL starts, and in which role. */
 export function decideCheckStart(facts: Facts, passfile: string): Decision {
   if (facts.site !== 'first') return createRefusal(['INFO', `Not on ${facts.hosts.first}, exiting`]);
-  return requirePassfile(facts, passfile, () => {
+  return decideIfPassfileUsable(facts, passfile, () => {
     if (facts.server !== 'stopped') return createRefusal(['WARNING', 'PostgreSQL is already running locally, exiting']);
     if (facts.startsAs === 'nothing')
       return createRefusal([
@@ -39,8 +42,8 @@ export function decideCheckStart(facts: Facts, passfile: string): Decision {
 function decidePrimaryStart(facts: Facts): Decision {
   const { other, reports, site, state } = facts;
   const runs = other.answers && !other.inRecovery;
-  // With witnesses, an answer of the other site's PostgreSQL alone does not prevent the start. That answer could be forged, and this
-  // site's gate stays closed without a lease.
+  // With witnesses, PostgreSQL may start even if the other site claims to be the primary, because that claim could be forged. The start is
+  // safe: this site's gate stays closed without a lease.
   if (reports === undefined && runs)
     return createDecision(['INFO', `${getOtherHostName(facts)} is running as primary, not starting local database`]);
   if (reports !== undefined && isEpochSuperseded(reports, site, state.epoch))
@@ -76,7 +79,7 @@ export function decideCheckAccess(facts: Facts): Decision {
 /** Decides `check-promote`, which cron runs every minute on the second site: whether the second site is promoted. */
 export function decideCheckPromote(facts: Facts, passfile: string): Decision {
   if (facts.site !== 'second') return createDecision(['INFO', `Not on ${facts.hosts.second}, exiting`]);
-  return requirePassfile(facts, passfile, () =>
+  return decideIfPassfileUsable(facts, passfile, () =>
     facts.server === 'stopped' || facts.server === 'starting'
       ? createRefusal(['WARNING', 'PostgreSQL is not running locally, exiting.'])
       : decideSiteSteps(facts),
@@ -86,7 +89,7 @@ export function decideCheckPromote(facts: Facts, passfile: string): Decision {
 /** Decides `standby-initialize`: whether a base backup of the first site may replace the second site's data. */
 export function decideStandbyInitialize(facts: Facts, passfile: string): Decision {
   if (facts.site !== 'second') return createDecision(['INFO', `Not on ${facts.hosts.second}, exiting`]);
-  return requirePassfile(facts, passfile, () => {
+  return decideIfPassfileUsable(facts, passfile, () => {
     if (facts.server !== 'stopped')
       return createRefusal(
         ['ERROR', 'The local database is still running.'],

@@ -1,6 +1,6 @@
 // Decides when the watch next reads the state of both sites (a "look"), and whether a failed check counts toward `failover.failures`.
 import type { Facts, Step } from './facts.ts';
-import { leaseDurationMs } from '../lease/majority.ts';
+import { calculateLeaseMs } from '../lease/majority.ts';
 
 /** The facts that one look has collected, and the steps that the rules decided from those facts. */
 export type LookResult = { readonly facts: Facts; readonly steps: readonly Step[] };
@@ -23,7 +23,7 @@ export function isFailureCountDue({ interval }: FailoverTiming, { beganMs, count
 
 /**
  * Returns when the next look starts (monotonic clock, ms). A standby looks once per `failover.interval`. A site that might hold the lease
- * looks more often, so that the lease is renewed in time even if one request is lost.
+ * looks at least six times per lease duration, so that one lost renewal request does not make the lease expire.
  */
 export function calculateNextLookMs(
   failover: FailoverTiming,
@@ -32,6 +32,6 @@ export function calculateNextLookMs(
 ): number {
   const interval = failover.interval * 1000;
   const mayHoldLease = last?.facts.server !== 'standby' || last.steps.some((step) => step.do === 'renew lease');
-  if (looks.hasWitnesses && mayHoldLease) return looks.beganMs + Math.min(interval, leaseDurationMs(failover) / 6);
+  if (looks.hasWitnesses && mayHoldLease) return looks.beganMs + Math.min(interval, calculateLeaseMs(failover) / 6);
   return (last === undefined ? looks.beganMs : looks.countedMs) + interval;
 }

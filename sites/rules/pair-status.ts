@@ -10,7 +10,7 @@ import {
 import type { VoterReports } from '../lease/voter.ts';
 import { isOtherSiteRogue, isRogue } from './step-down.ts';
 import { hasStreamedFromLastPrimary } from './role-change.ts';
-import { canAcquireEpoch, isRenewalBlocked, countWitnessesNeeded } from '../lease/majority.ts';
+import { hasEnoughWitnessAnswers, isRenewalBlocked, countWitnessesNeeded } from '../lease/majority.ts';
 
 export type PairStatus = {
   readonly here: {
@@ -45,23 +45,25 @@ export type PairStatus = {
   readonly code: 0 | 3 | 4;
 };
 
+/** `here`: the end of WAL on this site. `sent`: on a primary, the LSN up to which the standby has flushed the WAL. */
 type WalPositions = { readonly here: bigint | undefined; readonly sent: bigint | undefined };
 
 /** Returns how many bytes of the primary's WAL the standby has not received; undefined if unknown. */
 export function calculateLagBytes({ server, other }: Facts, { here, sent }: WalPositions): bigint | undefined {
-  if (server === 'primary') return subtractReceived(here, sent);
+  if (server === 'primary') return calculateUnreceivedBytes(here, sent);
   return server === 'standby' && other.answers && !other.inRecovery
-    ? subtractReceived(other.position, here)
+    ? calculateUnreceivedBytes(other.position, here)
     : undefined;
 }
 
-function subtractReceived(written: bigint | undefined, received: bigint | undefined): bigint | undefined {
+function calculateUnreceivedBytes(written: bigint | undefined, received: bigint | undefined): bigint | undefined {
   if (written === undefined || received === undefined) return undefined;
   return written > received ? written - received : 0n;
 }
 
 type PortReachability = { readonly reached: number; readonly tried: number };
 
+/** What the status needs in addition to `Facts`: the end of WAL on both sites, the lag, the port test and the retained WAL. */
 type Measurements = {
   readonly here: string | undefined;
   readonly there: string | undefined;
@@ -86,7 +88,7 @@ export function summarizePairStatus(facts: Facts, seen: Measurements): PairStatu
     ...(seen.outside === undefined ? {} : { outside: seen.outside }),
     ...(seen.kept === undefined ? {} : { kept: summarizeRetention(seen.kept) }),
     writable,
-    todo: selectHint(facts, seen),
+    todo: selectNextAction(facts, seen),
     code: selectExitCode(writable, seen.lag !== undefined && hasWitnessesForFailover(facts)),
   };
 }
@@ -107,7 +109,7 @@ function selectExitCode(writable: PairStatus['writable'], canFailOver: boolean):
 }
 
 function hasWitnessesForFailover({ reports }: Facts): boolean {
-  return reports === undefined || canAcquireEpoch(reports);
+  return reports === undefined || hasEnoughWitnessAnswers(reports);
 }
 
 function findWritableSite(facts: Facts): PairStatus['writable'] {
@@ -169,7 +171,7 @@ const listStoppedServerHints = (facts: Facts): readonly ActionHint[] => {
 };
 
 /** Returns what an administrator should do next; `nothing` if the pair is healthy. */
-function selectHint(facts: Facts, { lag, outside }: Measurements): string {
+function selectNextAction(facts: Facts, { lag, outside }: Measurements): string {
   const { server, other, hosts, site, gate } = facts;
   const there = getOtherHostName(facts);
   const hints: readonly ActionHint[] = [

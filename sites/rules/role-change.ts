@@ -59,7 +59,8 @@ function listRejoinObstacles(facts: Facts): readonly Obstacle[] {
 }
 
 /**
- * Returns why `cfha sites switchover` must not promote this standby; undefined if nothing forbids it. `lag`: bytes of WAL not yet received.
+ * Returns why `cfha sites switchover` must not promote this standby; undefined if nothing forbids it. `lag`: the bytes of the primary's WAL
+ * that this standby has not received.
  */
 export function findSwitchoverObstacle(facts: Facts, lag: bigint | undefined): string | undefined {
   const { other, server, streams, hosts, site, reports } = facts;
@@ -72,14 +73,14 @@ export function findSwitchoverObstacle(facts: Facts, lag: bigint | undefined): s
       `${there} does not answer as the primary, so a switchover is not possible: run cfha sites status; if the primary is lost, run cfha sites failover`,
     ],
     [
-      (lag ?? maxLagBytes + 1n) > maxLagBytes,
-      `${here} is ${lag ?? 'an unknown number of'} bytes behind, and clients would wait until it has caught up: wait until cfha sites status shows a lag below ${maxLagBytes} bytes`,
+      (lag ?? maxSwitchoverLagBytes + 1n) > maxSwitchoverLagBytes,
+      `${here} is ${lag ?? 'an unknown number of'} bytes behind, and clients would wait until it has caught up: wait until cfha sites status shows a lag below ${maxSwitchoverLagBytes} bytes`,
     ],
-    [reports !== undefined && calculateEpochWaitMs(reports, site) === undefined, noMajorityText],
+    [reports !== undefined && calculateEpochWaitMs(reports, site) === undefined, tooFewVotersText],
   ]);
 }
 
-const noMajorityText =
+const tooFewVotersText =
   'too few witnesses answer, or this site’s own voter does not, so no site can acquire the next epoch: cfha sites status shows how many are needed; check systemctl status cfha-global-keeper on this site and on the witnesses';
 
 type FailoverOptions = {
@@ -128,7 +129,7 @@ function findTemporaryObstacle(facts: Facts, { acceptLoss }: FailoverOptions): s
   const { hosts, site, reports } = facts;
   const [here, there] = [hosts[site], hosts[findOtherSite(site)]];
   return findFirstObstacle([
-    [reports !== undefined && calculateEpochWaitMs(reports, site) === undefined, noMajorityText],
+    [reports !== undefined && calculateEpochWaitMs(reports, site) === undefined, tooFewVotersText],
     [
       !acceptLoss && !hasStreamedFromLastPrimary(facts),
       `${here} may lack changes: it has not streamed from the last primary, or the witnesses do not agree which site that was. Start ${there} again; if ${there} is lost permanently, use --accept-loss`,
@@ -160,4 +161,4 @@ export function hasStreamedFromLastPrimary(facts: Facts): boolean {
 }
 
 /** The largest lag at which a switchover starts, in bytes: clients wait until the standby has received this WAL. */
-const maxLagBytes = 16n * 1024n * 1024n;
+const maxSwitchoverLagBytes = 16n * 1024n * 1024n;

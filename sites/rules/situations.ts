@@ -31,10 +31,10 @@ export const rulesBySituation: Readonly<Record<Situation, SituationRule>> = {
 };
 
 /**
- * The situations in which a standby cannot reach the other site's PostgreSQL. The watch applies their rules only once per
- * `failover.interval`; see `isFailureCountDue`.
+ * The situations in which a standby cannot reach the other site's PostgreSQL. The watch applies the rules for these situations only once
+ * per `failover.interval`; see `isFailureCountDue`.
  */
-const failureSituations: readonly Situation[] = [
+const failedCheckSituations: readonly Situation[] = [
   'failed check',
   'limit without witnesses',
   'not eligible',
@@ -42,9 +42,10 @@ const failureSituations: readonly Situation[] = [
   'promotion',
 ];
 
+/** Returns the steps and log lines for the site's situation. `counted`: whether a failed check counts toward `failover.failures` now. */
 export function decideSiteSteps(facts: Facts, counted = true): Decision {
   const situation = findSituation(facts);
-  return counted || !failureSituations.includes(situation)
+  return counted || !failedCheckSituations.includes(situation)
     ? rulesBySituation[situation](facts)
     : createDecision([
         'DEBUG',
@@ -53,7 +54,7 @@ export function decideSiteSteps(facts: Facts, counted = true): Decision {
 }
 
 /** Returns the steps that acquire a new epoch. The requested epoch is saved first, so that the site recognises it after an interruption. */
-export function planAcquisition(epoch: number): readonly Step[] {
+export function planEpochAcquisition(epoch: number): readonly Step[] {
   return [
     { do: 'save state', state: { requested: epoch } },
     { do: 'acquire lease', epoch },
@@ -90,7 +91,7 @@ function skipLeaseRenewal({ reports }: Facts): Decision {
 
 function acquireFirstEpoch(facts: Facts): Decision {
   const epoch = calculateNextEpoch(facts);
-  const steps: readonly Step[] = [...planAcquisition(epoch), { do: 'renew lease', epoch }];
+  const steps: readonly Step[] = [...planEpochAcquisition(epoch), { do: 'renew lease', epoch }];
   return createDecision(['INFO', `Beginning the first epoch, ${epoch}`], ...steps);
 }
 
@@ -148,7 +149,7 @@ function reportTwoStandbys(facts: Facts): Decision {
   );
 }
 
-function createFailureDecision(facts: Facts, text: string, ...steps: readonly Step[]): Decision {
+function createFailedCheckDecision(facts: Facts, text: string, ...steps: readonly Step[]): Decision {
   const because = facts.other.answers ? '' : `: ${facts.other.because}`;
   const log = [
     ['INFO', `${getOtherHostName(facts)} is down${because}`],
@@ -157,7 +158,7 @@ function createFailureDecision(facts: Facts, text: string, ...steps: readonly St
   return { exit: 0, steps, log };
 }
 
-function planFailureCount({ state }: Facts): Step {
+function planFailureIncrement({ state }: Facts): Step {
   return { do: 'save state', state: { failures: state.failures + 1 } };
 }
 
@@ -167,17 +168,17 @@ function countFailure(facts: Facts): Decision {
     site === 'first'
       ? 'Only an administrator promotes the first site: run cfha sites failover'
       : `Current failure count ${state.failures + 1} less than threshold ${limit}, waiting`;
-  return createFailureDecision(facts, text, planFailureCount(facts));
+  return createFailedCheckDecision(facts, text, planFailureIncrement(facts));
 }
 
 function promoteWithoutWitnesses(facts: Facts): Decision {
   const text = `${facts.limit} failures reached, promoting myself to primary`;
   const epoch = facts.state.epoch + 1;
-  return createFailureDecision(facts, text, { do: 'save state', state: { epoch } }, ...planPromotion(facts, epoch));
+  return createFailedCheckDecision(facts, text, { do: 'save state', state: { epoch } }, ...planPromotion(facts, epoch));
 }
 
 function waitForAdministrator(facts: Facts): Decision {
-  return createFailureDecision(
+  return createFailedCheckDecision(
     facts,
     `${facts.limit} failures reached, but this site has not streamed from the last primary, so an administrator must decide: run cfha sites failover`,
   );
@@ -190,13 +191,13 @@ function waitForMajority(facts: Facts): Decision {
     waitMs === undefined
       ? 'but too few witnesses answer, or this site’s own voter does not: not promoting myself'
       : `waiting ${waitMs} ms until the other site’s lease has expired`;
-  return createFailureDecision(facts, `${limit} failures reached, ${reason}`, planFailureCount(facts));
+  return createFailedCheckDecision(facts, `${limit} failures reached, ${reason}`, planFailureIncrement(facts));
 }
 
 function promoteAtFailureLimit(facts: Facts): Decision {
   const epoch = calculateNextEpoch(facts);
-  const steps = [...planLeaseWait(facts), ...planAcquisition(epoch), ...planPromotion(facts, epoch)];
-  return createFailureDecision(facts, `${facts.limit} failures reached, promoting myself to primary`, ...steps);
+  const steps = [...planLeaseWait(facts), ...planEpochAcquisition(epoch), ...planPromotion(facts, epoch)];
+  return createFailedCheckDecision(facts, `${facts.limit} failures reached, promoting myself to primary`, ...steps);
 }
 
 /**

@@ -1,5 +1,5 @@
 // Decides when a primary stops because the other site was promoted. In a pair with witnesses, the decision depends on the voters' reports.
-// The answer of the other site's PostgreSQL only confirms those reports.
+// The role that the other site's PostgreSQL reports is then only an additional condition.
 import { findOtherSite } from '../config/site-name.ts';
 import { createDecision, type Decision, type Facts, type Step } from './facts.ts';
 import { findAgreedEpoch, isEpochSuperseded } from '../lease/majority.ts';
@@ -45,7 +45,10 @@ export function isOtherSiteRogue(facts: Facts): boolean {
 
 const stopPrimarySteps: readonly Step[] = [{ do: 'close gate' }, { do: 'end sessions' }, { do: 'stop server' }];
 
-/** Stops this primary in a pair without witnesses. PostgreSQL stays enabled at boot, because the other site's answer could be forged. */
+/**
+ * Returns the steps that stop this primary in a pair without witnesses. PostgreSQL's unit is not disabled, because the only evidence is the
+ * other site's answer, which could be forged.
+ */
 export const stopForLaterTimeline = (facts: Facts): Decision =>
   createDecision(
     [
@@ -55,6 +58,7 @@ export const stopForLaterTimeline = (facts: Facts): Decision =>
     ...stopPrimarySteps,
   );
 
+/** Returns the steps that stop this primary and disable its start at boot, because the other site holds a later epoch. */
 export const stopForLaterEpoch = (facts: Facts): Decision =>
   createDecision(
     [

@@ -4,19 +4,19 @@ import { isServerProcess } from '../../lib/host/processes/processes.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { parsePidFile, type PidFile } from '../../lib/postgres/server/pidfile.ts';
 import type { ConnectionTarget } from '../../lib/postgres/client/session.ts';
-import { leaseDurationMs } from '../lease/majority.ts';
+import { calculateLeaseMs } from '../lease/majority.ts';
 import type { Site } from '../config/site.ts';
 
 /**
- * Returns how long a site waits for an answer of PostgreSQL, in ms. The limit leaves the lease holder enough time to renew its lease
- * afterwards.
+ * Returns how long a site waits for an answer of PostgreSQL, in ms. The timeout is shorter than the lease, so that the holder can still
+ * renew its lease after a query has timed out.
  */
-export function answerTimeoutMs({ failover }: Pick<Site['spec'], 'failover'>): number {
-  return Math.min(5000, Math.max(800, failover.interval * 800), leaseDurationMs(failover) * 0.4);
+export function calculateQueryTimeoutMs({ failover }: Pick<Site['spec'], 'failover'>): number {
+  return Math.min(5000, Math.max(800, failover.interval * 800), calculateLeaseMs(failover) * 0.4);
 }
 
 /** Returns the content of postmaster.pid; undefined if no postmaster runs on this data directory. */
-export function findPostmaster({ spec, user }: Pick<Site, 'spec' | 'user'>): PidFile | undefined {
+export function readLivePidFile({ spec, user }: Pick<Site, 'spec' | 'user'>): PidFile | undefined {
   const { data } = spec.postgres;
   const file = parsePidFile(asServiceUser(user, () => readText(`${data}/postmaster.pid`)) ?? '');
   const server = { data, uid: user.uid, programs: spec.postgres.programs };
@@ -24,11 +24,19 @@ export function findPostmaster({ spec, user }: Pick<Site, 'spec' | 'user'>): Pid
 }
 
 /** Returns how to connect to this site's PostgreSQL; undefined if it has no socket yet. */
-export function findLocalTarget(
+export function buildLocalConnectionTarget(
   { spec, user }: Pick<Site, 'spec' | 'user'>,
   file: PidFile | undefined,
 ): ConnectionTarget | undefined {
   const { socketDirectory: host, port } = file ?? {};
   if (host === undefined || port === undefined) return undefined;
-  return { host, port, user: user.name, database: 'postgres', as: user, owner: true, timeoutMs: answerTimeoutMs(spec) };
+  return {
+    host,
+    port,
+    user: user.name,
+    database: 'postgres',
+    as: user,
+    owner: true,
+    timeoutMs: calculateQueryTimeoutMs(spec),
+  };
 }

@@ -8,14 +8,14 @@ import { parseJson } from '../../lib/json.ts';
 import { stateFile, stateFolder, wakeFile } from '../paths.ts';
 import type { SiteState } from '../rules/facts.ts';
 
-const wholeNumber = z.number().int().min(0);
-/** The key of `requested` in the state file. Older releases of cfha read this key, so it keeps its former name. */
-const requestedKey = 'begun';
-const stateSchema = z.object({
-  epoch: wholeNumber,
-  [requestedKey]: wholeNumber,
-  followed: wholeNumber,
-  failures: wholeNumber,
+const nonNegativeIntegerSchema = z.number().int().min(0);
+/** The key of `requested` in the state file. The key differs from the field's name because older releases of cfha read this key. */
+const requestedEpochKey = 'begun';
+const stateFileSchema = z.object({
+  epoch: nonNegativeIntegerSchema,
+  [requestedEpochKey]: nonNegativeIntegerSchema,
+  followed: nonNegativeIntegerSchema,
+  failures: nonNegativeIntegerSchema,
 });
 
 /**
@@ -24,9 +24,9 @@ const stateSchema = z.object({
 export function readState(file = stateFile): SiteState {
   const text = readText(file);
   if (text === undefined) return { epoch: 0, requested: 0, followed: 0, failures: 0 };
-  const read = stateSchema.safeParse(parseJson(text));
+  const read = stateFileSchema.safeParse(parseJson(text));
   if (read.success) {
-    const { [requestedKey]: requested, ...state } = read.data;
+    const { [requestedEpochKey]: requested, ...state } = read.data;
     return { ...state, requested };
   }
   throw new OperationalError(
@@ -53,7 +53,7 @@ export function saveState(change: Partial<SiteState>, file = stateFile): SiteSta
   const state = { ...readState(file), ...change };
   const { epoch, requested, followed, failures } = state;
   makeDirectory(stateFolder, { uid: 0, gid: 0, mode: 0o755 });
-  replaceFile(file, `${JSON.stringify({ epoch, [requestedKey]: requested, followed, failures })}\n`, {
+  replaceFile(file, `${JSON.stringify({ epoch, [requestedEpochKey]: requested, followed, failures })}\n`, {
     uid: 0,
     gid: 0,
     mode: 0o644,

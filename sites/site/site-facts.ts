@@ -8,22 +8,23 @@ import { serverStatusSql, readServerStatus, type ServerStatus } from '../../lib/
 import { query, type QueryResult, type ConnectionTarget } from '../../lib/postgres/client/session.ts';
 import { checkPassfilePrivacy } from '../config/passfile.ts';
 import { readGateState } from '../gate/gate.ts';
-import { findLocalTarget, answerTimeoutMs, findPostmaster } from './local-server.ts';
-import { readVoters } from '../lease/lease.ts';
+import { buildLocalConnectionTarget, calculateQueryTimeoutMs, readLivePidFile } from './local-server.ts';
+import { fetchVoterReports } from '../lease/lease.ts';
 import type { Facts, OtherServer, ServerState } from '../rules/facts.ts';
 import { removeImplausibleReports } from '../lease/majority.ts';
 import { getOtherHost, type Site } from '../config/site.ts';
 import { readState } from './saved-state.ts';
 import { selectHealthCheckTls } from '../config/tls.ts';
 
-type OwnServer = { readonly server: ServerState; readonly says?: ServerStatus };
+type OwnServerState = { readonly server: ServerState; readonly says?: ServerStatus };
 
-export async function lookAtOwnServer(site: Site): Promise<OwnServer> {
-  const file = findPostmaster(site);
+/** Returns the state of this site's PostgreSQL, from postmaster.pid and a query. `says` is the query's result, if there is one. */
+export async function lookAtOwnServer(site: Site): Promise<OwnServerState> {
+  const file = readLivePidFile(site);
   if (file === undefined) return { server: 'stopped' };
-  const target = findLocalTarget(site, file);
+  const target = buildLocalConnectionTarget(site, file);
   if (target === undefined || file.status === 'starting' || file.status === 'stopping') return { server: 'starting' };
-  const answer = await queryInstance(target);
+  const answer = await queryServerStatus(target);
   if ('says' in answer) return { server: answer.says.inRecovery ? 'standby' : 'primary', says: answer.says };
   return { server: classifyConnectionFailure(answer.kind, file.status) };
 }
@@ -34,7 +35,7 @@ function classifyConnectionFailure(kind: string, status: PidFile['status']): Ser
   return kind === 'starting' ? 'starting' : 'hung';
 }
 
-async function queryInstance(
+async function queryServerStatus(
   target: ConnectionTarget,
 ): Promise<{ says: ServerStatus } | { kind: string; message: string }> {
   const [answer] = await query(target, (rows) => (rows.length === 0 ? serverStatusSql : undefined));
@@ -54,8 +55,8 @@ function parseStatusResult(
 }
 
 /**
- * Returns the end of a standby's WAL: the received or the replayed LSN, whichever is higher. While no primary is connected, the received
- * LSN alone may be too low.
+ * Returns the end of a standby's WAL: the received or the replayed LSN, whichever is higher. While the standby does not stream, the
+ * received LSN can be lower than the replayed LSN.
  */
 export function findStandbyWalEnd({
   received,
@@ -76,21 +77,22 @@ export async function lookAtOtherServer(site: Site): Promise<OtherServer> {
     ...{ host, port: postgres.port, user: database.user, database: database.name, password },
     passwords: database.password_auth,
     ...selectHealthCheckTls(site.spec, site.user),
-    ...{ as: { uid: 0, gid: 0 }, timeoutMs: answerTimeoutMs(site.spec) },
+    ...{ as: { uid: 0, gid: 0 }, timeoutMs: calculateQueryTimeoutMs(site.spec) },
   };
-  const answer = await queryInstance(target);
+  const answer = await queryServerStatus(target);
   if (!('says' in answer)) return { answers: false, because: answer.message };
   const { inRecovery, timeline, systemIdentifier: systemId, written } = answer.says;
   return { answers: true, inRecovery, timeline, systemId, position: written ?? findStandbyWalEnd(answer.says) };
 }
 
+/** Collects all facts for one decision of this site. Changes nothing. */
 export async function lookAtSite(site: Site): Promise<Facts> {
   const { spec } = site;
   const state = readState();
   const [local, other, reports, gate] = await Promise.all([
     lookAtOwnServer(site),
     lookAtOtherServer(site),
-    readVoters(site),
+    fetchVoterReports(site),
     readGateState(site.exec, spec.postgres.port),
   ]);
   return {

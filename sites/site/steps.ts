@@ -1,13 +1,13 @@
-// Takes the steps that a site's rules have decided. After a failed step the remaining steps are skipped, and the watch decides again at its
-// next check.
+// Executes the steps that a site's rules have returned. After a failed step the remaining steps are skipped, and the watch decides again at
+// its next check.
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { OperationalError, type Argv } from '../../lib/host/processes/exec.ts';
 import { asUserArgv } from '../../lib/host/identity.ts';
 import { promoteServerArgv } from '../../lib/postgres/server/ctl.ts';
 import { query } from '../../lib/postgres/client/session.ts';
-import { closeGate, resetConnections, createGate, openGate } from '../gate/gate.ts';
+import { closeGate, resetClientConnections, createGate, openGate } from '../gate/gate.ts';
 import { renewLease, acquireLease, releaseLease } from '../lease/lease.ts';
-import { findLocalTarget, findPostmaster } from './local-server.ts';
+import { buildLocalConnectionTarget, readLivePidFile } from './local-server.ts';
 import type { LogLine, Step } from '../rules/facts.ts';
 import type { Site } from '../config/site.ts';
 import { saveState } from './saved-state.ts';
@@ -46,12 +46,12 @@ export async function takeStep(step: Step, site: Site): Promise<boolean> {
       await new Promise((resolve) => setTimeout(resolve, step.ms));
       return true;
     default:
-      await takeServiceStep(step, site);
+      await takeSystemctlStep(step, site);
       return true;
   }
 }
 
-async function takeServiceStep(
+async function takeSystemctlStep(
   step: Extract<Step, { do: 'start server' | 'stop server' | 'start at boot' }>,
   site: Site,
 ) {
@@ -102,8 +102,8 @@ const endSessionsSql = `select count(pg_terminate_backend(pid)) from pg_stat_act
 
 /** Resets all client connections and terminates their backends. Otherwise running queries would continue in PostgreSQL. */
 async function endSessions(site: Site): Promise<void> {
-  await resetConnections(site);
-  const target = findLocalTarget(site, findPostmaster(site));
+  await resetClientConnections(site);
+  const target = buildLocalConnectionTarget(site, readLivePidFile(site));
   if (target === undefined) return;
   await query(target, (rows) => (rows.length === 0 ? endSessionsSql : undefined));
 }

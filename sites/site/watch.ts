@@ -4,7 +4,7 @@ import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { takeFileLock } from '../../lib/host/files/file-lock.ts';
 import { notifyWatchdog } from '../../lib/host/processes/systemd.ts';
 import { takeSteps } from './steps.ts';
-import { resetConnections } from '../gate/gate.ts';
+import { resetClientConnections } from '../gate/gate.ts';
 import { updateRetentionSlot } from '../wal-retention/slot.ts';
 import { probeFromWitnesses } from '../lease/lease.ts';
 import { lookAtSite } from './site-facts.ts';
@@ -16,7 +16,7 @@ import type { Site } from '../config/site.ts';
 import { readStateChangedMs, readWakeRequestedMs } from './saved-state.ts';
 
 /** Collects the facts once, decides, and takes the steps. Returns undefined if another program holds the site's lock. */
-export async function lookOnce(site: Site, counted: boolean): Promise<LookResult | undefined> {
+export async function lookAndActOnce(site: Site, counted: boolean): Promise<LookResult | undefined> {
   const lock = await takeFileLock(site.lock ?? lockFile, 'cfha sites watch');
   if ('holder' in lock) {
     site.log(['INFO', `Skipping this check: ${lock.holder} is running on this site`]);
@@ -34,16 +34,16 @@ export async function lookOnce(site: Site, counted: boolean): Promise<LookResult
 }
 
 /**
- * The time limit for one iteration of the watch's loop, in ms: PostgreSQL may take ten minutes to start. After this time, systemd restarts
- * the watch.
+ * The time limit for one iteration of the watch's loop, in ms: PostgreSQL may take ten minutes to start. If an iteration takes longer, the
+ * watch stops notifying the systemd watchdog, and systemd restarts the watch.
  */
-const maxLookMs = 700_000;
+const maxIterationMs = 700_000;
 const watchdogIntervalMs = 15_000;
 
 export async function watchSite(site: Site, stopping: () => boolean): Promise<number> {
   const quiet: Site = { ...site, log: skipRepeatedLines(site.log) };
   const last = { began: monotonicMs() };
-  const beat = (): void => void (monotonicMs() - last.began < maxLookMs && notifyWatchdog(site.exec));
+  const beat = (): void => void (monotonicMs() - last.began < maxIterationMs && notifyWatchdog(site.exec));
   beat();
   const beating = setInterval(beat, watchdogIntervalMs);
   try {
@@ -76,14 +76,14 @@ async function runWatchLoop(site: Site, last: { began: number }, stopping: () =>
 }
 
 /**
- * Resets the clients' connections if the gate has just closed, and tests the port from the witnesses if the gate has just opened. Returns
- * whether the gate is open now.
+ * Resets the clients' connections if the gate has just closed, and asks the witnesses to test PostgreSQL's port if the gate has just
+ * opened. Returns whether the gate is open now.
  */
 async function handleGateChange(
   { gate }: Facts,
   { site, wasOpen }: { site: Site; wasOpen: boolean },
 ): Promise<boolean> {
-  if (wasOpen && gate === 'closed') await resetConnections(site);
+  if (wasOpen && gate === 'closed') await resetClientConnections(site);
   if (!wasOpen && gate === 'open') reportUnreachablePort(site);
   return gate === 'open';
 }
@@ -125,10 +125,10 @@ function createRetentionUpdater(site: Site): () => void {
   };
 }
 
-/** Runs `lookOnce`, and logs an `OperationalError` instead of throwing it. The next look tries again. */
+/** Runs `lookAndActOnce`, and logs an `OperationalError` instead of throwing it. The next look tries again. */
 async function lookAndLogErrors(site: Site, counted: boolean): Promise<LookResult | undefined> {
   try {
-    return await lookOnce(site, counted);
+    return await lookAndActOnce(site, counted);
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
     site.log(['ERROR', error.message]);

@@ -1,5 +1,6 @@
-// Decides how much WAL a site retains for pg_rewind on the other site. A physical replication slot retains this WAL. No standby uses the
-// slot: the watch advances it. The standby site has such a slot too, because that site might be promoted later.
+// Decides how much WAL a site retains, so that pg_rewind can later rewind a former primary. A physical replication slot retains this WAL.
+// No standby streams through the slot, so the watch has to advance it. The standby site has such a slot too, because that site might be
+// promoted later.
 import {
   requireRow,
   readBoolean,
@@ -27,7 +28,7 @@ export type RetainedWal = {
     | undefined;
   /** The redo LSN of the last checkpoint or restartpoint, where crash recovery would start. */
   readonly redo: Lsn;
-  /** The LSN of the last checkpoint's record, which pg_rewind looks for. */
+  /** The LSN of the last checkpoint's record, from which pg_rewind would start to read the WAL. */
   readonly checkpoint: Lsn;
   readonly inRecovery: boolean;
   /** The end of WAL on this site. */
@@ -53,8 +54,8 @@ function decideSlotAdvance(
   to: Lsn | undefined,
 ): SlotStep | undefined {
   if (to === undefined) return undefined;
-  // An invalidated slot stays until the other site streams again, so that `cfha sites status` reports the loss. Then the slot is dropped
-  // here, and the next update creates a new slot.
+  // An invalidated slot stays until the other site streams again, so that `cfha sites status` reports that the retained WAL is lost. Then
+  // the slot is dropped here, and the next update creates a new slot.
   if (lost) return { do: 'drop slot' };
   return from !== undefined && from < to ? { do: 'move slot', to } : undefined;
 }
@@ -66,7 +67,7 @@ export function createRetentionLogLine(wal: RetainedWal, step: SlotStep | undefi
   const { limit, slot } = wal;
   const obstacle = findRetentionObstacle(summarizeRetention(wal));
   if (obstacle !== undefined) return ['WARNING', `WAL for the other site: ${obstacle}`];
-  if (slot?.lost !== true && isLimitTooSmall(wal))
+  if (slot?.lost !== true && isLimitBelowMaxWalSize(wal))
     return [
       'WARNING',
       `WAL for the other site: max_slot_wal_keep_size is ${formatMegabytes(String(limit))}, ${limitTooSmallText}`,
@@ -77,7 +78,7 @@ export function createRetentionLogLine(wal: RetainedWal, step: SlotStep | undefi
 const limitTooSmallText =
   'less than max_wal_size: the retained WAL may be lost between two checkpoints. Set max_slot_wal_keep_size higher';
 
-function isLimitTooSmall({ limit, most }: Pick<RetainedWal, 'limit' | 'most'>): boolean {
+function isLimitBelowMaxWalSize({ limit, most }: Pick<RetainedWal, 'limit' | 'most'>): boolean {
   return limit !== undefined && limit < most;
 }
 
@@ -110,7 +111,7 @@ export function summarizeRetention({ slot, limit, most, end }: RetainedWal): Ret
     bytes: String(from === undefined || end < from ? 0n : end - from),
     limit: limit === undefined ? null : String(limit),
     lost,
-    small: isLimitTooSmall({ limit, most }),
+    small: isLimitBelowMaxWalSize({ limit, most }),
     foreign,
   };
 }
@@ -139,7 +140,7 @@ export function formatRetention(status: RetentionStatus): string {
 }
 
 /** Returns the query for WAL limits, checkpoints and the retention slot. `other`: application_name of the other site's WAL receiver. */
-export function retentionSql(other: string): string {
+export function buildRetentionSql(other: string): string {
   return `select (select setting from pg_settings where name = 'max_slot_wal_keep_size') as limit_mb,
  (select setting from pg_settings where name = 'max_wal_size') as most_mb,
  pg_is_in_recovery() as in_recovery,
@@ -157,12 +158,12 @@ export function formatSlotSql(step: SlotStep): string {
   return `select pg_replication_slot_advance('${retentionSlotName}', '${formatLsn(step.to)}')`;
 }
 
-/** Parses the result row of `retentionSql`. Throws `OperationalError` if a column is invalid. */
+/** Parses the result row of `buildRetentionSql`. Throws `OperationalError` if a column is invalid. */
 export function parseRetainedWal(answer: Row | undefined): RetainedWal {
   const row = requireRow(answer);
   return {
     inRecovery: readBoolean(row, 'in_recovery'),
-    limit: readLimit(row),
+    limit: readMaxSlotWalBytes(row),
     most: readMegabytes(row, 'most_mb'),
     redo: readLsn(row, 'redo'),
     checkpoint: readLsn(row, 'checkpoint'),
@@ -179,7 +180,7 @@ export function parseRetainedWal(answer: Row | undefined): RetainedWal {
   };
 }
 
-function readLimit(row: Row): bigint | undefined {
+function readMaxSlotWalBytes(row: Row): bigint | undefined {
   return row['limit_mb'] === '-1' ? undefined : readMegabytes(row, 'limit_mb');
 }
 

@@ -1,23 +1,24 @@
 // Creates, advances and drops the replication slot that retains WAL for the other site.
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { query, type QueryResult, type Row } from '../../lib/postgres/client/session.ts';
-import { findLocalTarget, findPostmaster } from '../site/local-server.ts';
+import { buildLocalConnectionTarget, readLivePidFile } from '../site/local-server.ts';
 import type { LogLine } from '../rules/facts.ts';
 import {
   decideSlotStep,
   createRetentionLogLine,
-  retentionSql,
+  buildRetentionSql,
   parseRetainedWal,
   formatSlotSql,
   type RetainedWal,
 } from './policy.ts';
 import { getOtherHost, type Site } from '../config/site.ts';
 
+/** The parts of `Site` that are needed to connect to the local PostgreSQL and manage the retention slot. */
 type SlotSite = Pick<Site, 'spec' | 'site' | 'user'>;
 
 /** Returns which WAL PostgreSQL retains for the other site; undefined if PostgreSQL does not run or is starting. */
 export async function queryRetainedWal(site: SlotSite): Promise<RetainedWal | undefined> {
-  const row = await queryRow(site, retentionSql(getOtherHost(site).host));
+  const row = await queryRow(site, buildRetentionSql(getOtherHost(site).host));
   return row && parseRetainedWal(row);
 }
 
@@ -38,7 +39,7 @@ export async function dropRetentionSlot(site: SlotSite): Promise<void> {
 
 /** Runs a query on this site's PostgreSQL, and returns the first row; undefined if PostgreSQL does not run or is starting. */
 async function queryRow(site: SlotSite, sql: string): Promise<Row | undefined> {
-  const target = findLocalTarget(site, findPostmaster(site));
+  const target = buildLocalConnectionTarget(site, readLivePidFile(site));
   if (target === undefined) return undefined;
   const [answer] = await query(target, (rows) => (rows.length === 0 ? sql : undefined));
   return selectFirstRow(answer);

@@ -10,12 +10,12 @@ import { buildAccessWrittenGoal } from '../../bootstrap/plan/goals/access.ts';
 import { buildCertificatesInstalledGoals } from '../../bootstrap/plan/goals/nodes.ts';
 import { buildInstanceInitialisedGoal } from '../../bootstrap/plan/goals/data/first-instance.ts';
 import {
-  runAsServiceUser,
+  asServiceUserArgv,
   buildStandbysClonedGoal,
   startServerArgv,
 } from '../../bootstrap/plan/goals/data/standby-data.ts';
 import { buildSettingsWrittenGoal } from '../../bootstrap/plan/goals/server.ts';
-import { probeSession } from '../../lib/postgres/server/ssl-probe.ts';
+import { probeWithStartupMessage } from '../../lib/postgres/server/ssl-probe.ts';
 import { waitForSocketEvent, upgradeToTls } from '../../lib/postgres/client/tls-upgrade.ts';
 import { openDrillSession } from '../../verify/client/session.ts';
 import type { Case } from '../suite/case.ts';
@@ -71,7 +71,7 @@ async function create(server: Server): Promise<RegionContext> {
 /** Runs a command of the replication protocol with these options, as the agent's standby connects. Returns the system identifier. */
 function replicate({ layout, spec }: RegionContext, options: string): Promise<string> {
   const target = `port=${String(spec.postgres.port)} user=replicator replication=true passfile=${layout.passfile} ${options}`;
-  return must(runAsServiceUser(`${layout.bindir}/psql`, '-XAtqw', '-d', target, '-c', 'IDENTIFY_SYSTEM'));
+  return must(asServiceUserArgv(`${layout.bindir}/psql`, '-XAtqw', '-d', target, '-c', 'IDENTIFY_SYSTEM'));
 }
 
 /** Returns the error of a connection, or an empty text. */
@@ -91,7 +91,7 @@ async function admitsEncrypted(server: Server): Promise<void> {
   for (const { run } of copy) await must(run);
   expectEqual(statSync(join(context.layout.building, 'PG_VERSION')).isFile(), true, 'a base backup');
   const { port } = context.spec.postgres;
-  expectEqual(await probeSession({ host: '127.0.0.1', port, user: 'stranger', encrypted: true }, 5000), '28000', 'probe');
+  expectEqual(await probeWithStartupMessage({ host: '127.0.0.1', port, user: 'stranger', encrypted: true }, 5000), '28000', 'probe');
   const client = { host: '127.0.0.100', port, user: 'cloudforms', database: 'vmdb_production', password: 'owner-secret' };
   expectEqual(/no encryption|SSL off/.test(await refusal(openDrillSession(client))), true, 'a client in clear text');
   const { ca } = caOf(context);

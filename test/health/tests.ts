@@ -3,7 +3,7 @@ import { execFileSync, type ChildProcess } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import pg from 'pg';
-import { watchServer } from '../../health/watch.ts';
+import { createServerChecker } from '../../health/watch.ts';
 import { healthRole, healthRoleSql } from '../../lib/postgres/server/health-role.ts';
 import { query } from '../../lib/postgres/client/session.ts';
 import { notAllowed } from '../hostile/role/health-role.ts';
@@ -254,7 +254,7 @@ const gated: Case<Site> = {
     const target = { host: one.instance.folder, port, user: 'postgres', database: 'postgres', as: site.rig.owner };
     const problems: string[] = [];
     for (const [name, gate] of Object.entries(gates)) {
-      const watched = watchServer({ target, gate, limitMs: 800, freshMs: 250, proofMs: 5000 });
+      const watched = createServerChecker({ target, gate, limitMs: 800, freshMs: 250, proofMs: 5000 });
       const [began, stalledMs] = [performance.now(), watchOwnStalls()];
       const { gateOpen, failure, written } = await watched.find();
       watched.end();
@@ -283,7 +283,7 @@ const powerless: Case<Site> = {
     const problems: string[] = [];
     for (const { instance } of [one, two]) {
       const target = { host: instance.folder, port, user: healthRole, database: 'postgres', as: site.rig.owner };
-      const watched = watchServer({
+      const watched = createServerChecker({
         target,
         gate: () => Promise.resolve(true),
         limitMs: 5000,

@@ -130,7 +130,7 @@ const users: readonly Mechanism[] = [
   },
   {
     name: 'the backup of a failback is root’s',
-    reversals: [{ file: 'sites/commands/failback-folder.ts', text: 'if (isWritableByRootOnly(file) && found.isFile() && found.uid === 0 && (found.mode & 0o022) === 0) return;', without: 'if (found.nlink > 0) return;' }],
+    reversals: [{ file: 'sites/commands/failback-folder.ts', text: 'if (isRootControlledPath(file) && found.isFile() && found.uid === 0 && (found.mode & 0o022) === 0) return;', without: 'if (found.nlink > 0) return;' }],
     cases: ['a backup of another user is not used for a failback'],
   },
   {
@@ -223,7 +223,7 @@ const networks: readonly Mechanism[] = [
 const texts: readonly Mechanism[] = [
   {
     name: 'text of others has no control characters',
-    reversals: [{ file: 'lib/host/foreign-text.ts', text: "return text.replaceAll(/\\r\\n?/g, '\\n').replaceAll(invisibleInLines, '?');", without: 'return text;' }],
+    reversals: [{ file: 'lib/host/foreign-text.ts', text: "return text.replaceAll(/\\r\\n?/g, '\\n').replaceAll(invisibleExceptNewlineAndTab, '?');", without: 'return text;' }],
     cases: ['an error text of another server has no line feeds and escapes in logs, attributes, reasons and terminals'],
   },
   {

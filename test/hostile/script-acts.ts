@@ -4,8 +4,8 @@ import { dirname } from 'node:path';
 import {
   adaptForeignDataArgv,
   checkUnchangedArgv,
-  disableSettingsArgv,
-  includeSettingsArgv,
+  commentOutSettingsArgv,
+  includeCfhaConfArgv,
   prepareDirectoryArgv,
   renameCompleteDirectoryArgv,
 } from '../../bootstrap/files/data-directory.ts';
@@ -35,8 +35,8 @@ async function readLocalCib() {
 const acts: Readonly<Record<string, () => readonly Call[] | Promise<readonly Call[]>>> = {
   settings: () => [
     write(`${data}/cfha.conf`, "listen_addresses = ''\n"),
-    { argv: includeSettingsArgv(data) },
-    { argv: disableSettingsArgv(data, `${data}/postgresql.auto.conf`, [{ line: 3, name: 'port' }]) },
+    { argv: includeCfhaConfArgv(data) },
+    { argv: commentOutSettingsArgv(data, `${data}/postgresql.auto.conf`, [{ line: 3, name: 'port' }]) },
     { argv: checkUnchangedArgv(`${data}/pg_hba.conf`, { known: '', copies: true }) },
     write(`${data}/pg_hba.conf`, 'local all all peer\n'),
   ],

@@ -8,7 +8,7 @@ import { unitFile, buildServeUnit, buildStatusUnit, statusUnitFile } from '../..
 import { listPossibleHostFiles } from '../../sites/rules/host-files.ts';
 import { expectThat, type Case } from './server/case.ts';
 import { formatWatcherService } from '../../bootstrap/files/watcher.ts';
-import { jobServices } from '../../bootstrap/files/jobs.ts';
+import { jobServiceTexts } from '../../bootstrap/files/jobs.ts';
 
 type Unit = Readonly<{ path: string; text: string }>;
 
@@ -19,7 +19,7 @@ const units: readonly Unit[] = [
   { path: statusUnitFile, text: buildStatusUnit(executable) },
   { path: pruneServiceFile, text: formatPruneService('/var/lib/pgsql/archive') },
   { path: 'cfha-watcher.service', text: formatWatcherService({ failover: 'normal', resource: 'postgresql' }, '') },
-  ...Object.entries(jobServices).map(([job, text]) => ({ path: `cfha-${job}.service`, text })),
+  ...Object.entries(jobServiceTexts).map(([job, text]) => ({ path: `cfha-${job}.service`, text })),
   ...listPossibleHostFiles({ cfha: executable, service: 'postgresql' }).filter(({ path }) => path.endsWith('.service')),
 ];
 

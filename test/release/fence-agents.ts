@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
 import { listFenceDevices } from '../../bootstrap/inventory/fence-devices.ts';
-import { listDeviceFindings } from '../../bootstrap/preflight/findings/fencing.ts';
+import { listFenceDeviceFindings } from '../../bootstrap/preflight/findings/fencing.ts';
 import { findConsistencyProblems } from '../../bootstrap/region-file/consistency.ts';
 import { regionFileSchema } from '../../bootstrap/region-file/schema.ts';
 import { parseFenceMetadata, type FenceMetadata } from '../../lib/pacemaker/fence-metadata.ts';
@@ -35,7 +35,7 @@ function judgeExample(yaml: string): readonly string[] {
       unless(fenceAgents[agent]?.options.some(({ name }) => name === option) === true, `${agent} lacks ${option}`),
     );
   });
-  const findings = [...findConsistencyProblems(file), ...listDeviceFindings(spec, [{ ...aSurvey, fenceAgents }])];
+  const findings = [...findConsistencyProblems(file), ...listFenceDeviceFindings(spec, [{ ...aSurvey, fenceAgents }])];
   return [...lacking, ...findings.map((one) => JSON.stringify(one))];
 }
 

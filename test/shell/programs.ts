@@ -14,14 +14,18 @@ import { formatSurveyScript } from '../../bootstrap/inventory/survey.ts';
 import { pairSchema } from '../../sites/config/schema.ts';
 import { buildHistoryScript } from '../../operate/history/node-script.ts';
 import { createBundleScript } from '../../verify/bundle/node-script.ts';
-import { createNodeScript, createRestoreScript, createTablespacesScript } from '../../verify/static/node-script.ts';
-import { siteStateScript, createSiteScript } from '../../verify/sites/site-script.ts';
+import {
+  createNodeScript,
+  createWalRestoreTestScript,
+  createTablespacesScript,
+} from '../../verify/static/node-script.ts';
+import { siteInventoryScript, createSiteScript } from '../../verify/sites/site-script.ts';
 import { facts } from '../unit/verify/pretend-nodes.ts';
 import { inIpv6 } from '../unit/bootstrap/pretend-addresses.ts';
 import { aContext, aFile, aSpec, PretendHosts } from '../unit/bootstrap/pretend-hosts.ts';
 import { publishScript } from '../../lib/jobs/job.ts';
 import { upgradeScripts } from '../../update/major.ts';
-import { recordScripts } from '../../update/procedure.ts';
+import { procedureFileScripts } from '../../update/procedure.ts';
 import { clientScript } from '../../update/region.ts';
 import { directoryScripts } from '../../update/replacement.ts';
 
@@ -94,10 +98,10 @@ function verifyScripts(): Programs {
   const { cib } = facts();
   return {
     node: createNodeScript(cib),
-    'restore-wal': createRestoreScript(cib, 'cp /archive/%f "%p"', '000000010000000000000003'),
+    'restore-wal': createWalRestoreTestScript(cib, 'cp /archive/%f "%p"', '000000010000000000000003'),
     tablespaces: createTablespacesScript(cib, ['/srv/one']),
     site: createSiteScript(pair, 'first'),
-    'as-it-is': siteStateScript,
+    'as-it-is': siteInventoryScript,
     history: buildHistoryScript(0),
     report: createBundleScript(cib, { now: { sinceMs: 0, untilMs: 1000 } }),
   };
@@ -120,7 +124,7 @@ export async function shellPrograms(): Promise<Programs> {
       ...installScripts,
     },
     verifyScripts(),
-    { ...recordScripts, ...directoryScripts, ...upgradeScripts, client: clientScript },
+    { ...procedureFileScripts, ...directoryScripts, ...upgradeScripts, client: clientScript },
     serviceUserPrograms,
     authorityPrograms,
   ];

@@ -4,10 +4,10 @@ import type { Action } from '../../agent/decide.ts';
 import { updateMembership } from '../../agent/look/peer-records.ts';
 import { isProbeWithoutQuorum, needsFreshMembership, needsPeerRecords } from '../../agent/rules/sync/record-proof.ts';
 import { selectQueries } from '../../agent/look/required-queries.ts';
-import { generateRequests, type ActionResult, type LoopReply, type LoopRequest } from '../../agent/loop.ts';
+import { generateLoopRequests, type ActionResult, type LoopReply, type LoopRequest } from '../../agent/loop.ts';
 import type { Snapshot } from '../../agent/snapshot.ts';
 import { describeStep, type Step } from '../../agent/steps.ts';
-import type { ExitName } from '../../meta/exit-codes.ts';
+import type { ExitCodeName } from '../../meta/exit-codes.ts';
 import type { Cluster } from '../../lib/pacemaker/cib/state.ts';
 import { powerOff } from './power.ts';
 import { shown } from './rules.ts';
@@ -22,7 +22,7 @@ export type Order = {
   readonly alone?: boolean;
 };
 
-export type Outcome = { readonly exit: ExitName; readonly code?: string };
+export type Outcome = { readonly exit: ExitCodeName; readonly code?: string };
 
 /** One running agent. */
 export type Running = {
@@ -53,7 +53,7 @@ export function perform(world: World, node: Node, work: { order: Order; done: (o
   };
   const running: Running = {
     ...{ world, node, call, action: order.action, done },
-    course: generateRequests(order.action, call),
+    course: generateLoopRequests(order.action, call),
     startedAt: world.now,
     cluster: undefined,
     again: false,

@@ -7,7 +7,7 @@ import { readPublishedHistories, needsWalComparison } from '../../agent/rules/el
 import { needsWalTimeline } from '../../agent/rules/election/promotion-intent.ts';
 import type { DivergenceEvidence } from '../../agent/rules/rejoin/divergence.ts';
 import { needsDivergenceEvidence } from '../../agent/rules/rejoin/rejoin.ts';
-import type { HistoryComparison, ServerSession, Snapshot } from '../../agent/snapshot.ts';
+import type { HistoryComparison, StatusQueryResult, Snapshot } from '../../agent/snapshot.ts';
 import { formatLsn } from '../../lib/postgres/wal/lsn.ts';
 import { isQuorate } from './membership.ts';
 import { syncState } from './names.ts';
@@ -55,7 +55,7 @@ function answerOf(world: World, node: Node): ServerStatus {
   };
 }
 
-export function sessionOf(world: World, node: Node): ServerSession | undefined {
+export function sessionOf(world: World, node: Node): StatusQueryResult | undefined {
   const { server } = node;
   if (!server.up) return undefined;
   if (server.status !== 'ready') return { failure: { kind: 'starting', message: `it is ${server.status}` } };

@@ -1,7 +1,7 @@
 // A subscriber outside the region, and the logical slot `feed` with which it continues on each new primary (PostgreSQL 17).
 // https://www.postgresql.org/docs/17/logical-replication-failover.html
 import { buildSlotName } from '../../agent/rules/settings/primary-conninfo.ts';
-import { synchronisesSlots } from '../../agent/rules/sync/logical-wait.ts';
+import { isSlotSyncEnabled } from '../../agent/rules/sync/logical-wait.ts';
 import type { ServerStatus } from '../../lib/postgres/server/queries.ts';
 import { rules } from './invariants.ts';
 import { connected } from './replication.ts';
@@ -137,7 +137,7 @@ export function checkSubscriber(world: World, node: Node): void {
 
 /** What the agent finds of the slots. */
 export function describeSlots(world: World, { server, call }: Node): Partial<ServerStatus> {
-  if (world.subscriber === undefined || !synchronisesSlots(call)) return {};
+  if (world.subscriber === undefined || !isSlotSyncEnabled(call)) return {};
   const nameSlot = (index: number) => buildSlotName(nodeAt(world, index).name, nodeAt(world, index).call);
   return {
     physicalSlots: server.recovery ? [] : world.nodes.map(({ index }) => nameSlot(index)),

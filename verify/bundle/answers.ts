@@ -1,5 +1,5 @@
-// `cfha report` saves the output of `cfha status`, `history`, `diagnose` and `verify` in its archive. Each of these commands can later
-// print its saved output from that archive.
+// `cfha report` saves the output of `cfha status`, `history`, `diagnose` and `verify` in its tar file. Each of these commands can later
+// print its saved output from that file.
 import { resolve } from 'node:path';
 import * as z from 'zod';
 import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
@@ -15,23 +15,24 @@ import type { JudgedCheck } from '../static/check.ts';
 import { isFailedCheck } from '../static/checks.ts';
 import type { BundleFile } from './tar.ts';
 
-export const answersFileName = 'answers.json';
+export const savedOutputsFileName = 'answers.json';
 
 /** The exit code of a command, and its output as text and as JSON. The output of `cfha history` has one part for each event. */
-const answerSchema = z.object({
+const savedOutputSchema = z.object({
   code: z.int().min(0).max(4),
   parts: z.array(z.object({ text: z.string(), json: z.unknown() })),
 });
-const answersSchema = z.object({
+const savedOutputsSchema = z.object({
   at: z.string(),
-  status: answerSchema,
-  history: answerSchema,
-  diagnose: answerSchema,
-  verify: answerSchema,
+  status: savedOutputSchema,
+  history: savedOutputSchema,
+  diagnose: savedOutputSchema,
+  verify: savedOutputSchema,
 });
 
-type Answers = z.infer<typeof answersSchema>;
-export type ReportedCommand = Exclude<keyof Answers, 'at'>;
+type SavedOutputs = z.infer<typeof savedOutputsSchema>;
+/** The name of a command whose output `cfha report` saves. */
+export type ReportedCommand = Exclude<keyof SavedOutputs, 'at'>;
 
 type ReportInputs = {
   readonly now: Date;
@@ -43,7 +44,7 @@ type ReportInputs = {
 
 const noClusterOutput = [{ text: 'no node has a running cluster\n', json: null }];
 
-export function collectCommandOutputs({ now, files, entries, diagnosis, checks }: ReportInputs): Answers {
+export function collectCommandOutputs({ now, files, entries, diagnosis, checks }: ReportInputs): SavedOutputs {
   const verified = {
     code: checks.some(isFailedCheck) ? 1 : 0,
     parts: [{ text: formatChecks(checks, false), json: { checks } }],
@@ -63,7 +64,8 @@ export function collectCommandOutputs({ now, files, entries, diagnosis, checks }
   };
 }
 
-function selectWorstStatus(files: readonly BundleFile[]): Answers['status'] | undefined {
+/** Of the nodes' outputs of `cfha status`, returns the one with the highest exit code; undefined if no node has sent a status. */
+function selectWorstStatus(files: readonly BundleFile[]): SavedOutputs['status'] | undefined {
   const all = files.flatMap((file) => {
     const json = file.name.endsWith('/status.json') ? parseStatusJson(file.text) : undefined;
     const text = files.find(({ name }) => name === file.name.replace(/json$/, 'txt'))?.text ?? '';
@@ -83,9 +85,9 @@ export async function printSavedOutput(
   { file, json, last }: SavedOutputOptions,
   { out, err }: Output,
 ): Promise<number> {
-  const argv = ['tar', '--force-local', '-xzOf', resolve(file), '--wildcards', `*/${answersFileName}`] as const;
+  const argv = ['tar', '--force-local', '-xzOf', resolve(file), '--wildcards', `*/${savedOutputsFileName}`] as const;
   const { stdout, stderr } = await createSpawnExec()({ argv, timeoutMs: 60_000, maxOutputChars: 16_000_000 });
-  const answers = answersSchema.safeParse(parseJson(stdout)).data;
+  const answers = savedOutputsSchema.safeParse(parseJson(stdout)).data;
   if (answers === undefined) {
     err(
       `cfha: ${file} is not an archive of cfha report${stderr === '' ? '' : ` (${stderr.trim().replace(/\n[^]*/, '')})`}\n`,

@@ -1,4 +1,4 @@
-// cfha report: collects what a colleague needs to examine a region, removes the secrets, and writes one archive.
+// cfha report: collects what a colleague needs to examine a region, removes the secrets, and writes one .tar.gz file.
 import { resolve } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { decodeBase64, parseScriptOutput } from '../../bootstrap/inventory/script-output.ts';
@@ -17,20 +17,20 @@ import { formatFirstPage, selectLogSpans } from './contents.ts';
 import { createBundleScript } from './node-script.ts';
 import { listConfiguredSecrets, parseSecretFile, redactSecrets } from './secrets.ts';
 import { formatTar, type BundleFile } from './tar.ts';
-import { answersFileName, collectCommandOutputs } from './answers.ts';
+import { savedOutputsFileName, collectCommandOutputs } from './answers.ts';
 
 export type ReportOptions = {
   /** The path of the region file; undefined if only the local node is examined. */
   readonly file: string | undefined;
   readonly region: string;
   readonly resource: string | undefined;
-  /** The path of the archive; undefined: a new file in the current directory. */
+  /** The path of the .tar.gz file to write; undefined: a new file in the current directory. */
   readonly output: string | undefined;
 };
 
 const historyPeriodMs = 14 * 86_400_000;
 
-/** Returns the exit code. 0: the archive was written; 1: no node answers, or the file cannot be written. */
+/** Returns the exit code. 0: the report was written; 1: no node answers, or the file cannot be written. */
 export async function reportCommand(
   { file, region, resource, output }: ReportOptions,
   hosts: ReachableHosts,
@@ -63,7 +63,7 @@ export async function reportCommand(
     ...[{ name: 'README.txt', text: page }, ...files].map(({ name, text }) => ({ name, text: redact(text) })),
     // Each string is redacted separately, so that the file remains valid JSON.
     {
-      name: answersFileName,
+      name: savedOutputsFileName,
       text: JSON.stringify(answers, (_, value: unknown) => (typeof value === 'string' ? redact(value) : value)),
     },
   ];

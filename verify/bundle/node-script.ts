@@ -1,5 +1,5 @@
-// The script that prints what a node contributes to a report. The script changes nothing. The script also prints the node's secrets, but
-// only so that cfha can mask them in the collected files.
+// The script that prints a node's status, configuration and logs for `cfha report`. The script changes nothing. The script also prints the
+// node's secrets, but only so that cfha can mask them in the collected files.
 import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
 import { formatAssignments } from '../../lib/host/processes/shell.ts';
 import { parameters } from '../../meta/parameters.ts';
@@ -9,10 +9,16 @@ import { createScriptVariables } from '../static/node-script.ts';
 /** A span of time, in ms since 1970. */
 export type TimeSpan = { readonly sinceMs: number; readonly untilMs: number };
 
-/** The time ranges for which logs are collected. `failure` is the time around the last failure, and `now` ends at the present. */
+/**
+ * The time ranges for which logs are collected. `failure` is the time around the last failure, and `now` is the time just before the
+ * report.
+ */
 export type LogSpans = Readonly<Partial<Record<'failure' | 'now', TimeSpan>>>;
 
-/** Selects lines of pacemaker.log by their time, such as `Dec 24 13:00:09.123`. These timestamps have no year. */
+/**
+ * Selects lines of pacemaker.log by their time, such as `Dec 24 13:00:09.123`. These timestamps have no year, so a range across New Year
+ * has `since` > `until`.
+ */
 const selectLogLinesAwk = `{
   key = sprintf("%02d%02d%s", (index("JanFebMarAprMayJunJulAugSepOctNovDec", $1) + 2) / 3, $2, $3)
   if (since <= until ? key >= since && key <= until : key >= since || key <= until) print
@@ -75,7 +81,7 @@ done
 echo end
 `;
 
-const units = ['corosync', 'pacemaker', 'pcsd', 'cfha-*', 'postgresql@*'];
+const journalUnits = ['corosync', 'pacemaker', 'pcsd', 'cfha-*', 'postgresql@*'];
 
 export function createBundleScript(cib: CibFacts, spans: LogSpans): string {
   const { logfile = parameters.logfile.default } = cib.postgres.attributes;
@@ -85,7 +91,7 @@ export function createBundleScript(cib: CibFacts, spans: LogSpans): string {
     ...{ bindir, user, pgdata, config, conninfo, logfile },
     select: selectLogLinesAwk,
     log: tailServerLogScript,
-    units: units.map((unit) => `--unit=${unit}`).join(' '),
+    units: journalUnits.map((unit) => `--unit=${unit}`).join(' '),
     spans: Object.entries(spans)
       .map(([name, { sinceMs, untilMs }]) => `${name}:${seconds(sinceMs)}:${seconds(untilMs)}`)
       .join(' '),

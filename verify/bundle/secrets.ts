@@ -5,10 +5,10 @@ import { decodeEntities } from '../../lib/pacemaker/cib/xml-parser.ts';
 const mask = '***';
 
 /** Matches a timeout in corosync.conf, such as `token: 3000`, which is not a secret. */
-const corosyncToken = String.raw`token\w{0,40}: \d{1,6}\b`;
+const corosyncTokenPattern = String.raw`token\w{0,40}: \d{1,6}\b`;
 
 /** Matches a quoted value, or an unquoted value up to the next blank. */
-const value = String.raw`(?:''[^']+''|"(?:[^"\\]|\\.)*"|'(?:[^'\\]|''|\\.)*'|[^\s'"<>]+)`;
+const secretValuePattern = String.raw`(?:''[^']+''|"(?:[^"\\]|\\.)*"|'(?:[^'\\]|''|\\.)*'|[^\s'"<>]+)`;
 
 /** The patterns that match a secret, each with its replacement text. */
 const secretPatterns: readonly (readonly [form: RegExp, rest: string])[] = [
@@ -22,7 +22,10 @@ const secretPatterns: readonly (readonly [form: RegExp, rest: string])[] = [
   // A change in Pacemaker's log: nvpair[@id='fencing-instance_attributes-password']:  @value=…
   [new RegExp(String.raw`(\[@id='[^']{0,200}-${secretNamePattern}'\]:\s+@value=).*`, 'gi'), `$1${mask}`],
   // password = …, "password": "…", --password=…
-  [new RegExp(`(\\b(?!${corosyncToken})${secretNamePattern}["']?\\s*[=:]\\s*)${value}`, 'gi'), `$1${mask}`],
+  [
+    new RegExp(`(\\b(?!${corosyncTokenPattern})${secretNamePattern}["']?\\s*[=:]\\s*)${secretValuePattern}`, 'gi'),
+    `$1${mask}`,
+  ],
   // ALTER ROLE … PASSWORD '…', E'…' or $tag$…$tag$; also ''…'' inside another SQL string
   [
     /(\bpassword\s+)(?:E?'{2,8}[^'][^\n]{0,1000}|E'(?:[^'\\]|''|\\.)*'|'(?:[^']|'')*'|(\$\w*\$)[^]{0,1000}?\2)/gi,

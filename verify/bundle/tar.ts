@@ -1,5 +1,6 @@
 // Writes a tar archive of texts (POSIX ustar). https://pubs.opengroup.org/onlinepubs/9799919799/utilities/pax.html#tag_20_94_13_06
 
+/** One file in the tar file that `cfha report` writes. */
 export type BundleFile = { readonly name: string; readonly text: string };
 
 const blockBytes = 512;

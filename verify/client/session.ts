@@ -14,12 +14,12 @@ export type DatabaseTarget = Readonly<{
   passwords?: PasswordMethod;
   /** The CA certificate. If it is set, the session uses TLS and verifies that the server's certificate matches its address. */
   ca?: string;
-  /** Applies only without `ca`. If true, the session tries TLS first and accepts any certificate; otherwise it uses no TLS. */
+  /** Applies only if `ca` is not set. True: the session tries TLS first, and accepts any certificate. False: the session uses no TLS. */
   prefersTls?: boolean;
 }>;
 
-const connectLimitMs = 1000;
-const queryLimitMs = 2000;
+const connectTimeoutMs = 1000;
+const queryTimeoutMs = 2000;
 
 /** The size limit of a query result. The limit is high because one query reads all rows of a drill. */
 const maxResultBytes = 256 * 1024 * 1024;
@@ -29,8 +29,8 @@ export function openDrillSession(target: DatabaseTarget): Promise<Session> {
     ...target,
     as: getOwnIdentity(),
     application: 'cfha verify',
-    timeoutMs: queryLimitMs,
-    connectMs: connectLimitMs,
+    timeoutMs: queryTimeoutMs,
+    connectMs: connectTimeoutMs,
     maxBytes: maxResultBytes,
   });
 }

@@ -3,25 +3,26 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
-import { classifyWriteError, type Write, type WriteRecord } from '../measure/writes.ts';
+import { classifyWriteError, type Write, type WriteHistory } from '../measure/writes.ts';
 import { openDrillSession, type Session, type DatabaseTarget } from './session.ts';
 
 const writeIntervalMs = 20;
 const reconnectPauseMs = 100; // between attempts to connect
 const readBackLimitMs = 60_000;
 
-const drillSchema = 'cfha_verify';
+const drillSchemaName = 'cfha_verify';
 const createSchemaSql = [
-  `create schema if not exists ${drillSchema}`,
-  `create table if not exists ${drillSchema}.writes (run text, n bigint, filler text)`,
+  `create schema if not exists ${drillSchemaName}`,
+  `create table if not exists ${drillSchemaName}.writes (run text, n bigint, filler text)`,
 ];
-const dropSchemaSql = `drop schema if exists ${drillSchema} cascade`;
+const dropSchemaSql = `drop schema if exists ${drillSchemaName} cascade`;
 
+/** The client that inserts numbered rows during a drill, and records which inserts the server has acknowledged. */
 export type Writer = {
   readonly acknowledged: () => number;
   readonly lastAcknowledgedMs: () => number;
   /** Stops writing, and reads the rows back. */
-  readonly stop: () => Promise<WriteRecord>;
+  readonly stop: () => Promise<WriteHistory>;
 };
 
 /** Where a client writes: at the virtual IP, or at the first of several addresses that accepts writes. */
@@ -129,7 +130,7 @@ async function writeRow(own: ReconnectingSession, run: string, n: number): Promi
     return undefined;
   }
   try {
-    await session.query(`insert into ${drillSchema}.writes (run, n) values ($1, $2)`, [run, n]);
+    await session.query(`insert into ${drillSchemaName}.writes (run, n) values ($1, $2)`, [run, n]);
     return { n, atMs: timeOfDayMs(), outcome: 'acknowledged' };
   } catch (error) {
     own.drop();
@@ -139,7 +140,7 @@ async function writeRow(own: ReconnectingSession, run: string, n: number): Promi
 
 async function readRowsBack(own: ReconnectingSession, run: string): Promise<ReadonlyMap<number, number> | undefined> {
   const end = performance.now() + readBackLimitMs;
-  const sql = `select n, count(*) as times from ${drillSchema}.writes where run = $1 group by n`;
+  const sql = `select n, count(*) as times from ${drillSchemaName}.writes where run = $1 group by n`;
   while (performance.now() < end) {
     try {
       const rows = await (await own.connected()).query(sql, [run]);
@@ -161,7 +162,7 @@ export function startLoadClients(targets: WriteTargets, clients: number): () => 
       try {
         const session = await own.connected();
         await session.query(
-          `insert into ${drillSchema}.writes (run, n, filler) select 'load', n, repeat('x', 200) from generate_series(1, 50) n`,
+          `insert into ${drillSchemaName}.writes (run, n, filler) select 'load', n, repeat('x', 200) from generate_series(1, 50) n`,
         );
       } catch {
         own.drop();

@@ -1,4 +1,4 @@
-// cfha diagnose: collects the facts of `cfha verify --static`, and prints the steps of the diagnosis.
+// cfha diagnose: collects the same facts as `cfha verify --static`, and prints the verdict of each troubleshooting step.
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import type { ReachableHosts } from '../hosts.ts';
@@ -38,7 +38,7 @@ export async function collectDiagnosis(
     const facts = { ...(await collectFacts(hosts, resource)), drift: undefined };
     const reached = { ...hosts, names: facts.nodes.map(({ node }) => node) };
     const [reported, losses] = await Promise.all([
-      readNodeStatus(reached, facts.cib.view.resource),
+      collectStatusProblems(reached, facts.cib.view.resource),
       predictNodeLosses(reached, facts.cib.view),
     ]);
     return {
@@ -47,12 +47,15 @@ export async function collectDiagnosis(
     };
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
-    return { diagnosis: describeStoppedCluster(error.message), checks: [] };
+    return { diagnosis: buildStoppedClusterDiagnosis(error.message), checks: [] };
   }
 }
 
 /** Returns the problems and warnings of `cfha status` on all nodes. Some problems are visible only on the affected node. */
-async function readNodeStatus({ names, run }: ReachableHosts, resource: string): Promise<readonly DiagnosedProblem[]> {
+async function collectStatusProblems(
+  { names, run }: ReachableHosts,
+  resource: string,
+): Promise<readonly DiagnosedProblem[]> {
   const results = await Promise.all(
     names.map((name) => run(name, { argv: ['cfha', 'status', '--json', resource], timeoutMs: 20_000 })),
   );
@@ -68,7 +71,7 @@ async function readNodeStatus({ names, run }: ReachableHosts, resource: string):
 }
 
 /** Returns a diagnosis with a single failed step. Without a CIB, no other step can be evaluated. */
-function describeStoppedCluster(because: string): Diagnosis {
+function buildStoppedClusterDiagnosis(because: string): Diagnosis {
   const command = 'pcs cluster start --all, on a node; if that fails: journalctl -u corosync -u pacemaker';
   const found = [{ code: 'NODES_ANSWER', says: because, node: undefined, command }];
   const says = 'Pacemaker answers on at least one node';

@@ -13,6 +13,7 @@ export type DiagnosedProblem = {
   readonly command: string | undefined;
 };
 
+/** A diagnosis step with its verdict and the problems found. */
 export type JudgedStep = Pick<DiagnosisStep, 'section' | 'says'> & {
   /** `unknown`: none of the step's checks could be evaluated. */
   readonly verdict: 'held' | 'broken' | 'unknown';
@@ -21,14 +22,14 @@ export type JudgedStep = Pick<DiagnosisStep, 'section' | 'says'> & {
   readonly command: string | undefined;
 };
 
-/** Pacemaker's reaction to the loss of a node. */
-export type NodeLoss = { readonly node: string; readonly says: string };
+/** What Pacemaker would do if the node were lost now. */
+export type NodeLossPrediction = { readonly node: string; readonly says: string };
 
 /** The facts of `cfha verify`. `reported` adds the problems that `cfha status` reports on each node. */
 export type DiagnosisFacts = VerifyFacts & { readonly reported?: readonly DiagnosedProblem[] };
 
 export type Diagnosis = {
-  readonly losses?: readonly NodeLoss[];
+  readonly losses?: readonly NodeLossPrediction[];
   readonly steps: readonly JudgedStep[];
   /** The command that an administrator should run first; undefined if nothing is wrong. */
   readonly first: string | undefined;
@@ -58,7 +59,8 @@ export function diagnoseRegion(facts: DiagnosisFacts, file: string | undefined, 
       return {
         ...{ section, says, found },
         verdict: found.length > 0 ? 'broken' : isJudged ? 'held' : 'unknown',
-        command: found.length === 0 ? undefined : (findExactCommand(found) ?? fillPlaceholders(command, placeholders)),
+        command:
+          found.length === 0 ? undefined : (findRecommendedCommand(found) ?? fillPlaceholders(command, placeholders)),
       };
     },
   );
@@ -99,7 +101,7 @@ function findNodeInEvidence(line: string, names: readonly string[]): string | un
   return names.find((name) => node !== undefined && isSameNode(name, node));
 }
 
-function findExactCommand(found: readonly DiagnosedProblem[]): string | undefined {
+function findRecommendedCommand(found: readonly DiagnosedProblem[]): string | undefined {
   return found.find(({ command }) => command !== undefined)?.command;
 }
 

@@ -1,11 +1,14 @@
 // Predicts what Pacemaker would do if a node were lost now. crm_simulate(8) runs the scheduler on a copy of the CIB, and changes nothing.
 import { findPrimaryNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import type { ReachableHosts } from '../hosts.ts';
-import type { NodeLoss } from './diagnosis.ts';
+import type { NodeLossPrediction } from './diagnosis.ts';
 
 /** Returns Pacemaker's reaction to the loss of each online node. A node is left out if its simulation fails on every host. */
-export async function predictNodeLosses({ names, run }: ReachableHosts, view: View): Promise<readonly NodeLoss[]> {
-  const predict = async (node: string): Promise<readonly NodeLoss[]> => {
+export async function predictNodeLosses(
+  { names, run }: ReachableHosts,
+  view: View,
+): Promise<readonly NodeLossPrediction[]> {
+  const predict = async (node: string): Promise<readonly NodeLossPrediction[]> => {
     for (const host of names) {
       const { code, stdout } = await run(host, {
         argv: ['crm_simulate', '--live-check', '--run', `--node-fail=${node}`],

@@ -1,5 +1,5 @@
-// The steps of `cfha diagnose`, as data, in the order of the reference architecture's Appendix C. Each step lists the codes of `cfha
-// status` and `cfha verify` that make it fail.
+// The steps of `cfha diagnose`, as data, in the order of the reference architecture's Appendix C. Each step lists problem codes of `cfha
+// status` and `cfha verify`. The step fails if one of these codes is reported.
 
 export type DiagnosisStep = {
   /** The section of the reference architecture's Appendix C; `-` if the appendix has no such step. */
@@ -115,7 +115,7 @@ export const diagnosisSteps: readonly DiagnosisStep[] = [
   },
 ];
 
-/** The last diagnosis step, which collects all problem codes that no step of `diagnosisSteps` lists. */
+/** The last diagnosis step. This step covers every problem code that is not listed in `diagnosisSteps`. */
 export const stepForOtherCodes: Omit<DiagnosisStep, 'codes'> = {
   section: '-',
   says: 'all other checks of cfha verify hold',

@@ -4,7 +4,7 @@ import type { Writer } from '../client/writer.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import type { DrillBaseline, Drill, DrillObservation, HostStates } from './drill.ts';
 import type { PerformedStep } from './result.ts';
-import type { DrillContext, DrillSystem } from './system.ts';
+import type { DrillContext, SystemUnderTest } from './system.ts';
 
 export const pollIntervalMs = 500;
 
@@ -14,9 +14,9 @@ export class StepFailed extends Error {}
 export type DrillRun<Baseline extends DrillBaseline, State> = {
   readonly drill: Drill<Baseline, State>;
   readonly baseline: Baseline;
-  readonly system: DrillSystem<Baseline, State>;
+  readonly system: SystemUnderTest<Baseline, State>;
   readonly writer: Writer;
-  /** The hosts' states at the start of the drill. A step of the kind `healthy` replaces them with the current states. */
+  /** The hosts' states at the start of the drill. These states are read again at the end of each `healthy` step. */
   before: HostStates<State>;
   readonly steps: PerformedStep[];
   /** The time of each failure that a step caused. */
@@ -26,6 +26,7 @@ export type DrillRun<Baseline extends DrillBaseline, State> = {
   stopLoad: (() => Promise<void>) | undefined;
 };
 
+/** Returns the current state of every host, and the time since the last acknowledged write. */
 export async function observeSystem<S extends DrillBaseline, State>({
   system,
   writer,

@@ -1,5 +1,5 @@
-// A drill, as data: the failure that it causes, the script that undoes it, and what must hold during and after it. player.ts runs drills on
-// a region or on a pair of sites. In this directory, "the system" means that region or pair.
+// A drill, as data: the failure to cause, the script that undoes the failure, and the expected outcome. player.ts runs drills on a region
+// or on a pair of sites. In this directory, "the system" means that region or pair.
 
 /** The roles and the replication mode before a drill. `RegionBaseline` and `PairBaseline` have these fields and more. */
 export type DrillBaseline = {
@@ -14,7 +14,7 @@ export type HostStates<State> = Readonly<Record<string, State | undefined>>;
 /** One reading of all hosts and of the client while a drill runs. */
 export type DrillObservation<State> = {
   readonly states: HostStates<State>;
-  /** The hosts' states at the start of the drill. A step of the kind `healthy` replaces them with the current states. */
+  /** The hosts' states at the start of the drill. These states are read again at the end of each `healthy` step. */
   readonly before: HostStates<State>;
   /** Milliseconds since the server last acknowledged a write. */
   readonly sinceAcknowledgedMs: number;
@@ -31,7 +31,7 @@ export type DrillStep<State> =
       readonly seconds?: number;
       /** This step causes a failure. The phases of the failover are measured from the start of this step. */
       readonly breaks?: true;
-      /** The script's result is ignored: the node might lose power while the script runs. */
+      /** The script's exit code and output are ignored, for example because the node shuts down while the script runs. */
       readonly mayFail?: true;
     }
   /** Runs the script until its output matches. */
@@ -68,7 +68,7 @@ export type UndoScript = { readonly on: string; readonly script: string };
 
 export type ExpectedOutcome<Baseline> = {
   readonly primary: 'stays' | 'moves' | 'either';
-  /** The nodes that must reboot during the drill; any other reboot fails the drill. With `any`, reboots are not checked. */
+  /** Returns the nodes that must reboot during the drill; any other reboot fails the drill. With `any`, reboots are not checked. */
   readonly rebooted: (baseline: Baseline) => readonly string[] | 'any';
   /** Whether acknowledged writes are allowed to be lost. `async`: yes, but only if the replication is asynchronous. */
   readonly loss: 'never' | 'async';
@@ -86,11 +86,11 @@ export type Drill<Baseline, State> = {
   readonly source: string;
   /** Returns why the drill cannot run on a system with this baseline; undefined if the drill can run. */
   readonly refuse?: (baseline: Baseline) => string | undefined;
-  /** True if the administrator has selected this drill by name. If the drill is then refused, the whole verification fails. */
+  /** True if the administrator has selected this drill by name. If `refuse` rejects such a drill, the whole verification fails. */
   readonly isRequired?: boolean;
   readonly steps: (baseline: Baseline) => readonly DrillStep<State>[];
   readonly undo: (baseline: Baseline) => readonly UndoScript[];
   readonly expected: ExpectedOutcome<Baseline>;
-  /** Seconds within which the system must be healthy after the drill; undefined: `SystemLimits.healthySeconds` applies. */
+  /** Seconds within which the system must be healthy after the drill; undefined: `DrillLimits.healthySeconds` applies. */
   readonly seconds?: number;
 };

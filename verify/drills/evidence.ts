@@ -1,7 +1,7 @@
 // Reads the evidence of a drill: the hosts' journals and the client's writes. Journal times are converted to the local clock.
 import { runScript, type ReachableHosts } from '../hosts.ts';
 import { findFailoverPhases, parseJournal, type LogLine } from '../measure/phases.ts';
-import { summarizeWrites, countAcknowledgedPerSecond, type WriteRecord } from '../measure/writes.ts';
+import { summarizeWrites, countAcknowledgedPerSecond, type WriteHistory } from '../measure/writes.ts';
 import { queryClock } from '../static/facts-collection.ts';
 import type { DrillMeasurements } from './result.ts';
 import type { JournalSource } from './system.ts';
@@ -17,13 +17,13 @@ export async function readClockOffsets(hosts: ReachableHosts): Promise<ClockOffs
   return Object.fromEntries(await Promise.all(hosts.names.map(readOffset)));
 }
 
-type JournalQuery = { readonly offsets: ClockOffsets; readonly services: string };
+type JournalReadOptions = { readonly offsets: ClockOffsets; readonly services: string };
 
 /** Returns the journal lines that the programs in `services` have logged since `sinceMs`, from each host that answers. */
 export async function readJournals(
   hosts: ReachableHosts,
   sinceMs: number,
-  { offsets, services }: JournalQuery,
+  { offsets, services }: JournalReadOptions,
 ): Promise<readonly LogLine[]> {
   const since = String(Math.floor(sinceMs / 1000) - 1);
   const text = `journalctl --quiet --no-pager --output=short-unix --since=@${since} 2>/dev/null | grep -E ' (${services})' | tail -n 4000\n`;
@@ -38,16 +38,16 @@ type DrillEvidence = {
   readonly lines: readonly LogLine[];
   readonly breaksMs: readonly number[];
   readonly journal: JournalSource;
-  /** The start of the failback, in ms since 1970. Gaps that start later are ignored when the phases are determined. */
+  /** The start of the failback, in ms since 1970. Write gaps that start after this time do not count as part of the failover. */
   readonly untilMs: number | undefined;
 };
 
 /**
- * Summarizes the client's writes, and finds the failover phases within the longest gap between acknowledged writes. The phases start at the
- * last failure before the end of that gap.
+ * Summarizes the client's writes, and finds the failover phases within the longest gap between acknowledged writes. If the drill caused
+ * several failures, the phases are measured from the last failure before the end of that gap.
  */
 export function measureDrill(
-  written: WriteRecord,
+  written: WriteHistory,
   { lines, breaksMs, journal: { signs, vip }, untilMs = Infinity }: DrillEvidence,
 ): Pick<DrillMeasurements, 'measure' | 'phases' | 'perSecond'> {
   const measure = summarizeWrites(written);

@@ -17,13 +17,13 @@ import {
   type DrillRun,
 } from './drill-run.ts';
 import { loadClientCount, performDrillStep } from './steps.ts';
-import type { DrillContext, DrillSystem } from './system.ts';
+import type { DrillContext, SystemUnderTest } from './system.ts';
 import { recordUndoScripts, runRecordedUndo, joinUndoScripts } from './undo.ts';
 
 export async function runDrill<S extends DrillBaseline, State>(
   drill: Drill<S, State>,
   baseline: S,
-  system: DrillSystem<S, State>,
+  system: SystemUnderTest<S, State>,
 ): Promise<DrillMeasurements> {
   const { context, journal, failback } = system;
   const beganMs = timeOfDayMs();
@@ -37,7 +37,8 @@ export async function runDrill<S extends DrillBaseline, State>(
   };
   await performDrillSteps(run);
   await run.stopLoad?.();
-  // The failback also makes clients wait. So the end of the failover and the new primary are recorded now, before the failback starts.
+  // The failback also makes clients wait. To measure the failover alone, the time and the new primary are recorded before the failback
+  // starts.
   const failedOver = failback && { untilMs: timeOfDayMs(), primary: system.primaryIn(await system.observe()) };
   const { healthyMs, lacks, states } = await recoverSystem(run);
   const written = await writer.stop();

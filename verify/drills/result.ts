@@ -28,7 +28,7 @@ export type DrillMeasurements = {
 };
 
 /** The limits that an administrator sets with `--max-gap` and `--no-loss`. These limits override each drill's own limits. */
-export type ClientLimits = { readonly maxGapSeconds: number | undefined; readonly noLoss: boolean };
+export type GapAndLossLimits = { readonly maxGapSeconds: number | undefined; readonly noLoss: boolean };
 
 export type DrillResult = {
   readonly name: string;
@@ -43,12 +43,12 @@ export type DrillResult = {
 };
 
 type DrillToJudge<Baseline> = Pick<Drill<Baseline, never>, 'name' | 'says' | 'expected'>;
-type DrillConditions<Baseline> = { readonly baseline: Baseline; readonly limits: ClientLimits };
+type BaselineAndLimits<Baseline> = { readonly baseline: Baseline; readonly limits: GapAndLossLimits };
 
 export function judgeDrill<S extends DrillBaseline>(
   drill: DrillToJudge<S>,
   played: DrillMeasurements,
-  conditions: DrillConditions<S>,
+  conditions: BaselineAndLimits<S>,
 ): DrillResult {
   const because = [
     ...played.steps.flatMap(({ says, failed }) => (failed === undefined ? [] : [`${says}: ${failed}`])),
@@ -65,17 +65,18 @@ export function judgeDrill<S extends DrillBaseline>(
 
 function mayLoseCommits<S extends DrillBaseline>(
   { expected }: DrillToJudge<S>,
-  { baseline, limits }: DrillConditions<S>,
+  { baseline, limits }: BaselineAndLimits<S>,
 ): boolean {
   return expected.loss === 'async' && baseline.mode === 'async' && !limits.noLoss;
 }
 
 const listTextIf = (is: boolean, text: string): readonly string[] => (is ? [text] : []);
 
+/** Returns the violations that affect clients: two writable servers, lost or duplicated writes, or too long a write gap. */
 function findDataProblems<S extends DrillBaseline>(
   drill: DrillToJudge<S>,
   { measure, overlap }: DrillMeasurements,
-  conditions: DrillConditions<S>,
+  conditions: BaselineAndLimits<S>,
 ): readonly string[] {
   const { lost, lostNumbers, duplicated, longestGap } = measure;
   const limit = conditions.limits.maxGapSeconds ?? drill.expected.gapSeconds;
@@ -94,6 +95,7 @@ function findDataProblems<S extends DrillBaseline>(
   ];
 }
 
+/** Returns how the outcome differs from the expected one: the wrong primary, the wrong reboots, or no return to health. */
 function findRecoveryProblems<S extends DrillBaseline>(
   { expected }: DrillToJudge<S>,
   { primaryAfter, rebooted, lacks }: DrillMeasurements,

@@ -1,20 +1,20 @@
 // Runs drills one after the other. Each drill starts only if the system is healthy.
 import type { DrillBaseline, Drill } from './drill.ts';
 import { runDrill } from './player.ts';
-import { buildSkippedDrillResult, judgeDrill, type ClientLimits, type DrillResult } from './result.ts';
-import type { DrillSystem } from './system.ts';
+import { buildSkippedDrillResult, judgeDrill, type GapAndLossLimits, type DrillResult } from './result.ts';
+import type { SystemUnderTest } from './system.ts';
 
-type DrillSeries<Baseline> = {
-  /** The primary and the standbys before the first drill. */
+type DrillSeriesOptions<Baseline> = {
+  /** The roles of the hosts before the first drill. */
   readonly first: Baseline;
-  readonly limits: ClientLimits;
+  readonly limits: GapAndLossLimits;
   readonly progress: (result: DrillResult) => void;
 };
 
 export async function runDrills<S extends DrillBaseline, State>(
   drills: readonly Drill<S, State>[],
-  system: DrillSystem<S, State>,
-  series: DrillSeries<S>,
+  system: SystemUnderTest<S, State>,
+  series: DrillSeriesOptions<S>,
 ): Promise<readonly DrillResult[]> {
   const results: DrillResult[] = [];
   for (const drill of drills) {
@@ -32,7 +32,7 @@ export async function runDrills<S extends DrillBaseline, State>(
 /** Returns why the remaining drills must be skipped; undefined if the next drill can run. */
 function findReasonToStopDrills<S extends DrillBaseline, State>(
   results: readonly DrillResult[],
-  { subject, context }: DrillSystem<S, State>,
+  { subject, context }: SystemUnderTest<S, State>,
 ): string | undefined {
   const last = results.find(forbidsFurtherDrills);
   if (last !== undefined)
@@ -52,8 +52,8 @@ function forbidsFurtherDrills({ verdict, played, name }: DrillResult): boolean {
 
 async function runIfHealthy<S extends DrillBaseline, State>(
   drill: Drill<S, State>,
-  system: DrillSystem<S, State>,
-  { first, limits }: DrillSeries<S>,
+  system: SystemUnderTest<S, State>,
+  { first, limits }: DrillSeriesOptions<S>,
 ): Promise<DrillResult> {
   const baseline = await system.waitUntilHealthy();
   if (typeof baseline === 'string')

@@ -1,10 +1,10 @@
 // Compares the lines that describe a system before and after its drills.
 
-const longestLineChars = 300;
+const maxLineChars = 300;
 
 /** Returns the lines that only `before` or only `after` has. */
 export function listStateDifferences(before: readonly string[], after: readonly string[]): readonly string[] {
-  const cut = (line: string) => (line.length > longestLineChars ? `${line.slice(0, longestLineChars)}…` : line);
+  const cut = (line: string) => (line.length > maxLineChars ? `${line.slice(0, maxLineChars)}…` : line);
   return [
     ...before.filter((line) => !after.includes(line)).map((line) => `gone: ${cut(line)}`),
     ...after.filter((line) => !before.includes(line)).map((line) => `new: ${cut(line)}`),

@@ -11,13 +11,13 @@ export type DrillContext = {
   readonly hosts: ReachableHosts;
   /** Where the client writes: the virtual IP, or both sites. */
   readonly writeTargets: WriteTargets;
-  /** The connection to each server at its own address, by host. */
+  /** The connection parameters of each PostgreSQL server at its host's own address, by host name. */
   readonly ownTargets: Readonly<Record<string, DatabaseTarget>>;
   readonly log: (line: string) => void;
   readonly isInterrupted: () => boolean;
 };
 
-export type DrillSystem<Baseline extends DrillBaseline, State> = {
+export type SystemUnderTest<Baseline extends DrillBaseline, State> = {
   readonly subject: 'region' | 'pair';
   readonly context: DrillContext;
   readonly observe: () => Promise<HostStates<State>>;
@@ -37,10 +37,13 @@ export type DrillSystem<Baseline extends DrillBaseline, State> = {
     readonly proceed: (states: HostStates<State>, baseline: Baseline) => Promise<void>;
     readonly notes: (result: DrillResult, baseline: Baseline) => readonly string[];
   };
-  /** True for a pair of sites, whose gates drop packets: a server that does not answer accepts no writes. */
+  /**
+   * True for a pair of sites. A site's closed gate (a packet filter) drops packets, so a server that does not answer counts as not
+   * writable.
+   */
   readonly hasGates: boolean;
   readonly journal: JournalSource;
-  readonly limits: SystemLimits;
+  readonly limits: DrillLimits;
 };
 
 /** Selects the log lines that show the phases of a failover. */
@@ -52,8 +55,8 @@ export type JournalSource = {
   readonly vip: string | undefined;
 };
 
-export type SystemLimits = {
-  /** The number of acknowledged writes before a drill causes its first failure. */
+export type DrillLimits = {
+  /** The number of writes that must be acknowledged before a drill causes its first failure. */
   readonly firstWrites: number;
   /** The time limit of a script whose step does not set `seconds`. */
   readonly scriptSeconds: number;

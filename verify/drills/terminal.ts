@@ -12,7 +12,7 @@ export function createTimedLog({ err }: Pick<Output, 'err'>): (line: string) => 
   return (line) => err(`${new Date().toISOString().slice(11, 19)} ${line}\n`);
 }
 
-type DrillConfirmation = {
+type ConfirmationOptions = {
   readonly heading: string;
   /** The name that the administrator must type. */
   readonly name: string;
@@ -23,7 +23,7 @@ type DrillConfirmation = {
 
 export async function confirmDrills(
   drills: readonly Pick<Drill<never, never>, 'name' | 'breaks' | 'clients'>[],
-  { heading, name, prompt, yes }: DrillConfirmation,
+  { heading, name, prompt, yes }: ConfirmationOptions,
   { err, line }: DrillTerminal,
 ): Promise<boolean> {
   err(`${heading}\n`);

@@ -1,5 +1,5 @@
-// Records the undo scripts of a drill on the hosts before any failure is caused, and runs them. If cfha does not run the scripts within 20
-// minutes, a systemd timer on each host runs them.
+// Records the undo scripts of a drill on the hosts before any failure is caused, and runs the scripts afterwards. If cfha does not run the
+// scripts within 20 minutes, a systemd timer on each host runs them.
 import type { Result } from '../../lib/host/processes/exec.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
 import { runScript, type ReachableHosts } from '../hosts.ts';
@@ -14,7 +14,7 @@ const undoTimerMinutes = 20;
  * Returns a script that stores `text` as the undo script, and starts a timer. The timer runs the undo script after 20 minutes, unless cfha
  * has already run it.
  */
-function buildRecordingScript(text: string): string {
+function buildStoreUndoScript(text: string): string {
   // Only root can read the file, because the scripts may contain a fence device's password.
   return `umask 077; mkdir -p ${undoFolder} && printf '%s\\n' ${quoted(text)} >${undoFile}.new && sync && mv ${undoFile}.new ${undoFile}
 systemctl --quiet stop ${undoUnit}.timer 2>/dev/null
@@ -22,7 +22,7 @@ systemd-run --quiet --unit=${undoUnit} --on-active=${String(undoTimerMinutes)}mi
 `;
 }
 
-const runAndDeleteScript = `[ -e ${undoFile} ] || exit 0
+const runAndDeleteUndoScript = `[ -e ${undoFile} ] || exit 0
 sh ${undoFile} || exit 1
 rm -f ${undoFile}; rmdir --ignore-fail-on-non-empty ${undoFolder}
 systemctl --quiet stop ${undoUnit}.timer 2>/dev/null
@@ -44,7 +44,7 @@ export async function recordUndoScripts(
   undos: readonly UndoScript[],
 ): Promise<string | undefined> {
   for (const [host, text] of joinUndoScripts(undos)) {
-    const { code, stderr } = await runScript(hosts, host, { text: buildRecordingScript(text), seconds: 20 });
+    const { code, stderr } = await runScript(hosts, host, { text: buildStoreUndoScript(text), seconds: 20 });
     if (code !== 0) return `${host}: the undo script could not be recorded: ${stderr.trim()}`;
   }
   return undefined;
@@ -52,5 +52,5 @@ export async function recordUndoScripts(
 
 /** Runs the recorded undo script of a host, if there is one. */
 export function runRecordedUndo(hosts: ReachableHosts, host: string): Promise<Result> {
-  return runScript(hosts, host, { text: runAndDeleteScript, seconds: 120 });
+  return runScript(hosts, host, { text: runAndDeleteUndoScript, seconds: 120 });
 }

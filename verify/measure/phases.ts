@@ -13,7 +13,7 @@ export function parseJournal(node: string, text: string, offsetMs: number): read
 }
 
 export type PhaseName = 'detected' | 'fenced' | 'promoted' | 'VIP moved' | 'first write';
-/** A phase of a failover. `tookMs`: the time since the previous phase, or since the failure. */
+/** A phase of a failover. `tookMs`: the time since the previous phase; for the first phase, the time since the failure. */
 export type FailoverPhase = {
   readonly phase: PhaseName;
   readonly atMs: number;
@@ -21,7 +21,7 @@ export type FailoverPhase = {
   readonly evidence: string;
 };
 
-/** A pattern for each phase of a failover, which matches the log line that shows it. */
+/** For each phase of a failover, the pattern of the log line that marks the phase. */
 export type PhaseLogPatterns = readonly (readonly [PhaseName, RegExp])[];
 
 // prettier-ignore
@@ -42,7 +42,10 @@ type FailoverEvidence = {
   readonly signs?: PhaseLogPatterns;
 };
 
-/** Returns the phases of a failover in order of time. Each phase is dated by its first log line between the failure and the first write. */
+/**
+ * Returns the phases of a failover in order of time. A phase's time is that of the first matching log line between the failure and the end
+ * of the write gap.
+ */
 export function findFailoverPhases({
   lines,
   brokenMs,

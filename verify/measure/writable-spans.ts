@@ -1,6 +1,6 @@
-// Finds out from the prober's answers whether two servers accepted writes at the same time.
+// Finds out from the test writes of client/prober.ts whether two servers accepted writes at the same time.
 
-export type ProbeAnswer = { readonly node: string; readonly atMs: number; readonly writable: boolean };
+export type WriteProbeResult = { readonly node: string; readonly atMs: number; readonly writable: boolean };
 
 export type WriteOverlap = { readonly nodes: readonly [string, string]; readonly atMs: number };
 
@@ -8,9 +8,9 @@ export type WriteOverlap = { readonly nodes: readonly [string, string]; readonly
  * Returns two servers that accepted writes at the same time; undefined if there are none. Servers A and B overlap if A accepted writes
  * before and after a write on B, and refused none in between.
  */
-export function findWriteOverlap(answers: readonly ProbeAnswer[]): WriteOverlap | undefined {
+export function findWriteOverlap(answers: readonly WriteProbeResult[]): WriteOverlap | undefined {
   const sorted = answers.toSorted((a, b) => a.atMs - b.atMs);
-  /** For each node that accepted a write: the other nodes that accepted one since, and when. */
+  /** For each writable node: the other nodes that have accepted a write since that node's last write, and when. */
   const since = new Map<string, Map<string, number>>();
   for (const { node, atMs, writable } of sorted) {
     if (!writable) {
@@ -28,7 +28,7 @@ export function findWriteOverlap(answers: readonly ProbeAnswer[]): WriteOverlap 
 export type WritableSpan = { readonly node: string; readonly fromMs: number; readonly toMs: number };
 
 /** Returns the time spans in which each node accepted writes. A span ends when the node has accepted no write for two seconds. */
-export function listWritableSpans(answers: readonly ProbeAnswer[]): readonly WritableSpan[] {
+export function listWritableSpans(answers: readonly WriteProbeResult[]): readonly WritableSpan[] {
   const spans: { node: string; fromMs: number; toMs: number }[] = [];
   for (const { node, atMs } of answers.filter(({ writable }) => writable).toSorted((a, b) => a.atMs - b.atMs)) {
     const last = spans.findLast((span) => span.node === node);

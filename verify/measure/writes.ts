@@ -11,7 +11,8 @@ export type Write = {
   readonly outcome: WriteOutcome;
 };
 
-export type WriteRecord = {
+/** Every write that the client has tried during one drill, and the rows that were in the table afterwards. */
+export type WriteHistory = {
   readonly writes: readonly Write[];
   /** For each write's number `n`, how many rows of the table have it; undefined: the table could not be read. */
   readonly present: ReadonlyMap<number, number> | undefined;
@@ -34,7 +35,7 @@ export type WriteSummary = {
   readonly longestGap: number;
 };
 
-export function summarizeWrites({ writes, present, beganMs, endedMs }: WriteRecord): WriteSummary {
+export function summarizeWrites({ writes, present, beganMs, endedMs }: WriteHistory): WriteSummary {
   const of = (outcome: WriteOutcome) => writes.filter((write) => write.outcome === outcome);
   const acknowledged = of('acknowledged');
   const missing = present && acknowledged.filter(({ n }) => !present.has(n)).map(({ n }) => n);
@@ -53,18 +54,18 @@ export function summarizeWrites({ writes, present, beganMs, endedMs }: WriteReco
   };
 }
 
-const rollbackCodes = /^(?!08|57P|58|XX)[0-9A-Z]{5}$/;
+const rollbackSqlStates = /^(?!08|57P|58|XX)[0-9A-Z]{5}$/;
 
 /**
  * Returns `failed` for an SQLSTATE that means a rollback. Returns `uncertain` for connection errors and for errors of a server that shuts
- * down. For example, after 57P01 a commit that was waiting for a standby is already on the disk.
+ * down. For example, 57P01 (admin_shutdown) can interrupt a commit that is already flushed locally and only waits for a standby.
  */
 export function classifyWriteError(code: unknown): WriteOutcome {
-  return typeof code === 'string' && rollbackCodes.test(code) && !/^E[A-Z]+$/.test(code) ? 'failed' : 'uncertain';
+  return typeof code === 'string' && rollbackSqlStates.test(code) && !/^E[A-Z]+$/.test(code) ? 'failed' : 'uncertain';
 }
 
 /** Returns the number of acknowledged writes in each second. */
-export function countAcknowledgedPerSecond({ writes, beganMs, endedMs }: WriteRecord): readonly number[] {
+export function countAcknowledgedPerSecond({ writes, beganMs, endedMs }: WriteHistory): readonly number[] {
   const counts = new Map<number, number>();
   for (const { atMs, outcome } of writes) {
     const second = Math.floor((atMs - beganMs) / 1000);

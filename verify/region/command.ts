@@ -10,9 +10,9 @@ import { fingerprintFile } from '../../lib/host/files/transfer.ts';
 import { findOwnExecutable } from '../../lib/host/processes/own-executable.ts';
 import { selectRegionDrills, regionDrills } from './drills/order.ts';
 import type { RegionDrill } from './drill.ts';
-import type { ClientLimits } from '../drills/result.ts';
+import type { GapAndLossLimits } from '../drills/result.ts';
 import type { DrillContext } from '../drills/system.ts';
-import { findLocalNode, type ReachableHosts } from '../hosts.ts';
+import { createLocalHosts, type ReachableHosts } from '../hosts.ts';
 import { createRegionPage } from '../report/html.ts';
 import { formatJsonReport } from '../report/json.ts';
 import { formatDrillList, formatVerificationResult, formatDrillResult, judgeVerification } from '../report/text.ts';
@@ -77,7 +77,7 @@ async function verifyWithDrills(
     ...{ drills: selected, resource: options.resource, database: spec.postgres.database.name },
     drift: await readDrift(region),
     context: createDrillContext(region, hosts, terminal),
-    limits: selectClientLimits(options, spec),
+    limits: selectGapAndLossLimits(options, spec),
     onNode: findOwnNode(spec),
     confirm: ({ primary }) => {
       const heading = `Region ${spec.region}: the primary is ${primary}. These drills will run one after the other:`;
@@ -96,7 +96,10 @@ function selectRegionHosts(spec: RegionSpec, { run }: Hosts): ReachableHosts {
 }
 
 /** Returns the limits for write gaps and data loss. A limit on the command line overrides the limit in the region file. */
-function selectClientLimits({ maxGapSeconds, noLoss }: DrillOptions, { verify: file }: RegionSpec): ClientLimits {
+function selectGapAndLossLimits(
+  { maxGapSeconds, noLoss }: DrillOptions,
+  { verify: file }: RegionSpec,
+): GapAndLossLimits {
   return { maxGapSeconds: maxGapSeconds ?? file.max_gap, noLoss: noLoss || file.no_loss === 'always' };
 }
 
@@ -143,7 +146,7 @@ function findOwnNode(spec: RegionSpec): string | undefined {
 
 /** Runs the recorded undo scripts on the nodes of the region file; without a file, on this node alone. */
 export async function undoDrillsCommand(file: string | undefined, output: Output): Promise<VerifyExitCode> {
-  if (file === undefined) return (await undoOnHosts(await findLocalNode(), output)) ? 0 : 1;
+  if (file === undefined) return (await undoOnHosts(await createLocalHosts(), output)) ? 0 : 1;
   const region = readRegionFile(file, output.err);
   if (region === undefined) return 2;
   const hosts = connectHosts(region.spec, region.folder, 'impatient');

@@ -16,7 +16,7 @@ export type RegionBaseline = {
   readonly mode: 'async' | 'sync';
   /** For each node that is a container: the container type, such as `lxc`. */
   readonly containers: Readonly<Record<string, string | undefined>>;
-  /** Whether the WAL is on the node's root file system. */
+  /** By node, whether the WAL is on the node's root file system. */
   readonly walOnRoot: Readonly<Record<string, boolean>>;
   /** By node, the MAC address of the network device that has the node's own address. */
   readonly macs: Readonly<Record<string, string>>;
@@ -33,7 +33,7 @@ export type RegionStates = HostStates<NodeState>;
 export type RegionStep = DrillStep<NodeState>;
 
 export type RegionDrill = Drill<RegionBaseline, NodeState> & {
-  /** The faults that this drill causes, by their numbers in docs/faults.md. */
+  /** The faults that this drill tests, by their numbers in docs/faults.md. */
   readonly faults: readonly number[];
   /** True if a node can lose its power or its network in this drill. Such a drill is refused if cfha runs on a node of the region. */
   readonly losesNode?: true;

@@ -3,7 +3,7 @@ import { findPrimaryNode, isStreaming, getAttribute, type View } from '../../lib
 import { isSynchronousStatus } from '../../meta/attributes.ts';
 import type { RegionObservation, RegionStates } from './drill.ts';
 
-/** Returns the primary's node if all nodes that answer show the same primary in their CIB; otherwise undefined. */
+/** Returns the name of the primary's node if the CIB shows the same primary on all nodes that answer; otherwise undefined. */
 export function findAgreedPrimary(states: RegionStates): string | undefined {
   const primaries = Object.values(states).flatMap((node) =>
     node?.view === undefined ? [] : [findPrimaryNode(node.view)?.name],
@@ -16,14 +16,15 @@ export function isPrimaryInAnyCib({ states }: Pick<RegionObservation, 'states'>,
   return Object.values(states).some((node) => node?.view !== undefined && findPrimaryNode(node.view)?.name === name);
 }
 
-/** True if the node has rebooted since the drill began; false if it does not answer. */
+/** True if the node has rebooted since `before` was read; false if the node does not answer. */
 export function hasRebooted({ states, before }: Pick<RegionObservation, 'states' | 'before'>, node: string): boolean {
   const boot = states[node]?.boot;
   return boot !== undefined && boot !== '' && boot !== before[node]?.boot;
 }
 
 /**
- * Returns why the region is not healthy. In a healthy region all nodes answer and report the same primary, and all standbys stream from it.
+ * Returns why the region is not healthy. In a healthy region all nodes answer, have quorum and report the same primary. The primary has the
+ * virtual IP, and all standbys stream from it.
  */
 export function findRegionProblems(states: RegionStates, names: readonly string[]): readonly string[] {
   const silent = names.filter((name) => states[name]?.view === undefined).map((name) => `${name} does not answer`);
@@ -40,8 +41,8 @@ function findViewProblems(view: View): readonly string[] {
   const primary = findPrimaryNode(view);
   if (primary === undefined) return ['there is no primary'];
   const others = view.nodes.filter((node) => node !== primary && !isStreaming(view, node));
-  // Without a synchronous standby the primary may have acknowledged commits that no other node has. No standby is then eligible for
-  // promotion.
+  // In synchronous mode, a primary without a synchronous standby may have acknowledged commits that no other node has. No standby is then
+  // eligible for promotion.
   const needsSynchronous = view.parameters['rep_mode'] === 'sync';
   const hasSynchronous = view.nodes.some((node) => isSynchronousStatus(getAttribute(view, node, 'dataStatus')));
   return [

@@ -38,6 +38,7 @@ export function buildRegionBaseline({ cib, nodes, database, onNode }: BaselineFa
   };
 }
 
+/** Returns PostgreSQL's directories, service user, port and socket option, from the resource's parameters. */
 function readServerLocation(cib: CibFacts): RegionBaseline['place'] {
   const given = (name: ParameterName) => cib.postgres.attributes[name] ?? parameters[name].default;
   const { socketdir } = cib.postgres.attributes;

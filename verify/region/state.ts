@@ -3,14 +3,14 @@ import { readParameter } from '../static/cib-queries.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
 import { findPrimaryNode, getAttribute } from '../../lib/pacemaker/cib/region-view.ts';
 import { runScript, type ReachableHosts } from '../hosts.ts';
-import { hidePassword } from '../../lib/host/log.ts';
+import { hideSecretsInSetting } from '../../lib/host/log.ts';
 import type { CibFacts } from '../static/facts.ts';
 
 /**
- * Returns a script that prints one line for each item on a node that a drill may have changed. The only IPv6 routes printed are the
- * `unreachable` ones that a drill adds, because routes from router advertisements change by themselves.
+ * Returns a script that prints what a drill might change on a node: files, firewall rules and routes, one item on each line. Of the IPv6
+ * routes, the script prints only the type `unreachable`, which a drill adds. Other IPv6 routes can change at any router advertisement.
  */
-function buildNodeStateScript(pgdata: string, tmpdir: string): string {
+function buildNodeInventoryScript(pgdata: string, tmpdir: string): string {
   return `sha256sum ${quoted(pgdata)}/*.conf /etc/corosync/corosync.conf /etc/cfha/* /etc/hosts 2>/dev/null | sed 's/^/file /'
 nft list ruleset 2>/dev/null | sed 's/^/nft /'
 ip route show | sed 's/^/route /'
@@ -25,7 +25,7 @@ true
 function describeCib(cib: CibFacts): readonly string[] {
   const { view, postgres, properties, defaults, constraints, cloneMeta, primitives } = cib;
   const withoutPasswords = (key: string, value: unknown) =>
-    typeof value === 'string' ? hidePassword(key, value) : value;
+    typeof value === 'string' ? hideSecretsInSetting(key, value) : value;
   const sections = { properties, defaults, cloneMeta, constraints, postgres, primitives };
   const states = view.nodes.map((node) =>
     [
@@ -41,11 +41,11 @@ function describeCib(cib: CibFacts): readonly string[] {
 }
 
 /** Returns the state of the region as lines. `last-lrm-refresh` is left out, because Pacemaker itself changes it. */
-export async function readRegionState(hosts: ReachableHosts, cib: CibFacts): Promise<readonly string[]> {
+export async function readRegionInventory(hosts: ReachableHosts, cib: CibFacts): Promise<readonly string[]> {
   const [pgdata, tmpdir] = [readParameter(cib.postgres, 'pgdata'), readParameter(cib.postgres, 'tmpdir')];
   const { 'last-lrm-refresh': _, ...properties } = cib.properties;
   const readNode = async (name: string) => {
-    const { stdout } = await runScript(hosts, name, { text: buildNodeStateScript(pgdata, tmpdir), seconds: 30 });
+    const { stdout } = await runScript(hosts, name, { text: buildNodeInventoryScript(pgdata, tmpdir), seconds: 30 });
     const lines = stdout.split('\n').filter(Boolean);
     return lines.map((line) => `${name}: ${line}`);
   };

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
-import type { DrillContext, DrillSystem } from '../drills/system.ts';
+import type { DrillContext, SystemUnderTest } from '../drills/system.ts';
 import { clusterLogPatterns } from '../measure/phases.ts';
 import { collectFacts } from '../static/facts-collection.ts';
 import type { CibFacts } from '../static/facts.ts';
@@ -11,7 +11,8 @@ import { findAgreedPrimary, describeRegion, hasRebooted, findRegionProblems } fr
 import { observeRegion } from './node-states.ts';
 import { buildRegionBaseline } from './situation.ts';
 
-export type RegionSystem = DrillSystem<RegionBaseline, NodeState>;
+/** A region as the system under test of the drills. */
+export type RegionSystem = SystemUnderTest<RegionBaseline, NodeState>;
 
 type RegionSystemOptions = {
   readonly context: DrillContext;

@@ -1,6 +1,6 @@
-// Verifies a region: static checks, then the drills, then a comparison with the state before them.
+// Verifies a region: static checks, then the drills, then a comparison of the state before and after the drills.
 import { createDrillSchema, dropDrillSchema } from '../client/writer.ts';
-import type { ClientLimits, DrillResult } from '../drills/result.ts';
+import type { GapAndLossLimits, DrillResult } from '../drills/result.ts';
 import { runDrills } from '../drills/series.ts';
 import { listStateDifferences } from '../drills/state-differences.ts';
 import type { DrillContext } from '../drills/system.ts';
@@ -13,13 +13,13 @@ import type { VerifyFacts } from '../static/facts.ts';
 import type { RegionDrill, RegionBaseline } from './drill.ts';
 import { buildSwitchoverStep } from './drills/planned.ts';
 import { buildRegionBaseline } from './situation.ts';
-import { readRegionState } from './state.ts';
+import { readRegionInventory } from './state.ts';
 import { createRegionSystem, type RegionSystem } from './system.ts';
 
-export type RegionVerification = {
+export type VerifyRegionOptions = {
   readonly context: DrillContext;
   readonly drills: readonly RegionDrill[];
-  readonly limits: ClientLimits;
+  readonly limits: GapAndLossLimits;
   readonly database: string;
   readonly onNode: string | undefined;
   readonly resource: string | undefined;
@@ -29,9 +29,9 @@ export type RegionVerification = {
   readonly progress: (result: DrillResult) => void;
 };
 
-export type RegionFindings = VerificationResult & { readonly facts: Omit<VerifyFacts, 'drift'> };
+export type RegionVerificationResult = VerificationResult & { readonly facts: Omit<VerifyFacts, 'drift'> };
 
-export async function verifyRegion(verification: RegionVerification): Promise<RegionFindings> {
+export async function verifyRegion(verification: VerifyRegionOptions): Promise<RegionVerificationResult> {
   const beganMs = timeOfDayMs();
   const { context, resource, drift } = verification;
   const facts = await collectFacts(context.hosts, resource);
@@ -41,18 +41,18 @@ export async function verifyRegion(verification: RegionVerification): Promise<Re
   if (refusal !== undefined || baseline === undefined)
     return { ...checked, refused: refusal, drills: [], changed: undefined, endedMs: timeOfDayMs() };
   const system = createRegionSystem(verification, facts.cib);
-  const before = await readRegionState(context.hosts, facts.cib);
+  const before = await readRegionInventory(context.hosts, facts.cib);
   const drills = await runDrills(verification.drills.map(addOwnNodeRefusal), system, {
     ...verification,
     first: baseline,
   });
-  const changed = await restoreRegion(system, baseline, before);
+  const changed = await cleanUpAfterDrills(system, baseline, before);
   return { ...checked, drills, changed, refused: undefined, endedMs: timeOfDayMs() };
 }
 
 /** Asks for confirmation and creates the schema `cfha_verify`. Returns why the drills cannot start; undefined if they can. */
 async function confirmAndPrepareDrills(
-  { confirm, context }: RegionVerification,
+  { confirm, context }: VerifyRegionOptions,
   baseline: RegionBaseline | undefined,
 ): Promise<string | undefined> {
   if (baseline === undefined) return 'there is no primary with a standby';
@@ -61,7 +61,7 @@ async function confirmAndPrepareDrills(
   return problem === undefined ? undefined : `the client cannot write to the virtual IP: ${problem}`;
 }
 
-/** Returns a copy of the drill that is also refused if it could power off the node on which cfha runs. */
+/** Returns a copy of the drill with one more reason for refusal: the drill could power off the node on which cfha runs. */
 function addOwnNodeRefusal(drill: RegionDrill): RegionDrill {
   return {
     ...drill,
@@ -73,7 +73,7 @@ function addOwnNodeRefusal(drill: RegionDrill): RegionDrill {
 }
 
 /** Switches back to the original primary and drops the schema `cfha_verify`. Returns the differences from the state before the drills. */
-async function restoreRegion(
+async function cleanUpAfterDrills(
   { context, waitUntilHealthy }: RegionSystem,
   first: RegionBaseline,
   before: readonly string[],
@@ -87,6 +87,6 @@ async function restoreRegion(
   const isDropped = await dropDrillSchema(context.writeTargets);
   const baseline = await waitUntilHealthy();
   if (typeof baseline === 'string') return [baseline];
-  const differences = listStateDifferences(before, await readRegionState(context.hosts, baseline.cib));
+  const differences = listStateDifferences(before, await readRegionInventory(context.hosts, baseline.cib));
   return [...(isDropped ? [] : ['the schema cfha_verify was not dropped: run cfha verify --undo']), ...differences];
 }

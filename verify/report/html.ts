@@ -3,9 +3,9 @@ import { isFailedCheck } from '../static/checks.ts';
 import type { DrillResult, DrillMeasurements } from '../drills/result.ts';
 import type { JudgedCheck } from '../static/check.ts';
 import type { VerificationResult } from '../verification-result.ts';
-import type { RegionFindings } from '../region/verify.ts';
+import type { RegionVerificationResult } from '../region/verify.ts';
 import { formatVerdictCounts } from './static-text.ts';
-import { hidePassword } from '../../lib/host/log.ts';
+import { hideSecretsInSetting } from '../../lib/host/log.ts';
 import { formatElement as e, escapeMarkup } from '../../lib/markup.ts';
 import { formatPhases, judgeVerification } from './text.ts';
 import { drawTimeline } from './timeline.ts';
@@ -29,7 +29,7 @@ function formatList(lines: readonly string[], kind = ''): string {
   return lines.length === 0 ? '' : e('ul', { class: kind }, ...lines.map((line) => e('li', {}, escapeMarkup(line))));
 }
 
-const verdictClasses = {
+const verdictCssClasses = {
   held: 'held',
   broken: 'broken-verdict',
   refused: 'skipped',
@@ -73,7 +73,7 @@ function formatDrill(
     'h3',
     { id: name },
     escapeMarkup(`${name}: `),
-    e('span', { class: verdictClasses[verdict] }, escapeMarkup(verdict)),
+    e('span', { class: verdictCssClasses[verdict] }, escapeMarkup(verdict)),
   );
   const reasons = formatList(because, verdict === 'refused' ? 'skipped' : 'bad');
   if (played === undefined) return head + e('p', {}, escapeMarkup(says)) + reasons;
@@ -125,7 +125,7 @@ function formatProblems({ checks, drills, changed }: VerificationResult): string
   return all.length === 0 ? e('p', {}, 'None.') : formatList(all);
 }
 
-function formatConfiguration({ facts: { cib, nodes } }: RegionFindings): string {
+function formatConfiguration({ facts: { cib, nodes } }: RegionVerificationResult): string {
   const versions = nodes.map(({ node, versions: of }) => [
     escapeMarkup(node),
     ...['postgres', 'pacemaker', 'corosync', 'cfha'].map((what) => escapeMarkup(of[what] ?? '')),
@@ -133,7 +133,7 @@ function formatConfiguration({ facts: { cib, nodes } }: RegionFindings): string 
   const pairs = (of: Readonly<Record<string, string>>) =>
     Object.entries(of).map(([name, value]) => [
       e('code', {}, escapeMarkup(name)),
-      escapeMarkup(hidePassword(name, value)),
+      escapeMarkup(hideSecretsInSetting(name, value)),
     ]);
   const resources = cib.primitives.map(
     ({ id, agent, attributes }) => e('h3', {}, escapeMarkup(`${id} (${agent})`)) + formatTable(pairs(attributes)),
@@ -155,7 +155,7 @@ export type ReportPage = {
   readonly configuration: string;
 };
 
-export function createRegionPage(outcome: RegionFindings, region: string): ReportPage {
+export function createRegionPage(outcome: RegionVerificationResult, region: string): ReportPage {
   const nodes = outcome.facts.cib.view.nodes.map(({ name }) => name);
   return { title: `cfha verify: region ${region}`, nodes, configuration: formatConfiguration(outcome) };
 }
@@ -169,7 +169,7 @@ export function formatHtmlReport(
   const when = `${new Date(beganMs).toISOString().slice(0, 16).replace('T', ' ')} UTC, ${((endedMs - beganMs) / 60_000).toFixed(1)} minutes`;
   const summary = drills.map(({ name, verdict, played }) => [
     e('a', { href: `#${name}` }, name),
-    e('span', { class: verdictClasses[verdict] }, verdict),
+    e('span', { class: verdictCssClasses[verdict] }, verdict),
     played === undefined ? '' : `${played.measure.longestGap.toFixed(1)} s`,
     played?.measure.lost === undefined ? '' : String(played.measure.lost),
   ]);

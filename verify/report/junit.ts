@@ -43,9 +43,10 @@ function createDrillCase(result: DrillResult): TestCase {
 }
 
 /**
- * Returns a test case that fails if the drills were refused, or have changed the region or the pair; no test case after only static checks.
+ * Returns one test case, which fails if the drills could not start or have left the region or the pair changed. Returns an empty list if
+ * only the static checks were requested.
  */
-function createStateCase({ subject, changed, refused }: VerificationResult): readonly TestCase[] {
+function createUnchangedStateCase({ subject, changed, refused }: VerificationResult): readonly TestCase[] {
   const because = [...(refused === undefined ? [] : [refused]), ...(changed ?? [])];
   if (changed === undefined && refused === undefined) return [];
   const inner =
@@ -72,7 +73,7 @@ function formatSuite(name: string, cases: readonly TestCase[]): string {
 }
 
 export function formatJunitReport(outcome: VerificationResult): string {
-  const drills = [...outcome.drills.map(createDrillCase), ...createStateCase(outcome)];
+  const drills = [...outcome.drills.map(createDrillCase), ...createUnchangedStateCase(outcome)];
   const suites = [
     formatSuite('cfha verify: checks', outcome.checks.map(createCheckCase)),
     ...(drills.length > 0 ? [formatSuite('cfha verify: drills', drills)] : []),

@@ -19,7 +19,10 @@ function formatCheck({ verdict, code, says, evidence }: JudgedCheck): string {
   return `${verdictMarks[verdict]} ${code}: ${says}${why}`;
 }
 
-/** Returns the failed checks and a summary. With `all`, the other checks are listed first, so that the failed ones stay on the screen. */
+/**
+ * Returns the failed checks and a summary. With `all`, the text also lists the other checks. Those come first, so that the failed checks
+ * stay on the screen.
+ */
 export function formatChecks(judged: readonly JudgedCheck[], all: boolean): string {
   const bad = judged.filter(({ verdict }) => verdict === 'broken');
   const rest = all ? judged.filter(({ verdict }) => verdict !== 'broken') : [];

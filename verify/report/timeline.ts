@@ -8,6 +8,7 @@ const marginRight = 20;
 const plotArea = { top: 46, height: 90 };
 const nodeRowHeight = 16;
 
+/** Converts a time, in ms since 1970, to an x coordinate. */
 type TimeScale = (ms: number) => number;
 
 type Point = readonly [x: number, y: number];
@@ -62,7 +63,7 @@ function drawTimeAxis({ measure, beganMs, brokenMs }: DrillMeasurements, x: Time
   });
 }
 
-/** Draws a vertical line for the failure and for each phase. The labels have different heights, so that they do not overlap. */
+/** Draws a vertical line for the failure and for each phase. The labels are placed at different heights, so that they do not overlap. */
 function drawPhases(played: DrillMeasurements, x: TimeScale): readonly string[] {
   const broken = played.brokenMs === undefined ? [] : [{ phase: 'broken', atMs: played.brokenMs, evidence: '' }];
   const healthy = played.healthyMs === undefined ? [] : [{ phase: 'healthy', atMs: played.healthyMs, evidence: '' }];

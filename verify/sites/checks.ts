@@ -25,7 +25,7 @@ const listAnsweringSites = ({ first, second }: PairFacts): readonly AnsweringSit
   [first, second].flatMap((site: SiteAnswer) => ('silent' in site ? [] : [site]));
 
 /** Returns a `judge` function that needs the facts of both sites. The verdict is `unknown` if a site does not answer. */
-const judgeBothSites =
+const createBothSitesJudge =
   (judge: (first: AnsweringSite, second: AnsweringSite, facts: PairFacts) => CheckVerdict) => (facts: PairFacts) => {
     const [first, second] = listAnsweringSites(facts);
     return first === undefined || second === undefined
@@ -33,8 +33,8 @@ const judgeBothSites =
       : judge(first, second, facts);
   };
 
-const judgeSameOnBothSites = (key: string, name: string) =>
-  judgeBothSites((first, second) =>
+const createEqualValueJudge = (key: string, name: string) =>
+  createBothSitesJudge((first, second) =>
     passIfEqual(
       name,
       [first, second].map(({ host, answers }) => [host, answers[key] ?? '']),
@@ -64,7 +64,7 @@ const describeRole = ({ host, status: { here } }: AnsweringSite): string =>
   `${host}: ${here.server}, gate ${here.gate}`;
 
 const lagLimitMegabytes = 16;
-const clockLimitSeconds = 2;
+const maxClockSkewSeconds = 2;
 
 // prettier-ignore
 export const pairChecks: readonly PairCheck[] = [
@@ -76,76 +76,76 @@ export const pairChecks: readonly PairCheck[] = [
   {
     code: 'SITES_SYSTEM', severity: 'critical', says: 'both sites have the same database system identifier', source: 'a standby cannot replicate from a primary with another system identifier',
     remedy: 'decide which site has the valid data; on the other site stop the server, move its data directory away, and run cfha sites standby-initialize (second site) or cfha sites rejoin --clone',
-    judge: judgeSameOnBothSites('system', 'system identifier'),
+    judge: createEqualValueJudge('system', 'system identifier'),
   },
   {
     code: 'SITES_VERSION', severity: 'critical', says: 'both sites have the same version of PostgreSQL', source: 'PostgreSQL, Log-Shipping Standby Servers: Planning',
     remedy: 'install the same version on both sites',
-    judge: judgeSameOnBothSites('server', 'server'),
+    judge: createEqualValueJudge('server', 'server'),
   },
   {
     code: 'SITES_CFHA', severity: 'warning', says: 'both sites have the same version of cfha', source: 'cfha sites verify', remedy: 'install the same version on both sites',
-    judge: judgeSameOnBothSites('cfha', 'cfha'),
+    judge: createEqualValueJudge('cfha', 'cfha'),
   },
   {
     code: 'ROLES', severity: 'critical', says: 'the first site is the primary with an open gate, and the second is its standby with a closed gate', source: 'reference, 5.1',
     remedy: 'run the command that `cfha sites status` names: rejoin, or switchover on the first site',
-    judge: judgeBothSites((a, b) => failIfProblems([
+    judge: createBothSitesJudge((a, b) => failIfProblems([
       ...(acceptsWrites(a.status) ? [] : [describeRole(a)]),
       ...(b.status.here.server === 'standby' && b.status.here.gate === 'closed' ? [] : [describeRole(b)]),
     ], 'both sites have their roles')),
   },
   {
     code: 'STREAMS', severity: 'critical', says: 'the standby streams from the primary', source: 'reference, 5.1.3.1', remedy: 'read the standby’s log; the usual causes are a failed connection, a wrong password, or WAL that the primary has removed',
-    judge: judgeBothSites((_, b) => passIf(isStreaming(b.status), b.status.todo)),
+    judge: createBothSitesJudge((_, b) => passIf(isStreaming(b.status), b.status.todo)),
   },
   {
     code: 'LAG', severity: 'warning', says: `the standby’s lag is less than ${String(lagLimitMegabytes)} MB`, source: 'a failover loses the WAL that the standby has not received', remedy: 'check the network link between the sites, and the standby’s disk',
-    judge: judgeBothSites((_, b) => b.status.lag?.bytes === undefined ? createUnknownVerdict('no standby streams') : passIf(Number(b.status.lag.bytes) < lagLimitMegabytes * 2 ** 20, `${b.status.lag.bytes} bytes`)),
+    judge: createBothSitesJudge((_, b) => b.status.lag?.bytes === undefined ? createUnknownVerdict('no standby streams') : passIf(Number(b.status.lag.bytes) < lagLimitMegabytes * 2 ** 20, `${b.status.lag.bytes} bytes`)),
   },
   {
     code: 'WITNESSES', severity: 'warning', says: 'the pair has witnesses, and all of them answer', source: 'docs/sites.md, Split brain', remedy: 'run cfha sites install on each witness; open witnesses.port (5480) there and on both sites; without witnesses two primaries are possible',
-    judge: judgeBothSites((a, b, { hasWitnesses }) => hasWitnesses ? judgeEachSite([a, b], ({ status: { witnesses } }) => witnesses === undefined || witnesses.answer < witnesses.of ? `${String(witnesses?.answer ?? 0)} of ${String(witnesses?.of ?? 0)} witnesses answer` : undefined, 'both sites reach all witnesses') : passIf(false, 'no witnesses: after a partition both sites can be primaries')),
+    judge: createBothSitesJudge((a, b, { hasWitnesses }) => hasWitnesses ? judgeEachSite([a, b], ({ status: { witnesses } }) => witnesses === undefined || witnesses.answer < witnesses.of ? `${String(witnesses?.answer ?? 0)} of ${String(witnesses?.of ?? 0)} witnesses answer` : undefined, 'both sites reach all witnesses') : passIf(false, 'no witnesses: after a partition both sites can be primaries')),
   },
   {
     code: 'EPOCHS', severity: 'warning', says: 'the witnesses have the same epoch as the primary', source: 'docs/sites.md, Split brain', remedy: 'run cfha sites status; if the witnesses have a higher epoch, run cfha sites switchover',
-    judge: judgeBothSites((a, _, { hasWitnesses }) => hasWitnesses ? passIf(a.status.witnesses?.epoch === a.status.here.epoch, `the primary has epoch ${String(a.status.here.epoch)}, the witnesses have epoch ${String(a.status.witnesses?.epoch ?? 0)}`) : createInapplicableVerdict('no witnesses')),
+    judge: createBothSitesJudge((a, _, { hasWitnesses }) => hasWitnesses ? passIf(a.status.witnesses?.epoch === a.status.here.epoch, `the primary has epoch ${String(a.status.here.epoch)}, the witnesses have epoch ${String(a.status.witnesses?.epoch ?? 0)}`) : createInapplicableVerdict('no witnesses')),
   },
   {
     code: 'OUTSIDE', severity: 'warning', says: 'the witnesses reach the primary’s port', source: 'reference, 5.1: the traffic manager’s check', remedy: 'look for another firewall between the witnesses and the primary',
-    judge: judgeBothSites((a) => a.status.outside === undefined ? createInapplicableVerdict('no witness can test the port') : passIf(a.status.outside.reached === a.status.outside.tried, `${String(a.status.outside.reached)} of ${String(a.status.outside.tried)} witnesses reach the port`)),
+    judge: createBothSitesJudge((a) => a.status.outside === undefined ? createInapplicableVerdict('no witness can test the port') : passIf(a.status.outside.reached === a.status.outside.tried, `${String(a.status.outside.reached)} of ${String(a.status.outside.tried)} witnesses reach the port`)),
   },
   {
     code: 'WATCH', severity: 'critical', says: 'the service cfha-global-watch runs on each site, and starts at boot', source: 'reference, 5.1.3 (cron)', remedy: 'run cfha sites install',
-    judge: judgeBothSites((a, b) => judgeEachSite([a, b], ({ answers }) => answers['cron'] === 'yes' || answers['watch'] === 'active enabled' ? undefined : `cfha-global-watch is ${answers['watch'] ?? ''}`, 'the watch runs on both sites')),
+    judge: createBothSitesJudge((a, b) => judgeEachSite([a, b], ({ answers }) => answers['cron'] === 'yes' || answers['watch'] === 'active enabled' ? undefined : `cfha-global-watch is ${answers['watch'] ?? ''}`, 'the watch runs on both sites')),
   },
   {
     code: 'BOOT', severity: 'critical', says: 'the first site’s PostgreSQL does not start at boot: check-start decides whether it is safe to start', source: 'reference, Appendix E', remedy: 'run systemctl disable for the service; on Debian also: echo manual > /etc/postgresql/VERSION/CLUSTER/start.conf',
-    judge: judgeBothSites(({ answers }) => passIf(!(answers['boot'] ?? '').startsWith('enabled'), `the service is ${answers['boot'] ?? ''}`)),
+    judge: createBothSitesJudge(({ answers }) => passIf(!(answers['boot'] ?? '').startsWith('enabled'), `the service is ${answers['boot'] ?? ''}`)),
   },
   {
     code: 'PASSFILE', severity: 'critical', says: 'the password file exists, and only the service user can read it', source: 'libpq, The Password File', remedy: 'run chmod 600 on the password file, and chown it to the service user',
-    judge: judgeBothSites((a, b) => judgeEachSite([a, b], ({ answers }) => /^600 (?!root)/.test(answers['passfile'] ?? '') ? undefined : answers['passfile'] === '' ? 'the password file does not exist' : `mode and owner are ${answers['passfile'] ?? ''}`, 'mode and owner are right on both sites')),
+    judge: createBothSitesJudge((a, b) => judgeEachSite([a, b], ({ answers }) => /^600 (?!root)/.test(answers['passfile'] ?? '') ? undefined : answers['passfile'] === '' ? 'the password file does not exist' : `mode and owner are ${answers['passfile'] ?? ''}`, 'mode and owner are right on both sites')),
   },
   {
     code: 'ARCHIVE', severity: 'warning', says: 'the primary has archived its last complete WAL segment', source: 'reference, Appendix E', remedy: 'check the free space of archive.write, and /var/log/pgsql-primary-archive-wal.log',
-    judge: judgeBothSites(({ answers }, _, { hasArchive }) => hasArchive ? passIf(splitFields(answers['archived'])[1] === 'true', `archived: ${answers['archived'] ?? ''}`) : createInapplicableVerdict('no archive')),
+    judge: createBothSitesJudge(({ answers }, _, { hasArchive }) => hasArchive ? passIf(splitFields(answers['archived'])[1] === 'true', `archived: ${answers['archived'] ?? ''}`) : createInapplicableVerdict('no archive')),
   },
   {
     code: 'ARCHIVE_READ', severity: 'warning', says: 'each site can read the first site’s WAL archive', source: 'reference, Appendix E', remedy: 'on the second site, mount the first site’s archive.write at archive.read; make both directories readable for the service user',
-    judge: judgeBothSites((a, b, { hasArchive }) => hasArchive ? judgeEachSite([a, b], ({ answers }) => answers['readable'] === 'yes' ? undefined : 'the archive directory cannot be read', 'both sites can read the archive') : createInapplicableVerdict('no archive')),
+    judge: createBothSitesJudge((a, b, { hasArchive }) => hasArchive ? judgeEachSite([a, b], ({ answers }) => answers['readable'] === 'yes' ? undefined : 'the archive directory cannot be read', 'both sites can read the archive') : createInapplicableVerdict('no archive')),
   },
   {
     code: 'KEPT', severity: 'warning', says: 'each site retains, up to a limit, the WAL that the other site needs to rejoin', source: 'failback without a base backup', remedy: "set max_slot_wal_keep_size, for instance to '4GB' (less than the free space, and at least max_wal_size), and reload; cfha-global-watch then retains the WAL, or logs in its journal why it cannot",
-    judge: judgeBothSites((a, b) => judgeEachSite([a, b], ({ answers, status: { kept } }) => answers['cron'] === 'yes' || retainsWal(kept) ? undefined : kept === undefined ? 'the site does not report its retained WAL' : formatRetention(kept), 'both sites retain WAL')),
+    judge: createBothSitesJudge((a, b) => judgeEachSite([a, b], ({ answers, status: { kept } }) => answers['cron'] === 'yes' || retainsWal(kept) ? undefined : kept === undefined ? 'the site does not report its retained WAL' : formatRetention(kept), 'both sites retain WAL')),
   },
   {
     code: 'SPACE', severity: 'warning', says: 'the data volume has room for a base backup', source: 'failback by a base backup', remedy: 'enlarge the volume',
-    judge: judgeBothSites((a, b) => judgeEachSite([a, b], ({ answers }) => { const [used = '', free = ''] = splitFields(answers['bytes']); return Number(free) > Number(used) ? undefined : `${free} kB are free, and the database has ${used} kB`; }, 'both sites have room')),
+    judge: createBothSitesJudge((a, b) => judgeEachSite([a, b], ({ answers }) => { const [used = '', free = ''] = splitFields(answers['bytes']); return Number(free) > Number(used) ? undefined : `${free} kB are free, and the database has ${used} kB`; }, 'both sites have room')),
   },
   {
-    code: 'CLOCKS', severity: 'advice', says: `the sites’ clocks differ by less than ${String(clockLimitSeconds)} s`, source: 'logs of sites with different clocks cannot be compared', remedy: 'run chrony or systemd-timesyncd',
-    judge: judgeBothSites((a, b) => passIf(Math.abs(a.clockSeconds - b.clockSeconds) < clockLimitSeconds, `the clocks differ by ${Math.abs(a.clockSeconds - b.clockSeconds).toFixed(1)} s`)),
+    code: 'CLOCKS', severity: 'advice', says: `the sites’ clocks differ by less than ${String(maxClockSkewSeconds)} s`, source: 'logs of sites with different clocks cannot be compared', remedy: 'run chrony or systemd-timesyncd',
+    judge: createBothSitesJudge((a, b) => passIf(Math.abs(a.clockSeconds - b.clockSeconds) < maxClockSkewSeconds, `the clocks differ by ${Math.abs(a.clockSeconds - b.clockSeconds).toFixed(1)} s`)),
   },
 ];
 

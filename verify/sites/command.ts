@@ -1,5 +1,5 @@
-// cfha sites verify. The command must run on a third host: the gates always admit the two sites, so a site cannot test a gate as a client
-// would.
+// cfha sites verify. The command must run on a third host. Each site's gate (its packet filter) always admits both sites, so only a third
+// host is treated like a client.
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { readHostConfig } from '../../sites/config/site.ts';
@@ -14,7 +14,7 @@ import { formatProblem } from '../../lib/config-file/yaml-file.ts';
 import { selectPairDrills, pairDrills, type PairDrill } from './drills.ts';
 import { readSiteStatuses } from './pair-facts.ts';
 import { createPairPage } from './report-page.ts';
-import { checkPair, verifyPair, type PairFindings } from './verify.ts';
+import { checkPair, verifyPair, type PairVerificationResult } from './verify.ts';
 import type { DrillContext } from '../drills/system.ts';
 import type { ReachableHosts } from '../hosts.ts';
 import { formatJsonReport } from '../report/json.ts';
@@ -27,7 +27,7 @@ import { dropDrillSchema } from '../client/writer.ts';
 import type { Terminal } from '../../lib/host/terminal.ts';
 import { writeReports, type ReportPaths } from '../report-files.ts';
 
-export type PairOptions = ReportPaths & {
+export type VerifyPairCommandOptions = ReportPaths & {
   readonly config: string | undefined;
   readonly passfile: string | undefined;
   readonly only: readonly string[];
@@ -38,7 +38,7 @@ type PairHosts = { readonly spec: PairSpec; readonly hosts: ReachableHosts };
 type DatabaseTargets = Readonly<Record<string, DatabaseTarget>>;
 
 /** Returns the exit code. 0: all checks and drills passed; 1: one failed; 2: could not run; 130: interrupted. */
-export async function verifyPairCommand(options: PairOptions, terminal: DrillTerminal): Promise<number> {
+export async function verifyPairCommand(options: VerifyPairCommandOptions, terminal: DrillTerminal): Promise<number> {
   if (options.list) {
     terminal.out(formatDrillList(pairDrills));
     return 0;
@@ -66,7 +66,7 @@ export async function verifyPairCommand(options: PairOptions, terminal: DrillTer
 }
 
 async function runVerification(
-  options: PairOptions,
+  options: VerifyPairCommandOptions,
   { spec, drills, hosts }: PairHosts & { readonly drills: readonly PairDrill[] },
   terminal: DrillTerminal,
 ): Promise<number> {
@@ -92,7 +92,10 @@ function printRefusal({ err }: Pick<Terminal, 'err'>, text: string): 2 {
   return 2;
 }
 
-function readPairConfig({ config = configFile }: PairOptions, { err }: Pick<Terminal, 'err'>): PairSpec | undefined {
+function readPairConfig(
+  { config = configFile }: VerifyPairCommandOptions,
+  { err }: Pick<Terminal, 'err'>,
+): PairSpec | undefined {
   const found = readHostConfig(config, { readsSecret: false });
   if (!('problems' in found)) return found.spec;
   for (const problem of found.problems) err(`${config}: ${formatProblem(problem)}\n`);
@@ -155,11 +158,15 @@ function createDrillContext(hosts: ReachableHosts, targets: DatabaseTargets, ter
   };
 }
 
-type ReportContext = { readonly options: PairOptions; readonly spec: PairSpec; readonly terminal: Terminal };
+type ReportContext = {
+  readonly options: VerifyPairCommandOptions;
+  readonly spec: PairSpec;
+  readonly terminal: Terminal;
+};
 
 /** Prints the report, and returns the exit code. */
 function printReport(
-  findings: PairFindings,
+  findings: PairVerificationResult,
   { options, spec, terminal: { out, err, stopping } }: ReportContext,
 ): number {
   if (!writeReports(findings, { ...options, page: createPairPage(findings, spec) }, err)) return 2;

@@ -1,5 +1,5 @@
 // The drills of a pair of sites, as data. No drill cuts the power or all network links of a site, because cfha could not undo that from a
-// third host. docs/sites.md has the testbed's results for these two failures.
+// third host. These two failures were measured on the project's testbed instead; docs/sites.md has the results.
 import { findAddressFamily } from '../../lib/host/network/address.ts';
 import { remoteCommand } from '../../sites/paths.ts';
 import type { Drill, DrillStep } from '../drills/drill.ts';
@@ -17,7 +17,7 @@ export type PairBaseline = {
   readonly addresses: Readonly<Record<string, string>>;
   /** Always asynchronous: the primary does not wait for the standby. */
   readonly mode: 'async';
-  /** How long the checks of the primary must fail before the standby is promoted. */
+  /** How long the standby's health checks of the primary must fail before the standby is promoted. */
   readonly failoverSeconds: number;
 };
 
@@ -26,17 +26,17 @@ type PairStep = DrillStep<PairStatus>;
 
 const listNoReboots = () => [];
 const listNoUndoScripts = () => [];
-const expectedRoleChange = { primary: 'moves', rebooted: listNoReboots, gapSeconds: 60 } as const;
-const expectedNoRoleChange = { primary: 'stays', rebooted: listNoReboots, loss: 'never' } as const;
+const roleChangeOutcome = { primary: 'moves', rebooted: listNoReboots, gapSeconds: 60 } as const;
+const unchangedRolesOutcome = { primary: 'stays', rebooted: listNoReboots, loss: 'never' } as const;
 
-const waitForPromotion = ({ standby, failoverSeconds }: PairBaseline): PairStep => ({
+const buildPromotionWaitStep = ({ standby, failoverSeconds }: PairBaseline): PairStep => ({
   do: 'wait',
   says: `${standby} is promoted`,
   seconds: failoverSeconds + 60,
   until: ({ states }) => acceptsWrites(states[standby]),
 });
 
-const expectPrimaryWritable = ({ primary }: PairBaseline, seconds: number): PairStep => ({
+const buildStaysWritableStep = ({ primary }: PairBaseline, seconds: number): PairStep => ({
   do: 'stays',
   says: `${primary} accepts writes for ${String(seconds)} s`,
   seconds,
@@ -45,7 +45,7 @@ const expectPrimaryWritable = ({ primary }: PairBaseline, seconds: number): Pair
 
 const firewallTable = 'cfha_verify';
 
-/** Returns a command that drops all packets between the sites, except those of ssh. Both sites still reach the witnesses. */
+/** Returns a command that drops all TCP packets between the sites, except those of ssh. Both sites still reach the witnesses. */
 function buildCutLinkCommand(address: string): string {
   const family = findAddressFamily(address) === 'ipv6' ? 'ip6' : 'ip';
   return `nft -f - <<'E'
@@ -66,9 +66,9 @@ export const pairDrills: readonly PairDrill[] = [
     clients: 'a few seconds, twice: the drill switches back',
     undone: 'a second switchover makes the first site the primary again',
     source: 'reference, 5.1.3',
-    steps: (s) => [{ do: 'run', on: s.standby, says: `cfha sites switchover on ${s.standby}`, breaks: true, seconds: 300, script: `${remoteCommand.join(' ')} switchover --yes` }, waitForPromotion(s)],
+    steps: (s) => [{ do: 'run', on: s.standby, says: `cfha sites switchover on ${s.standby}`, breaks: true, seconds: 300, script: `${remoteCommand.join(' ')} switchover --yes` }, buildPromotionWaitStep(s)],
     undo: listNoUndoScripts,
-    expected: { ...expectedRoleChange, loss: 'never', gapSeconds: 30 },
+    expected: { ...roleChangeOutcome, loss: 'never', gapSeconds: 30 },
   },
   {
     name: 'stop',
@@ -77,9 +77,9 @@ export const pairDrills: readonly PairDrill[] = [
     clients: 'until the standby’s checks have failed often enough (failover.failures, failover.interval) and the lease has expired',
     undone: 'the first site rejoins, and a switchover makes it the primary again',
     source: 'reference, 5.1.3.3',
-    steps: (s) => [{ do: 'run', on: s.primary, says: `${s.service} is stopped on ${s.primary}`, breaks: true, script: `systemctl stop ${quoted(s.service)}` }, waitForPromotion(s)],
+    steps: (s) => [{ do: 'run', on: s.primary, says: `${s.service} is stopped on ${s.primary}`, breaks: true, script: `systemctl stop ${quoted(s.service)}` }, buildPromotionWaitStep(s)],
     undo: listNoUndoScripts,
-    expected: { ...expectedRoleChange, loss: 'async' },
+    expected: { ...roleChangeOutcome, loss: 'async' },
   },
   {
     name: 'crash',
@@ -88,9 +88,9 @@ export const pairDrills: readonly PairDrill[] = [
     clients: 'as long as in the drill stop',
     undone: 'the first site rejoins, and a switchover makes it the primary again',
     source: 'peers: postmaster killed',
-    steps: (s) => [{ do: 'run', on: s.primary, says: `PostgreSQL on ${s.primary} is killed`, breaks: true, script: `pkill -KILL -u ${quoted(s.user)} postgres` }, waitForPromotion(s)],
+    steps: (s) => [{ do: 'run', on: s.primary, says: `PostgreSQL on ${s.primary} is killed`, breaks: true, script: `pkill -KILL -u ${quoted(s.user)} postgres` }, buildPromotionWaitStep(s)],
     undo: listNoUndoScripts,
-    expected: { ...expectedRoleChange, loss: 'async' },
+    expected: { ...roleChangeOutcome, loss: 'async' },
   },
   {
     name: 'freeze',
@@ -100,9 +100,9 @@ export const pairDrills: readonly PairDrill[] = [
     undone: 'SIGCONT to these processes; then a rejoin and a switchover on the first site',
     source: 'docs/sites.md',
     refuse: ({ hasWitnesses }) => (hasWitnesses ? undefined : 'without witnesses nothing closes the frozen primary’s gate, so it could accept writes after SIGCONT'),
-    steps: (s) => [{ do: 'run', on: s.primary, says: `PostgreSQL on ${s.primary} is frozen`, breaks: true, script: `pkill -STOP -u ${quoted(s.user)} postgres` }, waitForPromotion(s)],
+    steps: (s) => [{ do: 'run', on: s.primary, says: `PostgreSQL on ${s.primary} is frozen`, breaks: true, script: `pkill -STOP -u ${quoted(s.user)} postgres` }, buildPromotionWaitStep(s)],
     undo: (s) => [{ on: s.primary, script: `pkill -CONT -u ${quoted(s.user)} postgres || true` }],
-    expected: { ...expectedRoleChange, loss: 'async' },
+    expected: { ...roleChangeOutcome, loss: 'async' },
   },
   {
     name: 'gate',
@@ -116,7 +116,7 @@ export const pairDrills: readonly PairDrill[] = [
       { do: 'wait', says: 'the gate exists again and is open', seconds: s.failoverSeconds + 30, until: ({ states }) => states[s.primary]?.here.gate === 'open' },
     ],
     undo: listNoUndoScripts,
-    expected: { ...expectedNoRoleChange, gapSeconds: 15 },
+    expected: { ...unchangedRolesOutcome, gapSeconds: 15 },
   },
   {
     name: 'standby',
@@ -125,9 +125,9 @@ export const pairDrills: readonly PairDrill[] = [
     clients: 'not at all',
     undone: 'the service is started',
     source: 'reference, 5.1.3.1',
-    steps: (s) => [{ do: 'run', on: s.standby, says: `${s.service} is stopped on ${s.standby}`, breaks: true, script: `systemctl stop ${quoted(s.service)}` }, expectPrimaryWritable(s, 10)],
+    steps: (s) => [{ do: 'run', on: s.standby, says: `${s.service} is stopped on ${s.standby}`, breaks: true, script: `systemctl stop ${quoted(s.service)}` }, buildStaysWritableStep(s, 10)],
     undo: (s) => [{ on: s.standby, script: `systemctl start ${quoted(s.service)}` }],
-    expected: { ...expectedNoRoleChange, gapSeconds: 5 },
+    expected: { ...unchangedRolesOutcome, gapSeconds: 5 },
   },
   {
     name: 'line',
@@ -137,9 +137,9 @@ export const pairDrills: readonly PairDrill[] = [
     undone: 'the table is deleted; if cfha does not delete it, a timer on the site does after twenty minutes',
     source: 'docs/sites.md, Split brain',
     refuse: ({ hasWitnesses }) => (hasWitnesses ? undefined : 'without witnesses the drill would result in two primaries'),
-    steps: (s) => [{ do: 'run', on: s.standby, says: `${s.standby} and ${s.primary} do not reach each other`, breaks: true, script: buildCutLinkCommand(s.addresses[s.primary] ?? '') }, expectPrimaryWritable(s, Math.max(10, 2 * s.failoverSeconds))],
+    steps: (s) => [{ do: 'run', on: s.standby, says: `${s.standby} and ${s.primary} do not reach each other`, breaks: true, script: buildCutLinkCommand(s.addresses[s.primary] ?? '') }, buildStaysWritableStep(s, Math.max(10, 2 * s.failoverSeconds))],
     undo: (s) => [{ on: s.standby, script: restoreLinkCommand }],
-    expected: { ...expectedNoRoleChange, gapSeconds: 10 },
+    expected: { ...unchangedRolesOutcome, gapSeconds: 10 },
   },
 ];
 

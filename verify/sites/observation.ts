@@ -1,4 +1,4 @@
-// Evaluates the states of both sites, which a third host has collected.
+// Evaluates the status that each site has reported: which site accepts writes, and whether the standby streams.
 import type { DrillObservation, HostStates } from '../drills/drill.ts';
 import type { PairStatus } from '../../sites/rules/pair-status.ts';
 

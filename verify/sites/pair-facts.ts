@@ -11,28 +11,28 @@ import type { PairFacts, SiteAnswer } from './observation.ts';
 import { createSiteScript } from './site-script.ts';
 
 // prettier-ignore
-const answerKeys = ['cfha', 'server', 'system', 'watch', 'cron', 'boot', 'passfile', 'archived', 'readable', 'bytes'] as const;
+const siteScriptKeys = ['cfha', 'server', 'system', 'watch', 'cron', 'boot', 'passfile', 'archived', 'readable', 'bytes'] as const;
 
-async function readSite(hosts: ReachableHosts, host: string, spec: PairSpec): Promise<SiteAnswer> {
+async function readSiteFacts(hosts: ReachableHosts, host: string, spec: PairSpec): Promise<SiteAnswer> {
   try {
-    // The clock is queried twice, because the first query also opens the ssh connection.
+    // The first clock reading is discarded: opening the ssh connection delays that reading, and makes it inexact.
     await queryClock(hosts, host);
     const { remoteMs, sentMs, receivedMs } = await queryClock(hosts, host);
     const text = createSiteScript(spec, host === spec.first.host ? 'first' : 'second');
     const answer = parseScriptOutput(await runScript(hosts, host, { text, seconds: 60 }));
     const clockSeconds = (remoteMs - (sentMs + receivedMs) / 2) / 1000;
-    return { host, answers: selectAnswers(answer), status: parseSiteStatus(answer), clockSeconds };
+    return { host, answers: selectScriptValues(answer), status: requireSiteStatus(answer), clockSeconds };
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
     return { host, silent: error.message };
   }
 }
 
-function selectAnswers(answer: ScriptOutput): Readonly<Record<string, string | undefined>> {
-  return Object.fromEntries(answerKeys.map((key) => [key, answer.one(key)?.trim()]));
+function selectScriptValues(answer: ScriptOutput): Readonly<Record<string, string | undefined>> {
+  return Object.fromEntries(siteScriptKeys.map((key) => [key, answer.one(key)?.trim()]));
 }
 
-function parseSiteStatus(answer: ScriptOutput): PairStatus {
+function requireSiteStatus(answer: ScriptOutput): PairStatus {
   const status = parseStatus(decodeBase64(answer.one('status')) ?? '');
   if (status === undefined) throw new OperationalError('cfha sites status --json printed no status on that site');
   return status;
@@ -50,7 +50,7 @@ export function parseStatus(text: string): PairStatus | undefined {
 
 export async function readPairFacts(hosts: ReachableHosts, spec: PairSpec): Promise<PairFacts> {
   const { first, second, witnesses, archive } = spec;
-  const answers = await Promise.all([readSite(hosts, first.host, spec), readSite(hosts, second.host, spec)]);
+  const answers = await Promise.all([readSiteFacts(hosts, first.host, spec), readSiteFacts(hosts, second.host, spec)]);
   const [one, other] = answers;
   return { first: one, second: other, hasWitnesses: witnesses !== undefined, hasArchive: archive !== undefined };
 }

@@ -3,7 +3,7 @@ import type { SiteName } from '../../sites/config/site-name.ts';
 import type { PairSpec } from '../../sites/config/schema.ts';
 import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
-import { buildPgOptions } from '../../lib/postgres/client/session-settings.ts';
+import { formatPgOptionsAssignment } from '../../lib/postgres/client/session-settings.ts';
 
 const archiverQuery = `SELECT archived_count || ' ' || (last_failed_time IS NULL OR coalesce(last_archived_time > last_failed_time, false))
  FROM pg_stat_archiver`;
@@ -11,7 +11,7 @@ const archiverQuery = `SELECT archived_count || ' ' || (last_failed_time IS NULL
 /** Returns the script that prints a site's facts. Each line is `key value`, and the last line is `end`. */
 export function createSiteScript({ postgres, database, archive }: PairSpec, site: SiteName): string {
   const { programs, data, service, user, port } = postgres;
-  const psql = `server env ${quoted(buildPgOptions())} ${quoted(`${programs}/psql`)} -XAtq -p ${String(port)} -d postgres -c ${quoted(archiverQuery)}`;
+  const psql = `server env ${quoted(formatPgOptionsAssignment())} ${quoted(`${programs}/psql`)} -XAtq -p ${String(port)} -d postgres -c ${quoted(archiverQuery)}`;
   return `${ownerShellFunctions}server() { as_user ${quoted(user)} timeout 100 "$@"; }
 cd /
 echo "cfha $(cfha --version)"
@@ -30,7 +30,7 @@ echo end
 }
 
 /** Prints what must be the same before and after the drills: running services, nftables tables, cfha's state files. */
-export const siteStateScript = `systemctl list-units --no-legend --plain --state=active 'cfha-global*' 'postgresql*' | awk '{ print "unit", $1 }' | grep -v cfha-global-prune
+export const siteInventoryScript = `systemctl list-units --no-legend --plain --state=active 'cfha-global*' 'postgresql*' | awk '{ print "unit", $1 }' | grep -v cfha-global-prune
 nft list tables 2>/dev/null
 ls /var/lib/cfha 2>/dev/null | sed 's/^/state /'
 `;

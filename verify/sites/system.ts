@@ -3,7 +3,7 @@ import { remoteCommand } from '../../sites/paths.ts';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { HostStates } from '../drills/drill.ts';
 import type { DrillResult } from '../drills/result.ts';
-import type { DrillContext, DrillSystem } from '../drills/system.ts';
+import type { DrillContext, SystemUnderTest } from '../drills/system.ts';
 import { runScript } from '../hosts.ts';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import type { PhaseLogPatterns } from '../measure/phases.ts';
@@ -12,7 +12,8 @@ import type { PairBaseline } from './drills.ts';
 import { acceptsWrites, describePair, isStreaming, findPairProblems } from './observation.ts';
 import { readSiteStatuses } from './pair-facts.ts';
 
-export type PairSystem = DrillSystem<PairBaseline, PairStatus>;
+/** A pair of sites as the system under test of the drills. */
+export type PairSystem = SystemUnderTest<PairBaseline, PairStatus>;
 
 const siteLogPatterns: PhaseLogPatterns = [
   ['detected', / is down/],
@@ -60,7 +61,7 @@ async function continueFailback(
   await runScript(hosts, primary, { text: `${remoteCommand.join(' ')} ${command} --yes\n`, seconds: 600 });
 }
 
-/** Returns a note about the failback that an administrator must perform after a real failover. */
+/** Returns a note for the report: the drill has failed back by itself, but after a real failover an administrator must fail back. */
 function describeFailback({ name, played }: DrillResult, { primary, standby }: PairBaseline): readonly string[] {
   if (played?.primaryAfter !== standby || name === 'switchover') return [];
   return [

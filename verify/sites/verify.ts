@@ -1,6 +1,6 @@
-// Verifies a pair of sites from a third host: checks, then the drills, then a comparison with the state before them.
+// Verifies a pair of sites from a third host: checks, then the drills, then a comparison of the state before and after the drills.
 import { createDrillSchema, dropDrillSchema } from '../client/writer.ts';
-import type { ClientLimits, DrillResult } from '../drills/result.ts';
+import type { GapAndLossLimits, DrillResult } from '../drills/result.ts';
 import { runDrills } from '../drills/series.ts';
 import { listStateDifferences } from '../drills/state-differences.ts';
 import type { DrillContext } from '../drills/system.ts';
@@ -12,23 +12,23 @@ import { judgePairChecks } from './checks.ts';
 import type { PairDrill, PairBaseline } from './drills.ts';
 import type { PairFacts } from './observation.ts';
 import { readPairFacts } from './pair-facts.ts';
-import { siteStateScript } from './site-script.ts';
+import { siteInventoryScript } from './site-script.ts';
 import { createPairSystem } from './system.ts';
 
-export type PairVerification = {
+export type VerifyPairOptions = {
   readonly spec: PairSpec;
   readonly context: DrillContext;
   readonly drills: readonly PairDrill[];
-  readonly limits: ClientLimits;
+  readonly limits: GapAndLossLimits;
   /** Asks the administrator to confirm the drills, if no critical check has failed. If the result is false, no drill runs. */
   readonly confirm: () => Promise<boolean>;
   readonly progress: (result: DrillResult) => void;
 };
 
-export type PairFindings = VerificationResult & { readonly facts: PairFacts };
+export type PairVerificationResult = VerificationResult & { readonly facts: PairFacts };
 
 /** Runs only the read-only checks, without drills. */
-export async function checkPair(hosts: ReachableHosts, spec: PairSpec): Promise<PairFindings> {
+export async function checkPair(hosts: ReachableHosts, spec: PairSpec): Promise<PairVerificationResult> {
   const beganMs = timeOfDayMs();
   const facts = await readPairFacts(hosts, spec);
   const checks = judgePairChecks(facts);
@@ -44,26 +44,26 @@ export async function checkPair(hosts: ReachableHosts, spec: PairSpec): Promise<
   };
 }
 
-export async function verifyPair(verification: PairVerification): Promise<PairFindings> {
+export async function verifyPair(verification: VerifyPairOptions): Promise<PairVerificationResult> {
   const { context, spec, drills } = verification;
   const { hosts, writeTargets, log } = context;
   const checked = await checkPair(hosts, spec);
   const refused = describeCriticalProblem(checked) ?? (await confirmAndPrepareDrills(verification));
   if (refused !== undefined) return { ...checked, refused, endedMs: timeOfDayMs() };
-  const before = await readPairState(hosts);
+  const before = await readPairInventory(hosts);
   const first = buildPairBaseline(spec);
   const results = await runDrills(drills, createPairSystem(context, first), { ...verification, first });
   log('-- restoring the state before the drills');
   const isDropped = await dropDrillSchema(writeTargets);
   const changed = [
     ...(isDropped ? [] : ['the schema cfha_verify was not dropped: run cfha sites verify --undo']),
-    ...listStateDifferences(before, await readPairState(hosts)),
+    ...listStateDifferences(before, await readPairInventory(hosts)),
   ];
   return { ...checked, drills: results, changed, endedMs: timeOfDayMs() };
 }
 
 /** Asks for confirmation and creates the schema `cfha_verify`. Returns why the drills cannot start; undefined if they can. */
-async function confirmAndPrepareDrills({ confirm, context, spec }: PairVerification): Promise<string | undefined> {
+async function confirmAndPrepareDrills({ confirm, context, spec }: VerifyPairOptions): Promise<string | undefined> {
   if (!(await confirm())) return 'not confirmed';
   const problem = await createDrillSchema(context.writeTargets);
   return problem === undefined ? undefined : `the client cannot write to ${spec.first.host}: ${problem}`;
@@ -78,9 +78,9 @@ function buildPairBaseline({ first, second, witnesses, postgres, failover }: Pai
   };
 }
 
-async function readPairState(hosts: ReachableHosts): Promise<readonly string[]> {
+async function readPairInventory(hosts: ReachableHosts): Promise<readonly string[]> {
   const readSite = async (host: string) => {
-    const { stdout } = await runScript(hosts, host, { text: siteStateScript, seconds: 30 });
+    const { stdout } = await runScript(hosts, host, { text: siteInventoryScript, seconds: 30 });
     return stdout
       .split('\n')
       .filter(Boolean)

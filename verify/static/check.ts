@@ -27,8 +27,10 @@ export type Check = {
   readonly remedy: string;
 };
 
+/** A check together with its verdict. */
 export type JudgedCheck = Omit<Check, 'judge'> & CheckVerdict;
 
+/** Returns the verdict `held`, which means that the check has passed. */
 export function passCheck(...evidence: readonly string[]): CheckVerdict {
   return { verdict: 'held', evidence };
 }

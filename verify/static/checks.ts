@@ -53,7 +53,7 @@ export function judgeStaticChecks(facts: VerifyFacts): readonly JudgedCheck[] {
   });
 }
 
-/** True if the check has failed and makes the exit code 1. */
+/** True if the check has failed and its severity is not `advice`. Such a check causes exit code 1. */
 export function isFailedCheck({ verdict, severity }: JudgedCheck): boolean {
   return verdict === 'broken' && severity !== 'advice';
 }

@@ -6,7 +6,7 @@ import { parseCib, readPrimitive } from '../../lib/pacemaker/cib/sections.ts';
 import type { CibFacts, Primitive } from './facts.ts';
 
 /**
- * Reads a CIB. Throws `OperationalError` if the text is not a CIB, has no nodes, or has no such PostgreSQL resource. `now` (ms since 1970)
+ * Parses a CIB. Throws `OperationalError` if the text is not a CIB, has no nodes, or lacks the PostgreSQL resource. `now` (ms since 1970)
  * is the time at which the CIB's date rules are evaluated.
  */
 export function parseCibFacts(text: string, resource: string | undefined, now = 0): CibFacts {
@@ -44,7 +44,10 @@ function readPrimitiveFacts(element: Element, group: string | undefined): Primit
   return { ...rest, group, operations: operations.map((operation) => ({ name: '', ...operation })) };
 }
 
-/** Returns the attributes of a constraint. A location constraint may have its score and its role in a rule. */
+/**
+ * Returns the attributes of a constraint. The attributes of the constraint's `rule` element are included, because a location constraint may
+ * have its score and role there.
+ */
 function readConstraint({ name, attributes, children: inner }: Element): Values {
   const rule = inner.find((element) => element.name === 'rule')?.attributes ?? {};
   return { ...rule, ...attributes, constraint: name.replace('rsc_', '') };

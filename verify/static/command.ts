@@ -11,7 +11,7 @@ import { findOwnExecutable } from '../../lib/host/processes/own-executable.ts';
 import { isFailedCheck, judgeStaticChecks } from './checks.ts';
 import type { VerifyFacts } from './facts.ts';
 import { collectFacts } from './facts-collection.ts';
-import { findLocalNode } from '../hosts.ts';
+import { createLocalHosts } from '../hosts.ts';
 import { parseCibFacts } from './cib-facts.ts';
 import { formatChecks } from '../report/static-text.ts';
 import type { Terminal } from '../../lib/host/terminal.ts';
@@ -70,7 +70,7 @@ async function readStaticFacts(
     err(`cfha: ${cib} ${read.problem}\n`);
     return undefined;
   }
-  if (file === undefined) return { ...(await collectFacts(await findLocalNode(), resource)), drift: undefined };
+  if (file === undefined) return { ...(await collectFacts(await createLocalHosts(), resource)), drift: undefined };
   const region = readRegionFile(file, err);
   if (region === undefined) return undefined;
   const hosts = connectHosts(region.spec, region.folder);

@@ -5,15 +5,15 @@ import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { queryCibArgv } from '../../lib/pacemaker/cib/state.ts';
 import { isSegmentName } from '../../lib/postgres/wal/wal-files.ts';
 import type { CibFacts, VerifyFacts, NodeFacts } from './facts.ts';
-import { clockScript, createNodeScript, createRestoreScript, createTablespacesScript } from './node-script.ts';
+import { clockScript, createNodeScript, createWalRestoreTestScript, createTablespacesScript } from './node-script.ts';
 import { runScript, type ReachableHosts } from '../hosts.ts';
 import { parseTablespaces } from './platform-facts.ts';
 import { parseCibFacts } from './cib-facts.ts';
-import { parseClock, parseNodeFacts, parseConnectionTest, type ClockQuery } from './node-facts.ts';
+import { parseClock, parseNodeFacts, parseConnectionTest, type ClockReading } from './node-facts.ts';
 import { parseScriptOutput } from '../../bootstrap/inventory/script-output.ts';
 
 /** Returns the CIB from the first node on which the CIB can be queried. Throws `OperationalError` if the query fails on all nodes. */
-export async function readFirstCib(hosts: ReachableHosts, resource: string | undefined): Promise<CibFacts> {
+export async function readCibFromAnyNode(hosts: ReachableHosts, resource: string | undefined): Promise<CibFacts> {
   const why: string[] = [];
   for (const node of hosts.names) {
     const result = await hosts.run(node, { argv: queryCibArgv, timeoutMs: 15_000 });
@@ -23,7 +23,7 @@ export async function readFirstCib(hosts: ReachableHosts, resource: string | und
   throw new OperationalError(why.join('; '));
 }
 
-export async function queryClock(hosts: ReachableHosts, node: string): Promise<ClockQuery> {
+export async function queryClock(hosts: ReachableHosts, node: string): Promise<ClockReading> {
   const sentMs = timeOfDayMs();
   const result = await runScript(hosts, node, { text: clockScript, seconds: 20 });
   return parseClock(result, { sentMs, receivedMs: timeOfDayMs() });
@@ -33,7 +33,7 @@ type NodeAnswer = { readonly node: NodeFacts } | { readonly name: string; readon
 
 async function readNodeFacts(hosts: ReachableHosts, name: string, cib: CibFacts): Promise<NodeAnswer> {
   try {
-    // The clock is queried twice, because the first query also opens the ssh connection.
+    // The first clock reading is discarded: opening the ssh connection delays that reading, and makes it inexact.
     await queryClock(hosts, name);
     const clock = await queryClock(hosts, name);
     return { node: parseNodeFacts(name, await runScript(hosts, name, { text: createNodeScript(cib) }), clock) };
@@ -59,7 +59,7 @@ async function testRestoreCommand(
       const command = node.server?.settings['restore_command'] ?? '';
       if (command === '' || node.server?.standby !== true) return node;
       const answer = parseScriptOutput(
-        await runScript(hosts, node.node, { text: createRestoreScript(cib, command, last) }),
+        await runScript(hosts, node.node, { text: createWalRestoreTestScript(cib, command, last) }),
       );
       return { ...node, restored: parseConnectionTest(answer.one('restored') ?? `${last} no answer`) };
     }),
@@ -89,7 +89,7 @@ export async function collectFacts(
   hosts: ReachableHosts,
   resource: string | undefined,
 ): Promise<Omit<VerifyFacts, 'drift'>> {
-  const cib = await readFirstCib(hosts, resource);
+  const cib = await readCibFromAnyNode(hosts, resource);
   const asked = await Promise.all(hosts.names.map((name) => readNodeFacts(hosts, name, cib)));
   const nodes = asked.flatMap((one) => ('node' in one ? [one.node] : []));
   const silent = Object.fromEntries(asked.flatMap((one) => ('silent' in one ? [[one.name, one.silent] as const] : [])));

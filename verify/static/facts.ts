@@ -1,7 +1,7 @@
 // The facts that the static checks judge: types only. node-script.ts collects them; node-facts.ts and cib-facts.ts parse them.
 import type { View } from '../../lib/pacemaker/cib/region-view.ts';
 import type { Values } from '../../lib/pacemaker/cib/element.ts';
-import type { Platform } from './platform-facts.ts';
+import type { PlatformFacts } from './platform-facts.ts';
 
 export type PrimitiveOperation = Values & { readonly name: string };
 
@@ -30,6 +30,9 @@ export type CibFacts = {
   readonly hasStatus: boolean;
 };
 
+/**
+ * The result of one attempt by a node to reach another node or a fence device, or to restore a WAL segment. `says` is the outcome as text.
+ */
 export type ConnectionTest = { readonly to: string; readonly ok: boolean; readonly says: string };
 /** A replication slot. `synced` is true if the standby synchronises the slot from the primary (PostgreSQL 17). */
 export type ReplicationSlotFacts = {
@@ -48,10 +51,11 @@ export type WeakPasswords = {
 export type ServerFacts = {
   readonly standby: boolean;
   readonly settings: Values;
-  /** Changed settings that need a restart. `fileErrors`: invalid lines of the configuration files. */
+  /** Changed settings that need a restart. */
   readonly pendingRestart: readonly string[];
+  /** Invalid lines of the configuration files. */
   readonly fileErrors: readonly string[];
-  /** Settings that the agent writes and another file overrides, with file and line. */
+  /** The lines of other configuration files that override a setting of the agent, each as `NAME in FILE line N`. */
   readonly outranking: readonly string[];
   readonly replayPaused: boolean;
   /** Bytes of WAL that a standby has received and not replayed; undefined on a primary. */
@@ -95,11 +99,11 @@ export type NodeFacts = {
   /** MAC addresses by device. */
   readonly macs: Values;
   readonly walOnRoot: boolean;
-  /** Why a base backup cannot replace the data directory; undefined: it can. */
+  /** Why a base backup cannot replace the data directory; undefined if nothing prevents that. */
   readonly copyObstacle: string | undefined;
   /**
    * The values that decide whether systemd removes PostgreSQL's shared memory. `uid` is the service user's UID, and `removed` is logind's
-   * RemoveIPC. Undefined if logind does not report RemoveIPC.
+   * RemoveIPC. The field is undefined if logind does not report RemoveIPC.
    */
   readonly ipc: { readonly uid: number; readonly systemUidMax: number; readonly removed: boolean } | undefined;
   /** Environment files that only Debian's pg_ctlcluster reads. */
@@ -112,7 +116,7 @@ export type NodeFacts = {
   readonly container: string | undefined;
   /** The user that runs cfha-serve.service; undefined if that unit is not enabled. */
   readonly healthUser: string | undefined;
-  readonly platform: Platform;
+  readonly platform: PlatformFacts;
 };
 
 export type VerifyFacts = {

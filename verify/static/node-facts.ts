@@ -5,22 +5,22 @@ import type { NodeFacts, ServerFacts, ReplicationSlotFacts, ConnectionTest } fro
 import { parsePlatform } from './platform-facts.ts';
 
 /** One reading of a node's clock, in ms since 1970. `sentMs` and `receivedMs` are local times, and `remoteMs` is the node's time. */
-export type ClockQuery = { readonly sentMs: number; readonly receivedMs: number; readonly remoteMs: number };
+export type ClockReading = { readonly sentMs: number; readonly receivedMs: number; readonly remoteMs: number };
 
-export function parseClock(result: Result, times: Pick<ClockQuery, 'sentMs' | 'receivedMs'>): ClockQuery {
+export function parseClock(result: Result, times: Pick<ClockReading, 'sentMs' | 'receivedMs'>): ClockReading {
   const says = Number(parseScriptOutput(result).one('clock') ?? NaN) / 1e6;
   if (Number.isNaN(says)) throw new OperationalError('the node did not print its time');
   return { ...times, remoteMs: says };
 }
 
-export function parseNodeFacts(node: string, result: Result, clock: ClockQuery): NodeFacts {
+export function parseNodeFacts(node: string, result: Result, clock: ClockReading): NodeFacts {
   const answer = parseScriptOutput(result);
   return {
     node,
     agent: answer.one('agent') ?? '',
-    versions: parsePairs(answer.all('version')),
+    versions: parseKeyValueLines(answer.all('version')),
     corosyncConf: { hash: answer.one('corosync-hash') ?? '', text: decodeBase64(answer.one('corosync-conf')) ?? '' },
-    corosync: parsePairs(answer.all('cmap')),
+    corosync: parseKeyValueLines(answer.all('cmap')),
     links: answer.all('link').map((line) => {
       const { to, says } = splitAtFirstBlank(line);
       return { to, ok: says.startsWith('connected'), says };
@@ -43,9 +43,9 @@ export function parseNodeFacts(node: string, result: Result, clock: ClockQuery):
         .all('name')
         .map((line) => [splitAtFirstBlank(line).to, splitAtFirstBlank(line).says.split(' ').filter(Boolean)]),
     ),
-    macs: parsePairs(answer.all('mac')),
+    macs: parseKeyValueLines(answer.all('mac')),
     copyObstacle: answer.one('copy-obstacle'),
-    ipc: parseIpc(answer.one('ipc')),
+    ipc: parseRemoveIpcFacts(answer.one('ipc')),
     environmentFiles: answer.all('environment'),
     walOnRoot: answer.one('wal-on-root') === 'yes',
     certificates: answer
@@ -63,7 +63,7 @@ export function parseNodeFacts(node: string, result: Result, clock: ClockQuery):
 }
 
 /** Parses `UID SYS_UID_MAX true|false`. */
-function parseIpc(line: string | undefined): NodeFacts['ipc'] {
+function parseRemoveIpcFacts(line: string | undefined): NodeFacts['ipc'] {
   const [uid = '', most = '', removed = ''] = (line ?? '').split(' ');
   if (!/^\d+$/.test(uid) || !['true', 'false'].includes(removed)) return undefined;
   return { uid: Number(uid), systemUidMax: Number(most), removed: removed === 'true' };
@@ -79,24 +79,24 @@ function splitAtFirstBlank(line: string): { readonly to: string; readonly says: 
   return { to, says: rest.join(' ').trim() };
 }
 
-function parsePairs(lines: readonly string[]): Readonly<Record<string, string>> {
+function parseKeyValueLines(lines: readonly string[]): Readonly<Record<string, string>> {
   return Object.fromEntries(lines.map((line) => [splitAtFirstBlank(line).to, splitAtFirstBlank(line).says]));
 }
 
-/** Parses `NAME yes`, or `NAME` and the reason for the failure. */
+/** Parses the result of a test: `NAME yes` after a success, or `NAME REASON` after a failure. */
 export function parseConnectionTest(line: string): ConnectionTest {
   const { to, says } = splitAtFirstBlank(line);
   return { to, ok: says === 'yes', says };
 }
 
-/** Parses the state of a systemd unit, whose properties come in any order. */
+/** Returns the name and the state of a systemd unit. The line can list the properties in any order. */
 function parseUnit(line: string): [string, string] {
   const words = `unit ${line}`.split(' ').filter(Boolean);
   const after = (word: string) => words[words.indexOf(word) + 1] ?? '';
   return [after('unit'), `${after('active')} ${after('enabled')}`];
 }
 
-type ServerAnswer = {
+type ServerFactsJson = {
   readonly standby: boolean;
   readonly settings: Readonly<Record<string, string>>;
   readonly pending: readonly string[];
@@ -117,7 +117,7 @@ type ServerAnswer = {
 
 function parseServerFacts(json: string | undefined): ServerFacts | undefined {
   if (json === undefined) return undefined;
-  const { pending, errors, paused, behind, bytes, system, ...rest } = JSON.parse(json) as ServerAnswer;
+  const { pending, errors, paused, behind, bytes, system, ...rest } = JSON.parse(json) as ServerFactsJson;
   return {
     ...rest,
     pendingRestart: pending,

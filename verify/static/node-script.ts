@@ -1,7 +1,7 @@
 // The script that collects a node's facts in one round trip. The script changes nothing. node-facts.ts parses its output.
 import { expandRestoreCommand } from '../../lib/postgres/wal/restore-command.ts';
 import { executablePath } from '../../bootstrap/inventory/paths.ts';
-import { starterScript, starterVariables } from '../../bootstrap/look/postgres-starters.ts';
+import { findStartersScript, starterVariables } from '../../bootstrap/look/postgres-starters.ts';
 import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
 import { formatAssignments, quoted } from '../../lib/host/processes/shell.ts';
 import { quoteConninfoValue } from '../../lib/postgres/client/conninfo.ts';
@@ -12,10 +12,10 @@ import { agentSettings, checkedSettings } from './setting-names.ts';
 import { listFenceDevices } from './cib-queries.ts';
 import { weakPasswordsQuery } from './passwords-query.ts';
 import { collationQuery, collationScript, platformScript, tablespaceStateScript } from './platform-script.ts';
-import { buildPgOptions } from '../../lib/postgres/client/session-settings.ts';
+import { formatPgOptionsAssignment } from '../../lib/postgres/client/session-settings.ts';
 import { findFirstPlug, formatFenceOptions } from '../../lib/pacemaker/fence-device.ts';
 
-const distributionUnits = [...new Set(listSupportedPackagings().map(({ unit }) => unit))];
+const packagedPostgresUnits = [...new Set(listSupportedPackagings().map(({ unit }) => unit))];
 
 export const serverFactsQuery = `SELECT json_build_object(
   'standby', pg_is_in_recovery(),
@@ -40,12 +40,12 @@ export const serverFactsQuery = `SELECT json_build_object(
 `;
 
 /** Selects the path of the server's TLS certificate, if TLS is on. */
-const certificateQuery = `SELECT CASE WHEN setting LIKE '/%' THEN setting ELSE current_setting('data_directory') || '/' || setting END
+const certificatePathQuery = `SELECT CASE WHEN setting LIKE '/%' THEN setting ELSE current_setting('data_directory') || '/' || setting END
   FROM pg_settings WHERE name = 'ssl_cert_file' AND current_setting('ssl') = 'on';
 `;
 
 // Finds environment files that only pg_ctlcluster reads. The script runs as the service user, who owns these files.
-const environmentScript = `for file in "\${1%/*}/environment" /etc/postgresql/*/*/environment; do
+const findEnvironmentFilesScript = `for file in "\${1%/*}/environment" /etc/postgresql/*/*/environment; do
   [ -f "$file" ] || continue
   [ "\${file%/*}" = "\${1%/*}" ] || grep -D skip -qs "^[[:space:]]*data_directory[^/]*'$2'" "\${file%/*}/postgresql.conf" || continue
   grep -D skip -qs '^[[:space:]]*[^#[:space:]]' "$file" && echo "environment $file"
@@ -66,7 +66,7 @@ echo "corosync-hash $(sha256sum </etc/corosync/corosync.conf | cut -d ' ' -f 1)"
 echo "corosync-conf $(base64 -w0 /etc/corosync/corosync.conf)"
 corosync-cmapctl 2>/dev/null | sed -n 's/^\\(\\(runtime\\.\\(config\\.totem\\|votequorum\\)\\|totem\\|quorum\\)\\.[A-Za-z0-9_.]*\\) ([a-z0-9]*) = \\(.*\\)$/cmap \\1 \\4/p'
 corosync-cfgtool -s 2>/dev/null | sed -n 's/^[[:space:]]*nodeid:[[:space:]]*\\([0-9]*\\):[[:space:]]*\\(.*\\)$/link \\1 \\2/p' | grep -v localhost
-systemctl show -p Id,ActiveState,UnitFileState corosync.service pacemaker.service pcsd.service ${distributionUnits.join(' ')} 2>/dev/null |
+systemctl show -p Id,ActiveState,UnitFileState corosync.service pacemaker.service pcsd.service ${packagedPostgresUnits.join(' ')} 2>/dev/null |
   sed -n 's/^Id=/unit /p; s/^ActiveState=/active /p; s/^UnitFileState=/enabled /p' | paste -d ' ' - - - | grep -v 'enabled *$'
 echo "synchronised $(timedatectl show -p NTPSynchronized --value 2>/dev/null)"
 [ "$(systemctl show -p UnitFileState --value cfha-serve.service 2>/dev/null)" = enabled ] && echo "health-user $(systemctl show -p User --value cfha-serve.service)"
@@ -104,7 +104,7 @@ if command -v openssl >/dev/null; then
       echo "certificate $(( ($(date -d "$end" +%s) - $(date +%s)) / 86400 )) $file"
   done
 fi
-${platformScript}${starterScript}
+${platformScript}${findStartersScript}
 pid=$(postgres timeout 5 head -c 20 "$pgdata/postmaster.pid" 2>/dev/null | head -n 1)
 if [ -n "$pid" ] && [ -e "/proc/$pid" ]; then
 ${collationScript}
@@ -113,7 +113,7 @@ ${collationScript}
 fi
 `;
 
-const fenceScript = `
+const powerStatusShellFunction = `
 fence() {
   said=$(printf "%s" "$4" | timeout 60 "$2" 2>&1); code=$?
   if [ $code = 0 ]; then echo "fence $1 yes"; elif [ $code = 2 ]; then echo "fence $1 the device reports $3 as off"
@@ -122,7 +122,7 @@ fence() {
 `;
 
 // The service user, not root, creates and removes the temporary directory and runs restore_command.
-const restoreScript = `
+const walRestoreTestScript = `
 said=$(as_user "$user" timeout 60 sh -c "$restoring" restoring "$restore" 2>&1 | tail -n 1)
 case $said in
 "restored") echo "restored $wal yes" ;;
@@ -131,7 +131,7 @@ esac
 echo end
 `;
 
-const serviceUserRestoreScript = `place=$(mktemp -d) && cd "$place" || exit 1
+const restoreIntoTempDirScript = `place=$(mktemp -d) && cd "$place" || exit 1
 sh -c "$1"
 if [ -s "$place/restored" ]; then said=restored; else said=; fi
 cd / && rm -rf -- "$place"
@@ -153,9 +153,9 @@ export function createScriptVariables(cib: CibFacts): Readonly<Record<string, st
     socket: socketdir ?? '',
     nodes: cib.view.nodes.map(({ name }) => name).join(' '),
     conninfo: `user=${quoteConninfoValue(given('repuser'))} port=${given('pgport')} ${given('primary_conninfo_opt')}`,
-    options: buildPgOptions({ default_transaction_read_only: undefined }), // not overridden: the query reads this setting
-    certificate: certificateQuery,
-    environment: environmentScript,
+    options: formatPgOptionsAssignment({ default_transaction_read_only: undefined }), // not overridden: the query reads this setting
+    certificate: certificatePathQuery,
+    environment: findEnvironmentFilesScript,
     ...starterVariables,
     question: serverFactsQuery,
     collations: collationQuery,
@@ -174,13 +174,13 @@ export function createNodeScript(cib: CibFacts): string {
           ];
     }),
   );
-  return `${formatAssignments(createScriptVariables(cib))}${ownerShellFunctions}${nodeFactsScript}${fenceScript}${statusQueries.join('')}echo end\n`;
+  return `${formatAssignments(createScriptVariables(cib))}${ownerShellFunctions}${nodeFactsScript}${powerStatusShellFunction}${statusQueries.join('')}echo end\n`;
 }
 
 /** Returns the script that restores a WAL segment into a temporary directory, as a standby would. */
-export function createRestoreScript(cib: CibFacts, restore: string, wal: string): string {
+export function createWalRestoreTestScript(cib: CibFacts, restore: string, wal: string): string {
   const command = expandRestoreCommand(restore, wal, 'restored');
-  return `${formatAssignments({ user: createScriptVariables(cib)['user'] ?? '', restore: command, restoring: serviceUserRestoreScript, wal })}${ownerShellFunctions}${restoreScript}`;
+  return `${formatAssignments({ user: createScriptVariables(cib)['user'] ?? '', restore: command, restoring: restoreIntoTempDirScript, wal })}${ownerShellFunctions}${walRestoreTestScript}`;
 }
 
 /** Returns the script that reads the state of the tablespace directories. */

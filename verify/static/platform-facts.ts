@@ -15,8 +15,8 @@ export type CollationDifference = {
 
 export type Tablespace = { readonly directory: string; readonly state: string };
 
-export type Platform = AutomaticUpdates & {
-  /** The versions of `glibc` and `ICU`, which sort text. */
+export type PlatformFacts = AutomaticUpdates & {
+  /** The versions of the collation libraries `glibc` and `ICU`. */
   readonly libraries: Values;
   readonly collations: readonly CollationDifference[];
   /** The state of the primary's tablespace directories on this node. */
@@ -24,7 +24,7 @@ export type Platform = AutomaticUpdates & {
   readonly starters: readonly PostgresStarter[];
 };
 
-export function parsePlatform(answer: ScriptOutput): Platform {
+export function parsePlatform(answer: ScriptOutput): PlatformFacts {
   return {
     libraries: Object.fromEntries(
       answer

@@ -15,7 +15,10 @@ export const checkedSettings: readonly string[] = [
   ...['synchronous_standby_names', 'primary_slot_name', 'ssl_cert_file', 'data_checksums', 'listen_addresses', 'wal_receiver_timeout', 'archive_timeout'],
 ];
 
-/** The settings that no other file is allowed to set. The agent writes them into recovery.conf and rep_mode.conf, or needs them empty. */
+/**
+ * The settings that the agent controls, and that no other configuration file is allowed to set. The agent writes some into recovery.conf
+ * and rep_mode.conf; the others must stay empty.
+ */
 // prettier-ignore
 export const agentSettings: readonly string[] = [
   ...['recovery_target', 'recovery_target_lsn', 'recovery_target_name', 'recovery_target_time', 'recovery_target_xid', 'promote_trigger_file'],

@@ -8,13 +8,13 @@ import { parseJson } from '../../lib/json.ts';
 import { formatLsn, parseLsn } from '../../lib/postgres/wal/lsn.ts';
 
 /** The ID of a base backup is the time in UTC at which the backup began. */
-const idPattern = /^\d{8}T\d{6}Z$/;
+const backupIdPattern = /^\d{8}T\d{6}Z$/;
 
 export const lsnSchema = z.string().transform(parseLsn).pipe(z.bigint());
 
-const descriptionSchema = z.object({
+const backupDescriptionSchema = z.object({
   /** The ID of the full backup on which an incremental backup is based. */
-  parent: z.string().regex(idPattern).optional(),
+  parent: z.string().regex(backupIdPattern).optional(),
   endedMs: z.number().min(0).max(1e14),
   /** The timeline and the LSN at which the restored data become consistent. */
   timeline: z.number().int().positive(),
@@ -23,7 +23,7 @@ const descriptionSchema = z.object({
   bytes: z.number(),
 });
 
-export type Backup = Readonly<z.infer<typeof descriptionSchema> & { id: string }>;
+export type Backup = Readonly<z.infer<typeof backupDescriptionSchema> & { id: string }>;
 
 /** `backups`: the oldest first. `unreadable`: the directories of backups without a valid backup.json. */
 export type BackupCatalog = { readonly backups: readonly Backup[]; readonly unreadable: readonly string[] };
@@ -32,10 +32,10 @@ export const buildBackupsPath = (archive: string): string => join(archive, 'back
 
 export function readBackupCatalog(archive: string): BackupCatalog {
   const folder = buildBackupsPath(archive);
-  const ids = (isMissing(folder) ? [] : readdirSync(folder)).filter((name) => idPattern.test(name)).sort();
+  const ids = (isMissing(folder) ? [] : readdirSync(folder)).filter((name) => backupIdPattern.test(name)).sort();
   const found = ids.map((id) => ({
     id,
-    read: descriptionSchema.safeParse(parseJson(readTextIfSmall(join(folder, id, 'backup.json'), 4096))).data,
+    read: backupDescriptionSchema.safeParse(parseJson(readTextIfSmall(join(folder, id, 'backup.json'), 4096))).data,
   }));
   return {
     backups: found.flatMap(({ id, read }) => (read === undefined ? [] : { ...read, id })),

@@ -9,7 +9,11 @@ import {
   findTimelineMismatch,
   type HistoryFile,
 } from '../../lib/postgres/wal/timeline-fit.ts';
-import { buildHistoryName, parseHistoryFile, type TimelineHistory } from '../../lib/postgres/wal/timeline-history.ts';
+import {
+  buildHistoryFileName,
+  parseHistoryFile,
+  type TimelineHistory,
+} from '../../lib/postgres/wal/timeline-history.ts';
 import { pgControlBytes, parseControlPositions, type ControlPositions } from '../../lib/postgres/data/control-file.ts';
 import { parsePidFile } from '../../lib/postgres/server/pidfile.ts';
 import { readFirstBytes, type FileSystem } from '../disk.ts';
@@ -22,8 +26,8 @@ export type RequestingServer = {
    */
   readonly controlPositions: ControlPositions | undefined;
   /**
-   * True if the server has finished starting. Fewer history files are withheld from such a server, for two reasons. PostgreSQL then ignores
-   * a timeline that it cannot switch to, and a promotion must find every timeline number that is in use.
+   * True if the server has finished starting. restore_command withholds fewer history files from a started server than from a starting one.
+   * A started server ignores a timeline that it cannot switch to. Also, its promotion must find every timeline number that is in use.
    */
   readonly hasStarted: boolean;
   /** The primary's timeline history at the time when the requesting server started. */
@@ -94,7 +98,7 @@ function tryParseHistoryFile(timeline: number, text: string): HistoryFile | unde
 
 /** Returns the text of a timeline history from the archive, or from the server's own pg_wal. */
 function readHistoryText(timeline: number, { disk, directory }: ArchiveAccess): string | undefined {
-  const name = buildHistoryName(timeline);
+  const name = buildHistoryFileName(timeline);
   return readOptionalText(disk, join(directory, name)) ?? readOptionalText(disk, join('pg_wal', name));
 }
 
@@ -102,7 +106,7 @@ function readOptionalText(disk: FileSystem, path: string): string | undefined {
   return readOptionalBytes(disk, path, 1 << 20).toString('utf8') || undefined;
 }
 
-/** Returns the first bytes of a file; none if it does not exist. */
+/** Returns the first bytes of a file; an empty buffer if the file does not exist. */
 function readOptionalBytes(disk: FileSystem, path: string, bytes = pgControlBytes): Buffer {
   try {
     return readFirstBytes(disk, path, bytes);

@@ -1,6 +1,6 @@
 // Elects the standby to promote while the cluster has no primary. Each standby publishes its end of WAL. When several rounds have found the
-// same positions, the node with the highest position gets the promotion score 1000. The rounds and their files are the same as in the pgsql
-// agent, so that nodes with either agent can take part.
+// same positions, the node with the highest position gets the promotion score 1000. The rounds and their files (xlog_note.N) are the same
+// as in the pgsql agent, so that nodes with either agent can take part.
 import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import { listPeers, type AgentCall } from '../../invocation.ts';
 import { exit, exitAfter, type RuleArguments, type Decision } from '../../decision.ts';
@@ -13,7 +13,7 @@ import { findPromotionLosses, publishHistory } from './wal-completeness.ts';
 import { formatTimelineId, parseTimelineId } from './timeline-record.ts';
 import { findIneligibility, findMissingVoters } from './eligibility.ts';
 import { formatWalEnd, readPublishedPosition, deletePublishedPosition } from './published-wal-end.ts';
-import { isEligibleRecord } from '../sync/standby-record.ts';
+import { isEligibleDataStatus } from '../sync/standby-record.ts';
 import { electThisNode } from '../promotion-score.ts';
 
 /** Runs one round of the election, on a standby that sees no primary. */
@@ -22,7 +22,7 @@ export function holdElection(answer: ServerStatus, snapshot: Snapshot, call: Age
   const compare = publishHistory({ snapshot, call });
   const ineligibility = findIneligibility(answer, { snapshot, call });
   if (ineligibility !== undefined)
-    return exitAfter('success', compare, describeElectionLosses({ snapshot, call }) ?? ineligibility);
+    return exitAfter('success', compare, findPromotionLossReason({ snapshot, call }) ?? ineligibility);
   const possiblePrimary = findPossiblePrimary({ snapshot, call });
   if (possiblePrimary !== undefined)
     return exitAfter('success', deletePublishedPosition(snapshot, call), { code: 'UNPROVEN', ...possiblePrimary });
@@ -38,7 +38,7 @@ export function holdElection(answer: ServerStatus, snapshot: Snapshot, call: Age
   return exitAfter('success', [...compare, ...publish, ...steps], because);
 }
 
-function describeElectionLosses(context: RuleArguments): Reason | undefined {
+function findPromotionLossReason(context: RuleArguments): Reason | undefined {
   const lost = findPromotionLosses(context);
   return lost === undefined ? undefined : { code: 'INCOMPLETE', losses: lost.join('; ') };
 }
@@ -46,6 +46,7 @@ function describeElectionLosses(context: RuleArguments): Reason | undefined {
 /** This node as a candidate in the election. `isFinal`: this node receives no more WAL. */
 type Candidate = { readonly position: string; readonly history: string; readonly isFinal: boolean };
 
+/** Counts one more round if no published position has changed, and decides the election after the last round. */
 function countElectionRound(
   candidate: Candidate,
   snapshot: Snapshot,
@@ -56,7 +57,7 @@ function countElectionRound(
   if (
     call.parameters.election === 'published' &&
     candidate.isFinal &&
-    findUnpublishedNodes(snapshot, call).length === 0
+    findNodesWithoutPosition(snapshot, call).length === 0
   )
     return decideElection(candidate, note, { snapshot, call });
   const last = snapshot.notes.length - 1;
@@ -79,11 +80,11 @@ function countElectionRound(
 }
 
 /** Returns the eligible online nodes that have not published their end of WAL. */
-function findUnpublishedNodes(snapshot: Snapshot, call: AgentCall): readonly string[] {
+function findNodesWithoutPosition(snapshot: Snapshot, call: AgentCall): readonly string[] {
   return listPeers(call).filter(
     (node) =>
       findNode(snapshot, node)?.online === true &&
-      isEligibleRecord(readAttribute(snapshot, call, { node, key: 'dataStatus' }), call) &&
+      isEligibleDataStatus(readAttribute(snapshot, call, { node, key: 'dataStatus' }), call) &&
       readPublishedPosition(node, { snapshot, call }) === undefined,
   );
 }
@@ -96,7 +97,7 @@ function decideElection(
   const { position } = candidate;
   const missing = findMissingVoters({ snapshot, call });
   if (missing !== undefined) return { steps: [], because: missing };
-  const best = findBestPosition(candidate, { snapshot, call });
+  const best = findWinningPosition(candidate, { snapshot, call });
   if (best === position) {
     const steps = [...electThisNode({ snapshot, call }), ...deleteElectionFiles(snapshot)];
     return { steps, because: { code: 'ELECTED', position } };
@@ -113,10 +114,10 @@ function decideElection(
 }
 
 /**
- * Returns the end of WAL that wins the election, among this node's and those that other nodes have published. If every node has published
- * its timeline, a higher timeline wins over a higher LSN. The pgsql agent ignores timelines.
+ * Returns the end of WAL that wins the election, among the positions of this node and of the nodes that have published one. If every node
+ * has published its timeline, a higher timeline wins over a higher LSN. The pgsql agent ignores timelines.
  */
-function findBestPosition(candidate: Candidate, { snapshot, call }: RuleArguments): string {
+function findWinningPosition(candidate: Candidate, { snapshot, call }: RuleArguments): string {
   const rivals = listPeers(call).flatMap((node) => {
     const position = readPublishedPosition(node, { snapshot, call });
     return position === undefined

@@ -1,5 +1,5 @@
 // Decides whether this node is eligible for promotion: either the node attributes or a comparison of WAL must show that its data are
-// complete. Whether another node may be promoted at the same time is decided in sync/record-proof.ts.
+// complete. sync/record-proof.ts checks that no other node can be promoted at the same time.
 import { formatLsnDigits } from '../../../lib/postgres/wal/lsn.ts';
 import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import { isSynchronousStatus } from '../../../meta/attributes.ts';
@@ -7,7 +7,7 @@ import { listPeers } from '../../invocation.ts';
 import type { RuleArguments } from '../../decision.ts';
 import type { Reason } from '../../reasons.ts';
 import { findNode, readAttribute } from '../attributes.ts';
-import { isEligibleRecord } from '../sync/standby-record.ts';
+import { isEligibleDataStatus } from '../sync/standby-record.ts';
 import { countNeededConfirmations } from '../sync/sync-names.ts';
 import { readAcceptedLoss, findExcessiveLag } from './lag.ts';
 import { readPublishedPosition } from './published-wal-end.ts';
@@ -15,7 +15,7 @@ import { findHistoryMismatch } from './timeline-record.ts';
 import { hasAllMemberWal } from './wal-completeness.ts';
 
 /**
- * Returns why this node may not be promoted, whatever its promotion score; undefined if the node is eligible. `findMissingHandover` checks
+ * Returns why this node must not be promoted, whatever its promotion score; undefined if the node is eligible. `findMissingHandover` checks
  * separately that this node has all WAL of a demoted primary.
  */
 export function findPromotionRefusal(answer: ServerStatus, context: RuleArguments): Reason | undefined {
@@ -26,10 +26,10 @@ export function findPromotionRefusal(answer: ServerStatus, context: RuleArgument
 export function findIneligibility(answer: ServerStatus, { snapshot, call }: RuleArguments): Reason | undefined {
   if (hasAllMemberWal({ snapshot, call })) return undefined;
   const mismatch = findHistoryMismatch(answer, { snapshot, call });
-  // The administrator's consent to any loss overrides every record, except a mismatch of the system identifier.
+  // The administrator's consent to an unlimited loss overrides every record, except a mismatch of the system identifier.
   if (readAcceptedLoss(snapshot, call) === Infinity) return mismatch?.code === 'FOREIGN_SYSTEM' ? mismatch : undefined;
   const dataStatus = readAttribute(snapshot, call, { node: call.node, key: 'dataStatus' });
-  if (!isEligibleRecord(dataStatus, call)) return { code: 'OUT_OF_DATE', dataStatus: dataStatus ?? '' };
+  if (!isEligibleDataStatus(dataStatus, call)) return { code: 'OUT_OF_DATE', dataStatus: dataStatus ?? '' };
   return mismatch ?? findExcessiveLag(answer, snapshot, call);
 }
 
@@ -55,7 +55,7 @@ function listMissingVoters(context: RuleArguments): readonly string[] {
   if (promoting.length > 0) return promoting;
   const readDataStatus = (node: string) => readAttribute(snapshot, call, { node, key: 'dataStatus' });
   const isPresent = (node: string) => node === call.node || readPublishedPosition(node, context) !== undefined;
-  // The last primary has every acknowledged commit.
+  // If the last primary takes part, no other node is needed, because that node has every acknowledged commit.
   if (call.members.some((node) => readDataStatus(node) === 'LATEST' && isPresent(node))) return [];
   const voters = call.members.filter((node) => isSynchronousStatus(readDataStatus(node)));
   const enough = voters.length - countNeededConfirmations(voters.length, call) + 1;
@@ -72,7 +72,7 @@ export type Handover = { readonly node: string; readonly at: string };
  */
 export function findMissingHandover(answer: ServerStatus, context: RuleArguments): Handover | undefined {
   const last = findLastHandover(context);
-  return last === undefined || hasLastRecord(answer, last.at) || isLossAccepted(answer, last.at, context)
+  return last === undefined || hasLastWalRecord(answer, last.at) || isLossAccepted(answer, last.at, context)
     ? undefined
     : last;
 }
@@ -100,7 +100,7 @@ const walPageBytes = 8192n;
  * standby has replayed it, or if the received WAL ends after `at` and not at a page boundary. The reason: PostgreSQL sends WAL up to the
  * end of a record or, within a long record, up to the end of a page.
  */
-function hasLastRecord({ received, replayed }: ServerStatus, at: string): boolean {
+function hasLastWalRecord({ received, replayed }: ServerStatus, at: string): boolean {
   if (replayed !== undefined && formatLsnDigits(replayed) > at) return true;
   return received !== undefined && formatLsnDigits(received) > at && received % walPageBytes !== 0n;
 }

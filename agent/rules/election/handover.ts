@@ -15,10 +15,13 @@ import { banThisNode, electPeer } from '../promotion-score.ts';
  */
 const maxWalWaitMs = 5000;
 const pollMs = 50;
-/** The time that the agent needs, in ms, to record a refused promotion. */
-const minRefusalMs = 3000;
+/** The time, in ms, that the wait for WAL leaves before the deadline, so that the agent can still record a refused promotion. */
+const refusalReserveMs = 3000;
 
-/** Returns the step that publishes the end of WAL of a primary after its clean shutdown. After a crash, the step deletes an old value. */
+/**
+ * Returns the step that publishes the end of WAL of a primary after its clean shutdown. After a crash, the step deletes the end of WAL that
+ * was published earlier.
+ */
 export function publishHandover(snapshot: Snapshot, call: AgentCall): readonly Step[] {
   const at = snapshot.cleanShutdown === true ? snapshot.shutdownAt : undefined;
   return setOwnAttribute(snapshot, call, {
@@ -32,7 +35,7 @@ export function awaitHandover(answer: ServerStatus, snapshot: Snapshot, call: Ag
   const end = findMissingHandover(answer, { snapshot, call });
   if (end === undefined) return undefined;
   const waited = call.timeoutMs - snapshot.remainingMs;
-  if (snapshot.remainingMs > minRefusalMs && waited < Math.min(maxWalWaitMs, call.timeoutMs / 2))
+  if (snapshot.remainingMs > refusalReserveMs && waited < Math.min(maxWalWaitMs, call.timeoutMs / 2))
     return lookAgainAfter({ do: 'wait', ms: pollMs });
   // The old primary has the missing WAL, so it becomes the primary again without an election.
   const steps = [...banThisNode({ snapshot, call }), ...electPeer(end.node, { snapshot, call })];

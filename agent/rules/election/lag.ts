@@ -1,5 +1,5 @@
-// Limits the loss of a failover with asynchronous replication. The standby's lag behind the last end of WAL that the primary has recorded
-// must not exceed maximum_lag_on_failover.
+// Limits the loss of a failover with asynchronous replication. The primary records its end of WAL. A standby must not be more than
+// maximum_lag_on_failover bytes behind the last recorded value.
 import { selectLaterLsn, formatLsnDigits } from '../../../lib/postgres/wal/lsn.ts';
 import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import { listPeers, type AgentCall } from '../../invocation.ts';

@@ -1,5 +1,5 @@
-// Restores the attributes that a failed promotion has changed. Before a promotion, the agent records the other nodes as out of date, after
-// it has saved their previous data status. If the data are still on the old timeline afterwards, the promotion did not happen.
+// Restores the attributes that a failed promotion has changed. Before a promotion, the agent saves the data status of the other nodes, and
+// then records these nodes as out of date. If the data are still on the old timeline afterwards, the promotion did not happen.
 // docs/decisions/0013.
 import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import { listPeers } from '../../invocation.ts';
@@ -11,12 +11,12 @@ import { setAttribute, setOwnAttribute, readAttribute } from '../attributes.ts';
 import {
   formatTimelineId,
   isPromotionOrdered,
-  findLaterPromotion,
+  findNodePromotedLater,
   parseTimelineId,
   recordOwnTimeline,
   rogueLockText,
 } from './timeline-record.ts';
-import { isEligibleRecord } from '../sync/standby-record.ts';
+import { isEligibleDataStatus } from '../sync/standby-record.ts';
 
 /** A promotion that has started: the timeline on which it started, and the earlier `dataStatus` of each node, if the node had one. */
 type PromotionIntent = { readonly history: string; readonly before: ReadonlyMap<string, string | undefined> };
@@ -53,8 +53,8 @@ export function recordPromotionIntent(answer: ServerStatus, context: RuleArgumen
 }
 
 /**
- * Returns true if the agent must read the timeline from pg_wal. The agent does so before a start. The agent also does so in a stop or
- * demotion, if an administrator or a failed promotion may have promoted the server without a record.
+ * Returns true if the agent must read the timeline from pg_wal. The timeline is needed before a start. A stop or demotion needs the
+ * timeline if an administrator or a failed promotion may have promoted the server without a record.
  */
 export function needsWalTimeline(action: string, context: RuleArguments): boolean {
   const { postmaster, standbySignal } = context.snapshot;
@@ -62,6 +62,7 @@ export function needsWalTimeline(action: string, context: RuleArguments): boolea
   return (action === 'stop' || action === 'demote') && (!standbySignal || readPromotionIntent(context) !== undefined);
 }
 
+/** The steps that record the success of an unfinished promotion or undo its records, and the message if the records are undone. */
 export type PromotionConclusion = { readonly steps: readonly Step[]; readonly because?: Reason };
 
 /**
@@ -100,13 +101,16 @@ function findCurrentTimeline(
     : formatTimelineId({ timeline: walTimeline, systemIdentifier: began.system });
 }
 
+/** Returns true if another node was promoted to a later timeline, or has recorded this node as out of date since this promotion started. */
 function isIntentSuperseded({ history, before }: PromotionIntent, context: RuleArguments): boolean {
   const { snapshot, call } = context;
   const own = readAttribute(snapshot, call, { node: call.node, key: 'dataStatus' });
-  // With an administrator's consent, a node that is out of date may be promoted. The node's record is then the same as when the promotion
-  // started.
+  // With an administrator's consent, a node that is out of date may be promoted. So an out-of-date record shows another promotion only if
+  // the record has changed since this promotion started.
   const isStatusUnchanged = before.get(call.node) === own;
-  return findLaterPromotion(history, context) !== undefined || (!isEligibleRecord(own, call) && !isStatusUnchanged);
+  return (
+    findNodePromotedLater(history, context) !== undefined || (!isEligibleDataStatus(own, call) && !isStatusUnchanged)
+  );
 }
 
 /**

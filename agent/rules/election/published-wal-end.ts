@@ -6,7 +6,7 @@ import type { RuleArguments } from '../../decision.ts';
 import type { Snapshot } from '../../snapshot.ts';
 import type { Step } from '../../steps.ts';
 import { findNode, setOwnAttribute, readAttribute } from '../attributes.ts';
-import { findLaterPromotion } from './timeline-record.ts';
+import { findNodePromotedLater } from './timeline-record.ts';
 
 /**
  * Returns the end of WAL of this server as 16 hexadecimal digits. A standby's position is the end of received or of replayed WAL, whichever
@@ -18,16 +18,17 @@ export function formatWalEnd(answer: ServerStatus): string | undefined {
 }
 
 /**
- * Returns the end of WAL that another node has published in this election; undefined if that node has published none. Two kinds of old
- * values are ignored. The first kind is a value of an offline node: Pacemaker 3.0.2 and later does not delete it when the node is lost. The
- * second kind is a value from before the last promotion, if the node's instance has not started since.
+ * Returns the end of WAL that another node has published in this election; undefined if that node has published none. The value of an
+ * offline node is ignored, because Pacemaker 3.0.2 and later keeps the attribute when the node is lost. A value from before the last
+ * promotion is ignored too, if the node's instance has not started since that promotion.
  */
 export function readPublishedPosition(node: string, context: RuleArguments): string | undefined {
   const { snapshot, call } = context;
   const found = findNode(snapshot, node);
   if (found?.online !== true) return undefined;
   const history = readAttribute(snapshot, call, { node, key: 'history' });
-  const isOld = found.role === undefined && history !== undefined && findLaterPromotion(history, context) !== undefined;
+  const isOld =
+    found.role === undefined && history !== undefined && findNodePromotedLater(history, context) !== undefined;
   return isOld ? undefined : readAttribute(snapshot, call, { node, key: 'xlogLoc' });
 }
 

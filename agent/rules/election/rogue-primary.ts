@@ -6,17 +6,17 @@ import type { RuleArguments } from '../../decision.ts';
 import type { Reason } from '../../reasons.ts';
 import { isProbeWithoutQuorum } from '../sync/record-proof.ts';
 import { findNode, readAttribute } from '../attributes.ts';
-import { formatTimelineId, isPromotionOrdered, findPromotionLaterThanServer } from './timeline-record.ts';
+import { formatTimelineId, isPromotionOrdered, findNodePromotedAfterServer } from './timeline-record.ts';
 
 /** Returns why a running primary is a rogue; undefined if it is the region's primary. */
 export function findRogueReason(answer: ServerStatus, context: RuleArguments): Reason | undefined {
-  const why = findRogueCause(answer, context);
+  const why = describeRogueCause(answer, context);
   return why === undefined ? undefined : { code: 'ROGUE_PRIMARY', why };
 }
 
-function findRogueCause(answer: ServerStatus, context: RuleArguments): string | undefined {
+function describeRogueCause(answer: ServerStatus, context: RuleArguments): string | undefined {
   const { snapshot, call } = context;
-  const later = findPromotionLaterThanServer(answer, context);
+  const later = findNodePromotedAfterServer(answer, context);
   if (later !== undefined) return `${later} was promoted after this node`;
   return findNode(snapshot, call.node)?.role === 'Promoted' ? undefined : findMissingPromotionRecord(answer, context);
 }
@@ -51,8 +51,8 @@ function isPromotionUnfinished({ snapshot, call }: RuleArguments): boolean {
   );
 }
 
-/** Returns why a primary that cannot be queried is a rogue, judged by the CIB alone; undefined if the CIB does not show that. */
-export function findRogueReasonByRecord(context: RuleArguments): Reason | undefined {
+/** Returns why a primary that cannot be queried is a rogue, judged by the CIB alone; undefined if the CIB shows no sign of a rogue. */
+export function findRogueReasonInCib(context: RuleArguments): Reason | undefined {
   const promoted = findPromotedPeer(context);
   const { snapshot, call } = context;
   const isRecordedPrimary =

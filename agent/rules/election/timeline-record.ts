@@ -62,13 +62,13 @@ function listLaterPromotions(history: string, context: RuleArguments): readonly 
 }
 
 /** Returns a node that was promoted to a later timeline than that of `history`; undefined if there is none. */
-export function findLaterPromotion(history: string, context: RuleArguments): string | undefined {
+export function findNodePromotedLater(history: string, context: RuleArguments): string | undefined {
   return listLaterPromotions(history, context)[0]?.node;
 }
 
 /** Returns a node that was promoted to a later timeline than that of this server; undefined if there is none. */
-export function findPromotionLaterThanServer(answer: ServerStatus, context: RuleArguments): string | undefined {
-  return findLaterPromotion(formatTimelineId(answer), context);
+export function findNodePromotedAfterServer(answer: ServerStatus, context: RuleArguments): string | undefined {
+  return findNodePromotedLater(formatTimelineId(answer), context);
 }
 
 /**
@@ -86,8 +86,8 @@ export function findHistoryMismatch(answer: ServerStatus, context: RuleArguments
 }
 
 /**
- * Returns a reason if the data are on a timeline that no promotion of the cluster has started. The number of such a timeline does not show
- * which node has more WAL.
+ * Returns a reason if the data are on a timeline that no promotion of the cluster has started. Such data prevent a promotion, because the
+ * higher timeline number does not show that this node has more WAL.
  */
 function findRogueTimeline(mine: TimelineId, context: RuleArguments): Reason | undefined {
   const { snapshot, call } = context;
@@ -116,9 +116,10 @@ export function hasRogueData(context: RuleArguments): boolean {
 }
 
 /**
- * Returns the step that records the timeline of a stopped server, if the cluster has started the promotion and no record has that timeline.
+ * Returns the step that records the timeline of a stopped server, if a promotion of this node has started and that timeline is not recorded
+ * yet.
  */
-export function recordStartedTimeline(context: RuleArguments): readonly Step[] {
+export function recordStartedPromotionTimeline(context: RuleArguments): readonly Step[] {
   const { walTimeline: timeline } = context.snapshot;
   const systemIdentifier = listRecordedPromotions(context)[0]?.system;
   return timeline === undefined || systemIdentifier === undefined || !hasPromotionStarted(context)
@@ -155,8 +156,8 @@ function findHighestTimeline(recorded: readonly RecordedPromotion[]): string | u
 }
 
 /**
- * Returns the step that records the timeline of a promotion of this node. Returns no step if any node has a record of the same or a later
- * timeline, or with another system identifier.
+ * Returns the step that records the timeline of a promotion of this node. Returns no step if any node's record has the same or a later
+ * timeline, or another system identifier.
  */
 export function recordOwnTimeline(history: string, context: RuleArguments): readonly Step[] {
   const mine = parseTimelineId(history);
@@ -195,9 +196,9 @@ export function recordPrimaryTimeline(
 }
 
 /**
- * Returns the step that records a promotion that only the data of this node show. The record can be missing because the agent was killed
- * before writing it, or because the attribute was lost. Even an out-of-date standby writes this record while there is no primary, because a
- * node on an earlier timeline must not be promoted.
+ * Returns the step that records a promotion of this node, if the data are on a new timeline without a record. The record can be missing
+ * because the agent was killed before writing it, or because the attribute was lost. Even an out-of-date standby writes this record while
+ * there is no primary, because a node on an earlier timeline must not be promoted.
  */
 export function recordMissingPromotion(answer: ServerStatus, context: RuleArguments): readonly Step[] {
   const mine = parseTimelineId(formatTimelineId(answer));

@@ -1,4 +1,4 @@
-// Compares the WAL of all nodes if the node attributes forbid a promotion. When all members run as standbys, one of them may have the WAL
+// Compares the WAL of all nodes if the node attributes forbid a promotion. When all members run as standbys, one member might have the WAL
 // of all others, byte for byte. A promotion of that node loses no commit, whatever its data status is. docs/decisions/0013.
 import { compareTimelineHistories, type EarlierTimeline } from '../../../lib/postgres/wal/timeline-history.ts';
 import { formatLsn, formatLsnDigits } from '../../../lib/postgres/wal/lsn.ts';
@@ -8,7 +8,7 @@ import { getServerStatus, type HistoryComparison, type PublishedHistory } from '
 import type { Step } from '../../steps.ts';
 import { findNode, setOwnAttribute, readAttribute } from '../attributes.ts';
 import { formatTimelineId, parseTimelineId, findHistoryMismatch, type TimelineId } from './timeline-record.ts';
-import { isEligibleRecord } from '../sync/standby-record.ts';
+import { isEligibleDataStatus } from '../sync/standby-record.ts';
 
 /**
  * Returns true if the WAL of all members must be compared: all members are standbys without a primary, and a record forbids
@@ -41,7 +41,7 @@ function hasDisqualifyingRecord(context: RuleArguments): boolean {
   const { snapshot, call } = context;
   const answer = getServerStatus(snapshot);
   const isOutOfDate = (node: string): boolean =>
-    !isEligibleRecord(readAttribute(snapshot, call, { node, key: 'dataStatus' }), call);
+    !isEligibleDataStatus(readAttribute(snapshot, call, { node, key: 'dataStatus' }), call);
   const hasPublishedHistory = (node: string): boolean =>
     readAttribute(snapshot, call, { node, key: 'lineage' }) !== undefined;
   return (
@@ -101,7 +101,10 @@ export function readPublishedHistories({ snapshot, call }: RuleArguments): Reado
   return Object.fromEntries(found);
 }
 
-/** Returns the step that publishes the timeline history of this node, or that deletes the published history if no comparison is running. */
+/**
+ * Returns the step that publishes the timeline history of this node during a comparison of WAL. Without a comparison, the step deletes the
+ * published history.
+ */
 export function publishHistory({ snapshot, call }: RuleArguments): readonly Step[] {
   const { comparison } = snapshot;
   return setOwnAttribute(snapshot, call, { key: 'lineage', value: comparison && formatPublishedHistory(comparison) });
@@ -115,7 +118,7 @@ export function findPromotionLosses(context: RuleArguments): readonly string[] |
   const others = Object.entries(readPublishedHistories(context));
   if (comparison === undefined || others.length < listPeers(context.call).length) return undefined;
   return others.flatMap(([node, other]) => {
-    const loss = describeLossOfNode(node, other, comparison);
+    const loss = describeNodeWalLoss(node, other, comparison);
     return loss === undefined ? [] : [loss];
   });
 }
@@ -125,7 +128,7 @@ export function hasAllMemberWal(context: RuleArguments): boolean {
   return findPromotionLosses(context)?.length === 0;
 }
 
-function describeLossOfNode(
+function describeNodeWalLoss(
   node: string,
   { lineage: other, sum }: PublishedHistory,
   comparison: HistoryComparison,

@@ -11,6 +11,7 @@ import { formatLsn, type Lsn } from '../../../lib/postgres/wal/lsn.ts';
 /** The result of comparing local WAL with the primary's, byte by byte. */
 export type ByteComparison = 'same' | 'other' | 'not there';
 
+/** The result of comparing this node's timelines and WAL with the primary's: a verdict, and the positions that support the verdict. */
 export type DivergenceEvidence =
   | {
       readonly verdict: 'same history';
@@ -48,13 +49,14 @@ export type DivergenceEvidence =
   /** `sameSystem`: both servers have the same system identifier. `passing`: another attempt may succeed. */
   | { readonly verdict: 'unknown'; readonly because: string; readonly sameSystem?: boolean; readonly passing?: true };
 
+/** The timeline history that the server at master_ip has reported. `silent`: why that server has not answered. */
 export type PrimaryHistoryAnswer =
   { readonly answers: TimelineHistory; readonly inRecovery: boolean } | { readonly silent: string };
 
 /** The timeline histories of both servers, before their WAL is compared. */
 export type HistoriesToCompare = { readonly local: TimelineHistory; readonly other: PrimaryHistoryAnswer };
 
-/** Removes timelines without WAL from the end of a history: such a timeline ends where its parent does. */
+/** Removes the newest timelines of a history if they have no WAL, that is, if they end at the LSN where they branched off. */
 export function removeEmptyTimelines(lineage: TimelineHistory): TimelineHistory {
   const parent = lineage.ancestors.at(-1);
   if (parent === undefined || parent.until < lineage.end) return lineage;
@@ -81,8 +83,8 @@ export function findRangeToCompare(
 export type WalRange = { readonly file: string; readonly begin: Lsn; readonly from: Lsn; readonly to: Lsn };
 
 /**
- * Returns whether the data of this node have diverged from the primary's. `restartOnPromote`: restart_on_promote is set. Such a promotion
- * keeps the timeline, so timelines prove nothing.
+ * Returns whether the data of this node have diverged from the primary's. `restartOnPromote`: restart_on_promote is set. A promotion by a
+ * restart keeps the timeline, so equal timelines do not prove equal WAL.
  */
 export function judgeDivergence(
   { local, other }: HistoriesToCompare,
@@ -150,6 +152,7 @@ function buildSameHistoryEvidence(
   };
 }
 
+/** The LSN at which this node's WAL diverges from the primary's, and whether pg_rewind can undo the divergence. */
 type ForkPoint = { readonly fork: Lsn; readonly forkUnknown?: string; readonly rewindable: boolean };
 
 function buildDivergedEvidence({ local, primary }: HistoryPair, { fork, ...parted }: ForkPoint): DivergenceEvidence {
@@ -185,7 +188,7 @@ export function buildPreservedWalName({
 export const unknownForkSuffix = 'fork-unknown';
 
 /** Describes the WAL that only this node has. */
-export function describeLocalWal({ bytes, timeline, fork, end, forkUnknown }: DivergedEvidence): string {
+export function describeLocalOnlyWal({ bytes, timeline, fork, end, forkUnknown }: DivergedEvidence): string {
   return forkUnknown === undefined
     ? `${bytes} bytes of WAL exist only on this node (timeline ${timeline}, ${fork} to ${end})`
     : `WAL exists only on this node, from an unknown point of timeline ${timeline} (${forkUnknown}) to ${end}`;
@@ -193,7 +196,10 @@ export function describeLocalWal({ bytes, timeline, fork, end, forkUnknown }: Di
 
 type DivergedEvidence = Extract<DivergenceEvidence, { verdict: 'diverged' }>;
 
-/** Returns the value of the attribute `evidence`, for programs; undefined if an administrator has nothing to decide. */
+/**
+ * Returns the comparison's result as the machine-readable value of the attribute `evidence`; undefined if an administrator has nothing to
+ * decide.
+ */
 export function formatEvidenceAttribute(evidence: DivergenceEvidence): string | undefined {
   switch (evidence.verdict) {
     case 'diverged':
@@ -208,10 +214,7 @@ export function formatEvidenceAttribute(evidence: DivergenceEvidence): string | 
   }
 }
 
-/**
- * The beginning of the text of `describeEvidence` if a comparison has found that the primary has all WAL of this node. `cfha history` looks
- * for this text.
- */
+/** The first words of `describeEvidence` for the verdict that the primary has all WAL of this node. `cfha history` looks for this text. */
 export const sameHistoryPrefix = 'the WAL here ends at ';
 
 /** Returns the result of the comparison as one line, for the log. */
@@ -220,7 +223,7 @@ export function describeEvidence(evidence: DivergenceEvidence): string {
     case 'same history':
       return `${sameHistoryPrefix}${evidence.end} on timeline ${evidence.timeline}, and the primary (${evidence.primary}) has all of it${evidence.bytes ? ', byte for byte' : ''}`;
     case 'diverged':
-      return `${describeLocalWal(evidence)}; the primary is on ${evidence.primary}`;
+      return `${describeLocalOnlyWal(evidence)}; the primary is on ${evidence.primary}`;
     case 'foreign system':
       return `the data directory is of system ${evidence.local}, the primary of system ${evidence.primary}`;
     case 'no primary':

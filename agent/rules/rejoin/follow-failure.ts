@@ -1,15 +1,15 @@
-// Decides whether a running standby can never follow the primary again. If so, and if a rejoin is allowed, the agent restarts the standby.
-// The start then rewinds or clones the data (rejoin.ts).
+// Decides whether a running standby needs a rewind or clone before it can stream from the primary again. The agent restarts such a standby
+// if a rejoin is allowed. The start then rewinds or clones the data (rejoin.ts).
 import { isReplicated, type AgentCall } from '../../invocation.ts';
 import type { Reason } from '../../reasons.ts';
 import { getServerStatus, hasPromotedNode, type Snapshot } from '../../snapshot.ts';
 import { readAttribute } from '../attributes.ts';
 import { describeEvidence } from './divergence.ts';
 import {
-  readAllowedMethods,
+  readAllowedRejoinMethods,
   findCloneObstacle,
   findMissingWal,
-  needsBackupSource,
+  mayNeedBaseBackup,
   chooseRejoinMethod,
 } from './rejoin.ts';
 
@@ -17,12 +17,12 @@ import {
  * Returns true if this node must compare its data with the primary's: this standby has been disconnected for a while, and a rejoin is
  * allowed. The comparison takes a second or two.
  */
-export function needsFollowCheck(action: string, snapshot: Snapshot, call: AgentCall): boolean {
+export function needsStandbyDivergenceCheck(action: string, snapshot: Snapshot, call: AgentCall): boolean {
   const isRecurringMonitor = action === 'monitor' && !call.probe && isReplicated(call);
   return (
     isRecurringMonitor &&
     isLongDisconnected(snapshot, call) &&
-    readAllowedMethods({ snapshot, call }).methods.length > 0
+    readAllowedRejoinMethods({ snapshot, call }).methods.length > 0
   );
 }
 
@@ -37,21 +37,19 @@ function isLongDisconnected(snapshot: Snapshot, call: AgentCall): boolean {
   return isNotStreaming && own('dataStatus') === 'DISCONNECT' && own('status') === 'HS:alone';
 }
 
+/** Why a standby cannot stream from the primary. `restart`: true if a restart would rewind or clone the standby. */
 export type FollowFailure = { readonly restart: boolean; readonly because: Reason };
 
-/**
- * Returns the reason why this standby can never follow the primary; undefined if none is known. `restart`: true if a restart would rejoin
- * the standby.
- */
+/** Returns why this standby cannot stream from the primary with its present data; undefined if no reason is known. */
 export function findFollowFailure(snapshot: Snapshot, call: AgentCall): FollowFailure | undefined {
   const { evidence } = snapshot;
-  const { methods } = readAllowedMethods({ snapshot, call });
+  const { methods } = readAllowedRejoinMethods({ snapshot, call });
   if (evidence?.verdict === 'diverged' && chooseRejoinMethod(evidence, methods, snapshot) !== undefined)
     return { restart: true, because: { code: 'CANNOT_FOLLOW', why: describeEvidence(evidence) } };
   const message = findMissingWal(snapshot, call);
   if (message === undefined) return undefined;
   // The standby still answers queries, so the agent does not stop it for a base backup that would then be refused.
-  return needsBackupSource(snapshot, call) && findCloneObstacle(snapshot) === undefined
+  return mayNeedBaseBackup(snapshot, call) && findCloneObstacle(snapshot) === undefined
     ? { restart: true, because: { code: 'CANNOT_FOLLOW', why: `the primary reports: ${message}` } }
     : { restart: false, because: { code: 'WAL_GONE', message } };
 }

@@ -6,7 +6,7 @@ import type { Reason } from '../../reasons.ts';
 import { hasPromotedNode, type Snapshot } from '../../snapshot.ts';
 import type { Step } from '../../steps.ts';
 import { setOwnAttribute } from '../attributes.ts';
-import { hasRogueData, recordStartedTimeline } from '../election/timeline-record.ts';
+import { hasRogueData, recordStartedPromotionTimeline } from '../election/timeline-record.ts';
 import { describeEvidence, formatEvidenceAttribute, type DivergenceEvidence } from './divergence.ts';
 
 const removeLockStep: Step = { do: 'remove file', file: 'PGSQL.lock' };
@@ -19,8 +19,8 @@ export function startFormerPrimary(
 ): Decision {
   const evidence = snapshot.evidence ?? { verdict: 'unknown', because: 'the data of this node were not compared' };
   const unlocked: Decision = {
-    // The timeline of an unrecorded promotion is recorded first, because the lock, which shows that promotion, is removed next.
-    ...lookAgainAfter(...before, ...recordStartedTimeline({ snapshot, call }), removeLockStep, ...start),
+    // The timeline of an unrecorded promotion is recorded first, because the next step removes PGSQL.lock, the evidence of that promotion.
+    ...lookAgainAfter(...before, ...recordStartedPromotionTimeline({ snapshot, call }), removeLockStep, ...start),
     because: { code: 'UNLOCKED', evidence: describeEvidence(evidence) },
   };
   const record = setOwnAttribute(snapshot, call, { key: 'evidence', value: formatEvidenceAttribute(evidence) });
@@ -34,14 +34,16 @@ export function startFormerPrimary(
           because: { code: 'ISOLATED' },
         };
       // If a node is promoted, the virtual IP may move there soon, so the start waits. If no node is promoted, this node starts and takes
-      // part in the election. A node that was promoted later prevents this node's promotion. That node has a higher timeline, or has
-      // recorded this node as disconnected (timeline-record.ts, eligibility.ts).
-      return hasPromotedNode(snapshot) ? waitOrFail(() => buildLockReason(evidence, call))(snapshot, call) : unlocked;
+      // part in the election. That is safe, because a later promotion of another node prevents this node's promotion. The other node has a
+      // higher timeline, or has recorded this node as disconnected (timeline-record.ts, eligibility.ts).
+      return hasPromotedNode(snapshot)
+        ? waitOrFail(() => buildLockedStartReason(evidence, call))(snapshot, call)
+        : unlocked;
     default:
       // The primary may answer at the next attempt.
       return evidence.verdict === 'unknown' && evidence.passing === true
-        ? waitOrFail(() => buildLockReason(evidence, call))(snapshot, call)
-        : exitAfter('generic', [...before, ...record], buildLockReason(evidence, call));
+        ? waitOrFail(() => buildLockedStartReason(evidence, call))(snapshot, call)
+        : exitAfter('generic', [...before, ...record], buildLockedStartReason(evidence, call));
   }
 }
 
@@ -53,6 +55,6 @@ function isolateStart(start: readonly Step[]): readonly Step[] {
   return start.map((step) => (step.do === 'start server' ? { ...step, isolated: true } : step));
 }
 
-function buildLockReason(evidence: DivergenceEvidence, call: AgentCall): Reason {
+function buildLockedStartReason(evidence: DivergenceEvidence, call: AgentCall): Reason {
   return { code: 'LOCKED', file: `${call.parameters.tmpdir}/PGSQL.lock`, because: describeEvidence(evidence) };
 }

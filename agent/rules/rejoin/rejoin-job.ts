@@ -1,6 +1,6 @@
 // Decides what Pacemaker's actions do while a background job rejoins this node, because a rejoin may take longer than the timeout of a
 // start. docs/decisions/0010.
-import { calculateMarginMs, type AgentCall } from '../../invocation.ts';
+import { calculateTimeoutMarginMs, type AgentCall } from '../../invocation.ts';
 import { exit, exitAfter, lookAgainAfter, type Decision, type Rule } from '../../decision.ts';
 import type { Snapshot } from '../../snapshot.ts';
 import type { Step } from '../../steps.ts';
@@ -46,7 +46,7 @@ function hasChangingSteps({ steps, then }: Decision): boolean {
 
 /** Returns the time when this action started, in ms since 1970. */
 function calculateActionStartMs({ nowMs, remainingMs }: Snapshot, call: AgentCall): number {
-  return nowMs + remainingMs + calculateMarginMs(call) - call.timeoutMs;
+  return nowMs + remainingMs + calculateTimeoutMarginMs(call) - call.timeoutMs;
 }
 
 /**

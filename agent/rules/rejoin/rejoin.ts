@@ -11,7 +11,7 @@ import { hasRogueData } from '../election/timeline-record.ts';
 import {
   describeEvidence,
   buildPreservedWalName,
-  describeLocalWal,
+  describeLocalOnlyWal,
   formatEvidenceAttribute,
   type DivergenceEvidence,
 } from './divergence.ts';
@@ -19,8 +19,8 @@ import {
 type DivergedEvidence = Extract<DivergenceEvidence, { verdict: 'diverged' }>;
 
 /**
- * The methods by which this node may rejoin: by an administrator's consent for this node (`byConsent`), or by the parameter rejoin.
- * `accept`: the exact loss, in bytes, that the consent covers.
+ * The rejoin methods that are allowed for this node. The list comes from an administrator's consent (`byConsent`) or from the parameter
+ * rejoin. `accept`: the exact loss, in bytes, that the consent covers.
  */
 type AllowedRejoinMethods = {
   readonly methods: readonly RejoinMethod[];
@@ -28,7 +28,7 @@ type AllowedRejoinMethods = {
   readonly accept: string | undefined;
 };
 
-export function readAllowedMethods({ snapshot, call }: RuleArguments): AllowedRejoinMethods {
+export function readAllowedRejoinMethods({ snapshot, call }: RuleArguments): AllowedRejoinMethods {
   const consent = readAttribute(snapshot, call, { node: call.node, key: 'rejoinConsent' });
   const [, list = '', accept] = /^([a-z,]+)(?: accept (\d+))?$/.exec(consent ?? '') ?? [];
   const methods = list.split(',').filter((one): one is RejoinMethod => one === 'rewind' || one === 'clone');
@@ -39,14 +39,14 @@ export function readAllowedMethods({ snapshot, call }: RuleArguments): AllowedRe
 
 /**
  * Returns true if the data must be compared with the primary's before a start. The comparison takes a second or two. With PGSQL.lock or a
- * rogue's data the agent always compares; otherwise only if a rejoin is allowed and a node is promoted.
+ * rogue's data the agent always compares; in other cases the agent compares only if a rejoin is allowed and a node is promoted.
  */
 export function needsDivergenceEvidence(action: string, snapshot: Snapshot, call: AgentCall): boolean {
   if (action !== 'start' || snapshot.postmaster !== undefined || isDataIncomplete(snapshot)) return false;
   return (
     snapshot.lock ||
     hasRogueData({ snapshot, call }) ||
-    (readAllowedMethods({ snapshot, call }).methods.length > 0 && hasPromotedNode(snapshot))
+    (readAllowedRejoinMethods({ snapshot, call }).methods.length > 0 && hasPromotedNode(snapshot))
   );
 }
 
@@ -56,8 +56,8 @@ function isDataIncomplete({ rewinding, missing, copy }: Snapshot): boolean {
 }
 
 /** Returns true if a base backup may be needed. The agent then queries the size of the primary's data. */
-export function needsBackupSource(snapshot: Snapshot, call: AgentCall): boolean {
-  const { methods, byConsent } = readAllowedMethods({ snapshot, call });
+export function mayNeedBaseBackup(snapshot: Snapshot, call: AgentCall): boolean {
+  const { methods, byConsent } = readAllowedRejoinMethods({ snapshot, call });
   if (!methods.includes('clone') || snapshot.copy?.whole === true) return false;
   return (
     byConsent || isDataIncomplete(snapshot) || snapshot.evidence?.verdict === 'diverged' || isWalMissing(snapshot, call)
@@ -80,7 +80,7 @@ export function findMissingWal({ evidence }: Snapshot, call: AgentCall): string 
 /** Returns the decision that rewinds or clones this node, or refuses the start; undefined if the data are ready for a start. */
 export function prepareDataForStart(snapshot: Snapshot, call: AgentCall): Decision | undefined {
   if (snapshot.copy?.whole === true) return lookAgainAfter(...replaceDataSteps);
-  if (snapshot.missing !== undefined) return fillDataDirectory(snapshot.missing, { snapshot, call });
+  if (snapshot.missing !== undefined) return cloneOrRefuseMissingData(snapshot.missing, { snapshot, call });
   return snapshot.rewinding === undefined
     ? prepareDataByEvidence(snapshot.evidence, { snapshot, call })
     : resumeRewind(snapshot.rewinding, { snapshot, call });
@@ -105,7 +105,7 @@ function prepareDataByEvidence(evidence: DivergenceEvidence | undefined, context
 
 /** Returns true if an administrator has requested a base backup and no other method. */
 function isOnlyCloneRequested(context: RuleArguments): boolean {
-  const { methods, byConsent } = readAllowedMethods(context);
+  const { methods, byConsent } = readAllowedRejoinMethods(context);
   return byConsent && methods.every((method) => method === 'clone');
 }
 
@@ -114,8 +114,11 @@ function refuseStart(evidence: DivergenceEvidence, because: Reason, { snapshot, 
   return exitAfter(evidence.verdict === 'foreign system' ? 'installed' : 'generic', record, because);
 }
 
-function fillDataDirectory(missing: 'empty' | 'incomplete', { snapshot, call }: RuleArguments): Decision | undefined {
-  return readAllowedMethods({ snapshot, call }).methods.includes('clone')
+function cloneOrRefuseMissingData(
+  missing: 'empty' | 'incomplete',
+  { snapshot, call }: RuleArguments,
+): Decision | undefined {
+  return readAllowedRejoinMethods({ snapshot, call }).methods.includes('clone')
     ? cloneNode([], `${call.parameters.pgdata} is ${missing}`, { snapshot, call })
     : exit('installed', { code: 'DATA_MISSING', directory: call.parameters.pgdata, what: missing });
 }
@@ -124,21 +127,21 @@ function cloneIfRequired({ snapshot, call }: RuleArguments): Decision | undefine
   if (isOnlyCloneRequested({ snapshot, call }))
     return cloneNode([], 'an administrator requested it', { snapshot, call });
   const gone = findMissingWal(snapshot, call);
-  if (gone === undefined || !readAllowedMethods({ snapshot, call }).methods.includes('clone')) return undefined;
+  if (gone === undefined || !readAllowedRejoinMethods({ snapshot, call }).methods.includes('clone')) return undefined;
   return cloneNode([], gone, { snapshot, call });
 }
 
 /** Decides how diverged data are replaced. The WAL that only this node has is always preserved first. */
 function resolveDivergence(evidence: DivergedEvidence, { snapshot, call }: RuleArguments): Decision {
-  const { methods, accept } = readAllowedMethods({ snapshot, call });
+  const { methods, accept } = readAllowedRejoinMethods({ snapshot, call });
   const next =
     accept === undefined || accept === evidence.bytes ? chooseRejoinMethod(evidence, methods, snapshot) : undefined;
-  if (next === 'rewind') return startRewind(evidence, { snapshot, call });
+  if (next === 'rewind') return decideRewindPreparation(evidence, { snapshot, call });
   if (next === undefined) {
     const { bytes, fork, end, primary } = evidence;
     return refuseStart(
       evidence,
-      { code: 'DIVERGED', only: describeLocalWal(evidence), bytes, fork, end, primary },
+      { code: 'DIVERGED', only: describeLocalOnlyWal(evidence), bytes, fork, end, primary },
       { snapshot, call },
     );
   }
@@ -166,12 +169,12 @@ function buildPreserveStep(evidence: DivergedEvidence, before: RejoinMethod): St
 }
 
 /** Prepares a rewind. Once the file `rejoin` is written, pg_rewind may have changed a part of the data directory. */
-function startRewind(evidence: DivergedEvidence, { snapshot, call }: RuleArguments): Decision {
+function decideRewindPreparation(evidence: DivergedEvidence, { snapshot, call }: RuleArguments): Decision {
   const { preservedWal } = snapshot;
   const name = buildPreservedWalName(evidence);
   const because: Reason = {
     code: 'REWINDING',
-    only: describeLocalWal(evidence),
+    only: describeLocalOnlyWal(evidence),
     primary: evidence.primary,
     folder: name,
   };
@@ -179,7 +182,7 @@ function startRewind(evidence: DivergedEvidence, { snapshot, call }: RuleArgumen
     preservedWal?.complete === true && preservedWal.noRewind === undefined && evidence.crashed !== true;
   const steps: readonly Step[] = isPreserved
     ? [{ do: 'write file', file: 'rejoin', content: `${name}\n` }]
-    : prepareRewind(evidence, { snapshot, call });
+    : buildStepsBeforeRewind(evidence, { snapshot, call });
   return { ...lookAgainAfter(...steps), because, otherwise: buildRewindFailure(preservedWal?.noRewind) };
 }
 
@@ -187,9 +190,9 @@ function startRewind(evidence: DivergedEvidence, { snapshot, call }: RuleArgumen
  * Returns the steps before a rewind. After a crash the server recovers first, which extends the local WAL but adds no transaction. So the
  * administrator's consent to a number of bytes remains valid.
  */
-function prepareRewind(evidence: DivergedEvidence, { snapshot, call }: RuleArguments): readonly Step[] {
+function buildStepsBeforeRewind(evidence: DivergedEvidence, { snapshot, call }: RuleArguments): readonly Step[] {
   if (evidence.crashed !== true) return [buildPreserveStep(evidence, 'rewind')];
-  const { methods, accept } = readAllowedMethods({ snapshot, call });
+  const { methods, accept } = readAllowedRejoinMethods({ snapshot, call });
   const consent =
     accept === undefined ? [] : setOwnAttribute(snapshot, call, { key: 'rejoinConsent', value: methods.join(',') });
   return [...consent, { do: 'recover server' }];
@@ -201,7 +204,7 @@ function buildRewindFailure(message = 'the attempt changed nothing'): NonNullabl
 
 /** The rule for a start after an unfinished rewind. The server must not start on partly rewound data. */
 function resumeRewind(folder: string, { snapshot, call }: RuleArguments): Decision {
-  const { methods } = readAllowedMethods({ snapshot, call });
+  const { methods } = readAllowedRejoinMethods({ snapshot, call });
   const { rewound, noRewind } = snapshot.preservedWal ?? {};
   if (rewound === true) return lookAgainAfter({ do: 'remove file', file: 'rejoin' });
   if (methods.includes('rewind') && (noRewind === undefined || !methods.includes('clone')))
@@ -229,10 +232,10 @@ const replaceDataSteps: readonly Step[] = [
 ];
 
 /**
- * The agent takes no further base backup after two failures with the same error. A damaged page makes every attempt fail, but only after
- * all data before that page are copied.
+ * The agent takes no further base backup after two failures with the same error. A damaged page makes every attempt fail, and each attempt
+ * first copies all data before that page.
  */
-const maxSameFailures = 2;
+const maxIdenticalBackupFailures = 2;
 
 /**
  * Refuses another base backup after two failures with the same error and the same primary. Each consent of an administrator allows one more
@@ -240,9 +243,13 @@ const maxSameFailures = 2;
  */
 function refuseRepeatedBackup({ snapshot, call }: RuleArguments): Decision | undefined {
   const { failedCopy: failed } = snapshot;
-  if (failed === undefined || failed.count < maxSameFailures || failed.primary !== findPromotedNode(snapshot))
+  if (
+    failed === undefined ||
+    failed.count < maxIdenticalBackupFailures ||
+    failed.primary !== findPromotedNode(snapshot)
+  )
     return undefined;
-  if (readAllowedMethods({ snapshot, call }).byConsent && !failed.byConsent) return undefined;
+  if (readAllowedRejoinMethods({ snapshot, call }).byConsent && !failed.byConsent) return undefined;
   const { primary, words, count } = failed;
   const deletion = setOwnAttribute(snapshot, call, { key: 'rejoinConsent', value: undefined });
   const steps: readonly Step[] = [...deletion, ...(failed.byConsent ? [{ do: 'end consent' } as const] : [])];
@@ -252,11 +259,11 @@ function refuseRepeatedBackup({ snapshot, call }: RuleArguments): Decision | und
 function cloneNode(preserveSteps: readonly Step[], why: string, { snapshot, call }: RuleArguments): Decision {
   const again = refuseRepeatedBackup({ snapshot, call });
   if (again !== undefined) return again;
-  const source = selectBackupSource(snapshot);
-  const because: Reason = { code: 'CLONE_REFUSED', why, because: findSourceObstacle(source) ?? '' };
+  const source = getBackupSource(snapshot);
+  const because: Reason = { code: 'CLONE_REFUSED', why, because: findBackupSourceObstacle(source) ?? '' };
   if ('unknown' in source)
     return hasPromotedNode(snapshot) ? waitOrFail(() => because)(snapshot, call) : exit('generic', because);
-  if (findSourceObstacle(source) !== undefined) return exit('generic', because);
+  if (findBackupSourceObstacle(source) !== undefined) return exit('generic', because);
   return {
     // The consent is deleted, because it was for this base backup only.
     ...lookAgainAfter(
@@ -273,20 +280,20 @@ function buildBaseBackupStep(bytes: number, { snapshot, call }: RuleArguments): 
   const from = findPromotedNode(snapshot);
   const about = {
     ...(from === undefined ? {} : { from }),
-    ...(readAllowedMethods({ snapshot, call }).byConsent ? ({ byConsent: true } as const) : {}),
+    ...(readAllowedRejoinMethods({ snapshot, call }).byConsent ? ({ byConsent: true } as const) : {}),
   };
   return { do: 'take base backup', bytes, ...about };
 }
 
-function selectBackupSource({ source }: Snapshot): NonNullable<Snapshot['source']> {
+function getBackupSource({ source }: Snapshot): NonNullable<Snapshot['source']> {
   return source ?? { unknown: 'the primary was not queried' };
 }
 
 export function findCloneObstacle(snapshot: Snapshot): string | undefined {
-  return findSourceObstacle(selectBackupSource(snapshot));
+  return findBackupSourceObstacle(getBackupSource(snapshot));
 }
 
 /** Returns why no base backup can be taken; undefined if one can. */
-function findSourceObstacle(source: NonNullable<Snapshot['source']>): string | undefined {
+function findBackupSourceObstacle(source: NonNullable<Snapshot['source']>): string | undefined {
   return 'unknown' in source ? source.unknown : findBaseBackupObstacle(source);
 }

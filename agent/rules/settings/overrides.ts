@@ -1,10 +1,14 @@
 // Finds settings that override the agent's own settings: in a later line of the configuration, in postgresql.auto.conf or in start_opt. A
-// start then passes the agent's values on the command line, where they override all others. If that is impossible, the start fails and
-// reports where the setting is. docs/decisions/0016.
+// start then passes the agent's values on the command line, where they override all others. If the command line cannot correct a setting,
+// the start fails and reports where the setting is. docs/decisions/0016.
 import type { SettingSource } from '../../../lib/postgres/settings/config-files.ts';
 import { parseConninfo } from '../../../lib/postgres/client/conninfo.ts';
-import { limitDefaults, limitNames, parseIntegerSetting } from '../../../lib/postgres/settings/standby-limits.ts';
-import type { ExitName } from '../../../meta/exit-codes.ts';
+import {
+  standbyLimitDefaults,
+  standbyLimitNames,
+  parseIntegerSetting,
+} from '../../../lib/postgres/settings/standby-limits.ts';
+import type { ExitCodeName } from '../../../meta/exit-codes.ts';
 import { isReplicated, type AgentCall } from '../../invocation.ts';
 import type { RuleArguments } from '../../decision.ts';
 import type { Reason } from '../../reasons.ts';
@@ -13,6 +17,7 @@ import type { SettingOverride } from '../../steps.ts';
 import { formatPrimaryConninfo, formatReceiverConninfo } from './primary-conninfo.ts';
 import { buildOwnSlotName } from './recovery-conf.ts';
 
+/** The server's configured settings, for the case that all configuration files could be read. */
 export type KnownSettings = Extract<NonNullable<Snapshot['configured']>, { settings: unknown }>;
 type RequiredSetting = { readonly name: string; readonly value: string; readonly fits?: (found: string) => boolean };
 
@@ -32,7 +37,7 @@ function buildRequiredSettings(call: AgentCall): readonly RequiredSetting[] {
     ...recoveryTargetNames.map((name) => ({ name, value: '' })),
     { name: 'promote_trigger_file', value: '' }, // this setting exists up to PostgreSQL 15
     { name: 'recovery_target_timeline', value: 'latest' },
-    // A standby that an earlier version of the agent has started runs without target_session_attrs.
+    // The value without target_session_attrs is accepted too, because earlier versions of the agent start a standby with that value.
     {
       name: 'primary_conninfo',
       value: formatReceiverConninfo(call),
@@ -63,7 +68,7 @@ export const relevantSettingNames: readonly string[] = [
     'data_directory',
     'synchronized_standby_slots',
   ],
-  ...limitNames,
+  ...standbyLimitNames,
 ];
 
 export function getKnownSettings({ configured }: Snapshot): KnownSettings | undefined {
@@ -88,9 +93,9 @@ export function findOverridingSettings(known: KnownSettings, call: AgentCall): r
 /** Returns the limits, such as max_connections, that are lower than the primary's. A hot standby needs at least the primary's values. */
 function findLowLimits({ settings, limits }: KnownSettings): readonly SettingOverride[] {
   if (limits === undefined) return [];
-  return limitNames.flatMap((name) => {
+  return standbyLimitNames.flatMap((name) => {
     const found = settings[name];
-    const here = found === undefined ? limitDefaults[name] : parseIntegerSetting(found.value);
+    const here = found === undefined ? standbyLimitDefaults[name] : parseIntegerSetting(found.value);
     const value = limits[name];
     return here === undefined || here >= value
       ? []
@@ -114,7 +119,7 @@ export function buildSettingOverrides({ snapshot, call }: RuleArguments): {
   return overrides.length === 0 ? {} : { overrides };
 }
 
-type StartRefusal = { readonly exit: ExitName; readonly because: Reason };
+type StartRefusal = { readonly exit: ExitCodeName; readonly because: Reason };
 
 /** Returns why the server must not start: a setting is wrong, and the command line cannot correct it. Undefined if the server may start. */
 export function findStartRefusal({ snapshot, call }: RuleArguments): StartRefusal | undefined {
@@ -123,7 +128,9 @@ export function findStartRefusal({ snapshot, call }: RuleArguments): StartRefusa
   if ('unreadable' in configured)
     return { exit: 'installed', because: { code: 'SETTINGS_UNREADABLE', message: configured.unreadable } };
   return (
-    refuseSyncNames(snapshot, call) ?? refuseDataDirectory(configured, call) ?? refuseVisiblePassword(configured, call)
+    refuseOverridingSyncNames(snapshot, call) ??
+    refuseOtherDataDirectory(configured, call) ??
+    refuseVisiblePassword(configured, call)
   );
 }
 
@@ -131,13 +138,13 @@ export function findStartRefusal({ snapshot, call }: RuleArguments): StartRefusa
  * Refuses a start if a setting of synchronous_standby_names outside rep_mode.conf overrides the agent's value. The command line cannot
  * correct that, because the agent must be able to change the setting by a reload.
  */
-function refuseSyncNames(snapshot: Snapshot, call: AgentCall): StartRefusal | undefined {
-  const found = findForeignSyncNames(snapshot, call);
+function refuseOverridingSyncNames(snapshot: Snapshot, call: AgentCall): StartRefusal | undefined {
+  const found = findOverridingSyncNames(snapshot, call);
   return found === undefined ? undefined : { exit: 'configured', because: { code: 'SYNC_NAMES_PLACED', ...found } };
 }
 
 /** Returns a synchronous_standby_names that overrides the agent's, and its place; undefined if there is none. */
-export function findForeignSyncNames(
+export function findOverridingSyncNames(
   snapshot: Snapshot,
   call: AgentCall,
 ): { readonly names: string; readonly place: string } | undefined {
@@ -149,7 +156,7 @@ export function findForeignSyncNames(
 }
 
 /** Returns a synchronized_standby_slots that overrides the agent's, and its place; undefined if there is none. */
-export function findForeignLogicalWait(
+export function findOverridingLogicalWait(
   snapshot: Snapshot,
   { parameters: { tmpdir } }: AgentCall,
 ): { readonly slots: string; readonly place: string } | undefined {
@@ -160,7 +167,7 @@ export function findForeignLogicalWait(
 }
 
 /** Refuses a start if the configuration sets a data_directory other than pgdata, because the agent checks only pgdata. */
-function refuseDataDirectory(
+function refuseOtherDataDirectory(
   { settings }: KnownSettings,
   { parameters: { pgdata } }: AgentCall,
 ): StartRefusal | undefined {

@@ -1,5 +1,5 @@
 // Builds the connection parameters of a standby to its primary: as text for recovery.conf, and as options for a service file.
-import { authRequirements, requireAuthMajorVersion } from '../../../lib/postgres/client/authentication.ts';
+import { authRequirements, firstVersionWithRequireAuth } from '../../../lib/postgres/client/authentication.ts';
 import { quoteConninfoValue, parseConninfo, type Conninfo } from '../../../lib/postgres/client/conninfo.ts';
 import type { AgentCall } from '../../invocation.ts';
 
@@ -8,7 +8,7 @@ const primaryTargetMajorVersion = 14;
 
 /** Returns the value of primary_conninfo. */
 export function formatReceiverConninfo(call: AgentCall): string {
-  return `${formatPrimaryConninfo(call)}${formatSessionTarget(call)}`;
+  return `${formatPrimaryConninfo(call)}${formatTargetSessionAttrs(call)}`;
 }
 
 /**
@@ -16,7 +16,7 @@ export function formatReceiverConninfo(call: AgentCall): string {
  * if primary_conninfo_opt sets it. With demote_to=standby, a former primary starts while it still has the virtual IP, and would stream from
  * itself. After the address has moved, the WAL sender of that connection would keep one CPU busy until wal_sender_timeout.
  */
-function formatSessionTarget({ parameters: p, serverMajor = 0 }: AgentCall): string {
+function formatTargetSessionAttrs({ parameters: p, serverMajor = 0 }: AgentCall): string {
   const isNeeded = p.demote_to === 'standby' && !/\btarget_session_attrs\s*=/.test(p.primary_conninfo_opt);
   return isNeeded && serverMajor >= primaryTargetMajorVersion ? ' target_session_attrs=primary' : '';
 }
@@ -36,7 +36,7 @@ export function formatPrimaryConninfo(call: AgentCall): string {
  */
 function formatRequireAuth({ parameters: p, serverMajor }: AgentCall): string {
   const value = authRequirements[p.password_auth];
-  const isKnown = serverMajor !== undefined && serverMajor >= requireAuthMajorVersion;
+  const isKnown = serverMajor !== undefined && serverMajor >= firstVersionWithRequireAuth;
   if (value === undefined || !isKnown || /\brequire_auth\s*=/.test(p.primary_conninfo_opt)) return '';
   return ` require_auth=${value}`;
 }

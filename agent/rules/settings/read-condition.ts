@@ -7,9 +7,9 @@ import { isArchiveUnresponsive } from './recovery-archive.ts';
 import { hasUnloadedAwaitedSlots } from '../sync/logical-wait.ts';
 import { hasUnloadedSyncNames } from '../sync/sync-names.ts';
 
-type ReadCondition = (snapshot: Snapshot, call: AgentCall) => boolean;
+type SettingsReadCondition = (snapshot: Snapshot, call: AgentCall) => boolean;
 
-const readConditions: Readonly<Record<string, ReadCondition>> = {
+const settingsReadConditions: Readonly<Record<string, SettingsReadCondition>> = {
   start: (snapshot, call) =>
     (isServerStopped(snapshot) || isArchiveUnresponsive('start', snapshot, call)) &&
     call.parameters.rep_mode !== 'none' &&
@@ -26,7 +26,7 @@ const readConditions: Readonly<Record<string, ReadCondition>> = {
 };
 
 export function needsConfiguredSettings(action: string, snapshot: Snapshot, call: AgentCall): boolean {
-  return readConditions[action]?.(snapshot, call) === true;
+  return settingsReadConditions[action]?.(snapshot, call) === true;
 }
 
 function isServerStopped({ postmaster }: Snapshot): boolean {

@@ -8,8 +8,8 @@ import { buildSettingOverrides } from './overrides.ts';
 type RestoreWait = Pick<Snapshot, 'restoringMs' | 'remainingMs'>;
 
 /**
- * How long restore_command may take for one file; usually it takes a second or two. Clients wait for a promotion, so a promotion has the
- * lower limit. A start may need WAL that only the archive has.
+ * How long restore_command may take for one file; usually it takes a second or two. A promotion has the lower limit, because clients cannot
+ * write until it ends. A start waits longer, because it may need WAL that only the archive has.
  */
 const maxRestoreMs = { promote: 5000, start: 10_000 } as const;
 

@@ -3,11 +3,11 @@
 import { formatReasonText, type Reason } from '../../reasons.ts';
 import type { AgentCall } from '../../invocation.ts';
 import { lookAgainAfter, type RuleArguments, type Decision } from '../../decision.ts';
-import { limitNames, type StandbyLimits } from '../../../lib/postgres/settings/standby-limits.ts';
+import { standbyLimitNames, type StandbyLimits } from '../../../lib/postgres/settings/standby-limits.ts';
 import { getServerStatus, type Snapshot } from '../../snapshot.ts';
 import type { Step } from '../../steps.ts';
 import { setOwnAttribute, readAttribute } from '../attributes.ts';
-import { readAllowedMethods } from '../rejoin/rejoin.ts';
+import { readAllowedRejoinMethods } from '../rejoin/rejoin.ts';
 import { isRecordedDisconnected } from './read-condition.ts';
 import { getKnownSettings, findOverridingSettings, buildSettingOverrides, findStartRefusal } from './overrides.ts';
 
@@ -16,11 +16,11 @@ export function findStandbyObstacle({ snapshot, call }: RuleArguments): Reason |
   const paused = getServerStatus(snapshot)?.pausedWith;
   return paused === undefined
     ? findOverrideObstacle({ snapshot, call })
-    : describePausedReplay(paused, getKnownSettings(snapshot)?.limits);
+    : buildPausedReplayReason(paused, getKnownSettings(snapshot)?.limits);
 }
 
-function describePausedReplay(here: StandbyLimits, primary: StandbyLimits | undefined): Reason {
-  const below = limitNames.flatMap((name) =>
+function buildPausedReplayReason(here: StandbyLimits, primary: StandbyLimits | undefined): Reason {
+  const below = standbyLimitNames.flatMap((name) =>
     primary !== undefined && here[name] < primary[name]
       ? [`${name} is ${here[name]}, the primary's is ${primary[name]}`]
       : [],
@@ -55,7 +55,7 @@ export function deleteStandbyObstacle(snapshot: Snapshot, call: AgentCall): read
 }
 
 /** Returns the steps that restart the standby with the agent's settings on its command line. */
-export function buildRestartSteps({ snapshot, call }: RuleArguments): readonly Step[] {
+export function buildStandbyRestartSteps({ snapshot, call }: RuleArguments): readonly Step[] {
   return [
     { do: 'stop server', fastSeconds: Math.min(call.parameters.stop_escalate_in_slave, call.timeoutMs / 2000) },
     { do: 'start server', ...buildSettingOverrides({ snapshot, call }) },
@@ -66,20 +66,21 @@ export function buildRestartSteps({ snapshot, call }: RuleArguments): readonly S
 const minRestartMs = 8000;
 
 /**
- * Restarts a standby if only a restart removes the obstacle. A failed monitor would restart the standby too, but Pacemaker would delay the
- * start until failure-timeout has passed. The agent restarts the standby once per obstacle, and only if a rejoin is allowed.
+ * Restarts a standby if nothing but a restart removes the obstacle to its promotion. A failed monitor would restart the standby too, but
+ * Pacemaker would delay the start until failure-timeout has passed. The agent restarts the standby once per obstacle, and only if a rejoin
+ * is allowed.
  */
 export function restartToRemoveObstacle(first: readonly Step[], context: RuleArguments): Decision | undefined {
   const { snapshot, call } = context;
   const because = findStandbyObstacle(context);
   if (because === undefined || because.code === 'REPLAY_PAUSED' || !canRestartStandby(context)) return undefined;
   if (readAttribute(snapshot, call, { node: call.node, key: 'obstacle' }) === formatObstacle(because)) return undefined;
-  const steps = [...first, ...recordStandbyObstacle(context), ...buildRestartSteps(context)];
+  const steps = [...first, ...recordStandbyObstacle(context), ...buildStandbyRestartSteps(context)];
   return { ...lookAgainAfter(...steps), because, otherwise: { exit: 'success', because } };
 }
 
 function canRestartStandby(context: RuleArguments): boolean {
   const { snapshot, call } = context;
   const hasTime = !call.probe && snapshot.remainingMs >= minRestartMs;
-  return hasTime && readAllowedMethods(context).methods.length > 0 && findStartRefusal(context) === undefined;
+  return hasTime && readAllowedRejoinMethods(context).methods.length > 0 && findStartRefusal(context) === undefined;
 }

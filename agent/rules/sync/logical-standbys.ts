@@ -7,7 +7,7 @@ import type { RuleArguments } from '../../decision.ts';
 import type { Reason } from '../../reasons.ts';
 import type { Step } from '../../steps.ts';
 import { readAttribute } from '../attributes.ts';
-import { findForeignLogicalWait } from '../settings/overrides.ts';
+import { findOverridingLogicalWait } from '../settings/overrides.ts';
 import { buildSlotName } from '../settings/primary-conninfo.ts';
 import {
   changeAwaitedSlots,
@@ -16,17 +16,19 @@ import {
   listAbsentAwaitedPeers,
   reloadAwaitedSlotsSteps,
 } from './logical-wait.ts';
-import { findPromotionObstacle, listStreamingPeers } from './record-proof.ts';
-import { isEligibleRecord } from './standby-record.ts';
+import { findWhyPeerMayBePromoted, listStreamingPeers } from './record-proof.ts';
+import { isEligibleDataStatus } from './standby-record.ts';
 import { checkSyncPoint, deleteSyncPoint } from './sync-point.ts';
 
 type PrimaryContext = RuleArguments & { readonly answer: ServerStatus };
+
+/** The steps that make logical replication wait for a standby, and when to look again: at once, or while the standby catches up. */
 type AdmissionResult = { readonly steps: readonly Step[]; readonly again: 'at once' | 'settling' };
 
 /**
  * Returns the steps that are needed before a streaming standby is recorded as promotable. Logical replication must wait for the standby,
- * and the standby must have all WAL that was written before that wait started. Returns undefined if both are true, if the standby does not
- * stream, or if logical replication cannot wait for the standby.
+ * and the standby must have all WAL that was written before that wait started. Returns undefined if both conditions are met, if the standby
+ * does not stream, or if logical replication cannot wait for the standby.
  */
 export function admitToLogicalWait(
   peer: string,
@@ -48,13 +50,13 @@ export function admitToLogicalWait(
 function canAwaitStandby(peer: string, { snapshot, call, answer }: PrimaryContext): boolean {
   return (
     answer.logicalSlots?.active.includes(buildSlotName(peer, call)) === true &&
-    findForeignLogicalWait(snapshot, call) === undefined
+    findOverridingLogicalWait(snapshot, call) === undefined
   );
 }
 
 function isRecordedPromotable(peer: string, { snapshot, call }: RuleArguments): boolean {
   const dataStatus = readAttribute(snapshot, call, { node: peer, key: 'dataStatus' });
-  return dataStatus !== undefined && isEligibleRecord(dataStatus, call);
+  return dataStatus !== undefined && isEligibleDataStatus(dataStatus, call);
 }
 
 /**
@@ -75,12 +77,12 @@ type ReleaseResult = { readonly steps: readonly Step[]; readonly because?: Reaso
 /** Returns the steps after which logical replication no longer waits for standbys that do not stream and cannot be promoted. */
 export function releaseLogicalWait({ answer, ...context }: PrimaryContext): ReleaseResult {
   const { snapshot, call } = context;
-  const foreign = findForeignLogicalWait(snapshot, call);
+  const foreign = findOverridingLogicalWait(snapshot, call);
   if (foreign !== undefined) return { steps: [], because: { code: 'LOGICAL_WAIT_PLACED', ...foreign } };
   const absent = listAbsentAwaitedPeers(listStreamingPeers(context), context).map((peer) => ({
     slot: buildSlotName(peer, call),
     peer,
-    why: findPromotionObstacle(peer, context),
+    why: findWhyPeerMayBePromoted(peer, context),
   }));
   const own = listPeers(call).map((peer) => buildSlotName(peer, call));
   const released = absent.filter(({ why }) => why === undefined).map(({ slot }) => slot);

@@ -9,7 +9,7 @@ import type { Step } from '../../steps.ts';
 import { buildSlotName } from '../settings/primary-conninfo.ts';
 
 /** Returns true if the agent keeps logical slots usable through failovers. */
-export function synchronisesSlots(call: Pick<AgentCall, 'parameters'>): boolean {
+export function isSlotSyncEnabled(call: Pick<AgentCall, 'parameters'>): boolean {
   return call.parameters.logical_slots === 'synchronised';
 }
 
@@ -37,8 +37,8 @@ export function changeAwaitedSlots(slots: readonly string[]): readonly Step[] {
 }
 
 /**
- * The steps that make the server read logical_wait.conf. The include line is missing if the parameter logical_slots was set while the
- * server ran.
+ * The steps that make the server read logical_wait.conf. The steps add the include line first, because that line is missing if the
+ * parameter logical_slots was set while the server ran.
  */
 export const reloadAwaitedSlotsSteps: readonly Step[] = [
   { do: 'include in configuration', file: 'logical_wait.conf' },
@@ -60,8 +60,8 @@ export function hasUnloadedAwaitedSlots(answer: ServerStatus, snapshot: Snapshot
 /**
  * Returns the steps that empty or remove logical_wait.conf before a standby starts, because only a primary makes logical replication wait.
  */
-export function prepareLogicalWait({ snapshot, call }: RuleArguments): readonly Step[] {
-  if (synchronisesSlots(call))
+export function resetLogicalWait({ snapshot, call }: RuleArguments): readonly Step[] {
+  if (isSlotSyncEnabled(call))
     return [
       { do: 'write file', file: 'logical_wait.conf', content: formatLogicalWaitConf([]) },
       { do: 'include in configuration', file: 'logical_wait.conf' },

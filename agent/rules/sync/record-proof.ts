@@ -1,12 +1,13 @@
-// Proves that every later election will find the record that a node is out of date. A primary needs this proof before its commits stop
-// waiting for a lost standby. A standby needs the same proof before it is promoted. docs/decisions/0006-going-alone.md has the argument.
+// Proves that a node's out-of-date record is durable, so that every later election will read the record. A primary needs this proof before
+// its commits stop waiting for a lost standby. A standby needs the same proof before it is promoted. docs/decisions/0006-going-alone.md has
+// the argument.
 import { listPeers, type AgentCall } from '../../invocation.ts';
 import type { RuleArguments } from '../../decision.ts';
 import { getServerStatus, type Snapshot } from '../../snapshot.ts';
 import type { Step } from '../../steps.ts';
 import { findNode, setOwnAttribute, readAttribute } from '../attributes.ts';
-import { isEligibleRecord } from './standby-record.ts';
-import { listAbsentAwaitedPeers, synchronisesSlots } from './logical-wait.ts';
+import { isEligibleDataStatus } from './standby-record.ts';
+import { listAbsentAwaitedPeers, isSlotSyncEnabled } from './logical-wait.ts';
 import { getSyncNames } from './sync-names.ts';
 import { isSynchronousStatus } from '../../../meta/attributes.ts';
 
@@ -27,7 +28,7 @@ export function needsPromotionProof({ snapshot, call }: RuleArguments): boolean 
 /** Returns why commits must still wait for the standby on `peer`; undefined if they need not. */
 export function findGoAloneObstacle(peer: string, { snapshot, call }: RuleArguments): string | undefined {
   if (!needsRecordProof(call)) return undefined;
-  return findProofObstacle(peer, snapshot) ?? findUnconfirmedRecord(peer, { snapshot, call });
+  return findRecordProofObstacle(peer, snapshot) ?? findUnconfirmedRecord(peer, { snapshot, call });
 }
 
 /**
@@ -35,27 +36,28 @@ export function findGoAloneObstacle(peer: string, { snapshot, call }: RuleArgume
  * promotes only if it is configured to do so, and only after it has fenced the other nodes. But an action that Pacemaker ordered with
  * quorum may start after the quorum is lost.
  */
-export function findPromotionObstacle(peer: string, context: RuleArguments): string | undefined {
+export function findWhyPeerMayBePromoted(peer: string, context: RuleArguments): string | undefined {
   if (!needsPromotionProof(context)) return undefined;
   return findPromotionProofObstacle(peer, context) ?? findUnconfirmedRecord(peer, context);
 }
 
+/** Returns why quorum or fencing do not yet allow the proof that `peer` cannot be promoted; undefined if the proof is possible. */
 function findPromotionProofObstacle(peer: string, { snapshot, call }: RuleArguments): string | undefined {
-  if (call.parameters.rep_mode === 'sync') return findProofObstacle(peer, snapshot);
+  if (call.parameters.rep_mode === 'sync') return findRecordProofObstacle(peer, snapshot);
   const { cluster } = snapshot;
   return cluster?.quorate === false && cluster.ignoresQuorum !== true ? 'no quorum' : findWhyNodeMayRun(peer, snapshot);
 }
 
 /**
- * Returns a member whose CIB shows another promotion at the same time; undefined if there is none. Each promotion records the other node as
- * out of date. This node was recorded as eligible when its promotion started, so an out-of-date record comes from the other promotion. Of
- * two such promotions, at least the later one detects the other.
+ * Returns a member whose CIB shows that another node is being promoted at the same time; undefined if there is none. Each promotion records
+ * the other node as out of date. This node was recorded as eligible when its promotion started, so an out-of-date record comes from the
+ * other promotion. Of two such promotions, at least the later one detects the other.
  */
-export function findConcurrentPromotion({ snapshot, call }: RuleArguments): CommitWait | undefined {
+export function findConcurrentPromotion({ snapshot, call }: RuleArguments): BlockingPeer | undefined {
   const { node } = call;
   if (isRecordedOutOfDate(node, { snapshot, call })) return undefined;
   const peer = listOtherMembers(snapshot, call).find(
-    (member) => !isEligibleRecord(snapshot.peerRecords?.[member]?.[node], call),
+    (member) => !isEligibleDataStatus(snapshot.peerRecords?.[member]?.[node], call),
   );
   return peer === undefined
     ? undefined
@@ -77,17 +79,17 @@ export function needsFreshMembership(action: string, context: RuleArguments): bo
   return (
     action === 'promote' &&
     listPeersToDisqualify(context).some(
-      (peer) => isRecordedOutOfDate(peer, context) && findPromotionObstacle(peer, context) !== undefined,
+      (peer) => isRecordedOutOfDate(peer, context) && findWhyPeerMayBePromoted(peer, context) !== undefined,
     )
   );
 }
 
 function isRecordedOutOfDate(peer: string, { snapshot, call }: RuleArguments): boolean {
-  return !isEligibleRecord(readAttribute(snapshot, call, { node: peer, key: 'dataStatus' }), call);
+  return !isEligibleDataStatus(readAttribute(snapshot, call, { node: peer, key: 'dataStatus' }), call);
 }
 
-/** Returns why a record about `peer` could be lost or overwritten; undefined if it could not. */
-function findProofObstacle(peer: string, snapshot: Snapshot): string | undefined {
+/** Returns why a record about `peer` could be lost or overwritten; undefined if the record is safe from both. */
+function findRecordProofObstacle(peer: string, snapshot: Snapshot): string | undefined {
   const { cluster } = snapshot;
   if (cluster === undefined) return 'the cluster cannot be read';
   if (!cluster.quorate) return 'no quorum';
@@ -104,12 +106,12 @@ function findWhyNodeMayRun(peer: string, snapshot: Snapshot): string | undefined
 }
 
 /**
- * Returns true if a node has left the cluster by a clean shutdown or by fencing. Always false unless records must be proven or logical
- * slots are synchronised.
+ * Returns true if a node has left the cluster by a clean shutdown or by fencing. The result can be true only in synchronous mode with
+ * go_alone=proven, or with logical_slots=synchronised.
  */
 export function isKnownDown(peer: string, { snapshot, call }: RuleArguments): boolean {
   const node = findNode(snapshot, peer);
-  const isRelevant = needsRecordProof(call) || synchronisesSlots(call);
+  const isRelevant = needsRecordProof(call) || isSlotSyncEnabled(call);
   return isRelevant && node?.online === false && !node.inMembership && node.expected === 'down';
 }
 
@@ -123,7 +125,7 @@ export function isLostAndNotFenced(peer: string, { snapshot }: RuleArguments): b
  * Returns a node that may still be a primary with a quorum of its own; undefined if there is none. While that node runs, standbys may still
  * receive WAL after they have published their end of WAL.
  */
-export function findPossiblePrimary({ snapshot, call }: RuleArguments): CommitWait | undefined {
+export function findPossiblePrimary({ snapshot, call }: RuleArguments): BlockingPeer | undefined {
   if (!needsRecordProof(call) || call.parameters.synchronous_standbys === 0) return undefined;
   return listPeers(call).flatMap((peer) => {
     const why = findWhyNodeMayRun(peer, snapshot);
@@ -133,18 +135,18 @@ export function findPossiblePrimary({ snapshot, call }: RuleArguments): CommitWa
 
 /** Returns true if a record about `peer` can be proven now, or needs no proof. */
 export function canProveRecord(peer: string, { snapshot, call }: RuleArguments): boolean {
-  return !needsRecordProof(call) || findProofObstacle(peer, snapshot) === undefined;
+  return !needsRecordProof(call) || findRecordProofObstacle(peer, snapshot) === undefined;
 }
 
 /**
  * Returns why the record that `peer` is out of date is not proven; undefined if the record is proven. Every member must have the record,
- * because the CIB of any of them may become the cluster's CIB after the next partition.
+ * because any member's copy of the CIB may become the cluster's CIB after the next partition.
  */
 function findUnconfirmedRecord(peer: string, { snapshot, call }: RuleArguments): string | undefined {
   if (findNode(snapshot, peer) === undefined) return undefined;
   if (!isRecordedOutOfDate(peer, { snapshot, call })) return 'the record is not written yet';
   const unconfirmedMember = listOtherMembers(snapshot, call).find((member) =>
-    isEligibleRecord(snapshot.peerRecords?.[member]?.[peer], call),
+    isEligibleDataStatus(snapshot.peerRecords?.[member]?.[peer], call),
   );
   return unconfirmedMember === undefined ? undefined : `${unconfirmedMember} has not confirmed the record`;
 }
@@ -180,7 +182,7 @@ export function needsPeerRecords(action: string, snapshot: Snapshot, call: Agent
     );
   if (canEndLogicalWait(action, context)) return true;
   if (!needsRecordProof(call)) return false;
-  const possible = (peer: string) => findProofObstacle(peer, snapshot) === undefined;
+  const possible = (peer: string) => findRecordProofObstacle(peer, snapshot) === undefined;
   return (
     listSyncNamesToRemove(action, snapshot, call).some(
       (peer) => possible(peer) && isRecordedOutOfDate(peer, context),
@@ -239,14 +241,17 @@ function listSyncNamesToRemove(action: string, snapshot: Snapshot, call: AgentCa
   return action === 'monitor' || action === 'notify' ? waitedFor.filter((name) => !streaming.includes(name)) : [];
 }
 
-/** A node whose standby does not stream although commits wait for it, and why they must wait. */
-export type CommitWait = { readonly peer: string; readonly why: string };
+/** A node for which commits, an election or a promotion must wait, and the reason. */
+export type BlockingPeer = { readonly peer: string; readonly why: string };
 
 /**
  * Returns the step that records the node for which commits wait, the start of the wait (seconds since 1970) and the reason. If commits do
  * not wait, the step deletes the record.
  */
-export function recordCommitWait(waiting: CommitWait | undefined, { snapshot, call }: RuleArguments): readonly Step[] {
+export function recordCommitWait(
+  waiting: BlockingPeer | undefined,
+  { snapshot, call }: RuleArguments,
+): readonly Step[] {
   if (waiting === undefined) return setOwnAttribute(snapshot, call, { key: 'waiting', value: undefined });
   const recorded = readAttribute(snapshot, call, { node: call.node, key: 'waiting' });
   const since =

@@ -69,12 +69,14 @@ function isStreaming(peer: string, { senders }: ServerStatus): boolean {
 export type SlotCleanup = { readonly steps: readonly Step[]; readonly because?: Reason };
 
 /**
- * Returns the steps that drop leftover slots on a standby. Leftovers are the physical slots for the other nodes, and a former primary's
+ * Returns the steps that drop leftover slots on a standby. A former primary leaves two kinds: the physical slots for the other nodes, and
  * logical slots that no client reads.
  */
 export function dropLeftoverSlots(answer: ServerStatus, { snapshot, call }: RuleArguments): SlotCleanup {
-  const strays = listSlotsToDrop(answer, { snapshot, call }).filter((name) => slotNamePattern.test(name));
-  const sameNameSlots = listSlotsWithSameName(answer, { snapshot, call }).filter((name) => !strays.includes(name));
+  const strays = listLogicalSlotsToDrop(answer, { snapshot, call }).filter((name) => slotNamePattern.test(name));
+  const sameNameSlots = listConflictingLogicalSlots(answer, { snapshot, call }).filter(
+    (name) => !strays.includes(name),
+  );
   const steps: readonly Step[] = [
     ...[...listLeftoverPeerSlots(answer, call), ...strays].map((name) => ({ do: 'drop slot', name }) as const),
     ...sameNameSlots.map((name) => ({ do: 'drop slot', name, evenActive: true }) as const),
@@ -93,19 +95,23 @@ function listLeftoverPeerSlots({ physicalSlots }: ServerStatus, call: AgentCall)
  * logical_slots=drop. Returns none while there is no primary, because this node may have been the last primary. Only this node's slots
  * would then have the positions of the subscribers.
  */
-function listSlotsToDrop({ strayLogicalSlots }: ServerStatus, { snapshot, call }: RuleArguments): readonly string[] {
+function listLogicalSlotsToDrop(
+  { strayLogicalSlots }: ServerStatus,
+  { snapshot, call }: RuleArguments,
+): readonly string[] {
   const mustDrop = isDiskNearlyFull(snapshot) || call.parameters.logical_slots === 'drop';
   return mustDrop && findPromotedNode(snapshot) !== undefined ? strayLogicalSlots : [];
 }
 
 /**
- * Returns this standby's own logical slots that have the same name as a failover slot of the primary. A single such slot stops the
- * synchronisation of all slots. A subscriber may still be reading such a slot, if the subscriber connected before the virtual IP moved.
+ * Returns this standby's own logical slots that have the same name as a failover slot of the primary. One such name conflict stops
+ * PostgreSQL's synchronisation of all slots. A subscriber may still be reading such a slot, if the subscriber connected before the virtual
+ * IP moved.
  */
-function listSlotsWithSameName({ logicalSlots }: ServerStatus, context: RuleArguments): readonly string[] {
+function listConflictingLogicalSlots({ logicalSlots }: ServerStatus, context: RuleArguments): readonly string[] {
   const primary = findPromotedNode(context.snapshot);
   if (primary === undefined || logicalSlots === undefined) return [];
-  const synchronised = readSlotNames(primary, context);
+  const synchronised = readRecordedLogicalSlots(primary, context);
   return logicalSlots.own.filter((name) => slotNamePattern.test(name) && synchronised.includes(name));
 }
 
@@ -115,7 +121,7 @@ function isDiskNearlyFull({ walDisk }: Snapshot): boolean {
 }
 
 /** Returns the names of the logical failover slots that a node has recorded in its attribute `logicalSlots`. */
-function readSlotNames(node: string, { snapshot, call }: RuleArguments): readonly string[] {
+function readRecordedLogicalSlots(node: string, { snapshot, call }: RuleArguments): readonly string[] {
   return (readAttribute(snapshot, call, { node, key: 'logicalSlots' }) ?? '').split(' ').filter(Boolean);
 }
 
@@ -148,12 +154,12 @@ export function deleteOfflineLogicalSlotRecords({ snapshot, call }: RuleArgument
  */
 export function takeOverLogicalSlots(answer: ServerStatus | undefined, { snapshot, call }: RuleArguments): SlotCleanup {
   if (answer?.logicalSlots === undefined) return { steps: [] };
-  // If an administrator has accepted any loss, a subscriber may be ahead of this node. If its slot remained, the subscriber would skip the
-  // next commits without an error.
+  // If an administrator has accepted an unlimited loss, a subscriber may be ahead of this node. The slots are dropped: if a slot remained,
+  // the subscriber would skip the next commits without an error.
   const isAnyLossAccepted = readAcceptedLoss(snapshot, call) === Infinity;
   const dropped = isAnyLossAccepted ? answer.logicalSlots.failover.filter((name) => slotNamePattern.test(name)) : [];
   const failover = answer.logicalSlots.failover.filter((name) => !dropped.includes(name));
-  const before = listPeers(call).flatMap((peer) => readSlotNames(peer, { snapshot, call }));
+  const before = listPeers(call).flatMap((peer) => readRecordedLogicalSlots(peer, { snapshot, call }));
   const names = [...new Set([...before, ...dropped].filter((name) => !failover.includes(name)))].join(', ');
   const steps = [
     ...dropped.map((name): Step => ({ do: 'drop slot', name, evenActive: true })),
@@ -166,7 +172,7 @@ export function takeOverLogicalSlots(answer: ServerStatus | undefined, { snapsho
 /** The slot names that PostgreSQL accepts. https://www.postgresql.org/docs/current/warm-standby.html#STREAMING-REPLICATION-SLOTS */
 const slotNamePattern = /^[a-z0-9_]{1,63}$/;
 
-/** Returns the first node whose slot name is invalid or is the name of another node's slot too, and why; undefined if there is none. */
+/** Returns the first node with an invalid or duplicate slot name, and the reason; undefined if there is none. */
 export function findSlotNameProblem(call: AgentCall): { readonly node: string; readonly why: string } | undefined {
   if (call.parameters.replication_slot_name === '') return undefined;
   const named = [...new Set(call.members)].map((node) => ({ node, name: buildSlotName(node, call) }));

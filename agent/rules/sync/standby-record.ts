@@ -24,10 +24,10 @@ export function selectStandbyStatus(dataStatus: string): string | undefined {
 }
 
 /**
- * Returns true if a node with this data status may be elected. Besides the last primary and synchronous standbys, that includes a node
- * without a record and, in asynchronous mode, a standby recorded as streaming.
+ * Returns true if a node with this data status is allowed to be elected. Eligible are the last primary, synchronous standbys, nodes without
+ * a record and, in asynchronous mode, standbys recorded as streaming.
  */
-export function isEligibleRecord(dataStatus: string | undefined, call: Pick<AgentCall, 'parameters'>): boolean {
+export function isEligibleDataStatus(dataStatus: string | undefined, call: Pick<AgentCall, 'parameters'>): boolean {
   const good = [undefined, '', 'LATEST', 'STREAMING|SYNC', 'STREAMING|QUORUM'];
   return [...good, ...(call.parameters.rep_mode === 'async' ? ['STREAMING|ASYNC'] : [])].includes(dataStatus);
 }

@@ -25,7 +25,7 @@
 //   leaves    stays          remove its name, in force, enough others have flushed the sync-point, record it as out
 //
 // The agent may be killed between any two of these steps. docs/safety.md has the argument for each.
-import type { ExitName } from '../../../meta/exit-codes.ts';
+import type { ExitCodeName } from '../../../meta/exit-codes.ts';
 import type { ServerStatus, StandbySender } from '../../../lib/postgres/server/queries.ts';
 import { listPeers, type AgentCall } from '../../invocation.ts';
 import { exitAfter, lookAgainAfter, type RuleArguments, type Decision } from '../../decision.ts';
@@ -40,12 +40,12 @@ import {
   needsRecordProof,
   recordCommitWait,
   findMemberWithoutRecord,
-  type CommitWait,
+  type BlockingPeer,
 } from './record-proof.ts';
 import { applyAttributeChange, readAttribute } from '../attributes.ts';
 import { setStandbyScore } from '../promotion-score.ts';
 import { admitToLogicalWait, releaseLogicalWait } from './logical-standbys.ts';
-import { synchronisesSlots } from './logical-wait.ts';
+import { isSlotSyncEnabled } from './logical-wait.ts';
 import { checkSyncPoint, deleteSyncPoint } from './sync-point.ts';
 import { isSynchronousNode, recordStandby, countSynchronousAfterChange } from './standby-record.ts';
 import {
@@ -85,7 +85,7 @@ const pollMs = 200;
 
 /** Returns the decision to look again while standbys catch up, because a standby that has caught up can be recorded as synchronous. */
 export function awaitStandbys(
-  then: ExitName,
+  then: ExitCodeName,
   { steps, again }: StandbyRecording,
   { snapshot, call }: RuleArguments,
 ): Decision {
@@ -105,7 +105,8 @@ export function recordStandbys(answer: ServerStatus, snapshot: Snapshot, call: A
   const again = parts.some((part) => part.again === 'at once') ? 'at once' : parts.find((part) => part.again)?.again;
   const steps = [
     ...parts.flatMap((part) => part.steps),
-    // If updateStandbyRecords has stopped early, commits may still have to wait for a node that was not handled.
+    // If updateStandbyRecords has stopped early, synchronous_standby_names stays unchanged here, because commits may still have to wait for
+    // a node that was not handled.
     ...(parts.length < listPeers(call).length
       ? []
       : setSyncNamesToKnownStandbys(answer.senders, awaited, { snapshot, call })),
@@ -122,15 +123,16 @@ function endLogicalWaits(
   { steps, again }: StandbyRecording,
   { answer, snapshot, call }: PrimaryContext,
 ): StandbyRecording {
-  if (!synchronisesSlots(call)) return { steps, again };
-  const release = releaseLogicalWait({ answer, snapshot: applySteps(steps, { snapshot, call }), call });
+  if (!isSlotSyncEnabled(call)) return { steps, again };
+  const release = releaseLogicalWait({ answer, snapshot: simulateSteps(steps, { snapshot, call }), call });
   const isRecorded = steps.some((step) => step.do === 'set attribute' && step.key === 'dataStatus');
   return isRecorded && release.because?.code === 'LOGICAL_WAIT'
     ? { steps: [...steps, ...release.steps], again: 'at once' }
     : { steps: [...steps, ...release.steps], again, because: release.because };
 }
 
-type StandbyUpdate = StandbyRecording & { readonly waits?: CommitWait };
+/** The steps for one standby. `waits`: set if commits must keep waiting for that standby. */
+type StandbyUpdate = StandbyRecording & { readonly waits?: BlockingPeer };
 
 function updateStandbyRecords(answer: ServerStatus, snapshot: Snapshot, call: AgentCall): readonly StandbyUpdate[] {
   const parts: StandbyUpdate[] = [];
@@ -138,7 +140,7 @@ function updateStandbyRecords(answer: ServerStatus, snapshot: Snapshot, call: Ag
   for (const peer of listPeers(call)) {
     const part = updateStandbyRecord(peer, answer, { snapshot: seen, call });
     parts.push(part);
-    seen = applySteps(part.steps, { snapshot: seen, call });
+    seen = simulateSteps(part.steps, { snapshot: seen, call });
     // The other nodes are handled in the next look, because records are written in the order of node_list.
     if (part.again !== undefined && part.steps.length > 0) break;
   }
@@ -178,8 +180,8 @@ function findStandbySender(peer: string, answer: ServerStatus): StandbySender | 
 }
 
 /**
- * Returns the update that keeps commits waiting for a synchronous standby that has not flushed all WAL, while its node is lost and not
- * fenced. Returns undefined for any other standby.
+ * Keeps commits waiting for a synchronous standby if its node is lost and not fenced, and the standby has not flushed all WAL. Returns
+ * undefined for any other standby.
  */
 function keepCommitsWaitingForLostStandby(
   peer: string,
@@ -239,10 +241,7 @@ function updateQuorumScores(joining: string, { snapshot, call }: RuleArguments):
     .flatMap((node) => setStandbyScore(node, { dataStatus: 'STREAMING|QUORUM', voters }, { snapshot, call }));
 }
 
-/**
- * Records a standby that is in synchronous_standby_names as current, once the standby has all WAL that was written before commits started
- * to wait for it.
- */
+/** Records a standby in synchronous_standby_names as current, once the standby has flushed the WAL up to its sync-point (sync-point.ts). */
 function recordCaughtUpStandby(
   peer: string,
   dataStatus: string,
@@ -311,14 +310,14 @@ function removeSyncStandby(peer: string, dataStatus: string, seen: PrimaryContex
   if (counted !== undefined)
     return { steps: [], waits: { peer, why: `${counted} may have what no other standby has` } };
   const recording = canProveRecord(peer, seen) ? [...recordStandby(peer, dataStatus, seen), ...syncPointDeletion] : [];
-  const why = findGoAloneObstacle(peer, { snapshot: applySteps(recording, seen), call });
+  const why = findGoAloneObstacle(peer, { snapshot: simulateSteps(recording, seen), call });
   if (why === undefined)
     return { steps: [...recording, ...(hasExternalStandbys(call) ? [] : changeSyncNames(others, call))] };
   return { steps: recording, waits: { peer, why }, ...(recording.length > 0 ? { again: 'at once' } : {}) };
 }
 
 /** Returns the snapshot as it will be after these steps, so that only one standby becomes synchronous in one look. */
-function applySteps(steps: readonly Step[], { snapshot, call }: RuleArguments): Snapshot {
+function simulateSteps(steps: readonly Step[], { snapshot, call }: RuleArguments): Snapshot {
   return steps.reduce((seen, step) => {
     if (step.do === 'set attribute') return applyAttributeChange(seen, call, step);
     // A change of logical_wait.conf ends the look, so no later step depends on it.

@@ -46,8 +46,9 @@ export function hasUnloadedSyncNames(answer: ServerStatus, snapshot: Snapshot, c
 }
 
 /**
- * Returns true if commits certainly wait for the standbys in rep_mode.conf. A new connection shows only what the postmaster has read.
- * Commits wait only after the checkpointer has applied the setting too (syncrep.c, SyncRepUpdateSyncStandbysDefined).
+ * Returns true if commits certainly wait for the standbys in rep_mode.conf. The value of synchronous_standby_names in a new session shows
+ * only that the postmaster has reloaded the file. Commits wait only after the checkpointer has applied the setting too (syncrep.c,
+ * SyncRepUpdateSyncStandbysDefined).
  */
 export function hasSyncNamesInForce(answer: ServerStatus, { snapshot, call }: RuleArguments): boolean {
   return !hasUnloadedSyncNames(answer, snapshot, call) && answer.checkpointerIdle;

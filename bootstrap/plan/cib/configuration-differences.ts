@@ -2,12 +2,12 @@
 // empty configuration. The comparison ignores what an administrator has added: resources, operations, and options of fence devices and
 // virtual IPs.
 import type { Argv } from '../../../lib/host/processes/exec.ts';
-import { hidePassword } from '../../../lib/host/log.ts';
+import { hideSecretsInSetting } from '../../../lib/host/log.ts';
 import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
 import type { Configuration, ConfiguredResource } from '../../../lib/pacemaker/cib/configuration.ts';
 import type { Values } from '../../../lib/pacemaker/cib/element.ts';
 import type { CibEditor, ResourceOperation } from '../../../lib/pacemaker/pcs.ts';
-import { isSameValue, readFailureLimit, parseDurationSeconds } from '../../../lib/pacemaker/cib/values.ts';
+import { isSameValue, readMigrationThreshold, parseDurationSeconds } from '../../../lib/pacemaker/cib/values.ts';
 import { parameters, type ParameterDeclaration } from '../../../meta/parameters.ts';
 import type { FencingLevel } from '../../inventory/fence-devices.ts';
 import { postgresAgent, type DesiredResource, type DesiredConfiguration } from './desired-configuration.ts';
@@ -22,16 +22,16 @@ export type CibDifference = {
 /** Returns each difference between the desired and the present Pacemaker configuration, with the pcs commands that correct it. */
 export function findCibDifferences(wanted: DesiredConfiguration, found: Configuration): CibDifference[] {
   return [
-    ...findPairDifferences('property', [wanted.properties, found.properties], (pcs, pairs) => pcs.properties(pairs)),
+    ...findNvpairDifferences('property', [wanted.properties, found.properties], (pcs, pairs) => pcs.properties(pairs)),
     ...findQuorumPolicyDifferences(found),
-    ...findPairDifferences('resource default', [wanted.defaults, found.resourceDefaults], (pcs, pairs) =>
+    ...findNvpairDifferences('resource default', [wanted.defaults, found.resourceDefaults], (pcs, pairs) =>
       pcs.defaults(pairs),
     ),
     ...wanted.resources.flatMap((resource) => findResourceDifferences(resource, found.resources[resource.id])),
-    ...wanted.resources.filter(isVirtualIp).flatMap(({ id }) => findThresholdDifferences(id, found)),
+    ...wanted.resources.filter(isVirtualIp).flatMap(({ id }) => findMigrationThresholdDifferences(id, found)),
     ...findCloneDifferences(wanted.clone, found),
     ...wanted.constraints
-      .filter((constraint) => !found.constraints.some((other) => includesPairs(constraint, other)))
+      .filter((constraint) => !found.constraints.some((other) => hasWantedValues(constraint, other)))
       .map((constraint) => ({
         descriptions: [`no constraint ${Object.values(constraint).join(' ')}`],
         commands: (pcs: CibEditor) => [buildConstraintCommand(pcs, constraint)],
@@ -47,40 +47,43 @@ export function findCibDifferences(wanted: DesiredConfiguration, found: Configur
 function findQuorumPolicyDifferences({ properties: found }: Configuration): CibDifference[] {
   const unsafe = ['ignore', 'freeze'].includes((found['no-quorum-policy'] ?? '').toLowerCase());
   return unsafe
-    ? findPairDifferences('property', [{ 'no-quorum-policy': 'stop' }, found], (pcs, pairs) => pcs.properties(pairs))
+    ? findNvpairDifferences('property', [{ 'no-quorum-policy': 'stop' }, found], (pcs, pairs) => pcs.properties(pairs))
     : [];
 }
 
 const isVirtualIp = ({ agent }: DesiredResource): boolean => agent.endsWith(':IPaddr2');
 
 /**
- * Returns a difference if a virtual IP has a finite migration-threshold. A virtual IP runs only on the primary's node, so after a ban from
- * that node the address would run nowhere.
+ * Returns a difference if a virtual IP has a finite migration-threshold. A virtual IP runs only on the primary's node, so the address would
+ * run nowhere once its fail count on that node reached the threshold.
  */
-function findThresholdDifferences(id: string, { resources, resourceDefaults }: Configuration): CibDifference[] {
+function findMigrationThresholdDifferences(
+  id: string,
+  { resources, resourceDefaults }: Configuration,
+): CibDifference[] {
   const meta = { ...resourceDefaults, ...resources[id]?.meta };
-  if (readFailureLimit(meta) === undefined) return [];
-  return findPairDifferences(`resource ${id}: meta`, [{ 'migration-threshold': 'INFINITY' }, meta], (pcs, pairs) =>
+  if (readMigrationThreshold(meta) === undefined) return [];
+  return findNvpairDifferences(`resource ${id}: meta`, [{ 'migration-threshold': 'INFINITY' }, meta], (pcs, pairs) =>
     pcs.meta(id, pairs),
   );
 }
 
 /** Returns the resources that have the expected id but not the expected agent. cfha does not change these resources. */
-export function findForeignResources(wanted: DesiredConfiguration, found: Configuration) {
+export function findResourcesWithOtherAgent(wanted: DesiredConfiguration, found: Configuration) {
   return wanted.resources.flatMap(({ id, agent }) => {
     const there = found.resources[id]?.agent;
     return there === undefined || there === agent ? [] : [{ resource: id, found: there, wanted: agent }];
   });
 }
 
-const restartedPostgres = 'PostgreSQL on every node';
+const postgresRestartText = 'PostgreSQL on every node';
 
 /**
  * Whether `cfha adopt` can correct this difference in maintenance mode, without a restart of PostgreSQL. A changed virtual IP does not
  * qualify, because Pacemaker would restart that resource when maintenance mode ends.
  */
-export function isAdoptable({ restarts }: CibDifference): boolean {
-  return restarts === undefined || restarts === restartedPostgres;
+export function isFixableDuringAdoption({ restarts }: CibDifference): boolean {
+  return restarts === undefined || restarts === postgresRestartText;
 }
 
 /** Returns the pcs commands that correct all given differences in a CIB file. */
@@ -90,7 +93,7 @@ export function listEditCommands(all: readonly CibDifference[], pcs: CibEditor):
 
 /** Returns what Pacemaker restarts if the parameters of this resource change; undefined if no client or standby notices the restart. */
 function describeRestart(resource: DesiredResource): string | undefined {
-  if (resource.agent === postgresAgent) return restartedPostgres;
+  if (resource.agent === postgresAgent) return postgresRestartText;
   return isVirtualIp(resource) ? `the virtual IP ${resource.id} (which interrupts its connections)` : undefined;
 }
 
@@ -115,37 +118,37 @@ function findResourceDifferences(wanted: DesiredResource, found: ConfiguredResou
   const { id } = wanted;
   if (found === undefined) return [{ descriptions: [`no resource ${id}`], commands: (pcs) => [pcs.create(wanted)] }];
   const restarts = describeRestart(wanted);
-  const attributes = findPairDifferences(
+  const attributes = findNvpairDifferences(
     `resource ${id}:`,
     [
-      { ...listRemovedParameters(wanted, found), ...wanted.attributes, ...selectPresentTmpdir(wanted, found) },
+      { ...listParametersToRemove(wanted, found), ...wanted.attributes, ...selectPresentTmpdir(wanted, found) },
       found.attributes,
     ],
     (pcs, pairs) => pcs.update(id, pairs),
   );
   return [
     ...attributes.map((one) => (restarts === undefined ? one : { ...one, restarts })),
-    ...findPairDifferences(`resource ${id}: meta`, [wanted.meta, found.meta], (pcs, pairs) => pcs.meta(id, pairs)),
+    ...findNvpairDifferences(`resource ${id}: meta`, [wanted.meta, found.meta], (pcs, pairs) => pcs.meta(id, pairs)),
     ...findOperationDifferences(
-      { ...wanted, operations: wanted.operations.map((one) => applyLongerTimeout(one, wanted, found)) },
+      { ...wanted, operations: wanted.operations.map((one) => keepLongerTimeout(one, wanted, found)) },
       found,
     ),
   ];
 }
 
 /**
- * Returns the `tmpdir` that the resource uses now. Bootstrap never changes this parameter, because the directory contains PGSQL.lock, and
- * postgresql.conf includes files in it.
+ * Returns the `tmpdir` that the resource uses now. Bootstrap never changes this parameter, because that directory contains PGSQL.lock and
+ * files that postgresql.conf includes.
  */
 function selectPresentTmpdir(wanted: DesiredResource, { attributes }: ConfiguredResource): Values {
   return wanted.agent === postgresAgent ? { tmpdir: attributes['tmpdir'] ?? '' } : {};
 }
 
 /**
- * Returns an empty value for each parameter of the resource agent that is in the cluster and not in the region file. pcs removes a
- * parameter with an empty value. A parameter with its default value stays, because its removal would restart PostgreSQL without any effect.
+ * Returns an empty value for each agent parameter that the CIB sets and the region file does not. pcs removes a parameter with an empty
+ * value. A parameter with its default value stays, because its removal would restart PostgreSQL without any effect.
  */
-function listRemovedParameters(wanted: DesiredResource, { attributes }: ConfiguredResource): Values {
+function listParametersToRemove(wanted: DesiredResource, { attributes }: ConfiguredResource): Values {
   // Removes a fence device's password from the CIB, where every user of a node could read it.
   if (wanted.attributes['password_script'] !== undefined) return { password: '', passwd: '', passwd_script: '' };
   if (wanted.agent !== postgresAgent) return {};
@@ -175,7 +178,7 @@ export function findPresentOperation(
  * Returns the operation with the timeout from the CIB, if that timeout is longer than cfha's default. A timeout that the region file sets
  * is never replaced.
  */
-function applyLongerTimeout(
+function keepLongerTimeout(
   operation: ResourceOperation,
   { extendable = [] }: DesiredResource,
   found: ConfiguredResource,
@@ -216,14 +219,14 @@ function findOperationDifferences({ id, operations }: DesiredResource, found: Co
  */
 function isSameOperation(wanted: ResourceOperation, found: ResourceOperation): boolean {
   const isForPrimary = ({ role }: ResourceOperation) => role === 'Promoted';
-  return isForPrimary(wanted) === isForPrimary(found) && includesPairs(wanted, { 'on-fail': 'restart', ...found });
+  return isForPrimary(wanted) === isForPrimary(found) && hasWantedValues(wanted, { 'on-fail': 'restart', ...found });
 }
 
 function findCloneDifferences({ id, of, meta }: DesiredConfiguration['clone'], found: Configuration): CibDifference[] {
   const there = found.clones[id];
   if (there === undefined)
     return [{ descriptions: [`no clone ${id}`], commands: (pcs) => [pcs.promotable(id, of, meta)] }];
-  return findPairDifferences(`clone ${id}: meta`, [meta, there.meta], (pcs, pairs) => pcs.meta(id, pairs));
+  return findNvpairDifferences(`clone ${id}: meta`, [meta, there.meta], (pcs, pairs) => pcs.meta(id, pairs));
 }
 
 function buildConstraintCommand(pcs: CibEditor, given: Values): Argv {
@@ -238,7 +241,7 @@ function buildConstraintCommand(pcs: CibEditor, given: Values): Argv {
  * Returns a single difference that covers all name-value pairs that are missing or differ. Agent parameters (`what` ends with a colon) are
  * compared as plain text, and a missing parameter equals an empty parameter.
  */
-function findPairDifferences(
+function findNvpairDifferences(
   what: string,
   [wanted, found]: readonly [Values, Values],
   buildCommand: (pcs: CibEditor, pairs: Values) => Argv,
@@ -249,7 +252,7 @@ function findPairDifferences(
   return [
     {
       descriptions: missing.map(([name, value]) => {
-        const present = `${what} ${name} is ${hidePassword(name, found[name] ?? 'not set')}`;
+        const present = `${what} ${name} is ${hideSecretsInSetting(name, found[name] ?? 'not set')}`;
         return value === '' ? `${present}, and the region file does not set it` : `${present}, not ${value}`;
       }),
       commands: (pcs) => [buildCommand(pcs, Object.fromEntries(missing))],
@@ -257,6 +260,6 @@ function findPairDifferences(
   ];
 }
 
-function includesPairs(wanted: Values, found: Values): boolean {
+function hasWantedValues(wanted: Values, found: Values): boolean {
   return Object.entries(wanted).every(([name, value]) => isSameValue(value, found[name]));
 }

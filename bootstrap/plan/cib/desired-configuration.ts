@@ -15,9 +15,13 @@ import {
   type FenceDevice,
   type FencingLevel,
 } from '../../inventory/fence-devices.ts';
-import { synchronisesSlots } from '../../files/server-settings.ts';
+import { usesSlotSync } from '../../files/server-settings.ts';
 import { formatTlsConninfo } from '../../files/tls.ts';
-import { defaultTimeoutSeconds, timedOperations, type TimedOperation } from '../../region-file/schema/agent.ts';
+import {
+  defaultTimeoutSeconds,
+  operationsWithTimeoutKey,
+  type TimedOperation,
+} from '../../region-file/schema/agent.ts';
 import { listAgentParameters, type RegionSpec } from '../../region-file/schema.ts';
 
 export const postgresAgent = 'ocf:custom:cfpgsql';
@@ -65,13 +69,13 @@ export function buildDesiredConfiguration(spec: RegionSpec, layout: NodeLayout):
         ...{ 'clone-node-max': '1', notify: 'true' },
       },
     },
-    constraints: listVirtualIps(spec).flatMap(({ id }) => listPrimaryConstraints(id, clone)),
+    constraints: listVirtualIps(spec).flatMap(({ id }) => listVirtualIpConstraints(id, clone)),
     levels: listFencingLevels(spec),
   };
 }
 
 /** Returns the constraints that keep a virtual IP on the node of the primary. */
-function listPrimaryConstraints(id: string, clone: string): Values[] {
+function listVirtualIpConstraints(id: string, clone: string): Values[] {
   const start = { first: clone, 'first-action': 'promote', then: id, 'then-action': 'start' };
   const stop = { first: clone, 'first-action': 'demote', then: id, 'then-action': 'stop' };
   return [
@@ -105,9 +109,9 @@ function buildFenceResource(device: FenceDevice): DesiredResource {
   };
 }
 
-// Linux limits the interface name with its label to 15 characters. Only the resource id `pgvip` is used as a label, because the default ids
-// of the other virtual IPs are too long. IPv6 has no labels. A deprecated IPv6 address (preferred_lft=0) accepts connections, but Linux
-// does not choose it as the source of outgoing connections.
+// Linux limits the interface name with its label to 15 characters. Only the virtual IP with the resource id `pgvip` gets an `iflabel`,
+// because the default ids of the others are too long. IPv6 has no labels. A deprecated IPv6 address (preferred_lft=0) accepts connections,
+// but Linux does not choose it as the source of outgoing connections.
 //
 // With duplicate address detection, an IPv6 address accepts no connection for 2 to 3 s. The detection is skipped where possible: the
 // cluster ensures that only one node has the address, and IPv4 has no such detection either.
@@ -141,7 +145,7 @@ function buildPostgresResource(spec: RegionSpec, layout: NodeLayout): DesiredRes
     node_list: spec.nodes.map((node) => node.name).join(' '),
     master_ip: findReplicationAddress(spec),
     repuser: replication.user,
-    primary_conninfo_opt: `passfile=${layout.passfile} connect_timeout=10 keepalives_idle=10 keepalives_interval=3 keepalives_count=3${formatTcpUserTimeout(spec)}${synchronisesSlots(spec) ? ' dbname=postgres' : ''}${formatTlsConninfo(spec, layout)}`,
+    primary_conninfo_opt: `passfile=${layout.passfile} connect_timeout=10 keepalives_idle=10 keepalives_interval=3 keepalives_count=3${formatTcpUserTimeout(spec)}${usesSlotSync(spec) ? ' dbname=postgres' : ''}${formatTlsConninfo(spec, layout)}`,
     tmpdir: layout.agentFolder,
     check_wal_receiver: 'false',
     restart_on_promote: 'false',
@@ -150,7 +154,7 @@ function buildPostgresResource(spec: RegionSpec, layout: NodeLayout): DesiredRes
     rejoin: 'rewind',
     password_auth: 'scram-sha-256', // the method in the pg_hba.conf that bootstrap writes
     // PostgreSQL synchronises logical slots only to standbys with a physical slot.
-    ...(synchronisesSlots(spec) ? { replication_slot_name: 'cfha', logical_slots: 'synchronised' } : {}),
+    ...(usesSlotSync(spec) ? { replication_slot_name: 'cfha', logical_slots: 'synchronised' } : {}),
     ...buildRestoreCommandParameter(spec),
   };
   const op = (name: TimedOperation, interval: number, more: Values): ResourceOperation => {
@@ -171,7 +175,7 @@ function buildPostgresResource(spec: RegionSpec, layout: NodeLayout): DesiredRes
       op('demote', 0, restart),
       op('notify', 0, {}),
     ],
-    extendable: timedOperations.filter((name) => timeouts[name] === undefined),
+    extendable: operationsWithTimeoutKey.filter((name) => timeouts[name] === undefined),
     meta: {
       priority: '10',
       'migration-threshold': String(spec.cluster.migration_threshold),

@@ -1,6 +1,6 @@
 // The goal that pg_hba.conf has the access rules of the region file. An administrator's lines stay, unless they contradict the region file.
 import { mergeRegionAccess } from '../../access/region-rules.ts';
-import type { AccessMerge } from '../../access/access-merge.ts';
+import type { AccessMergeResult } from '../../access/access-merge.ts';
 import { formatRule, type AccessRecord } from '../../access/access-file.ts';
 import type { RegionContext } from '../../context.ts';
 import { checkUnchangedArgv } from '../../files/data-directory.ts';
@@ -8,10 +8,10 @@ import { hashText } from '../../../lib/host/files/transfer.ts';
 import { getHostFacts, type HostFacts } from '../../look/facts.ts';
 import type { Command, Goal } from '../goal.ts';
 import { listMissingOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
-import { runAsServiceUser } from './data/standby-data.ts';
+import { asServiceUserArgv } from './data/standby-data.ts';
 
 /** Returns the new content of a host's pg_hba.conf, with the added, removed and remaining lines. */
-export function mergeHostAccess({ spec, removeForeign = false }: RegionContext, host: HostFacts): AccessMerge {
+export function mergeHostAccess({ spec, removeForeign = false }: RegionContext, host: HostFacts): AccessMergeResult {
   return mergeRegionAccess(spec, { text: host.access ?? '', invalid: host.invalidAccess ?? [], removeForeign });
 }
 
@@ -53,7 +53,7 @@ export function buildAccessWrittenGoal(context: RegionContext): Goal {
     const copies = removed.length > 0;
     const copyNote = copies ? `, and keep a copy: ${accessFile.path}.before-cfha` : '';
     const known = host.access === undefined ? '' : hashText(host.access);
-    const reload = runAsServiceUser(`${layout.bindir}/pg_ctl`, '-D', layout.data, 'reload');
+    const reload = asServiceUserArgv(`${layout.bindir}/pg_ctl`, '-D', layout.data, 'reload');
     return [
       {
         on,

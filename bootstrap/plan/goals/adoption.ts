@@ -1,6 +1,6 @@
 // Goals of `cfha adopt`: a running cluster that an administrator has built becomes a region. With --release the cluster gets its former
-// configuration back. PostgreSQL is not restarted and its clients stay connected: Pacemaker's configuration changes in maintenance mode,
-// through `cfha migrate`.
+// configuration back. PostgreSQL is not restarted and its clients stay connected, because `cfha migrate` changes Pacemaker's configuration
+// in maintenance mode.
 import type { Argv } from '../../../lib/host/processes/exec.ts';
 import { writeAttributeArgv } from '../../../lib/pacemaker/attributes.ts';
 import { emptyConfiguration } from '../../../lib/pacemaker/cib/configuration.ts';
@@ -8,12 +8,12 @@ import { setAgentInFileArgv } from '../../../lib/pacemaker/cib/migration.ts';
 import * as pcs from '../../../lib/pacemaker/pcs.ts';
 import { attributes } from '../../../meta/attributes.ts';
 import type { RegionContext } from '../../context.ts';
-import { includeSettingsArgv } from '../../files/data-directory.ts';
+import { includeCfhaConfArgv } from '../../files/data-directory.ts';
 import { adoptionFiles, adoptionFolder, executablePath } from '../../inventory/paths.ts';
 import { findClusterFacts, getHostFacts, type Facts } from '../../look/facts.ts';
 import {
   findCibDifferences,
-  isAdoptable,
+  isFixableDuringAdoption,
   listEditCommands,
   type CibDifference,
 } from '../cib/configuration-differences.ts';
@@ -21,11 +21,11 @@ import { buildDesiredConfiguration, postgresAgent } from '../cib/desired-configu
 import type { Command, Goal } from '../goal.ts';
 import { buildDatabasesPresentGoal } from './data/databases.ts';
 import { listMissingOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
-import { runAsServiceUser } from './data/standby-data.ts';
+import { asServiceUserArgv } from './data/standby-data.ts';
 
 /**
- * The goal that the roles have SCRAM verifiers before pg_hba.conf requires SCRAM. No password changes: the preflight has checked that the
- * passwords match the region file.
+ * The goal that the roles have SCRAM verifiers before pg_hba.conf requires SCRAM. The passwords stay the same, because the preflight has
+ * checked that they match the region file.
  */
 export function buildRolesAdoptedGoals(context: RegionContext): Goal[] {
   if (context.adoption !== 'adopt') return [];
@@ -59,25 +59,25 @@ export function buildDataAdoptedGoals(context: RegionContext): Goal[] {
         all
           .filter((name) => isUnmarked(facts, name))
           .flatMap((name) => [
-            { on: name, summary: 'include cfha.conf in postgresql.conf', run: includeSettingsArgv(layout.data) },
+            { on: name, summary: 'include cfha.conf in postgresql.conf', run: includeCfhaConfArgv(layout.data) },
             ...serverFiles.map((file) => writeFileCommand(name, file)),
             {
               on: name,
               summary: 'reload PostgreSQL',
-              run: runAsServiceUser(`${layout.bindir}/pg_ctl`, '-D', layout.data, 'reload'),
+              run: asServiceUserArgv(`${layout.bindir}/pg_ctl`, '-D', layout.data, 'reload'),
             },
           ]),
     },
   ];
 }
 
-const findAgent = ({ spec }: RegionContext, facts: Facts): string | undefined =>
+const findCurrentAgent = ({ spec }: RegionContext, facts: Facts): string | undefined =>
   findClusterFacts(facts)?.configuration.resources[spec.cluster.resources.postgresql]?.agent;
 
 /** Returns the CIB differences that `cfha adopt` corrects in the same step in which it replaces the resource agent. */
-function findAdoptedDifferences({ spec, layout }: RegionContext, facts: Facts): CibDifference[] {
+function findDifferencesFixedByAdoption({ spec, layout }: RegionContext, facts: Facts): CibDifference[] {
   const found = findClusterFacts(facts)?.configuration ?? emptyConfiguration;
-  return findCibDifferences(buildDesiredConfiguration(spec, layout), found).filter(isAdoptable);
+  return findCibDifferences(buildDesiredConfiguration(spec, layout), found).filter(isFixableDuringAdoption);
 }
 
 /**
@@ -94,9 +94,9 @@ export function buildAgentAdoptedGoals(context: RegionContext): Goal[] {
       id: 'adopt/agent',
       title: `Pacemaker runs PostgreSQL with the agent ${postgresAgent}`,
       lacks: (facts) => {
-        const agent = findAgent(context, facts);
+        const agent = findCurrentAgent(context, facts);
         if (agent === postgresAgent) return [];
-        const differences = findAdoptedDifferences(context, facts).flatMap(({ descriptions }) => descriptions);
+        const differences = findDifferencesFixedByAdoption(context, facts).flatMap(({ descriptions }) => descriptions);
         return [`the agent of ${postgresql} is ${agent ?? 'unknown'}`, ...differences];
       },
       commands: (facts) => [
@@ -108,7 +108,7 @@ export function buildAgentAdoptedGoals(context: RegionContext): Goal[] {
           setAgentInFileArgv(adoptionFiles.adopted, postgresql, { provider: 'custom', type: 'cfpgsql' }),
         ),
         ...listEditCommands(
-          findAdoptedDifferences(context, facts),
+          findDifferencesFixedByAdoption(context, facts),
           pcs.createCibEditor(adoptionFiles.adopted, dialect),
         ).map((argv) => run(`change the copy: ${argv.slice(3, 6).join(' ')}`, argv)),
         run('push the changes to the cluster in maintenance mode', [
@@ -125,7 +125,8 @@ export function buildAgentAdoptedGoals(context: RegionContext): Goal[] {
   ];
 }
 
-// crm_diff exits with 1 if there is a difference, and also if a patch cannot be applied.
+// Tests whether the changes of `cfha adopt` can be reverted in the present CIB. crm_diff exits with 1 both for a difference and for a patch
+// that cannot be applied.
 const checkReleaseProgram = `cd "$1"
 pcs cluster cib present.xml
 crm_diff --original adopted.xml --new former.xml --no-version >release.patch || [ "$?" = 1 ]
@@ -164,7 +165,7 @@ export function buildAgentReleasedGoal(context: RegionContext): Goal {
       adoptionFolder,
     ]),
   ];
-  const isAdopted = (facts: Facts) => findAgent(context, facts) === postgresAgent;
+  const isAdopted = (facts: Facts) => findCurrentAgent(context, facts) === postgresAgent;
   const isSaved = (facts: Facts) => getHostFacts(facts, layout.first.name).files[adoptionFiles.former] !== undefined;
   return {
     id: 'adopt/released',

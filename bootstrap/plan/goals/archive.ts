@@ -1,5 +1,5 @@
 // Goals for the WAL archive: its settings on every node, one directory that all nodes share, and the timer that prunes it.
-import { findWalArchive, listArchivePrograms, pruneTimer, type WalArchive } from '../../files/wal-archive.ts';
+import { findWalArchive, listArchivePrograms, pruneTimerUnit, type WalArchive } from '../../files/wal-archive.ts';
 import type { RegionContext } from '../../context.ts';
 import { getHostFacts, type Facts, type HostFacts } from '../../look/facts.ts';
 import type { Goal } from '../goal.ts';
@@ -7,16 +7,16 @@ import { executablePath } from '../../inventory/paths.ts';
 import { isFileUpToDate, listMissingOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
 
 /** Returns the goals for the WAL archive that must be reached before PostgreSQL starts with archive_mode. */
-export function buildArchivePreparedGoals(context: RegionContext): Goal[] {
+export function buildArchiveGoalsBeforeInstance(context: RegionContext): Goal[] {
   const archive = findWalArchive(context.spec);
   if (archive === undefined) return [];
-  return [archive.by === 'own' ? buildArchiveProgramsRunnableGoal(context) : buildArchiveFilesInstalledGoal(context)];
+  return [archive.by === 'own' ? buildArchiveProgramsRunnableGoal(context) : buildArchiveConfiguredGoal(context)];
 }
 
 /** Returns the goals for the WAL archive that need a PostgreSQL instance on the first node. */
-export function buildArchiveReadyGoals(context: RegionContext): Goal[] {
+export function buildArchiveGoalsAfterInstance(context: RegionContext): Goal[] {
   const archive = findWalArchive(context.spec);
-  return archive?.by === 'cfha' ? [buildArchiveMarkedGoal(context, archive), buildPruneTimerRunningGoal(context)] : [];
+  return archive?.by === 'cfha' ? [buildArchiveReadyGoal(context, archive), buildPruneTimerRunningGoal(context)] : [];
 }
 
 function buildArchiveProgramsRunnableGoal(context: RegionContext): Goal {
@@ -32,7 +32,7 @@ function buildArchiveProgramsRunnableGoal(context: RegionContext): Goal {
   };
 }
 
-function buildArchiveFilesInstalledGoal(context: RegionContext): Goal {
+function buildArchiveConfiguredGoal(context: RegionContext): Goal {
   const { archiveFiles } = context;
   const all = listNodeNames(context);
   const missing = (host: HostFacts) => archiveFiles.filter((file) => !isFileUpToDate(file, host));
@@ -51,9 +51,11 @@ function buildArchiveFilesInstalledGoal(context: RegionContext): Goal {
   };
 }
 
+/** A WAL archive that `cfha wal` manages, not an administrator's own archive_command. */
 type CfhaArchive = Extract<WalArchive, { by: 'cfha' }>;
 
-function buildArchiveMarkedGoal({ spec, layout: { first } }: RegionContext, { directory }: CfhaArchive): Goal {
+/** The goal that the WAL archive belongs to the region's database system, and that all nodes see the same directory. */
+function buildArchiveReadyGoal({ spec, layout: { first } }: RegionContext, { directory }: CfhaArchive): Goal {
   const marked = (facts: Facts) => getHostFacts(facts, first.name).archive;
   const ofFirst = (facts: Facts): string[] => {
     const { archive, data } = getHostFacts(facts, first.name);
@@ -90,19 +92,21 @@ function buildArchiveMarkedGoal({ spec, layout: { first } }: RegionContext, { di
 
 function buildPruneTimerRunningGoal(context: RegionContext): Goal {
   const all = listNodeNames(context);
-  const runs = ({ units }: HostFacts) => units[pruneTimer]?.active === true && units[pruneTimer].enabled;
+  const runs = ({ units }: HostFacts) => units[pruneTimerUnit]?.active === true && units[pruneTimerUnit].enabled;
   return {
     id: 'archive/timer',
-    title: `${pruneTimer} runs on all nodes and is enabled`,
+    title: `${pruneTimerUnit} runs on all nodes and is enabled`,
     lacks: (facts) =>
-      listMissingOnNodes(all, facts, (host) => (runs(host) ? [] : [`${pruneTimer} does not run or is not enabled`])),
+      listMissingOnNodes(all, facts, (host) =>
+        runs(host) ? [] : [`${pruneTimerUnit} does not run or is not enabled`],
+      ),
     commands: (facts) =>
       all
         .filter((name) => !runs(getHostFacts(facts, name)))
         .map((name) => ({
           on: name,
-          summary: `enable and start ${pruneTimer}`,
-          run: ['systemctl', 'enable', '--now', pruneTimer],
+          summary: `enable and start ${pruneTimerUnit}`,
+          run: ['systemctl', 'enable', '--now', pruneTimerUnit],
         })),
   };
 }

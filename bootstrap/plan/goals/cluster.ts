@@ -7,7 +7,7 @@ import { defaultTokenMs, listCorosyncTimeouts, type CorosyncTimeouts } from '../
 import {
   findClusterFacts,
   getHostFacts,
-  isDefaultCluster,
+  isDebianDefaultCluster,
   type CorosyncFacts,
   type Facts,
   type HostFacts,
@@ -15,13 +15,13 @@ import {
 import type { Command, Goal } from '../goal.ts';
 import { listMissingOnNodes, listNodeNames } from './nodes.ts';
 
-// The later `pcs cluster setup` removes the remaining files of the default cluster that Debian's package installs. `pcs cluster destroy` is
-// not used, because it takes 4 s for each node.
-const removeDefaultScript = 'systemctl stop pacemaker corosync; rm -f /etc/corosync/corosync.conf';
+// Stops the default cluster that Debian's package installs. `pcs cluster setup` removes the remaining files of that cluster later.
+// `pcs cluster destroy` is not used, because it takes 4 s for each node.
+const removeDefaultClusterScript = 'systemctl stop pacemaker corosync; rm -f /etc/corosync/corosync.conf';
 
 export function buildDefaultClusterRemovedGoal(context: RegionContext): Goal {
   const all = listNodeNames(context);
-  const has = (facts: Facts, name: string) => isDefaultCluster(getHostFacts(facts, name).corosync);
+  const has = (facts: Facts, name: string) => isDebianDefaultCluster(getHostFacts(facts, name).corosync);
   return {
     id: 'cluster/default-removed',
     title: 'the default cluster of the distribution’s packages is removed',
@@ -33,14 +33,15 @@ export function buildDefaultClusterRemovedGoal(context: RegionContext): Goal {
         .map((name) => ({
           on: name,
           summary: 'remove cluster "debian"',
-          run: ['sh', '-euc', removeDefaultScript, 'debian'] as const,
+          run: ['sh', '-euc', removeDefaultClusterScript, 'debian'] as const,
         })),
   };
 }
 
 /** Whether a node's corosync.conf has the name and the nodes of the region. */
 export function isRegionCluster({ spec }: Pick<RegionContext, 'spec'>, found: CorosyncFacts | undefined): boolean {
-  // Without addr=, pcs writes a node's name in the place of its address. The preflight tests to which address that name resolves.
+  // A node's name is accepted as its address, because pcs writes the name into corosync.conf if `addr=` is not given. The preflight checks
+  // that the name resolves to the right address.
   const has = (name: string, address: string) =>
     found?.nodes.some(
       (node) => isSameNode(node.name, name) && (isSameAddress(node.address, address) || isSameNode(node.address, name)),
@@ -111,7 +112,7 @@ function listTotemChanges(
   };
 }
 
-export function buildTimeoutsSetGoal(context: RegionContext): Goal {
+export function buildCorosyncTimeoutsGoal(context: RegionContext): Goal {
   const { layout } = context;
   const { token, consensus } = listCorosyncTimeouts(context.spec);
   const changes = ({ corosync }: HostFacts) => listTotemChanges(context, corosync ?? {});

@@ -7,7 +7,7 @@ import { findClusterFacts, type Facts } from '../../look/facts.ts';
 import type { Command, Goal } from '../goal.ts';
 import {
   findCibDifferences,
-  isAdoptable,
+  isFixableDuringAdoption,
   listEditCommands,
   type CibDifference,
 } from '../cib/configuration-differences.ts';
@@ -20,8 +20,8 @@ function findConfigurationDifferences({ spec, layout, adoption }: RegionContext,
   const configuration = findClusterFacts(facts)?.configuration ?? emptyConfiguration;
   const all = findCibDifferences(buildDesiredConfiguration(spec, layout), configuration);
   const agent = configuration.resources[spec.cluster.resources.postgresql]?.agent;
-  // During an adoption, the goal `adopt/agent` corrects the differences that `isAdoptable` accepts.
-  return adoption === 'adopt' && agent !== postgresAgent ? all.filter((one) => !isAdoptable(one)) : all;
+  // During an adoption, the differences that the goal `adopt/agent` corrects are left out here.
+  return adoption === 'adopt' && agent !== postgresAgent ? all.filter((one) => !isFixableDuringAdoption(one)) : all;
 }
 
 const selectWithoutRestart = (all: readonly CibDifference[]) => all.filter(({ restarts }) => restarts === undefined);
@@ -37,7 +37,7 @@ export function buildResourcesConfiguredGoal(context: RegionContext): Goal {
         ? ['Pacemaker does not answer']
         : listDescriptions(selectWithoutRestart(findConfigurationDifferences(context, facts))),
     commands: (facts) =>
-      listPushCopyCommands(context, selectWithoutRestart(findConfigurationDifferences(context, facts))),
+      listCibUpdateCommands(context, selectWithoutRestart(findConfigurationDifferences(context, facts))),
   };
 }
 
@@ -53,15 +53,15 @@ export function buildResourceParametersSetGoal(context: RegionContext): Goal {
       'Pacemaker restarts the changed resources: clients are disconnected for up to a minute, and the primary may move',
     ],
     lacks: (facts) => listDescriptions(open(facts)),
-    commands: (facts) => listPushCopyCommands(context, open(facts)),
+    commands: (facts) => listCibUpdateCommands(context, open(facts)),
   };
 }
 
 type CibCopies = { readonly original: string; readonly changed: string };
-const applyCibCopies: CibCopies = { original: '/run/cfha-original.xml', changed: '/run/cfha-changed.xml' };
-const planCibCopies: CibCopies = { original: '/run/cfha-plan-original.xml', changed: '/run/cfha-plan-changed.xml' };
+const cibCopiesForApply: CibCopies = { original: '/run/cfha-original.xml', changed: '/run/cfha-changed.xml' };
+const cibCopiesForPlan: CibCopies = { original: '/run/cfha-plan-original.xml', changed: '/run/cfha-plan-changed.xml' };
 
-function listEditCopyCommands(
+function listCibCopyEditCommands(
   { layout, dialect }: RegionContext,
   { original, changed }: CibCopies,
   all: readonly CibDifference[],
@@ -76,11 +76,11 @@ function listEditCopyCommands(
   ];
 }
 
-function listPushCopyCommands(context: RegionContext, all: readonly CibDifference[]): Command[] {
-  const { original, changed } = applyCibCopies;
+function listCibUpdateCommands(context: RegionContext, all: readonly CibDifference[]): Command[] {
+  const { original, changed } = cibCopiesForApply;
   const run = (summary: string, argv: Argv): Command => ({ on: context.layout.first.name, summary, run: argv });
   return [
-    ...listEditCopyCommands(context, applyCibCopies, all),
+    ...listCibCopyEditCommands(context, cibCopiesForApply, all),
     run('push the changes to the cluster', pcs.pushCibArgv(changed, original)),
     run('remove both CIB files', ['rm', '-f', original, changed]),
   ];
@@ -88,11 +88,11 @@ function listPushCopyCommands(context: RegionContext, all: readonly CibDifferenc
 
 /** Returns the commands that print how the CIB would change. The cluster keeps its configuration. */
 export function listShowDifferenceCommands(context: RegionContext, facts: Facts): Command[] {
-  const { original, changed } = planCibCopies;
-  // crm_diff exits with 1 if there is a difference.
+  const { original, changed } = cibCopiesForPlan;
+  // The exit code of crm_diff is ignored, because crm_diff exits with 1 if there is a difference.
   const compare = ['sh', '-c', 'crm_diff -o "$1" -n "$2"; rm -f "$1" "$2"', 'compare', original, changed] as const;
   return [
-    ...listEditCopyCommands(context, planCibCopies, findConfigurationDifferences(context, facts)),
+    ...listCibCopyEditCommands(context, cibCopiesForPlan, findConfigurationDifferences(context, facts)),
     { on: context.layout.first.name, summary: 'print the difference between both CIB files', run: compare },
   ];
 }

@@ -1,6 +1,6 @@
 // The goal that each node has exactly the background jobs (watcher, backup, maintenance, scan) and the pooler list of the region file.
 import { writeAttributeArgv } from '../../../lib/pacemaker/attributes.ts';
-import { backupStartAttribute } from '../../../meta/job-results.ts';
+import { backupTimerInstallAttribute } from '../../../meta/job-results.ts';
 import type { RegionContext } from '../../context.ts';
 import { isJobWanted, jobFilePaths, jobs, unitFilePath } from '../../files/jobs.ts';
 import { getHostFacts, type HostFacts } from '../../look/facts.ts';
@@ -12,8 +12,8 @@ export function buildJobsInstalledGoal(context: RegionContext): Goal {
   return {
     id: 'nodes/jobs',
     title: 'watcher, backup, maintenance, scan and poolers match the region file on all nodes',
-    lacks: (facts) => listMissingOnNodes(all, facts, (host) => listDifferences(context, host)),
-    commands: (facts) => all.flatMap((on) => listCommands(context, getHostFacts(facts, on), on)),
+    lacks: (facts) => listMissingOnNodes(all, facts, (host) => listJobDifferences(context, host)),
+    commands: (facts) => all.flatMap((on) => listJobUpdateCommands(context, getHostFacts(facts, on), on)),
   };
 }
 
@@ -24,7 +24,7 @@ const listOutdatedFiles = ({ jobFiles }: RegionContext, host: HostFacts) =>
 const listSurplusFiles = ({ jobFiles }: RegionContext, { files }: HostFacts) =>
   jobFilePaths.filter((path) => files[path] !== undefined && !jobFiles.some((file) => file.path === path));
 
-function listDifferences(context: RegionContext, host: HostFacts): readonly string[] {
+function listJobDifferences(context: RegionContext, host: HostFacts): readonly string[] {
   return [
     ...listOutdatedFiles(context, host).map(({ path }) => `${path} is missing or differs`),
     ...listSurplusFiles(context, host).map((path) => `${path} exists, but the region file no longer needs it`),
@@ -34,21 +34,21 @@ function listDifferences(context: RegionContext, host: HostFacts): readonly stri
   ];
 }
 
-const recordStartArgv = (node: string): Command['run'] => [
+const recordBackupsEnabledArgv = (node: string): Command['run'] => [
   'sh',
   '-c',
   'crm_attribute --node="$1" --name="$2" --lifetime=forever --update="$(date +%s)"',
   'record-start',
   node,
-  backupStartAttribute,
+  backupTimerInstallAttribute,
 ];
 
 /**
  * Returns the commands that update the jobs of a node. The units are stopped first and started last, so after an interruption the next run
  * finds stopped units and continues. A running backup or scan is not stopped.
  */
-function listCommands(context: RegionContext, host: HostFacts, on: string): readonly Command[] {
-  if (listDifferences(context, host).length === 0) return [];
+function listJobUpdateCommands(context: RegionContext, host: HostFacts, on: string): readonly Command[] {
+  if (listJobDifferences(context, host).length === 0) return [];
   const present = jobs.filter(({ unit }) => host.files[unitFilePath(unit)] !== undefined);
   const results = present.flatMap((job) => (isJobWanted(context.spec, job) ? [] : job.attributes));
   const beginsBackups = context.spec.backup !== undefined && !present.some(({ key }) => key === 'backup');
@@ -61,7 +61,7 @@ function listCommands(context: RegionContext, host: HostFacts, on: string): read
         writeAttributeArgv({ node: on, name, lifetime: 'forever', value: undefined }),
       ),
     ),
-    ...(beginsBackups ? [describe('record when backups were enabled', recordStartArgv(on))] : []),
+    ...(beginsBackups ? [describe('record when backups were enabled', recordBackupsEnabledArgv(on))] : []),
     ...listSurplusFiles(context, host).map((path) => describe(`remove ${path}`, ['rm', '--', path])),
     ...listOutdatedFiles(context, host).map((file) => writeFileCommand(on, file)),
     ...listWantedUnits(context).map((unit) =>

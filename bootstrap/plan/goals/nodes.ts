@@ -3,7 +3,7 @@ import { findAddressFamily } from '../../../lib/host/network/address.ts';
 import { writeFileArgv } from '../../../lib/host/files/transfer.ts';
 import type { RegionContext, WantedFile } from '../../context.ts';
 import { getHostFacts, type Facts, type HostFacts } from '../../look/facts.ts';
-import { listNamedHosts } from '../../region-file/schema.ts';
+import { listHostsToResolve } from '../../region-file/schema.ts';
 import type { Command, Goal } from '../goal.ts';
 import { executablePath } from '../../inventory/paths.ts';
 
@@ -60,7 +60,7 @@ export function buildExecutableInstalledGoal(context: RegionContext): Goal {
 }
 
 export function buildNamesResolvedGoal(context: RegionContext): Goal {
-  const hosts = listNamedHosts(context.spec);
+  const hosts = listHostsToResolve(context.spec);
   // A name counts as resolved only if it has an address of the expected IP family.
   const isKnown = (found: readonly string[] = [], address = '') =>
     found.some((one) => findAddressFamily(one) === findAddressFamily(address));
@@ -132,7 +132,7 @@ export function buildCertificatesInstalledGoals(context: RegionContext): Goal[] 
   ];
 }
 
-export function buildDistributionServiceDisabledGoal(context: RegionContext): Goal {
+export function buildPostgresUnitDisabledGoal(context: RegionContext): Goal {
   const { unit } = context.layout;
   const all = listNodeNames(context);
   const lacks: Goal['lacks'] = (facts) =>

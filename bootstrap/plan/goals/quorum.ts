@@ -3,7 +3,7 @@
 import { isSameAddress } from '../../../lib/host/network/address.ts';
 import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
 import * as pcs from '../../../lib/pacemaker/pcs.ts';
-import { listSecondRing } from '../../inventory/virtual-ips.ts';
+import { listSecondRingAddresses } from '../../inventory/virtual-ips.ts';
 import type { RegionContext } from '../../context.ts';
 import { getHostFacts, type Facts } from '../../look/facts.ts';
 import type { Goal } from '../goal.ts';
@@ -11,7 +11,7 @@ import { listMissingOnNodes, listNodeNames } from './nodes.ts';
 
 /** The goal that Corosync has the second ring of the region file. A new cluster has both rings from the start. */
 export function buildSecondRingPresentGoals(context: RegionContext): Goal[] {
-  const ring = listSecondRing(context.spec);
+  const ring = listSecondRingAddresses(context.spec);
   if (ring.length === 0) return [];
   const has = (facts: Facts, name: string, of: { name: string; address: string }) =>
     getHostFacts(facts, name).corosync?.nodes.some(

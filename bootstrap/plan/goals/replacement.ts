@@ -6,7 +6,7 @@ import type { RegionContext } from '../../context.ts';
 import { getHostFacts } from '../../look/facts.ts';
 import type { Command, Goal } from '../goal.ts';
 import { isRegionCluster, setHaclusterPasswordCommand } from './cluster.ts';
-import { listCopyDataCommands, prepareDirectoryCommand } from './data/standby-data.ts';
+import { listBaseBackupCommands, prepareDirectoryCommand } from './data/standby-data.ts';
 import { quorumDeviceUnit } from './quorum.ts';
 import { findPrimary } from './region.ts';
 
@@ -20,14 +20,14 @@ export function buildReplacementClonedGoal(context: RegionContext, name: string)
       const primary = context.spec.nodes.find((node) => node.name === findPrimary(context, facts));
       return primary === undefined
         ? []
-        : [prepareDirectoryCommand(context, name), ...listCopyDataCommands(context, name, primary.address)];
+        : [prepareDirectoryCommand(context, name), ...listBaseBackupCommands(context, name, primary.address)];
     },
   };
 }
 
 type ClusterFile = readonly [path: string, owner: string, mode: string];
 
-const keyFiles: readonly ClusterFile[] = [
+const authkeyFiles: readonly ClusterFile[] = [
   ['/etc/corosync/authkey', 'root:root', '0400'],
   ['/etc/pacemaker/authkey', 'hacluster:haclient', '0400'],
 ];
@@ -76,7 +76,7 @@ export function buildReplacementJoinedGoal(context: RegionContext, name: string)
     commands: (facts) => [
       { on: name, summary: 'remove an earlier CIB', run: ['env', '-C', '/', 'sh', '-euc', removeCibScript] },
       setHaclusterPasswordCommand(context, name),
-      // The pcs token of the lost machine is invalid for the new machine. The command also sends the tokens of all hosts to the new
+      // The pcs token of the lost machine is invalid for the new machine. `pcs host auth` also sends the tokens of all hosts to the new
       // machine.
       {
         on: layout.first.name,
@@ -84,7 +84,7 @@ export function buildReplacementJoinedGoal(context: RegionContext, name: string)
         run: pcs.hostAuthArgv(spec.nodes.filter((node) => node.name === name)),
         input: `${context.hacluster}\n`,
       },
-      ...keyFiles.map(copyFile),
+      ...authkeyFiles.map(copyFile),
       ...(getHostFacts(facts, layout.first.name).corosync?.device === undefined ? [] : quorumDeviceCommands),
       copyFile(corosyncConf),
     ],

@@ -6,10 +6,10 @@ import { getHostFacts, type Facts, type HostFacts, type PendingSetting, type Ser
 import type { Command, Goal } from '../goal.ts';
 import { formatRegionMarkerLine } from '../../files/server-settings.ts';
 import { isFileUpToDate, listMissingOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
-import { runAsServiceUser, isManagedByPacemaker } from './data/standby-data.ts';
-import { limitNames, parseIntegerSetting } from '../../../lib/postgres/settings/standby-limits.ts';
-import { disableSettingsArgv } from '../../files/data-directory.ts';
-import { listRemovedSettings } from '../foreign-settings.ts';
+import { asServiceUserArgv, isManagedByPacemaker } from './data/standby-data.ts';
+import { standbyLimitNames, parseIntegerSetting } from '../../../lib/postgres/settings/standby-limits.ts';
+import { commentOutSettingsArgv } from '../../files/data-directory.ts';
+import { listSettingsToRemove } from '../foreign-settings.ts';
 
 function describeRefusedLines({ data }: NodeLayout, { settingLines = [] }: HostFacts): readonly string[] {
   return settingLines
@@ -30,7 +30,7 @@ export function buildSettingsWrittenGoal(context: RegionContext): Goal {
       listMissingOnNodes(all, facts, (host) => [
         ...missing(host).map((file) => `${file.path} differs`),
         ...describeRefusedLines(layout, host),
-        ...listRemovedSettings(context, host).map(
+        ...listSettingsToRemove(context, host).map(
           ({ file, line, name }) => `${file} line ${String(line)} sets ${name}, and will be removed`,
         ),
         ...host.unloadedFiles.map((path) => `${path} was changed, and PostgreSQL has not loaded it`),
@@ -42,12 +42,12 @@ export function buildSettingsWrittenGoal(context: RegionContext): Goal {
         const { server, unloadedFiles } = host;
         const files = [
           ...missing(host).map((file) => writeFileCommand(name, file)),
-          ...listRemovalCommands(context, name, host),
+          ...listSettingRemovalCommands(context, name, host),
         ];
         const reload = {
           on: name,
           summary: 'reload PostgreSQL',
-          run: runAsServiceUser(`${layout.bindir}/pg_ctl`, '-D', layout.data, 'reload'),
+          run: asServiceUserArgv(`${layout.bindir}/pg_ctl`, '-D', layout.data, 'reload'),
         };
         const needsReload = files.length > 0 || unloadedFiles.length > 0;
         return needsReload && server.state !== 'stopped' ? [...files, reload] : files;
@@ -55,12 +55,12 @@ export function buildSettingsWrittenGoal(context: RegionContext): Goal {
   };
 }
 
-function listRemovalCommands(context: RegionContext, on: string, host: HostFacts): Command[] {
-  const removed = listRemovedSettings(context, host);
+function listSettingRemovalCommands(context: RegionContext, on: string, host: HostFacts): Command[] {
+  const removed = listSettingsToRemove(context, host);
   return [...new Set(removed.map(({ file }) => file))].map((file) => {
     const lines = removed.filter((one) => one.file === file);
     const summary = `remove ${lines.map(({ name }) => name).join(', ')} from ${file}, and keep a copy: ${file}.before-cfha`;
-    return { on, summary, run: disableSettingsArgv(context.layout.data, file, lines) };
+    return { on, summary, run: commentOutSettingsArgv(context.layout.data, file, lines) };
   });
 }
 
@@ -83,11 +83,11 @@ export function buildLogRotatedGoals(context: RegionContext): Goal[] {
 }
 
 /**
- * The goal that no setting waits for a restart. `cfha restart` restarts a server in place, and returns when the standbys stream. Standbys
- * restart first, because their limit settings (such as max_connections) must not be lower than the primary's. For the same reason the
- * primary restarts first if a limit is lowered.
+ * The goal that no setting waits for a restart. `cfha restart` restarts a server in place, and returns when the standbys are streaming
+ * again. Standbys restart first, because their limit settings (such as max_connections) must not be lower than the primary's. For the same
+ * reason the primary restarts first if a limit is lowered.
  */
-export function buildSettingsInForceGoal(context: RegionContext): Goal {
+export function buildNoPendingRestartGoal(context: RegionContext): Goal {
   const findOpen = (facts: Facts) =>
     listNodeNames(context).flatMap((name) => {
       const { pendingRestart: settings, server } = getHostFacts(facts, name);
@@ -98,7 +98,7 @@ export function buildSettingsInForceGoal(context: RegionContext): Goal {
     title: 'no setting waits for a restart',
     restarts: (facts) => findOpen(facts).map(({ name }) => `PostgreSQL on ${name}`),
     lacks: (facts) => findOpen(facts).map(({ name, settings }) => `${name}: ${describePendingSettings(settings)}`),
-    effects: (facts) => findOpen(facts).flatMap((one) => describeRestart(context, one)),
+    effects: (facts) => findOpen(facts).flatMap((one) => describeRestartEffects(context, one)),
     commands: (facts) => {
       const open = findOpen(facts);
       const standbys = open.filter(({ server }) => server.state !== 'primary');
@@ -112,7 +112,7 @@ export function buildSettingsInForceGoal(context: RegionContext): Goal {
   };
 }
 
-type PendingServer = {
+type ServerAwaitingRestart = {
   readonly name: string;
   readonly settings: readonly PendingSetting[];
   readonly server: ServerFacts;
@@ -122,17 +122,17 @@ type PendingServer = {
  * Whether bootstrap performs a switchover instead of restarting this primary. A switchover restarts the former primary as a standby. A
  * switchover cannot lower a limit such as max_connections, because the new primary has started with the higher value.
  */
-function usesSwitchover({ switchover }: RegionContext, { server, settings }: PendingServer): boolean {
+function usesSwitchover({ switchover }: RegionContext, { server, settings }: ServerAwaitingRestart): boolean {
   return switchover === true && server.state === 'primary' && !settings.some(lowersLimit);
 }
 
-function buildRestartCommand(context: RegionContext, one: PendingServer): Command {
+function buildRestartCommand(context: RegionContext, one: ServerAwaitingRestart): Command {
   return usesSwitchover(context, one)
     ? { on: one.name, summary: 'switch over', run: [executablePath, 'switchover', '--yes'] }
     : { on: one.name, summary: 'restart PostgreSQL', run: [executablePath, 'restart', one.name, '--yes'] };
 }
 
-function describeRestart(context: RegionContext, one: PendingServer): string[] {
+function describeRestartEffects(context: RegionContext, one: ServerAwaitingRestart): string[] {
   if (one.server.state !== 'primary')
     return context.spec.postgres.replication.mode === 'sync'
       ? [`${one.name} restarts: commits may wait a few seconds for this standby`]
@@ -145,7 +145,7 @@ function describeRestart(context: RegionContext, one: PendingServer): string[] {
 }
 
 function lowersLimit({ name, now, next }: PendingSetting): boolean {
-  return limitNames.some((limit) => limit === name) && (parseIntegerSetting(next) ?? Infinity) < Number(now);
+  return standbyLimitNames.some((limit) => limit === name) && (parseIntegerSetting(next) ?? Infinity) < Number(now);
 }
 
 function describePendingSettings(settings: readonly PendingSetting[]): string {

@@ -84,7 +84,7 @@ function listMountCommands(name: string, mount: Mount | undefined): Command[] {
 }
 
 /** The goal that PostgreSQL's directories have the SELinux type that lets PostgreSQL use them. */
-export function buildDataLabelledGoal(context: RegionContext): Goal {
+export function buildSelinuxLabelsGoal(context: RegionContext): Goal {
   const all = listNodeNames(context);
   const lacks = (host: HostFacts): (readonly [folder: string, what: string])[] =>
     Object.entries(host.labels ?? {}).flatMap(([folder, found]): [string, string][] => {

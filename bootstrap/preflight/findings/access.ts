@@ -2,11 +2,11 @@
 import { formatRule } from '../../access/access-file.ts';
 import type { RegionContext } from '../../context.ts';
 import type { Facts } from '../../look/facts.ts';
-import { listClientNames, type RegionSpec } from '../../region-file/schema.ts';
+import { listClientHostNames, type RegionSpec } from '../../region-file/schema.ts';
 import type { Message } from '../../messages/messages.ts';
 import type { LocateKey } from './settings/settings.ts';
 import { hasRegionData, mergeHostAccess } from '../../plan/goals/access.ts';
-import { listRolesInClearText } from '../../access/conflicts.ts';
+import { listRolesAdmittedWithoutTls } from '../../access/conflicts.ts';
 import { listRegionRules } from '../../access/region-rules.ts';
 
 const weakMethodConsequences: Readonly<Record<string, string | undefined>> = {
@@ -29,7 +29,7 @@ export function listWeakAccessFindings({ postgres }: RegionSpec, locateKey: Loca
  * Returns a warning for each host name in `postgres.access` that the nodes resolve to different addresses, or that a node does not resolve.
  */
 export function listClientNameFindings(spec: RegionSpec, { hosts }: Facts, locateKey: LocateKey): Message[] {
-  const clients = listClientNames(spec);
+  const clients = listClientHostNames(spec);
   return spec.postgres.access.flatMap(({ address: name = '' }, i) => {
     if (!clients.includes(name)) return [];
     const found = Object.entries(hosts).map(([host, { names }]) => ({
@@ -44,7 +44,7 @@ export function listClientNameFindings(spec: RegionSpec, { hosts }: Facts, locat
 }
 
 /** Returns one note for each pg_hba.conf line that an administrator has added, with the nodes that have it and those that lack it. */
-export function listAccessFindings(context: RegionContext, { hosts }: Facts): Message[] {
+export function listManualAccessNotes(context: RegionContext, { hosts }: Facts): Message[] {
   const ours = Object.entries(hosts).filter(([, host]) => hasRegionData(context, host));
   const lines = ours.flatMap(([name, host]) =>
     mergeHostAccess(context, host).foreign.map((record) => ({ name, line: record.line, rule: formatRule(record) })),
@@ -72,7 +72,7 @@ export function listClearTextFindings(context: RegionContext, { hosts }: Facts):
     .filter(([, found]) => hasRegionData(context, found))
     .flatMap(([host, found]) =>
       mergeHostAccess(context, found).foreign.flatMap((record): Message[] => {
-        const roles = [...new Set(listRolesInClearText(record, rules))].join(', ');
+        const roles = [...new Set(listRolesAdmittedWithoutTls(record, rules))].join(', ');
         return roles === ''
           ? []
           : [{ code: 'ACCESS_CLEAR_TEXT', host, line: record.line, rule: formatRule(record), roles }];

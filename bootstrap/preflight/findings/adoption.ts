@@ -27,20 +27,18 @@ export function listAdoptionFindings(context: RegionContext, facts: Facts, inUse
   const found = resources[resource];
   if (!inUse || found === undefined) return [{ code: 'ADOPT_NO_CLUSTER', resource }];
   const isAdopted = found.agent === postgresAgent;
-  if (isSameValue('true', properties['maintenance-mode'])) return [buildMaintenanceFinding(resource, isAdopted)];
+  if (isSameValue('true', properties['maintenance-mode'])) return [buildMaintenanceModeFinding(resource, isAdopted)];
   if (adoption === 'release') return listSavedConfigurationFindings(context, facts, isAdopted);
   return listAdoptionReadinessFindings(context, facts, found);
 }
 
 function listAdoptionReadinessFindings(context: RegionContext, facts: Facts, found: ConfiguredResource): Message[] {
   return [
-    ...listConfigFindings(context, found),
+    ...listConfigPathFindings(context, found),
     ...listPasswordFindings(context, facts),
     ...listEncryptionFindings(context, found),
     ...listAccessChangeFindings(context, facts),
-    ...(found.agent === postgresAgent
-      ? []
-      : [...listHealthFindings(context, facts), ...listWaitingCommitFindings(context)]),
+    ...(found.agent === postgresAgent ? [] : [...listHealthFindings(context, facts), ...listSyncModeFindings(context)]),
   ];
 }
 
@@ -48,7 +46,7 @@ function listAdoptionReadinessFindings(context: RegionContext, facts: Facts, fou
  * Returns ADOPT_MAINTENANCE with a `cfha migrate` command that keeps the present agent. That command completes the Pacemaker probes that an
  * interrupted `cfha adopt` has left unfinished, or prints how to end maintenance mode.
  */
-function buildMaintenanceFinding(resource: string, isAdopted: boolean): Message {
+function buildMaintenanceModeFinding(resource: string, isAdopted: boolean): Message {
   return { code: 'ADOPT_MAINTENANCE', command: `cfha migrate ${resource}${isAdopted ? '' : ' --back'} --yes` };
 }
 
@@ -58,7 +56,7 @@ function listEncryptionFindings({ spec }: RegionContext, { attributes }: Configu
   return sslmode === undefined || usesTls(spec) ? [] : [{ code: 'ADOPT_TLS', sslmode }];
 }
 
-/** Returns a warning for each line of pg_hba.conf that the adoption would remove, or that a less strict region rule would override. */
+/** Returns a warning for each line of pg_hba.conf that the adoption would remove or override with a less strict rule. */
 function listAccessChangeFindings(context: RegionContext, { hosts }: Facts): Message[] {
   return Object.entries(hosts).flatMap(([host, found]) => {
     const present = parseAccessFile(found.access ?? '');
@@ -79,12 +77,13 @@ function listAccessChangeFindings(context: RegionContext, { hosts }: Facts): Mes
   });
 }
 
-function listWaitingCommitFindings({ spec }: RegionContext): Message[] {
+/** Returns ADOPT_SYNC if commits will wait for a lost synchronous standby after the adoption. With the pgsql agent they did not wait. */
+function listSyncModeFindings({ spec }: RegionContext): Message[] {
   const waits = spec.postgres.replication.mode === 'sync' && listAgentParameters(spec)['go_alone'] !== 'unproven';
   return waits ? [{ code: 'ADOPT_SYNC' }] : [];
 }
 
-function listConfigFindings({ layout, spec }: RegionContext, found: ConfiguredResource): Message[] {
+function listConfigPathFindings({ layout, spec }: RegionContext, found: ConfiguredResource): Message[] {
   const wanted = `${layout.data}/postgresql.conf`;
   const config = found.attributes['config'] ?? wanted;
   if (config === wanted) return [];

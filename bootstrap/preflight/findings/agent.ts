@@ -7,18 +7,18 @@ import { findClusterFacts, type Facts } from '../../look/facts.ts';
 import type { Message } from '../../messages/messages.ts';
 import { findPresentOperation } from '../../plan/cib/configuration-differences.ts';
 import { buildDesiredConfiguration } from '../../plan/cib/desired-configuration.ts';
-import { timedOperations, type TimedOperation } from '../../region-file/schema/agent.ts';
+import { operationsWithTimeoutKey, type TimedOperation } from '../../region-file/schema/agent.ts';
 import type { RegionSpec } from '../../region-file/schema.ts';
 
 /**
- * Returns findings for the former key name `postgres.parameters` and for timeouts that are too short. These findings follow from the region
- * file alone.
+ * Returns findings for the former key name `postgres.parameters` and for timeouts that are too short. These checks read only the region
+ * file.
  */
-export function listAgentKeyFindings({ agent, postgres }: RegionSpec): Message[] {
+export function listAgentSettingFindings({ agent, postgres }: RegionSpec): Message[] {
   const renamed = { code: 'KEY_RENAMED', former: 'postgres.parameters', present: 'agent.parameters' } as const;
   return [
     ...(postgres.parameters === undefined ? [] : [renamed]),
-    ...timedOperations.flatMap((operation) => listShortTimeoutFindings(operation, agent.timeouts[operation])),
+    ...operationsWithTimeoutKey.flatMap((operation) => listShortTimeoutFindings(operation, agent.timeouts[operation])),
   ];
 }
 
@@ -37,7 +37,7 @@ export function listTimeoutFindings({ spec, layout }: RegionContext, facts: Fact
   const found = cluster?.configuration.resources[postgresql];
   const wanted = buildDesiredConfiguration(spec, layout).resources.find(({ id }) => id === postgresql);
   if (found === undefined || wanted === undefined) return [];
-  const timeouts = timedOperations.map((operation) => {
+  const timeouts = operationsWithTimeoutKey.map((operation) => {
     const all = wanted.operations.filter(({ name }) => name === operation);
     const present = all.map((one) => parseSecondsOrZero(findPresentOperation(one, found)?.['timeout']));
     return { operation, desired: parseSecondsOrZero(all[0]?.['timeout']), present: Math.max(0, ...present) };

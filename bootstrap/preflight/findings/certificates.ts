@@ -42,7 +42,7 @@ export function listCertificateFindings(
  * Returns CA_ELSEWHERE if a node has a CA certificate, but the CA's folder is missing on the host that runs cfha. A new CA would lock out
  * the clients that trust the existing CA.
  */
-export function listAuthorityFindings(
+export function listMissingCaFindings(
   { spec, layout }: RegionContext,
   certificates: Certificates,
   { hosts }: Facts,

@@ -2,30 +2,31 @@
 import { isSameAddress } from '../../../lib/host/network/address.ts';
 import type { ConfiguredResource } from '../../../lib/pacemaker/cib/configuration.ts';
 import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
-import { listSecondRing } from '../../inventory/virtual-ips.ts';
+import { listSecondRingAddresses } from '../../inventory/virtual-ips.ts';
 import type { RegionContext } from '../../context.ts';
 import {
   findClusterFacts,
-  isDefaultCluster,
+  isDebianDefaultCluster,
   type CorosyncFacts,
   type Facts,
   type HostFacts,
 } from '../../look/facts.ts';
 import { isRegionCluster } from '../../plan/goals/cluster.ts';
-import { findForeignResources } from '../../plan/cib/configuration-differences.ts';
+import { findResourcesWithOtherAgent } from '../../plan/cib/configuration-differences.ts';
 import { buildDesiredConfiguration, hasPostgresResource } from '../../plan/cib/desired-configuration.ts';
 import type { Message } from '../../messages/messages.ts';
 
-type ClusterInput = { readonly found: HostFacts; readonly inUse: boolean };
+type ClusterFindingsInput = { readonly found: HostFacts; readonly inUse: boolean };
 
 export function listClusterFindings(
   context: RegionContext,
   host: string,
-  { found: { corosync }, inUse }: ClusterInput,
+  { found: { corosync }, inUse }: ClusterFindingsInput,
 ): Message[] {
   if (corosync !== undefined && isRegionCluster(context, corosync))
     return [...listRingFindings(context, host, corosync), ...listQuorumFindings(context, host, corosync)];
-  if (corosync === undefined || isDefaultCluster(corosync)) return inUse ? [{ code: 'CLUSTER_INCOMPLETE', host }] : [];
+  if (corosync === undefined || isDebianDefaultCluster(corosync))
+    return inUse ? [{ code: 'CLUSTER_INCOMPLETE', host }] : [];
   const nodes = corosync.nodes.map((node) => `${node.name} ${node.address}`).join(', ');
   return [{ code: 'FOREIGN_CLUSTER', host, cluster: `"${corosync.name}" (${nodes})` }];
 }
@@ -68,7 +69,7 @@ export function listResourceIdFindings({ spec, layout }: RegionContext, facts: F
  * cluster is stopped.
  */
 function listRingFindings({ spec }: RegionContext, host: string, corosync: CorosyncFacts): Message[] {
-  const wanted = listSecondRing(spec);
+  const wanted = listSecondRingAddresses(spec);
   const found = corosync.nodes.flatMap(({ name, second }) => (second === undefined ? [] : [{ name, second }]));
   const same = found.every(({ name, second }) =>
     wanted.some((one) => isSameNode(one.name, name) && isSameAddress(one.address, second)),
@@ -94,9 +95,10 @@ function listQuorumFindings({ spec }: RegionContext, host: string, corosync: Cor
   ];
 }
 
-export function listConfigurationFindings({ spec, layout, adoption }: RegionContext, facts: Facts): Message[] {
+export function listWrongAgentFindings({ spec, layout, adoption }: RegionContext, facts: Facts): Message[] {
   const found = findClusterFacts(facts)?.configuration;
-  const foreign = found === undefined ? [] : findForeignResources(buildDesiredConfiguration(spec, layout), found);
+  const foreign =
+    found === undefined ? [] : findResourcesWithOtherAgent(buildDesiredConfiguration(spec, layout), found);
   const isReplaced = ({ resource }: { resource: string }) =>
     adoption !== undefined && resource === spec.cluster.resources.postgresql;
   return foreign.filter((one) => !isReplaced(one)).map((one) => ({ code: 'AGENT_DIFFERS', ...one }));

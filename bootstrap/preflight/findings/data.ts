@@ -6,7 +6,7 @@ import type { DiskSpace } from '../../look/probe.ts';
 import type { Message } from '../../messages/messages.ts';
 import { parseSize, formatSize, type RegionSpec } from '../../region-file/schema.ts';
 
-type RegionData = Extract<DataFacts, { state: 'ours' }>;
+type RegionDataFacts = Extract<DataFacts, { state: 'ours' }>;
 
 /** Returns findings about an unsuitable data directory: files that cfha did not create, data of another region, missing data. */
 export function listDataFindings(
@@ -24,7 +24,7 @@ export function listDataFindings(
       return [{ code: 'DATA_IS_MOUNT', ...path }];
     case 'absent':
     case 'empty':
-      return canCreateData(layout, host, { inUse, others }) ? [] : [{ code: 'HOST_DATA_MISSING', ...path }];
+      return canCreateDataDirectory(layout, host, { inUse, others }) ? [] : [{ code: 'HOST_DATA_MISSING', ...path }];
     case 'ours': {
       const found = describeOtherInstance(
         context,
@@ -36,25 +36,25 @@ export function listDataFindings(
   }
 }
 
-type ForeignData = Extract<DataFacts, { state: 'foreign' }>;
+type ForeignDataFacts = Extract<DataFacts, { state: 'foreign' }>;
 
-const isRunning = ({ version }: NodeLayout, found: ForeignData): boolean =>
+const isRunningWantedVersion = ({ version }: NodeLayout, found: ForeignDataFacts): boolean =>
   found.version === version && found.was === 'running';
 
 /**
  * Returns the finding about a data directory that cfha did not create. Only `postgres.source.in_place` and `cfha adopt` take over such
  * data.
  */
-function listForeignDataFindings(context: RegionContext, host: string, found: ForeignData): Message[] {
+function listForeignDataFindings(context: RegionContext, host: string, found: ForeignDataFacts): Message[] {
   const { spec, layout, adoption } = context;
-  if (adoption !== undefined && isRunning(layout, found)) return [];
+  if (adoption !== undefined && isRunningWantedVersion(layout, found)) return [];
   if (spec.postgres.source?.in_place !== true || host !== layout.first.name)
     return [{ code: 'HOST_FOREIGN_DATA', host, data: layout.data }];
-  return listSourceDataFindings(context, host, found);
+  return listInPlaceSourceFindings(context, host, found);
 }
 
 /** Returns why `postgres.source.in_place` cannot take over a data directory. */
-function listSourceDataFindings({ layout }: RegionContext, host: string, found: ForeignData): Message[] {
+function listInPlaceSourceFindings({ layout }: RegionContext, host: string, found: ForeignDataFacts): Message[] {
   const unusable = (because: string): Message[] => [{ code: 'SOURCE_UNUSABLE', host, what: layout.data, because }];
   if (found.version !== layout.version)
     return unusable(`the version of the data is PostgreSQL ${String(found.version)}`);
@@ -66,10 +66,10 @@ function listDataOfOtherNodes(host: string, facts: Facts): readonly DataFacts[] 
 }
 
 /**
- * Whether bootstrap may create a missing data directory. If a standby has data, the first node must have data too, because the standby was
- * cloned from the first node.
+ * Whether bootstrap is allowed to create a missing data directory. False in a region that is in use. Also false for the first node if a
+ * standby has data, because the standby's data were copied from the first node.
  */
-function canCreateData(
+function canCreateDataDirectory(
   layout: NodeLayout,
   host: string,
   at: { inUse: boolean; others: readonly DataFacts[] },
@@ -80,7 +80,7 @@ function canCreateData(
 /** Returns which other region, version or database system the data belong to; undefined if they belong to this region. */
 function describeOtherInstance(
   { spec, layout }: RegionContext,
-  data: RegionData,
+  data: RegionDataFacts,
   first: DataFacts | undefined,
 ): string | undefined {
   if (data.region !== spec.region) return `region "${data.region}"`;
@@ -92,7 +92,7 @@ function describeOtherInstance(
 }
 
 /** The default for the free disk space that is required for a new PostgreSQL instance and its WAL, in bytes. */
-const minimumDataBytes = 2 * 2 ** 30;
+const defaultRequiredFreeBytes = 2 * 2 ** 30;
 
 /** Returns the findings about the file system that will hold the data directory: space, type, read-only. */
 export function listSpaceFindings(
@@ -100,7 +100,7 @@ export function listSpaceFindings(
   host: string,
   { free, kind, readOnly, at }: DiskSpace,
 ): Message[] {
-  const wanted = postgres.space === undefined ? minimumDataBytes : parseSize(postgres.space);
+  const wanted = postgres.space === undefined ? defaultRequiredFreeBytes : parseSize(postgres.space);
   return [
     ...(readOnly ? [{ code: 'DATA_READ_ONLY', host, at } as const] : []),
     ...(kind === 'tmpfs' || kind === 'ramfs' ? [{ code: 'DATA_IN_MEMORY', host, at } as const] : []),

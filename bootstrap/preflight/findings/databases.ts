@@ -10,7 +10,7 @@ export function listDatabaseFindings({ spec }: RegionContext, host: string, foun
   const missing = found.missingExtensions ?? [];
   return [
     ...(missing.length === 0 ? [] : [{ code: 'EXTENSION_MISSING', host, extensions: missing.join(', ') } as const]),
-    ...findDifferentDatabases(spec, found).map((one) => ({ code: 'DATABASE_DIFFERS', host, ...one }) as const),
+    ...findEncodingOrLocaleMismatches(spec, found).map((one) => ({ code: 'DATABASE_DIFFERS', host, ...one }) as const),
   ];
 }
 
@@ -18,7 +18,7 @@ export function listDatabaseFindings({ spec }: RegionContext, host: string, foun
  * Returns databases whose encoding or locale differs from the region file. The encoding and locale of an existing database cannot be
  * changed.
  */
-function findDifferentDatabases(spec: RegionContext['spec'], { server }: HostFacts) {
+function findEncodingOrLocaleMismatches(spec: RegionContext['spec'], { server }: HostFacts) {
   if (server.state !== 'primary') return [];
   return listDatabases(spec).flatMap(({ name, encoding, locale }) => {
     const is = server.locales[name];

@@ -8,13 +8,13 @@ import type { RegionSpec } from '../../region-file/schema.ts';
 import type { Survey } from '../../inventory/survey.ts';
 
 /** Returns findings about the fence devices in the region file: invalid options, a missing delay, unchecked TLS certificates. */
-export function listDeviceFindings(spec: RegionSpec, surveys: readonly Survey[]): Message[] {
+export function listFenceDeviceFindings(spec: RegionSpec, surveys: readonly Survey[]): Message[] {
   const devices = listFenceDevices(spec);
   const metadata = (agent: string) =>
     surveys.map(({ fenceAgents }) => fenceAgents[agent]).find((one) => one !== undefined);
   return [
     ...devices.flatMap((device) => listOptionFindings(device, metadata(device.agent))),
-    ...(isFenceRace(spec, devices) ? [{ code: 'FENCE_RACE' } as const] : []),
+    ...(risksFenceRace(spec, devices) ? [{ code: 'FENCE_RACE' } as const] : []),
     ...(devices.some(({ options }) => isTrueOption(options['ssl_insecure']))
       ? [{ code: 'FENCING_UNCHECKED_TLS' } as const]
       : []),
@@ -22,7 +22,7 @@ export function listDeviceFindings(spec: RegionSpec, surveys: readonly Survey[])
 }
 
 /** Whether two nodes that lose their connection would fence each other, because no fence device has a delay. */
-function isFenceRace({ nodes, fencing, quorum }: RegionSpec, devices: readonly FenceDevice[]): boolean {
+function risksFenceRace({ nodes, fencing, quorum }: RegionSpec, devices: readonly FenceDevice[]): boolean {
   const waits = devices.some(({ options }) => 'pcmk_delay_max' in options || 'pcmk_delay_base' in options);
   return nodes.length === 2 && quorum === undefined && fencing.delay === 0 && !waits;
 }
@@ -31,11 +31,11 @@ const isTrueOption = (value: string | undefined): boolean =>
   ['1', 'true', 'on', 'yes'].includes((value ?? '').toLowerCase());
 
 /** Options of fence agents that cfha or Pacemaker sets itself, so the region file need not have them. */
-const suppliedOptions = /^(action|plug|port|nodename|(passwd|password)(_script)?)$/;
+const automaticOptionPattern = /^(action|plug|port|nodename|(passwd|password)(_script)?)$/;
 
 /**
- * Compares the options of a fence device with the agent's metadata. Pacemaker would find an invalid option only when it has to fence a
- * node.
+ * Compares the options of a fence device with the agent's metadata. Without this check, an invalid option would show only when Pacemaker
+ * has to fence a node.
  */
 function listOptionFindings(
   { name: device, agent, options }: FenceDevice,
@@ -43,13 +43,14 @@ function listOptionFindings(
 ): Message[] {
   if (metadata === undefined || metadata.options.length === 0) return [];
   const names = metadata.options.map(({ name }) => name);
-  // Fence agents treat - and _ in the name of an option as the same character. Options of Pacemaker start with pcmk_.
+  // Fence agents treat - and _ in the name of an option as the same character. Options that start with pcmk_ belong to Pacemaker, not to
+  // the agent, and are skipped.
   const plain = (option: string) => option.replaceAll('-', '_');
   const own = Object.entries(options).filter(([option]) => !option.startsWith('pcmk_'));
   const has = (option: string) => own.some(([name]) => plain(name) === option);
   const missing = metadata.options.filter(
     ({ name, required, deprecated, obsoletes }) =>
-      required && !deprecated && !suppliedOptions.test(name) && !has(name) && !has(obsoletes ?? ''),
+      required && !deprecated && !automaticOptionPattern.test(name) && !has(name) && !has(obsoletes ?? ''),
   );
   return [
     ...own.flatMap(([option, value]): Message[] => {

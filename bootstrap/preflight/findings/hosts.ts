@@ -13,7 +13,7 @@ import type { Survey } from '../../inventory/survey.ts';
 export type SurveyResult = Survey | { readonly unreachable: string } | { readonly notRoot: string };
 
 /** What `uname -m` prints for each processor architecture of Node.js. */
-const machineTypes: Readonly<Record<string, string>> = { x64: 'x86_64', arm64: 'aarch64' };
+const unameMachineByArch: Readonly<Record<string, string>> = { x64: 'x86_64', arm64: 'aarch64' };
 
 /** Returns the findings about one host. `arch`: the processor architecture for which this cfha is built, such as `x64`. */
 export function listHostFindings(
@@ -27,12 +27,12 @@ export function listHostFindings(
   return [
     ...(survey.root ? [] : [{ code: 'NOT_ROOT', host, because: 'id -u is not 0' } as const]),
     ...listHostNameFindings(host, survey.name, spec),
-    ...(survey.machine === machineTypes[arch]
+    ...(survey.machine === unameMachineByArch[arch]
       ? []
       : [{ code: 'MACHINE_DIFFERS', host, machine: survey.machine } as const]),
     ...(missing.length === 0 ? [] : [buildMissingProgramsFinding(host, missing)]),
     ...listSystemFindings(host, survey),
-    ...listServerFindings(host, survey, spec),
+    ...listPostgresPrerequisiteFindings(host, survey, spec),
   ];
 }
 
@@ -62,14 +62,14 @@ function buildMissingProgramsFinding(host: string, missing: readonly MissingSoft
   };
 }
 
-/** The oldest releases whose commands and CIB schema cfha supports. */
-const oldestVersions: Readonly<Record<string, string>> = { pcs: '0.10', pacemaker: '2.0', corosync: '3.0' };
+/** The oldest releases of pcs, Pacemaker and Corosync that cfha supports. */
+const minimumVersions: Readonly<Record<string, string>> = { pcs: '0.10', pacemaker: '2.0', corosync: '3.0' };
 
 function listSystemFindings(
   host: string,
   { family, system, versions, clockSynchronised: isClockSynchronised, masked, watchdog }: Survey,
 ): Message[] {
-  const old = Object.entries(oldestVersions).flatMap(([program, wanted]): Message[] => {
+  const old = Object.entries(minimumVersions).flatMap(([program, wanted]): Message[] => {
     const found = versions[program];
     if (found === undefined || !isOlderVersion(found, wanted)) return [];
     return [{ code: 'SYSTEM_TOO_OLD', host, program, found, wanted }];
@@ -83,7 +83,7 @@ function listSystemFindings(
   ];
 }
 
-function listServerFindings(host: string, survey: Survey, { postgres }: RegionSpec): Message[] {
+function listPostgresPrerequisiteFindings(host: string, survey: Survey, { postgres }: RegionSpec): Message[] {
   const installed = Object.keys(survey.servers).length > 0;
   const wanted = [postgres.locale, ...postgres.databases.flatMap(({ locale }) => locale ?? [])];
   const isMissing = (name: string) =>

@@ -5,11 +5,11 @@ import type { HostFacts } from '../../look/facts.ts';
 import type { PortResult } from '../../look/port-test.ts';
 import type { HostProbe } from '../../look/probe.ts';
 import type { Message } from '../../messages/messages.ts';
-import { listNamedHosts, type RegionSpec } from '../../region-file/schema.ts';
+import { listHostsToResolve, type RegionSpec } from '../../region-file/schema.ts';
 import { listDeviceAnswerFindings } from './fencing.ts';
 
 /** Returns a finding for each configured address that the host lacks, and for each node name that resolves to a wrong address. */
-export function listNameFindings(spec: RegionSpec, host: string, { names, addresses }: HostFacts): Message[] {
+export function listNameAndAddressFindings(spec: RegionSpec, host: string, { names, addresses }: HostFacts): Message[] {
   const { address: first = '', second_address: second } = spec.nodes.find(({ name }) => name === host) ?? {};
   const own = [first, ...(second === undefined ? [] : [second])];
   const listed = addresses.filter((one) => !isLoopback(one) && !isInNetwork(one, 'fe80::/10')).join(', ') || 'none';
@@ -17,7 +17,7 @@ export function listNameFindings(spec: RegionSpec, host: string, { names, addres
     ...own
       .filter((address) => !addresses.includes(address))
       .map((address) => ({ code: 'ADDRESS_ELSEWHERE', host, address, found: listed }) as const),
-    ...listNamedHosts(spec).flatMap(({ name, address }): Message[] => {
+    ...listHostsToResolve(spec).flatMap(({ name, address }): Message[] => {
       const found = (names[name] ?? []).filter((one) => findAddressFamily(one) === findAddressFamily(address));
       if (found.length === 0 || found.includes(address)) return [];
       const details = { host, name, found: found.join(', '), expected: address };

@@ -1,17 +1,17 @@
 // Findings about differences between the nodes: versions, libraries, user ids, clocks. Also findings about long CPU scheduling delays.
 import { defaultTokenMs, listCorosyncTimeouts } from '../../inventory/corosync-timeouts.ts';
 import type { Facts } from '../../look/facts.ts';
-import { calculateMinimumDifference, type ClockOffset } from '../../look/clocks.ts';
+import { calculateMinimumClockSkew, type ClockOffset } from '../../look/clocks.ts';
 import { listFenceAgents } from '../../inventory/fence-devices.ts';
 import type { Message } from '../../messages/messages.ts';
 import type { RegionSpec } from '../../region-file/schema.ts';
 import type { Survey } from '../../inventory/survey.ts';
-import { listDeviceFindings } from './fencing.ts';
+import { listFenceDeviceFindings } from './fencing.ts';
 
-type NamedSurvey = Survey & { readonly host: string };
+type SurveyWithHost = Survey & { readonly host: string };
 
 /** Returns the message NO_SERVER, with the PostgreSQL versions that each host has. */
-export function buildNoServerFinding(spec: RegionSpec, surveys: readonly NamedSurvey[]): Message {
+export function buildNoPostgresFinding(spec: RegionSpec, surveys: readonly SurveyWithHost[]): Message {
   const found = surveys.map(({ host, servers }) => `${host} has ${Object.keys(servers).join(', ') || 'none'}`);
   const wanted = spec.postgres.version;
   return { code: 'NO_SERVER', wanted: wanted === undefined ? '13 to 18' : String(wanted), found: found.join('; ') };
@@ -20,7 +20,7 @@ export function buildNoServerFinding(spec: RegionSpec, surveys: readonly NamedSu
 /** Returns the findings about differences between the surveyed hosts, and about the fence devices. */
 export function listNodeDifferenceFindings(
   spec: RegionSpec,
-  surveys: readonly NamedSurvey[],
+  surveys: readonly SurveyWithHost[],
   version: number | undefined,
 ): Message[] {
   const systems = describeDifferingValues(surveys, ({ system }) => system);
@@ -40,15 +40,15 @@ export function listNodeDifferenceFindings(
     ...(selinux === undefined ? [] : [{ code: 'SELINUX_DIFFERS', found: selinux } as const]),
     ...(ids === undefined ? [] : [{ code: 'IDS_DIFFER', found: ids } as const]),
     ...listSharedMachineIdFindings(surveys),
-    ...listDeviceFindings(spec, surveys),
-    ...listSupportNotes(spec, surveys),
+    ...listFenceDeviceFindings(spec, surveys),
+    ...listVendorSupportNotes(spec, surveys),
   ];
 }
 
 /** Returns "HOST VALUE, HOST VALUE …" if the hosts have different values; undefined if not. Missing values are ignored. */
 function describeDifferingValues(
-  surveys: readonly NamedSurvey[],
-  of: (survey: NamedSurvey) => string | undefined,
+  surveys: readonly SurveyWithHost[],
+  of: (survey: SurveyWithHost) => string | undefined,
 ): string | undefined {
   const having = surveys.flatMap((survey) => {
     const value = of(survey);
@@ -58,7 +58,7 @@ function describeDifferingValues(
   return having.map(({ host, value }) => `${host} ${value}`).join(', ');
 }
 
-function listSharedMachineIdFindings(surveys: readonly NamedSurvey[]): Message[] {
+function listSharedMachineIdFindings(surveys: readonly SurveyWithHost[]): Message[] {
   const ids = new Set(surveys.map(({ machineId }) => machineId).filter((id) => id !== ''));
   return [...ids].flatMap((id): Message[] => {
     const nodes = surveys.filter(({ machineId }) => machineId === id).map(({ host }) => host);
@@ -66,7 +66,7 @@ function listSharedMachineIdFindings(surveys: readonly NamedSurvey[]): Message[]
   });
 }
 
-function listSupportNotes(spec: RegionSpec, surveys: readonly NamedSurvey[]): Message[] {
+function listVendorSupportNotes(spec: RegionSpec, surveys: readonly SurveyWithHost[]): Message[] {
   return [
     ...(listFenceAgents(spec).some((agent) => agent.startsWith('fence_vmware'))
       ? [{ code: 'SUPPORT_MIGRATION' } as const]
@@ -80,13 +80,16 @@ export function listClockFindings(offsets: Readonly<Record<string, ClockOffset>>
   const all = Object.entries(offsets);
   return all.flatMap(([name, offset], i) =>
     all.slice(i + 1).flatMap(([other, its]): Message[] => {
-      const seconds = calculateMinimumDifference(offset, its);
+      const seconds = calculateMinimumClockSkew(offset, its);
       return seconds > 1 ? [{ code: 'CLOCKS_APART', seconds: seconds.toFixed(1), nodes: `${name} and ${other}` }] : [];
     }),
   );
 }
 
-/** Whether the region file sets a shorter token timeout than Corosync's default, and a node does not use the shorter timeout yet. */
+/**
+ * Whether the preflight must measure CPU scheduling delays. True if the region's token timeout is below Corosync's default and not yet set
+ * on every node.
+ */
 export function needsSchedulingTest(spec: RegionSpec, { hosts }: Facts): boolean {
   const { token } = listCorosyncTimeouts(spec);
   return token < defaultTokenMs && Object.values(hosts).some(({ corosync }) => corosync?.token !== token);

@@ -1,12 +1,12 @@
-// Checks `postgres.access` in the region file: addresses and methods that suit the connection type, known roles, and no rule that an
-// earlier rule hides.
-import { formatAccessLine, selectAccessType } from '../../access/access-line.ts';
+// Checks the rules of `postgres.access` in the region file. Address and method must suit the connection type, and the roles must be defined
+// in the file. No rule may be hidden by an earlier rule.
+import { formatAccessLine, selectConnectionType } from '../../access/access-line.ts';
 import { findRuleOverlap } from '../../access/rule-overlap.ts';
 import { parseAccessRule, type AccessRecord } from '../../access/access-file.ts';
 import type { Problem } from '../../../lib/config-file/yaml-file.ts';
 import { findClosestWord } from '../../../lib/host/did-you-mean.ts';
 import { formatSuggestion } from '../../../lib/config-file/values.ts';
-import { accessRuleSchema, isNamedAddress, type AccessKeys } from '../schema/access.ts';
+import { accessRuleSchema, isHostNameOrDomain, type AccessKeys } from '../schema/access.ts';
 import { toList, toMapping, toText, type UntypedMapping } from './untyped-values.ts';
 
 type AccessEntry = {
@@ -22,12 +22,12 @@ export function findAccessProblems(
   postgres: UntypedMapping,
   { hasFirewall, isEncrypted }: AccessCheckOptions,
 ): Problem[] {
-  // Invalid entries are skipped here, because the schema reports them.
+  // Invalid rules are skipped here, because the validation against `regionFileSchema` reports them.
   const entries = toList(postgres['access']).flatMap((one, i): AccessEntry[] => {
     const keys = accessRuleSchema.safeParse(one).data;
     if (keys === undefined) return [];
     const rule = parseAccessRule(formatAccessLine(keys, isEncrypted));
-    return [{ path: `postgres.access[${String(i)}]`, keys, type: selectAccessType(keys, isEncrypted), rule }];
+    return [{ path: `postgres.access[${String(i)}]`, keys, type: selectConnectionType(keys, isEncrypted), rule }];
   });
   const roles = listKnownRoles(postgres);
   return entries.flatMap((entry, i) => [
@@ -51,15 +51,18 @@ function findRuleAddressProblems({ path, type, keys: { address } }: AccessEntry,
   const problem = (expected: string): Problem[] => [{ path: `${path}.address`, given, expected }];
   if (type === 'local') return address === undefined ? [] : problem('nothing with type: local');
   if (address === undefined) return problem('a network, an address, a host name, or all');
-  return hasFirewall && isNamedAddress(address)
+  return hasFirewall && isHostNameOrDomain(address)
     ? problem('a network or an address, because the key firewall cannot open the port for a host name')
     : [];
 }
 
-const typesByMethod: Readonly<Record<string, readonly string[] | undefined>> = { peer: ['local'], cert: ['hostssl'] };
+const connectionTypesByAuthMethod: Readonly<Record<string, readonly string[] | undefined>> = {
+  peer: ['local'],
+  cert: ['hostssl'],
+};
 
 function findMethodProblems({ path, type, keys: { method } }: AccessEntry): Problem[] {
-  const types = method === undefined ? undefined : typesByMethod[method];
+  const types = method === undefined ? undefined : connectionTypesByAuthMethod[method];
   if (method === undefined || types === undefined || types.includes(type)) return [];
   return [{ path: `${path}.method`, given: method, expected: `another method, or type: ${types.join()}` }];
 }

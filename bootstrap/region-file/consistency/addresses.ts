@@ -8,9 +8,16 @@ import {
   type Family,
 } from '../../../lib/host/network/address.ts';
 import type { Problem } from '../../../lib/config-file/yaml-file.ts';
-import { toList, toMapping, toText, toValidAddress, type UntypedMapping, type NamedNode } from './untyped-values.ts';
+import {
+  toList,
+  toMapping,
+  toText,
+  toValidAddress,
+  type UntypedMapping,
+  type UnvalidatedNode,
+} from './untyped-values.ts';
 
-export function findAddressProblems(top: UntypedMapping, nodes: readonly NamedNode[]): Problem[] {
+export function findAddressProblems(top: UntypedMapping, nodes: readonly UnvalidatedNode[]): Problem[] {
   const vip = toMapping(top['vip']);
   const own = toMapping(toMapping(toMapping(top['postgres'])['replication'])['vip']);
   const more = toList(vip['more']).map((one, i) => [`vip.more[${String(i)}]`, toMapping(one)] as const);
@@ -24,7 +31,7 @@ export function findAddressProblems(top: UntypedMapping, nodes: readonly NamedNo
     ...findVirtualIpProblems('vip', vip, nodes),
     // The virtual IP for standbys may be in the network of either Corosync ring. The address is checked against both rings, and the shorter
     // list of problems is reported.
-    ...selectFewestProblems(rings.map((ring) => findVirtualIpProblems('postgres.replication.vip', own, ring))),
+    ...selectShortestProblemList(rings.map((ring) => findVirtualIpProblems('postgres.replication.vip', own, ring))),
     ...more.flatMap(([path, one]) => findVirtualIpProblems(path, one, [])),
     ...virtuals.flatMap(([path, one], i) =>
       findUsedAddressProblems(path, one['address'], { before: virtuals.slice(0, i), nodes }),
@@ -35,17 +42,17 @@ export function findAddressProblems(top: UntypedMapping, nodes: readonly NamedNo
   ];
 }
 
-const selectFewestProblems = (all: readonly Problem[][]): Problem[] =>
+const selectShortestProblemList = (all: readonly Problem[][]): Problem[] =>
   all.toSorted((a, b) => a.length - b.length)[0] ?? [];
 
 const isSameKnownAddress = (a: string | undefined, b: unknown): boolean =>
   a !== undefined && typeof b === 'string' && isSameAddress(a, b);
 
 /** Checks that all nodes have a `second_address` or none has, and that no address occurs twice. */
-function findSecondAddressProblems(nodes: readonly NamedNode[]): Problem[] {
+function findSecondAddressProblems(nodes: readonly UnvalidatedNode[]): Problem[] {
   const having = nodes.filter(({ second }) => second !== undefined);
   if (having.length === 0) return [];
-  const path = ({ index }: NamedNode) => `nodes[${String(index)}].second_address`;
+  const path = ({ index }: UnvalidatedNode) => `nodes[${String(index)}].second_address`;
   const all = nodes.flatMap(({ address, second }) => [address, second]);
   return [
     ...nodes
@@ -64,7 +71,7 @@ function findSecondAddressProblems(nodes: readonly NamedNode[]): Problem[] {
 const familyNames = { ipv4: 'an IPv4 address', ipv6: 'an IPv6 address' } as const;
 
 /** Checks that all addresses of one Corosync ring have the same IP family, because Corosync connects these addresses with each other. */
-function findFamilyProblems(ring: readonly NamedNode[], key: 'address' | 'second_address'): Problem[] {
+function findFamilyProblems(ring: readonly UnvalidatedNode[], key: 'address' | 'second_address'): Problem[] {
   const known = ring.flatMap(({ index, address = '' }) => {
     const family = findAddressFamily(address);
     return family === undefined ? [] : [{ index, address, family }];
@@ -80,10 +87,11 @@ function findFamilyProblems(ring: readonly NamedNode[], key: 'address' | 'second
     }));
 }
 
+/** Returns a problem if a virtual IP equals an earlier virtual IP (`before`) or the `second_address` of a node. */
 function findUsedAddressProblems(
   path: string,
   address: unknown,
-  { before, nodes }: { before: readonly (readonly [string, UntypedMapping])[]; nodes: readonly NamedNode[] },
+  { before, nodes }: { before: readonly (readonly [string, UntypedMapping])[]; nodes: readonly UnvalidatedNode[] },
 ): Problem[] {
   if (typeof address !== 'string') return [];
   const first = before.find(([, one]) => isSameKnownAddress(address, one['address']))?.[0];
@@ -94,7 +102,7 @@ function findUsedAddressProblems(
     : [{ path: `${path}.address`, given: `"${address}"`, expected: `an address other than that of ${owner}` }];
 }
 
-const isPrefix = (value: unknown): value is number =>
+const isPrefixLength = (value: unknown): value is number =>
   Number.isInteger(value) && Number(value) >= 8 && Number(value) <= 126;
 
 function isNetworkOrBroadcastAddress(address: string, network: string): boolean {
@@ -102,23 +110,25 @@ function isNetworkOrBroadcastAddress(address: string, network: string): boolean 
   return own?.first === all?.first || own?.last === all?.last;
 }
 
-function findVirtualIpProblems(path: string, vip: UntypedMapping, nodes: readonly NamedNode[]): Problem[] {
+function findVirtualIpProblems(path: string, vip: UntypedMapping, nodes: readonly UnvalidatedNode[]): Problem[] {
   const given = toValidAddress(vip['address']) ?? '';
   const prefix = vip['prefix'];
   const own = parseAddressRange(given);
-  // The schema reports an invalid address or prefix.
-  if (own === undefined || !isPrefix(prefix)) return [];
+  // An invalid address or prefix cannot be compared with the nodes' network. The validation against `regionFileSchema` reports such a
+  // value.
+  if (own === undefined || !isPrefixLength(prefix)) return [];
   if (own.family === 'ipv4' && prefix > 30)
     return [{ path: `${path}.prefix`, given: String(prefix), expected: 'at most 30 for an IPv4 address' }];
   const net = `/${String(prefix)} network`;
   const network = `${given}/${String(prefix)}`;
   const expected = [
     ...(isNetworkOrBroadcastAddress(given, network) ? [`not the first or last address of its ${net}`] : []),
-    ...listVirtualIpExpectations({ given, family: own.family, network, net }, nodes),
+    ...listUnmetVirtualIpExpectations({ given, family: own.family, network, net }, nodes),
   ];
   return expected.map((text) => ({ path: `${path}.address`, given: `"${given}"`, expected: text }));
 }
 
+/** `given`: the virtual IP. `network`: the address with its prefix. `net`: the network's name in messages, such as `/24 network`. */
 type VirtualAddress = {
   readonly given: string;
   readonly family: Family;
@@ -126,17 +136,20 @@ type VirtualAddress = {
   readonly net: string;
 };
 
-/** Checks a virtual IP against the addresses of the nodes. Returns a description of the expected value for each problem. */
-function listVirtualIpExpectations(
+/**
+ * Checks a virtual IP against the addresses of the nodes. Returns the text for `expected` of the first problem; an empty list if there is
+ * none.
+ */
+function listUnmetVirtualIpExpectations(
   { given, family, network, net }: VirtualAddress,
-  nodes: readonly NamedNode[],
+  nodes: readonly UnvalidatedNode[],
 ): string[] {
   // Nodes with another IP family than the first node are skipped here, because `findFamilyProblems` reports them.
   const nodeFamily = nodes.map(({ address = '' }) => findAddressFamily(address)).find((one) => one !== undefined);
   const known = nodes.filter(
     ({ address = '' }) => nodeFamily !== undefined && findAddressFamily(address) === nodeFamily,
   );
-  const describe = (some: readonly NamedNode[]) =>
+  const describe = (some: readonly UnvalidatedNode[]) =>
     some.map(({ name, index, address = '' }) => `${name ?? `nodes[${String(index)}]`} (${address})`).join(' and ');
   const twin = known.find(({ address }) => isSameKnownAddress(address, given));
   if (twin !== undefined) return [`an address other than that of ${describe([twin])}`];

@@ -1,9 +1,10 @@
-// Checks that a fence device can switch off each node, and that the devices name only known nodes, each with its own machine.
+// Checks that each node has a fence device, and that the devices name only nodes of the region. Within one device, each node must have a
+// different machine name.
 import type { Problem } from '../../../lib/config-file/yaml-file.ts';
 import { isSameNode, findValueForNode } from '../../../lib/pacemaker/node-name.ts';
-import { toList, toMapping, toText, type UntypedMapping, type NamedNode } from './untyped-values.ts';
+import { toList, toMapping, toText, type UntypedMapping, type UnvalidatedNode } from './untyped-values.ts';
 
-export function findFencingProblems(fencing: UntypedMapping, nodes: readonly NamedNode[]): Problem[] {
+export function findFencingProblems(fencing: UntypedMapping, nodes: readonly UnvalidatedNode[]): Problem[] {
   const names = [...new Set(nodes.flatMap(({ name }) => name ?? []))];
   if (fencing['devices'] !== undefined) return findDeviceListProblems(fencing, names);
   const needed = ['agent', 'password', 'hosts'].filter((key) => fencing[key] === undefined);
@@ -70,6 +71,7 @@ function findDeviceProblems(device: UntypedMapping, path: string, names: readonl
 const includesNodeName = (name: string, names: readonly string[]): boolean =>
   names.some((one) => isSameNode(one, name));
 
+/** Checks a device's `hosts`, which maps nodes to machine names: each node must be known, and no machine name may occur twice. */
 function findMachineProblems(path: string, hosts: unknown, names: readonly string[]): Problem[] {
   const machines = Object.entries(toMapping(hosts));
   const unknown = machines.filter(([name]) => !includesNodeName(name, names));

@@ -9,7 +9,7 @@ export function findResourceIdProblems(top: UntypedMapping): Problem[] {
   const resources = listResourceIds(top);
   const all = [...resources, ...listDeviceIds(toMapping(top['fencing']))];
   return all.flatMap(({ path, id }, i) => {
-    // fencing.ts compares the names of fence devices with each other.
+    // Two fence devices with the same name are not reported here, because fencing.ts reports them.
     const before = resources.slice(0, i).find((other) => other.id === id);
     return before === undefined
       ? []

@@ -26,8 +26,8 @@ export function findRoleProblems(postgres: UntypedMapping): Problem[] {
     ...findRepeatedNameProblems(roles, user === undefined ? [] : [{ path: 'postgres.replication.user', name: user }]),
     ...findRepeatedNameProblems(databases, main === undefined ? [] : [{ path: 'postgres.database.name', name: main }]),
     ...findOwnerProblems(postgres, [...roles.map(({ name }) => name), ...(owner === undefined ? [] : [owner])]),
-    ...findMemberProblems(postgres, [...roles.map(({ name }) => name), ...(owner === undefined ? [] : [owner])]),
-    ...toList(postgres['roles']).flatMap((one, i) => findSecondPasswordProblems(toMapping(one), i, owner)),
+    ...findMembershipProblems(postgres, [...roles.map(({ name }) => name), ...(owner === undefined ? [] : [owner])]),
+    ...toList(postgres['roles']).flatMap((one, i) => findOwnerPasswordProblems(toMapping(one), i, owner)),
     ...toList(postgres['databases']).flatMap((one, i) =>
       findLocaleProblems(toMapping(one), i, toText(postgres['locale'])),
     ),
@@ -58,7 +58,7 @@ function findOwnerProblems(postgres: UntypedMapping, known: readonly string[]): 
   });
 }
 
-function findMemberProblems(postgres: UntypedMapping, known: readonly string[]): Problem[] {
+function findMembershipProblems(postgres: UntypedMapping, known: readonly string[]): Problem[] {
   return toList(postgres['roles']).flatMap((one, i) =>
     toList(toMapping(one)['member_of']).flatMap((group, at) => {
       const name = toText(group);
@@ -69,8 +69,11 @@ function findMemberProblems(postgres: UntypedMapping, known: readonly string[]):
   );
 }
 
-/** Returns a problem if `postgres.roles` sets a password for the database owner, which `postgres.database.password` determines. */
-function findSecondPasswordProblems(
+/**
+ * Returns a problem if `postgres.roles` sets a password for the database owner. The owner's password belongs in
+ * `postgres.database.password`.
+ */
+function findOwnerPasswordProblems(
   { name, password }: UntypedMapping,
   i: number,
   owner: string | undefined,

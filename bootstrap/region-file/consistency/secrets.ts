@@ -9,7 +9,7 @@ export function findSecretProblems(top: UntypedMapping): Problem[] {
   return [singleDevicePasswordPath, ...devices, ...roles, ...Object.values(secretPaths)].flatMap((path) => {
     const secret = findValueAt(top, path);
     const ways = ['file', 'env', 'prompt'].filter((way) => toMapping(secret)[way] !== undefined);
-    // A password that is missing or is not a mapping is skipped here, because the schema reports it.
+    // A password that is missing or is not a mapping is skipped here, because the validation against `regionFileSchema` reports it.
     if (typeof secret !== 'object' || secret === null || Array.isArray(secret) || ways.length === 1) return [];
     return [
       {

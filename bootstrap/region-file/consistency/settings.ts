@@ -1,4 +1,5 @@
-// Checks `postgres.settings`: values without which replication fails, and settings that other keys of the region file determine.
+// Checks `postgres.settings`. Refuses values that break replication, crash safety or the next start, and settings that other keys of the
+// region file determine.
 import type { Problem } from '../../../lib/config-file/yaml-file.ts';
 import { parseIntegerSetting } from '../../../lib/postgres/settings/standby-limits.ts';
 import { toMapping, type UntypedMapping } from './untyped-values.ts';
@@ -9,12 +10,12 @@ const isTrueSetting = (value: string): boolean => /^(on|t|tr|tru|true|y|ye|yes|1
 // A value that is not a number passes here, because PostgreSQL itself refuses it.
 const isAtLeast = (least: number) => (value: string) => (parseIntegerSetting(value) ?? least) >= least;
 
-const kilobytes: Readonly<Record<string, number>> = { kB: 1, MB: 1024, GB: 1024 ** 2, TB: 1024 ** 3 };
+const kilobytesPerUnit: Readonly<Record<string, number>> = { kB: 1, MB: 1024, GB: 1024 ** 2, TB: 1024 ** 3 };
 
 /** Whether a size is at least two WAL segments of 16 MB. A reload of PostgreSQL accepts a smaller size, but the next start fails. */
 const isAtLeastTwoWalSegments = (value: string): boolean => {
   const [, size, unit = 'MB'] = /^\s*(\d+)\s*([kMGT]B)?\s*$/.exec(value) ?? [];
-  return size === undefined || Number(size) * (kilobytes[unit] ?? 1) >= 2 * 16 * 1024;
+  return size === undefined || Number(size) * (kilobytesPerUnit[unit] ?? 1) >= 2 * 16 * 1024;
 };
 const walSizeRule: SettingRule = {
   fits: isAtLeastTwoWalSegments,
@@ -31,7 +32,7 @@ const generalRules: Readonly<Record<string, SettingRule>> = {
   full_page_writes: { fits: isTrueSetting, expected: 'on: without it a crash damages the data' },
 };
 
-const slotRules: Readonly<Record<string, SettingRule>> = {
+const slotSyncRules: Readonly<Record<string, SettingRule>> = {
   wal_level: {
     fits: (value) => /^logical$/i.test(value),
     expected: 'logical: postgres.replication.logical_slots needs it',
@@ -59,12 +60,12 @@ const rulesWithTls: Readonly<Record<string, SettingRule>> = {
   ssl_cert_file: tlsSettingRule,
   ssl_key_file: tlsSettingRule,
 };
-/** A reload of PostgreSQL accepts `ssl: on` without certificates, but the next start fails. */
+/** Refuses `ssl: on` in a region without certificates. A reload of PostgreSQL accepts that setting, but the next start fails. */
 const rulesWithoutTls: Readonly<Record<string, SettingRule>> = {
   ssl: { fits: (value) => !isTrueSetting(value), expected: 'off, or the key tls, which installs certificates' },
 };
 
-/** Returns a setting's value as text; undefined for a list or a mapping, which the schema reports. */
+/** Returns a setting's value as text; undefined for a list or a mapping. The validation against `regionFileSchema` reports those types. */
 function toScalarText(value: unknown): string | undefined {
   if (typeof value === 'string') return value;
   return typeof value === 'number' || typeof value === 'boolean' ? String(value) : undefined;
@@ -74,7 +75,7 @@ export function findSettingProblems(postgres: UntypedMapping, isEncrypted: boole
   const settings = toMapping(postgres['settings']);
   const applied = {
     ...generalRules,
-    ...(toMapping(postgres['replication'])['logical_slots'] === 'synchronised' ? slotRules : {}),
+    ...(toMapping(postgres['replication'])['logical_slots'] === 'synchronised' ? slotSyncRules : {}),
     ...(toMapping(postgres['log'])['rotate'] === 'logrotate' ? logrotateRules : {}),
     ...(isEncrypted ? rulesWithTls : settings['ssl_cert_file'] === undefined ? rulesWithoutTls : {}),
   };

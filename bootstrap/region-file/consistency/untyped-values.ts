@@ -9,11 +9,14 @@ export const toMapping = (value: unknown): UntypedMapping =>
 export const toList = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
 export const toText = (value: unknown): string | undefined => (typeof value === 'string' ? value : undefined);
 
-/** Returns the value if it is a valid IP address; otherwise undefined. The schema reports invalid addresses. */
+/**
+ * Returns the value if it is a valid IP address; otherwise undefined. The validation against `regionFileSchema` reports invalid addresses.
+ */
 export const toValidAddress = (value: unknown): string | undefined =>
   typeof value === 'string' && findAddressFault(value) === undefined ? value : undefined;
 
-export type NamedNode = {
+/** An entry of `nodes` before the validation. A missing or invalid value is undefined. `second`: the key `second_address`. */
+export type UnvalidatedNode = {
   readonly index: number;
   readonly name: string | undefined;
   readonly address: string | undefined;

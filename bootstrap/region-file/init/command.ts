@@ -22,12 +22,12 @@ import type { Exec } from '../../../lib/host/processes/exec.ts';
 import { queryCibArgv } from '../../../lib/pacemaker/cib/state.ts';
 import { parseCibConfiguration, type Configuration } from '../../../lib/pacemaker/cib/configuration.ts';
 import { parseCorosyncConf, type CorosyncConf } from '../../../lib/pacemaker/corosync-conf.ts';
-import { buildPgOptions } from '../../../lib/postgres/client/session-settings.ts';
+import { formatPgOptionsAssignment } from '../../../lib/postgres/client/session-settings.ts';
 import type { Output } from '../../../lib/host/terminal.ts';
 import { isLoopback } from '../../../lib/host/network/address.ts';
 
 export type InitTerminal = Output & {
-  /** Prints a question and returns the line that is typed. The function is undefined without a terminal. */
+  /** Prints a question and returns the line that is typed. Without a terminal, this property is undefined. */
   readonly line: ((text: string) => Promise<string>) | undefined;
 };
 type CommandLineAnswers = Readonly<Record<keyof Answers, string | undefined>>;
@@ -131,9 +131,9 @@ function writePasswordFiles(passwords: readonly PasswordFile[], folder: string, 
   }
 }
 
-// Queries PostgreSQL's version, its settings from configuration files, and its databases, the largest first. Also queries the networks from
-// which pg_hba.conf admits the owner of the largest database, in CIDR notation.
-const runningServerSql = `WITH databases AS (
+// Queries PostgreSQL's version, its settings from configuration files, and its databases, the largest first. Also queries the client
+// networks in CIDR notation: those from which pg_hba.conf admits the owner of the largest database.
+const serverFactsSql = `WITH databases AS (
   SELECT datname::text AS name, pg_get_userbyid(datdba)::text AS owner, row_number() OVER (ORDER BY pg_database_size(oid) DESC, oid) AS place
   FROM pg_database WHERE NOT datistemplate AND datname <> 'postgres')
 SELECT json_build_object(
@@ -162,18 +162,18 @@ async function readRunningCluster(exec: Exec): Promise<RunningCluster | { proble
     'postgres',
     '--',
     'env',
-    buildPgOptions(),
+    formatPgOptionsAssignment(),
     'psql',
     '-XAtq',
     ...listSocketOptions(configuration),
     '-d',
     'postgres',
     '-c',
-    runningServerSql,
+    serverFactsSql,
   ] as const;
   const answer = await exec({ argv: psql, timeoutMs: 20_000 });
   return {
-    corosync: await resolveNodes(parseCorosyncConf(conf.text)),
+    corosync: await resolveNodeAddresses(parseCorosyncConf(conf.text)),
     configuration,
     server: answer.code === 0 ? parseServerRow(answer.stdout) : undefined,
   };
@@ -187,7 +187,7 @@ function listSocketOptions({ resources }: Configuration): string[] {
 }
 
 /** Replaces host names in corosync.conf by their addresses. A name that does not resolve is left unchanged. */
-async function resolveNodes(conf: CorosyncConf): Promise<CorosyncConf> {
+async function resolveNodeAddresses(conf: CorosyncConf): Promise<CorosyncConf> {
   const nodes = conf.nodes.map(async (node) => {
     const found = await lookup(node.address, { all: true }).catch(() => []);
     return { ...node, address: found.find(({ address }) => !isLoopback(address))?.address ?? node.address };

@@ -25,11 +25,11 @@ function formatMapping(values: Mapping, path: string, indent: string): string[] 
     if (inner.length > 1 && isMapping(value)) {
       return [comment, `${indent}${name}:`, ...formatMapping(value, key.path, `${indent}  `)];
     }
-    return [comment, ...formatKey(name, value).map((line) => indent + line)];
+    return [comment, ...formatKeyAndValue(name, value).map((line) => indent + line)];
   });
 }
 
-function formatKey(name: string, value: unknown): string[] {
+function formatKeyAndValue(name: string, value: unknown): string[] {
   if (Array.isArray(value) && value.some(isMapping))
     return [`${name}:`, ...value.map((item) => `  - ${formatValue(item)}`)];
   return [`${name}: ${formatValue(value)}`];
@@ -51,6 +51,7 @@ function isMapping(value: unknown): value is Mapping {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
+/** Returns the keys one level below `path`, without the keys of list entries. An empty `path` means the top level of the region file. */
 function listDirectKeys(path: string): readonly RegionFileKey[] {
   const depth = path === '' ? 1 : path.split('.').length + 1;
   const before = path === '' ? '' : `${path}.`;

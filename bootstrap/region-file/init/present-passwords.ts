@@ -5,7 +5,7 @@ import { parseConninfo } from '../../../lib/postgres/client/conninfo.ts';
 import { singleDeviceName } from '../../inventory/fence-devices.ts';
 import type { NamedResource } from './cluster-facts.ts';
 
-/** A password, and the name of the file that will contain it, in the directory of the region file. */
+/** A password and the name of its file. The file is written into the directory of the region file. */
 export type PasswordFile = { readonly file: string; readonly password: string };
 
 export const replicationPasswordFile = 'replicator.password';
@@ -14,7 +14,7 @@ export const replicationPasswordFile = 'replicator.password';
 export const fencePasswordFile = (id: string): string =>
   id === singleDeviceName ? 'fencing.password' : `${id}.password`;
 
-export function findPresentPasswords(database: NamedResource, fences: readonly NamedResource[]): PasswordFile[] {
+export function findCibPasswords(database: NamedResource, fences: readonly NamedResource[]): PasswordFile[] {
   const found = [
     { file: replicationPasswordFile, password: parseReplicationPassword(database) },
     ...fences.map(({ id, attributes }) => ({

@@ -1,5 +1,5 @@
-// Selects the settings of a running server that cfha.conf would change. `cfha init --from-cluster` writes the present values of these
-// settings into the region file.
+// Selects the settings of a running server that cfha's own configuration file, cfha.conf, would change. `cfha init --from-cluster` writes
+// the current values of these settings into the region file.
 import { parseConfigText } from '../../../lib/postgres/settings/config-text.ts';
 import { formatServerSettings } from '../../files/server-settings.ts';
 import { findSettingProblems } from '../consistency/settings.ts';
@@ -10,8 +10,8 @@ import { buildRegionFile, type Answers } from './questions.ts';
 type Settings = Readonly<Record<string, string>>;
 
 /**
- * Arbitrary valid answers to the questions of `cfha init`. Any region file yields cfha's default settings, because these are the same for
- * all regions.
+ * Arbitrary valid answers to the questions of `cfha init`. The region file built from these answers is only used to compute cfha's default
+ * settings, which are the same for all regions.
  */
 const exampleAnswers: Answers = {
   ...{ region: 'any', nodes: 'a=192.0.2.1 b=192.0.2.2', vip: '192.0.2.3/24', agent: 'fence_any', options: '' },
@@ -19,21 +19,21 @@ const exampleAnswers: Answers = {
 };
 
 /**
- * Returns the present settings whose value differs from cfha's default. Settings that `postgres.settings` refuses are left out. `present`:
- * the server's settings from its configuration files.
+ * Returns each setting for which cfha.conf has a default and the running server has another value. Settings that `postgres.settings`
+ * refuses are left out. `present`: the server's settings from its configuration files.
  */
-export function selectPresentSettings(present: Settings): Settings {
+export function selectSettingsToPreserve(present: Settings): Settings {
   const written = parseConfigText(
     formatServerSettings(regionFileSchema.parse(buildRegionFile(exampleAnswers)), { home: '' }),
   );
   const kept = written.flatMap(({ name, value }) => {
     const now = present[name];
-    return now === undefined || now === value || !isPermitted(name, now) ? [] : [[name, now] as const];
+    return now === undefined || now === value || !isAllowedInRegionFile(name, now) ? [] : [[name, now] as const];
   });
   return Object.fromEntries(kept);
 }
 
-function isPermitted(name: string, value: string): boolean {
+function isAllowedInRegionFile(name: string, value: string): boolean {
   const settings = { [name]: value };
   return settingsSchema.safeParse(settings).success && findSettingProblems({ settings }, false).length === 0;
 }

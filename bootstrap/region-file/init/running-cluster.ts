@@ -3,11 +3,11 @@ import { findAddressFamily } from '../../../lib/host/network/address.ts';
 import type { Configuration } from '../../../lib/pacemaker/cib/configuration.ts';
 import { parameters } from '../../../meta/parameters.ts';
 import { parseScore, parseDurationSeconds } from '../../../lib/pacemaker/cib/values.ts';
-import { defaultTimeoutSeconds, settableParameterNames, timedOperations } from '../schema/agent.ts';
+import { defaultTimeoutSeconds, settableParameterNames, operationsWithTimeoutKey } from '../schema/agent.ts';
 import { deriveFailoverKeys } from '../../inventory/corosync-timeouts.ts';
-import { deriveFencing, listFencingNotes } from './running-fencing.ts';
-import { findPresentPasswords, replicationPasswordFile, type PasswordFile } from './present-passwords.ts';
-import { selectPresentSettings } from './present-settings.ts';
+import { deriveFencingKeys, listFencingNotes } from './running-fencing.ts';
+import { findCibPasswords, replicationPasswordFile, type PasswordFile } from './present-passwords.ts';
+import { selectSettingsToPreserve } from './present-settings.ts';
 import type { NamedResource, RunningCluster } from './cluster-facts.ts';
 
 type DerivedFile = {
@@ -34,13 +34,13 @@ export function deriveRegionFile(running: RunningCluster): DerivedFile | { probl
       nodes: running.corosync.nodes.map(({ name, address }) => ({ name, address })),
       vip: deriveVipKeys(parts.vip),
       cluster: deriveClusterKeys(parts, running),
-      fencing: deriveFencing(fences, running),
-      ...(hasRegionTls(database) ? { tls: { issue: 'internal' } } : {}),
+      fencing: deriveFencingKeys(fences, running),
+      ...(usesCfhaCa(database) ? { tls: { issue: 'internal' } } : {}),
       postgres: derivePostgresKeys(parts, running),
       agent: deriveAgentKeys(database),
     },
     notes: listNotes({ ...parts, fences }, resources, running),
-    passwords: findPresentPasswords(database, fences),
+    passwords: findCibPasswords(database, fences),
   };
 }
 
@@ -77,7 +77,7 @@ function listNotes(
     ...(fences.length === 0 ? ['The cluster has no fence device, so its data are not safe. Set fencing.'] : []),
     ...listFencingNotes(fences),
     ...listDatabaseNotes(server?.databases ?? []),
-    ...(hasRegionTls(database)
+    ...(usesCfhaCa(database)
       ? [
           'The region has TLS. Copy the folder of its CA into the directory of this file, or set nodes[].tls instead of tls.',
         ]
@@ -100,7 +100,7 @@ function listDatabaseNotes([first, ...others]: readonly { readonly name: string 
 }
 
 /** Whether standbys verify the primary's certificate against the CA certificate that cfha has installed. */
-function hasRegionTls({ attributes }: NamedResource): boolean {
+function usesCfhaCa({ attributes }: NamedResource): boolean {
   return attributes['primary_conninfo_opt']?.includes('/.cfha/ca.pem') === true;
 }
 
@@ -139,10 +139,10 @@ const noServerFacts = { databases: [], networks: [] };
 function derivePostgresKeys(resources: RegionResources, { server = noServerFacts }: RunningCluster): object {
   const { version, databases, networks, settings: present = {} }: NonNullable<RunningCluster['server']> = server;
   const { name, owner } = databases[0] ?? { name: '', owner: '' };
-  const settings = selectPresentSettings(present);
+  const settings = selectSettingsToPreserve(present);
   return {
     ...(version === undefined ? {} : { version }),
-    ...deriveServerKeys(resources.database),
+    ...deriveDataAndPortKeys(resources.database),
     replication: deriveReplicationKeys(resources),
     database: { name, owner, password: { file: `${owner === '' ? 'owner' : owner}.password` } },
     clients: networks,
@@ -165,28 +165,31 @@ function isColocatedWithPrimary({ constraints }: Configuration, id: string): boo
   );
 }
 
-function deriveServerKeys({ attributes }: NamedResource): object {
+function deriveDataAndPortKeys({ attributes }: NamedResource): object {
   const { pgdata, pgport } = attributes as Readonly<Record<string, string | undefined>>;
   return { ...(pgdata === undefined ? {} : { data: pgdata }), port: Number(pgport ?? parameters.pgport.default) };
 }
 
 function deriveAgentKeys(database: NamedResource): object {
   return {
-    parameters: listSettableParameters(database),
-    timeouts: listLongTimeouts(database),
+    parameters: selectSettableParameters(database),
+    timeouts: selectTimeoutsAboveDefault(database),
     intervals: deriveMonitorIntervals(database),
   };
 }
 
 /** Returns the operations whose timeout in the cluster is longer than the default, with the timeout in seconds. */
-function listLongTimeouts({ operations }: NamedResource): object {
+function selectTimeoutsAboveDefault({ operations }: NamedResource): object {
   const seconds = (name: string) =>
     Math.max(...operations.filter((one) => one.name === name).map((one) => parseDurationSeconds(one['timeout']) ?? 0));
-  const long = timedOperations.map((name) => [name, Math.ceil(seconds(name))] as const);
+  const long = operationsWithTimeoutKey.map((name) => [name, Math.ceil(seconds(name))] as const);
   return Object.fromEntries(long.filter(([, value]) => value > defaultTimeoutSeconds));
 }
 
-/** Returns the intervals of the monitors in seconds, if the primary and the standbys have monitors with different intervals. */
+/**
+ * Returns the intervals of the monitors in seconds, for `agent.intervals`. Returns {} unless the primary and the standbys have different
+ * intervals in whole seconds.
+ */
 function deriveMonitorIntervals({ operations }: NamedResource): object {
   const monitors = operations.filter(({ name }) => name === 'monitor');
   const interval = (isPrimary: boolean) =>
@@ -200,7 +203,7 @@ const restartsOnPromote = ({ attributes }: NamedResource): boolean =>
   (attributes['restart_on_promote'] ?? 'false') !== 'false';
 
 /** Returns the resource's parameters that the region file may set in `agent.parameters`. */
-function listSettableParameters({ attributes }: NamedResource): object {
+function selectSettableParameters({ attributes }: NamedResource): object {
   const isSettable = (name: string) => name !== 'restart_on_promote' && settableParameterNames.includes(name);
   return Object.fromEntries(Object.entries(attributes).filter(([name]) => isSettable(name)));
 }

@@ -5,16 +5,18 @@ import { singleDeviceName } from '../../inventory/fence-devices.ts';
 import { fencePasswordFile } from './present-passwords.ts';
 import type { NamedResource, RunningCluster } from './cluster-facts.ts';
 
-const derivedOptionPattern =
+/** Matches the options of a fence device that cfha sets itself or does not allow. The region file's `options` must not contain them. */
+const reservedOptionPattern =
   /^(passwd|password|passwd_script|password_script|action|plug|port|pcmk_host_(map|list|check|argument))$/;
 
 /**
- * Returns a note for each secret option that is left out of the region file. The password gets no note, because it has a file of its own.
+ * Returns a note for each secret option that is left out of the region file. The password gets no note, because the region file refers to a
+ * password file for it.
  */
 export function listFencingNotes(fences: readonly NamedResource[]): string[] {
   return fences.flatMap(({ id, attributes }) =>
     Object.keys(attributes)
-      .filter((name) => isSecretName(name) && !derivedOptionPattern.test(name))
+      .filter((name) => isSecretName(name) && !reservedOptionPattern.test(name))
       .map(
         (name) =>
           `The option ${name} of the fence device ${id} is a secret, so it is left out. Add it to the options of the device.`,
@@ -26,7 +28,7 @@ export function listFencingNotes(fences: readonly NamedResource[]): string[] {
  * Returns the value of the key `fencing`. A single device with the default id is described by the keys directly under `fencing`. Any other
  * devices are listed in `fencing.devices`.
  */
-export function deriveFencing(
+export function deriveFencingKeys(
   fences: readonly NamedResource[],
   { corosync, configuration: { levels } }: Pick<RunningCluster, 'corosync' | 'configuration'>,
 ): object {
@@ -57,7 +59,7 @@ function deriveDeviceKeys(
   return {
     agent: agent.replace('stonith:', ''),
     options: Object.fromEntries(
-      Object.entries(attributes).filter(([name]) => !derivedOptionPattern.test(name) && !isSecretName(name)),
+      Object.entries(attributes).filter(([name]) => !reservedOptionPattern.test(name) && !isSecretName(name)),
     ),
     password: { file: fencePasswordFile(id) },
     // Without pcmk_host_map Pacemaker uses the node's name as the name of its machine.

@@ -1,6 +1,6 @@
 // Declares the keys of `postgres.access`. Each access rule becomes a line of pg_hba.conf.
 import * as z from 'zod';
-import { findAddressFault, anyAddress, findNetworkFault } from '../../../lib/config-file/network-values.ts';
+import { findAddressFault, expectedAddressText, findNetworkFault } from '../../../lib/config-file/network-values.ts';
 import {
   checkedText,
   key,
@@ -32,24 +32,27 @@ export const accessMethods = [
   'trust',
 ] as const;
 
-const hostName = /^(?=.*[a-z][a-z0-9-]*$)\.?[a-z0-9]([a-z0-9.-]{0,250}[a-z0-9])?$/i;
+const hostNamePattern = /^(?=.*[a-z][a-z0-9-]*$)\.?[a-z0-9]([a-z0-9.-]{0,250}[a-z0-9])?$/i;
 const addressDescription = 'a network such as 10.1.2.0/24 or fd00:1:2::/64, an address, a host name, or all';
 const accessAddress = checkedText(addressDescription, /^[A-Za-z0-9.:/-]{1,255}$/, {
   findFault: (value) => {
     if (value.includes('/')) return findNetworkFault(value);
     const fault = value.includes(':') || /^[0-9.]+$/.test(value) ? findAddressFault(value) : undefined;
-    if (fault !== undefined) return fault === anyAddress ? addressDescription : fault;
-    return findAddressFamily(value) !== undefined || hostName.test(value) ? undefined : addressDescription;
+    if (fault !== undefined) return fault === expectedAddressText ? addressDescription : fault;
+    return findAddressFamily(value) !== undefined || hostNamePattern.test(value) ? undefined : addressDescription;
   },
   print: (value) => (value.includes('/') ? findEnclosingNetwork(value) : normalizeAddress(value)),
 });
 
 /** Whether the address of an access rule is a host name, or a domain that begins with a dot. */
-export function isNamedAddress(address: string): boolean {
+export function isHostNameOrDomain(address: string): boolean {
   return address !== 'all' && parseAddressRange(address) === undefined;
 }
 
-/** Options of authentication methods. Options that contain a password are refused: the region file has no passwords in clear text. */
+/**
+ * The name of an authentication method's option. Options that contain a password are refused, because the region file must have no
+ * passwords in clear text.
+ */
 const optionName = text(
   'the name of an option that contains no password',
   /^(?!ldapbindpasswd$|radiussecrets$)[a-z_]+$/,

@@ -48,8 +48,8 @@ export const agentParametersSchema = valueMap(
 ).superRefine(checkParameterValues);
 
 /** The operations of the resource agent whose timeout the region file can set in `agent.timeouts`. */
-export const timedOperations = ['start', 'stop', 'promote', 'demote', 'monitor', 'notify'] as const;
-export type TimedOperation = (typeof timedOperations)[number];
+export const operationsWithTimeoutKey = ['start', 'stop', 'promote', 'demote', 'monitor', 'notify'] as const;
+export type TimedOperation = (typeof operationsWithTimeoutKey)[number];
 
 /** The timeout of an operation that `agent.timeouts` does not name, in seconds. */
 export const defaultTimeoutSeconds = 60;

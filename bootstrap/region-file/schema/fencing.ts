@@ -3,7 +3,8 @@ import * as z from 'zod';
 import { nodeName } from '../../../lib/config-file/network-values.ts';
 import { key, valueList, valueMap, mapping, password, scalar, text, integer } from '../../../lib/config-file/values.ts';
 
-// Refuses passwords, which every user could read in the CIB, and options that other keys of the region file determine.
+// The name of a fence agent's option. Password options are refused, because the CIB would show their values in clear text. Options that
+// other keys of the region file determine are also refused.
 const optionName = z
   .string()
   .regex(
@@ -26,7 +27,7 @@ const machinesByNode = valueMap(
   machineName,
   'a mapping: the name of each node to the name of its machine',
 ).optional();
-const withoutDevices = 'required, unless `devices` are given';
+const requiredWithoutDevicesText = 'required, unless `devices` are given';
 
 const fenceDeviceSchema = mapping({
   name: key(
@@ -57,10 +58,10 @@ const fenceDeviceSchema = mapping({
 });
 
 export const fencingSchema = mapping({
-  agent: key(fenceAgentName.optional(), 'fence agent for the machines of the nodes', withoutDevices),
+  agent: key(fenceAgentName.optional(), 'fence agent for the machines of the nodes', requiredWithoutDevicesText),
   options: key(fenceOptions, 'options of the agent, without password, action and machines', 'none'),
-  password: key(password.optional(), 'password of the fence device', withoutDevices),
-  hosts: key(machinesByNode, 'the name of each node’s machine in the fence device', withoutDevices),
+  password: key(password.optional(), 'password of the fence device', requiredWithoutDevicesText),
+  hosts: key(machinesByNode, 'the name of each node’s machine in the fence device', requiredWithoutDevicesText),
   devices: key(
     valueList(fenceDeviceSchema, 'a list of fence devices', [1, 20]).optional(),
     'several fence devices with levels, instead of the keys above',

@@ -11,7 +11,7 @@ import {
 } from '../../../lib/config-file/values.ts';
 import { anyRoleName, databaseName, roleName } from './names.ts';
 
-const rightDefaultText = 'unchanged; a new role lacks the right';
+const omittedPrivilegeText = 'unchanged; a new role lacks the right';
 
 export const rolesSchema = valueList(
   mapping({
@@ -22,9 +22,13 @@ export const rolesSchema = valueList(
       'the role has no password',
     ),
     login: key(trueOrFalse.default(true), 'whether the role may log in', 'true'),
-    createdb: key(trueOrFalse.optional(), 'whether the role may create databases', rightDefaultText),
-    createrole: key(trueOrFalse.optional(), 'whether the role may create roles', rightDefaultText),
-    replication: key(trueOrFalse.optional(), 'whether the role may replicate and take base backups', rightDefaultText),
+    createdb: key(trueOrFalse.optional(), 'whether the role may create databases', omittedPrivilegeText),
+    createrole: key(trueOrFalse.optional(), 'whether the role may create roles', omittedPrivilegeText),
+    replication: key(
+      trueOrFalse.optional(),
+      'whether the role may replicate and take base backups',
+      omittedPrivilegeText,
+    ),
     connections: key(
       integer(1, 10_000).optional(),
       'connection limit of the role',
@@ -77,6 +81,7 @@ const encodings = [
   'WIN1258',
 ] as const;
 
+/** The declaration of the key `extensions`, which `postgres.database` and each entry of `postgres.databases` have. */
 export const extensionsKey = key(
   valueList(
     text('the name of an extension, such as pg_trgm', /^[a-z][a-z0-9_-]{0,62}$/),

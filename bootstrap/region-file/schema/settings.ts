@@ -5,7 +5,7 @@ import { valueMap, scalar } from '../../../lib/config-file/values.ts';
 
 /** The settings that `postgres.settings` refuses, each with the region-file key or the program that determines its value. */
 // prettier-ignore
-export const determinedSettings: Readonly<Record<string, string>> = {
+export const reservedSettings: Readonly<Record<string, string>> = {
   port: 'postgres.port',
   listen_addresses: 'cfha: clients connect to the virtual IP, and `firewall` and `postgres.clients` limit the access',
   unix_socket_directories: 'the package of PostgreSQL: the agent connects there',
@@ -40,16 +40,18 @@ export const determinedSettings: Readonly<Record<string, string>> = {
   recovery_end_command: 'agent.parameters.recovery_end_command',
 };
 
-const determinedNames = Object.keys(determinedSettings).join('|');
-const namePart = '[a-z_][a-z0-9_$]*';
+const reservedNamesPattern = Object.keys(reservedSettings).join('|');
+const namePartPattern = '[a-z_][a-z0-9_$]*';
 
-const settingName = z.string().regex(new RegExp(`^(?!(${determinedNames})$)${namePart}(\\.${namePart})*$`), {
-  error: ({ input }) => {
-    const by = determinedSettings[String(input).toLowerCase()];
-    return by === undefined
-      ? 'the name of a setting of PostgreSQL, in lower case'
-      : `nothing: this setting is determined by ${by}`;
-  },
-});
+const settingName = z
+  .string()
+  .regex(new RegExp(`^(?!(${reservedNamesPattern})$)${namePartPattern}(\\.${namePartPattern})*$`), {
+    error: ({ input }) => {
+      const by = reservedSettings[String(input).toLowerCase()];
+      return by === undefined
+        ? 'the name of a setting of PostgreSQL, in lower case'
+        : `nothing: this setting is determined by ${by}`;
+    },
+  });
 
 export const settingsSchema = valueMap(settingName, scalar, 'a mapping of settings of PostgreSQL');

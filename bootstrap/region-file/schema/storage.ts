@@ -2,8 +2,11 @@
 import { address, network } from '../../../lib/config-file/network-values.ts';
 import { absolutePath, key, mapping, oneOf, text } from '../../../lib/config-file/values.ts';
 
-const shortName = (must: string) => text(must, /^[A-Za-z0-9_][A-Za-z0-9_.-]{0,62}$/);
-const fstabField = (must: string) => text(must, /^[^\s#'"\\]{1,200}$/);
+/**
+ * Returns the validator for the name of an LVM group, an LVM volume or a file system type. `must` describes the expected value in errors.
+ */
+const buildNameSchema = (must: string) => text(must, /^[A-Za-z0-9_][A-Za-z0-9_.-]{0,62}$/);
+const buildFstabFieldSchema = (must: string) => text(must, /^[^\s#'"\\]{1,200}$/);
 
 export const storageSchema = mapping({
   device: key(
@@ -18,8 +21,8 @@ export const storageSchema = mapping({
   filesystem: key(oneOf(['ext4', 'xfs']).default('ext4'), 'file system', 'ext4'),
   lvm: key(
     mapping({
-      group: key(shortName('a name'), 'name of the new volume group on the device'),
-      volume: key(shortName('a name'), 'name of the logical volume, which fills the group'),
+      group: key(buildNameSchema('a name'), 'name of the new volume group on the device'),
+      volume: key(buildNameSchema('a name'), 'name of the logical volume, which fills the group'),
     }).optional(),
     'a logical volume on the device, which can be enlarged later',
     'the file system is on the device itself',
@@ -38,12 +41,16 @@ export const routeSchema = mapping({
 
 export const mountSchema = mapping({
   from: key(
-    fstabField('a file system as in /etc/fstab, without blanks and quotes'),
+    buildFstabFieldSchema('a file system as in /etc/fstab, without blanks and quotes'),
     'source of the mount, for example `filer:/vol/wal`',
   ),
-  type: key(shortName('a type of file system').optional(), 'file system type', 'nfs, if `from` has `:/`, else auto'),
+  type: key(
+    buildNameSchema('a type of file system').optional(),
+    'file system type',
+    'nfs, if `from` has `:/`, else auto',
+  ),
   options: key(
-    fstabField('mount options with commas between them').optional(),
+    buildFstabFieldSchema('mount options with commas between them').optional(),
     'mount options',
     'for NFS `nofail,_netdev,soft,timeo=100,retrans=3` (if the NFS server is not reachable, archiving fails and PostgreSQL retries; neither a boot nor a stop hangs), else `nofail`',
   ),

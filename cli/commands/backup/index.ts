@@ -5,7 +5,7 @@ import { formatExitCodes } from '../../help.ts';
 import { jobExitCodes, jobOptions, runJobCommand } from '../../job-options.ts';
 import { addRestoreCommand, addRestoreRegionCommand } from './restore.ts';
 
-const loadCommands = () => import('../../../backup/commands.ts');
+const importBackupCommands = () => import('../../../backup/commands.ts');
 
 /** The `cfha backup` subcommands that have only the shared `jobOptions`. */
 const commandsWithoutOwnOptions = [
@@ -54,7 +54,7 @@ export function addBackupCommands(program: Argv, context: CommandContext): Argv 
             .example(`$0 backup ${name}`, 'on any node, as root')
             .epilogue(formatExitCodes({ ...jobExitCodes, ...codes })),
         async (options) =>
-          runJobCommand(context, { ...options, name: `backup ${name}`, lock }, (await loadCommands())[run]),
+          runJobCommand(context, { ...options, name: `backup ${name}`, lock }, (await importBackupCommands())[run]),
       );
     return backup.example('$0 backup list', 'on any node, as root').demandCommand(1, 'a command is missing');
   });
@@ -75,7 +75,7 @@ function addTakeCommand(backup: Argv, context: CommandContext): Argv {
         .example('$0 backup take --full', 'before an upgrade of the application')
         .epilogue(formatExitCodes(jobExitCodes)),
     async ({ full, ...options }) => {
-      const { takeBackup } = await loadCommands();
+      const { takeBackup } = await importBackupCommands();
       await runJobCommand(context, { ...options, name: 'backup take', lock: 'backup' }, (job) => takeBackup(job, full));
     },
   );

@@ -1,7 +1,7 @@
 // cfha backup restore and restore-region
 import { resolve } from 'node:path';
 import type { Argv } from 'yargs';
-import { formatTarget, parseTarget, targetForms, type RestoreTarget } from '../../../backup/rules/target.ts';
+import { formatTarget, parseTarget, targetFormsText, type RestoreTarget } from '../../../backup/rules/target.ts';
 import type { CommandContext } from '../../context.ts';
 import { addProcedureOptions, formatExitCodes } from '../../help.ts';
 import { jobExitCodes, jobOptions, runJobCommand } from '../../job-options.ts';
@@ -17,7 +17,7 @@ export function addRestoreCommand(backup: Argv, context: CommandContext): Argv {
           demandOption: true,
           requiresArg: true,
           coerce: parseTargetOption,
-          describe: `Recovery target: ${targetForms}`,
+          describe: `Recovery target: ${targetFormsText}`,
         })
         .option('into', {
           type: 'string',
@@ -63,7 +63,7 @@ export function addRestoreRegionCommand(backup: Argv, { terminal, exitWith }: Co
           type: 'string',
           requiresArg: true,
           coerce: parseTargetOption,
-          describe: `Recovery target: ${targetForms}`,
+          describe: `Recovery target: ${targetFormsText}`,
         })
         .options(backupAndTimelineOptions)
         .check(
@@ -87,10 +87,10 @@ function throwInvalidOption(option: string, value: string, expected: string): ne
 }
 
 const parseTargetOption = (text: string): RestoreTarget =>
-  parseTarget(text) ?? throwInvalidOption('to', text, targetForms);
+  parseTarget(text) ?? throwInvalidOption('to', text, targetFormsText);
 const parseTimelineOption = (text: string): number =>
   /^[1-9]\d{0,8}$/.test(text) ? Number(text) : throwInvalidOption('timeline', text, 'a positive whole number');
-/** Accepts only plain paths, because the path becomes a part of restore_command, where % starts a placeholder. */
+/** Accepts only an absolute path without special characters. The path becomes a part of restore_command, where % starts a placeholder. */
 const parseDirectoryOption = (text: string): string =>
   /^\/[\w./-]+$/.test(text)
     ? resolve(text)

@@ -4,6 +4,7 @@ import type { CommandContext } from '../../context.ts';
 import { formatExitCodes } from '../../help.ts';
 import { addFeedOptions, yesOption } from './options.ts';
 
+/** The table of exit codes in the help of the commands that change a feed. */
 export const changeExitCodes = formatExitCodes({
   0: 'done, or nothing to do',
   1: 'failed; run the same command again to continue',

@@ -2,7 +2,7 @@
 import type { Argv } from 'yargs';
 import type { CommandContext } from '../../context.ts';
 import { formatExitCodes } from '../../help.ts';
-import { addFeedOptions, regionsOption, yesOption } from './options.ts';
+import { addFeedOptions, regionNumbersOption, yesOption } from './options.ts';
 
 export function addInitCommand(feed: Argv, { terminal, exitWith }: CommandContext): Argv {
   return feed.command(
@@ -16,7 +16,7 @@ export function addInitCommand(feed: Argv, { terminal, exitWith }: CommandContex
           describe: 'Check everything, print the steps, change nothing',
         })
         .option('replace-region', {
-          ...regionsOption,
+          ...regionNumbersOption,
           describe: 'Number of a region whose rows in the global database are deleted and copied again',
         })
         .option('update-tables', {

@@ -2,7 +2,7 @@
 import type { Argv } from 'yargs';
 
 /** Adds the argument for the feed file and the option --json to a command. */
-export function addFileOptions<T>(command: Argv<T>) {
+export function addFeedFileAndJsonOptions<T>(command: Argv<T>) {
   return command
     .positional('file', {
       type: 'string',
@@ -14,7 +14,7 @@ export function addFileOptions<T>(command: Argv<T>) {
 
 /** Adds the argument for the feed file and the options --region and --json to a command. */
 export function addFeedOptions<T>(command: Argv<T>) {
-  return addFileOptions(command).option('region', {
+  return addFeedFileAndJsonOptions(command).option('region', {
     type: 'number',
     array: true,
     requiresArg: true,
@@ -27,7 +27,7 @@ export function addFeedOptions<T>(command: Argv<T>) {
 export const yesOption = { type: 'boolean', default: false, describe: 'Do not ask for confirmation' } as const;
 
 /** An option that takes region numbers. */
-export const regionsOption = {
+export const regionNumbersOption = {
   type: 'number',
   array: true,
   requiresArg: true,
@@ -36,7 +36,7 @@ export const regionsOption = {
 } as const;
 
 /** Returns what is wrong with the value of --watch; undefined if the value is valid or the option is not given. */
-export function findInvalidInterval(watch: number | undefined): string | undefined {
+export function findWatchIntervalProblem(watch: number | undefined): string | undefined {
   return watch === undefined || (watch >= 1 && watch <= 86_400)
     ? undefined
     : '--watch must be a number of seconds from 1 to 86400';

@@ -2,7 +2,7 @@
 import type { Argv } from 'yargs';
 import type { CommandContext } from '../../context.ts';
 import { formatExitCodes } from '../../help.ts';
-import { addFeedOptions, findInvalidInterval } from './options.ts';
+import { addFeedOptions, findWatchIntervalProblem } from './options.ts';
 
 export function addStatusCommand(feed: Argv, { output, exitWith }: CommandContext): Argv {
   return feed.command(
@@ -35,7 +35,7 @@ export function addStatusCommand(feed: Argv, { output, exitWith }: CommandContex
           }),
         ),
     async ({ file, region, json, watch, html }) => {
-      const problem = findInvalidInterval(watch);
+      const problem = findWatchIntervalProblem(watch);
       if (problem !== undefined) {
         output.err(`cfha: ${problem}. See cfha feed status --help\n`);
         return exitWith(2);

@@ -3,7 +3,7 @@ import type { Argv } from 'yargs';
 import type { CommandContext } from '../../context.ts';
 import { formatExitCodes } from '../../help.ts';
 import { changeExitCodes } from './changes.ts';
-import { addFeedOptions, addFileOptions, regionsOption, yesOption } from './options.ts';
+import { addFeedOptions, addFeedFileAndJsonOptions, regionNumbersOption, yesOption } from './options.ts';
 
 const tablePositional = { type: 'string', demandOption: true, describe: 'Name of the table' } as const;
 
@@ -14,7 +14,7 @@ export function addAddTableCommand(feed: Argv, { terminal, exitWith }: CommandCo
     (command) =>
       addFeedOptions(command.positional('table', tablePositional))
         .option('replace-region', {
-          ...regionsOption,
+          ...regionNumbersOption,
           describe: 'Number of a region whose rows in this table of the global database are deleted and copied again',
         })
         .option('yes', yesOption)
@@ -48,11 +48,11 @@ export function addApplyDdlCommand(feed: Argv, { terminal, exitWith }: CommandCo
     'apply-ddl <sql> [file]',
     'Change tables in each region, then in the global database, while clients write',
     (command) =>
-      addFileOptions(
+      addFeedFileAndJsonOptions(
         command.positional('sql', { type: 'string', demandOption: true, describe: 'File with the statements' }),
       )
         .option('done', {
-          ...regionsOption,
+          ...regionNumbersOption,
           describe: 'Number of a region that an interrupted run has changed already',
         })
         .option('yes', yesOption)

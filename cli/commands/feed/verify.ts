@@ -4,7 +4,7 @@ import type { VerifyOptions } from '../../../feed/commands/verify.ts';
 import type { Terminal } from '../../../lib/host/terminal.ts';
 import type { CommandContext } from '../../context.ts';
 import { formatExitCodes } from '../../help.ts';
-import { addFeedOptions, findInvalidInterval, yesOption } from './options.ts';
+import { addFeedOptions, findWatchIntervalProblem, yesOption } from './options.ts';
 
 const tableOption = {
   type: 'string',
@@ -15,7 +15,7 @@ const tableOption = {
   describe: 'Name of a table; may be given more than once',
 } as const;
 
-const loadOption = {
+const loadPercentOption = {
   type: 'number',
   requiresArg: true,
   default: 100,
@@ -23,8 +23,8 @@ const loadOption = {
 } as const;
 
 /**
- * A failover loses only seconds of writes. If a region lacks more than 10,000 rows that the global database has, the region was probably
- * restored from a backup.
+ * The option --max-deletions protects the rows of the global database. A failover loses only seconds of writes. If a region lacks more than
+ * 10,000 rows that the global database has, the region was probably restored from a backup.
  */
 const maxDeletionsOption = {
   type: 'number',
@@ -40,8 +40,8 @@ const repairExitCodes = formatExitCodes({
   130: 'interrupted; run the same command again to continue',
 });
 
-async function runComparison(options: VerifyOptions, terminal: Terminal, watch?: number): Promise<number> {
-  const problem = findInvalidOption(options, watch);
+async function runVerifyOrRepair(options: VerifyOptions, terminal: Terminal, watch?: number): Promise<number> {
+  const problem = findOptionProblem(options, watch);
   if (problem !== undefined) {
     terminal.err(`cfha: ${problem}\n`);
     return 2;
@@ -51,7 +51,7 @@ async function runComparison(options: VerifyOptions, terminal: Terminal, watch?:
   return (await import('../../../feed/commands/repair-watch.ts')).feedRepairWatchCommand(options, watch, terminal);
 }
 
-function findInvalidOption(
+function findOptionProblem(
   { load, tables, maxDeletions, plan }: VerifyOptions,
   watch: number | undefined,
 ): string | undefined {
@@ -59,7 +59,7 @@ function findInvalidOption(
   if (!(maxDeletions >= 0)) return '--max-deletions must be a number of rows';
   if (watch !== undefined && (tables.length > 0 || plan === true))
     return '--watch repairs all tables: remove --table and --plan';
-  return findInvalidInterval(watch);
+  return findWatchIntervalProblem(watch);
 }
 
 export function addVerifyCommand(feed: Argv, { terminal, exitWith }: CommandContext): Argv {
@@ -69,7 +69,7 @@ export function addVerifyCommand(feed: Argv, { terminal, exitWith }: CommandCont
     (command) =>
       addFeedOptions(command)
         .option('table', tableOption)
-        .option('load', loadOption)
+        .option('load', loadPercentOption)
         .example('$0 feed verify --region 10', 'after a failover that lost the slot, or before an important report')
         .epilogue(
           formatExitCodes({
@@ -82,7 +82,7 @@ export function addVerifyCommand(feed: Argv, { terminal, exitWith }: CommandCont
         ),
     async ({ region: regions, table: tables, ...options }) =>
       exitWith(
-        await runComparison({ ...options, regions, tables, repair: false, yes: true, maxDeletions: 0 }, terminal()),
+        await runVerifyOrRepair({ ...options, regions, tables, repair: false, yes: true, maxDeletions: 0 }, terminal()),
       ),
   );
 }
@@ -94,7 +94,7 @@ export function addRepairCommand(feed: Argv, { terminal, exitWith }: CommandCont
     (command) =>
       addFeedOptions(command)
         .option('table', tableOption)
-        .option('load', loadOption)
+        .option('load', loadPercentOption)
         .option('watch', {
           type: 'number',
           requiresArg: true,
@@ -111,7 +111,7 @@ export function addRepairCommand(feed: Argv, { terminal, exitWith }: CommandCont
         .example('$0 feed repair --watch 5 --yes', 'as a service, for regions before PostgreSQL 17')
         .epilogue(repairExitCodes),
     async ({ region: regions, table: tables, watch, ...options }) =>
-      exitWith(await runComparison({ ...options, regions, tables, repair: !options.plan }, terminal(), watch)),
+      exitWith(await runVerifyOrRepair({ ...options, regions, tables, repair: !options.plan }, terminal(), watch)),
   );
 }
 
@@ -126,7 +126,7 @@ export function addResyncCommand(feed: Argv, { terminal, exitWith }: CommandCont
         .example('$0 feed resync vms', 'after rows of this table were changed in the global database')
         .epilogue(repairExitCodes),
     async ({ region: regions, table, ...options }) =>
-      exitWith(await runComparison({ ...options, regions, tables: [table], repair: true, load: 100 }, terminal())),
+      exitWith(await runVerifyOrRepair({ ...options, regions, tables: [table], repair: true, load: 100 }, terminal())),
   );
 }
 

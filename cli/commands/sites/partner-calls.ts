@@ -3,11 +3,11 @@ import type { Argv } from 'yargs';
 import type { CommandContext } from '../../context.ts';
 import { getConfigOption } from './config-option.ts';
 
-const backupOptions = { bytes: { type: 'number' }, about: { type: 'string' } } as const;
+const receiveBackupOptions = { bytes: { type: 'number' }, about: { type: 'string' } } as const;
 
 export function addOtherSiteCommands(sites: Argv, { terminal, exitWith }: CommandContext): Argv {
   return sites
-    .command('receive-backup', false, backupOptions, async ({ bytes, about, ...options }) => {
+    .command('receive-backup', false, receiveBackupOptions, async ({ bytes, about, ...options }) => {
       const { receiveBackupCommand: receiveCommand } = await import('../../../sites/role-commands.ts');
       exitWith(await receiveCommand({ bytes, about, config: getConfigOption(options) }, terminal()));
     })

@@ -2,7 +2,7 @@
 import type { Argv } from 'yargs';
 import type { CommandContext } from '../../context.ts';
 import { formatExitCodes } from '../../help.ts';
-import { addDrillOptions, parseSeconds, addReportOptions } from '../../verify-options.ts';
+import { addDrillOptions, parseSeconds, addStaticAndReportOptions } from '../../verify-options.ts';
 import { getConfigOption } from './config-option.ts';
 
 export function addVerifyCommand(sites: Argv, { terminal, exitWith }: CommandContext): Argv {
@@ -10,7 +10,7 @@ export function addVerifyCommand(sites: Argv, { terminal, exitWith }: CommandCon
     'verify',
     'Test the failover between the sites: by static checks, and by drills. Run the command on a third host that reaches both sites by ssh',
     (command) =>
-      addDrillOptions(addReportOptions(command))
+      addDrillOptions(addStaticAndReportOptions(command))
         .option('passfile', {
           type: 'string',
           requiresArg: true,

@@ -3,7 +3,7 @@ import { quoteIdentifier, quoteLiteral } from '../../../lib/postgres/sql/quoting
 import { findSubscription, type GlobalFacts, type RegionFacts, type Subscription } from '../facts.ts';
 import type { CandidateRegion } from '../findings.ts';
 import type { Step } from './init-steps.ts';
-import { formatRecordSql } from '../continuity.ts';
+import { formatWriteRecordSql } from '../continuity.ts';
 
 /** Returns the steps that disable or enable a subscription; no steps if the subscription already has the wanted state. */
 export function planEnableOrDisable(region: number, subscription: Subscription, enabled: boolean): readonly Step[] {
@@ -33,7 +33,7 @@ export function planSkip(region: number, { name, isEnabled, record }: Subscripti
       statements: [
         ...(record === undefined
           ? []
-          : [formatRecordSql(name, { ...record, isCompared: false, cause: `skip to ${position}` })]),
+          : [formatWriteRecordSql(name, { ...record, isCompared: false, cause: `skip to ${position}` })]),
         `alter subscription ${subscription} disable`,
         formatSkipSql(name, position),
       ],
@@ -44,7 +44,7 @@ export function planSkip(region: number, { name, isEnabled, record }: Subscripti
 
 /**
  * Returns a DO block that advances the subscription's replication origin to `position`. The block first waits until it can acquire the
- * origin, because the worker of a just disabled subscription may still use it.
+ * origin, because the apply worker may hold the origin for a moment after the subscription is disabled.
  */
 function formatSkipSql(name: string, position: string): string {
   const target = quoteLiteral(position);
@@ -90,17 +90,17 @@ export function listDropWithoutSlotSql(name: string): readonly string[] {
 }
 
 /** Returns the steps that remove a feed: subscription, origin, slot, and what `cfha feed init` has created in the region. */
-export function planRemoval(region: CandidateRegion, global: GlobalFacts): readonly Step[] {
+export function planFeedRemoval(region: CandidateRegion, global: GlobalFacts): readonly Step[] {
   const { number, name, facts } = region;
   const subscription = findSubscription(global, name);
   return [
-    ...(subscription === undefined ? [] : planDrop(number, subscription, facts)),
+    ...(subscription === undefined ? [] : planSubscriptionDrop(number, subscription, facts)),
     ...planRegionCleanup(region, subscription?.slot),
   ];
 }
 
-/** Drops a subscription. Also drops the slot if the region still has it. */
-function planDrop(region: number, subscription: Subscription, { slots }: RegionFacts): readonly Step[] {
+/** Returns the step that drops a subscription, and also its slot if the region still has that slot. */
+function planSubscriptionDrop(region: number, subscription: Subscription, { slots }: RegionFacts): readonly Step[] {
   if (!slots.some((slot) => slot.name === subscription.slot)) return planDropWithoutSlot(region, subscription);
   return [
     {
@@ -114,7 +114,7 @@ function planDrop(region: number, subscription: Subscription, { slots }: RegionF
 
 function planRegionCleanup(region: CandidateRegion, ownSlot: string | undefined): readonly Step[] {
   const { facts, publication, number } = region;
-  // Another slot may belong to a second global database, which reads the same publication.
+  // The publication and the role stay if the region has another logical slot: a second global database may be using them.
   if (facts.slots.some(({ name }) => name !== ownSlot)) return [];
   const steps = [
     ...(facts.publication?.isOurs === true
@@ -135,7 +135,10 @@ function planRegionCleanup(region: CandidateRegion, ownSlot: string | undefined)
   }));
 }
 
-/** Drops the role if cfha has created it. A role that an administrator created only loses its right to read the tables. */
+/**
+ * Returns the step that drops the global server's role in the region, if cfha has created that role. Any other role only loses its right to
+ * read the tables, and only if cfha has created the publication.
+ */
 function planRoleRemoval({
   facts,
   tables,

@@ -1,14 +1,14 @@
-// Decides the statements that create the feed of a region. The next run continues an interrupted run, because each step leaves a state
-// that cfha recognises from the facts.
+// Decides the statements that create the feed of a region. After an interruption the command can be repeated, because the plan leaves out
+// what already exists.
 import { formatConninfo } from '../../../lib/postgres/client/conninfo.ts';
 import { quoteIdentifier, quoteLiteral } from '../../../lib/postgres/sql/quoting.ts';
 import { disableStatementLoggingSql } from '../../../lib/postgres/sql/secret-statements.ts';
-import { formatOnlyTable } from '../comparison.ts';
+import { formatTableWithoutChildren } from '../comparison.ts';
 import { confirmsBeforeStandbys, findSubscription, type GlobalFacts, type Subscription } from '../facts.ts';
 import { formatNames, type CandidateRegion } from '../findings.ts';
 import { formatPublicationSql } from '../publication.ts';
 import { formatIdCondition } from '../region-ids.ts';
-import { createFeedRecord, formatRecordSql } from '../continuity.ts';
+import { createFeedRecord, formatWriteRecordSql } from '../continuity.ts';
 
 /** A group of statements for one server. Each statement is sent as a separate query. */
 export type Step = {
@@ -32,19 +32,19 @@ export const failoverDetectionOptions = {
   tcp_user_timeout: '8000',
 } as const;
 
-export type Secrets = {
+export type LoginSecrets = {
   /** The connection string with which the global server logs in at the region. */
   readonly conninfo: string;
   /** The SCRAM verifier of the role’s password. */
   readonly verifier: string;
 };
 
-export function planFeed(region: CandidateRegion, global: GlobalFacts, secrets: Secrets): readonly Step[] {
+export function planFeedSetup(region: CandidateRegion, global: GlobalFacts, secrets: LoginSecrets): readonly Step[] {
   const existing = findSubscription(global, region.name);
   const steps =
     existing === undefined
       ? [
-          ...planLogin(region, secrets),
+          ...planRoleCreation(region, secrets),
           ...planPublication(region),
           ...planRegionRowDeletion(region),
           planSubscription(region, global, secrets),
@@ -57,14 +57,17 @@ export function planFeed(region: CandidateRegion, global: GlobalFacts, secrets: 
   return steps.map((step) => ({ ...step, region: region.number }));
 }
 
-type PlannedStep = Omit<Step, 'region'>;
+type StepWithoutRegion = Omit<Step, 'region'>;
 
-/** Deletes the region's rows in the global database. As in logical replication, triggers do not fire and foreign keys are not checked. */
-export function planRegionRowDeletion({ merge, number, tables }: CandidateRegion): readonly PlannedStep[] {
+/**
+ * Returns the step that deletes the region's rows in the global database. As in logical replication, triggers do not fire and foreign keys
+ * are not checked.
+ */
+export function planRegionRowDeletion({ merge, number, tables }: CandidateRegion): readonly StepWithoutRegion[] {
   if (merge.occupied.length === 0) return [];
   const deletions = tables
     .filter(({ name }) => merge.occupied.includes(name))
-    .map((table) => `delete from ${formatOnlyTable(table)} where ${formatIdCondition(number)}`);
+    .map((table) => `delete from ${formatTableWithoutChildren(table)} where ${formatIdCondition(number)}`);
   return [
     {
       on: 'global',
@@ -74,7 +77,10 @@ export function planRegionRowDeletion({ merge, number, tables }: CandidateRegion
   ];
 }
 
-function planLogin({ facts, login, number }: CandidateRegion, { verifier }: Secrets): readonly PlannedStep[] {
+function planRoleCreation(
+  { facts, login, number }: CandidateRegion,
+  { verifier }: LoginSecrets,
+): readonly StepWithoutRegion[] {
   if (facts.login !== undefined) return [];
   const role = quoteIdentifier(login);
   return [
@@ -92,8 +98,8 @@ function planLogin({ facts, login, number }: CandidateRegion, { verifier }: Secr
   ];
 }
 
-/** Creates the publication if it is missing, and lets the global server read its tables for the initial copy. */
-function planPublication(region: CandidateRegion): readonly PlannedStep[] {
+/** Returns the step that creates the publication if it is missing, and lets the global server read its tables for the initial copy. */
+function planPublication(region: CandidateRegion): readonly StepWithoutRegion[] {
   const { facts, tables, publication, filters, login, user, number } = region;
   const names = tables.map(({ name }) => name);
   const isNew = facts.publication === undefined;
@@ -112,8 +118,8 @@ function planPublication(region: CandidateRegion): readonly PlannedStep[] {
 }
 
 /**
- * By default the global server confirms a change to the region before the global standbys have that change. After a failover of the global
- * database, the region would not send the change again. https://www.postgresql.org/docs/current/sql-createsubscription.html
+ * Without this option, the global server confirms a change to the region before the global standbys have that change. After a failover of
+ * the global database, the region would not send the change again. https://www.postgresql.org/docs/current/sql-createsubscription.html
  */
 const synchronousCommitOption = "synchronous_commit = 'on'";
 
@@ -134,7 +140,7 @@ export function formatSubscriptionSql(
   return `create subscription ${quoteIdentifier(name)} connection ${quoteLiteral(conninfo)} publication ${quoteIdentifier(publication)}${suffix}`;
 }
 
-function planSubscription(region: CandidateRegion, global: GlobalFacts, secrets: Secrets): PlannedStep {
+function planSubscription(region: CandidateRegion, global: GlobalFacts, secrets: LoginSecrets): StepWithoutRegion {
   return {
     on: 'global',
     summary: `create the subscription ${region.name} in the global database, which copies all rows of region ${region.number}`,
@@ -147,15 +153,20 @@ export function planFirstRecord({ name, number, facts }: CandidateRegion, global
   if (findSubscription(global, name)?.record !== undefined) return [];
   const summary = `record the timeline of region ${number} in the comment on the subscription ${name}`;
   return [
-    { on: 'global', region: number, summary, statements: [formatRecordSql(name, createFeedRecord(facts, global))] },
+    {
+      on: 'global',
+      region: number,
+      summary,
+      statements: [formatWriteRecordSql(name, createFeedRecord(facts, global))],
+    },
   ];
 }
 
 /**
- * Returns the step that sets `failover = true` on an existing subscription, without a new copy. From PostgreSQL 17 on, a slot needs this
- * option to survive a failover. PostgreSQL sets the option only while the subscription is disabled, and not in a transaction.
+ * Returns the step that sets `failover = true` on an existing subscription, without copying the tables again. From PostgreSQL 17 on, a slot
+ * needs this option to survive a failover. PostgreSQL sets the option only while the subscription is disabled, and not in a transaction.
  */
-function planFailoverSlot({ facts, number }: CandidateRegion, existing: Subscription): readonly PlannedStep[] {
+function planFailoverSlot({ facts, number }: CandidateRegion, existing: Subscription): readonly StepWithoutRegion[] {
   if (existing.failover !== false || facts.version < 170000) return [];
   const name = quoteIdentifier(existing.name);
   return [
@@ -168,7 +179,10 @@ function planFailoverSlot({ facts, number }: CandidateRegion, existing: Subscrip
   ];
 }
 
-function planSynchronousCommit({ name, synchronousCommit }: Subscription, global: GlobalFacts): readonly PlannedStep[] {
+function planSynchronousCommit(
+  { name, synchronousCommit }: Subscription,
+  global: GlobalFacts,
+): readonly StepWithoutRegion[] {
   if (global.standbys === 'none' || !confirmsBeforeStandbys(synchronousCommit)) return [];
   return [
     {
@@ -180,9 +194,10 @@ function planSynchronousCommit({ name, synchronousCommit }: Subscription, global
 }
 
 /**
- * Adds keepalives to a subscription's connection string. PostgreSQL itself appends the options, so the password never leaves the server.
+ * Returns the step that adds keepalive options to a subscription's connection string. PostgreSQL itself appends the options, so the
+ * password never leaves the server.
  */
-function planKeepalives({ name, lacksKeepalives }: Subscription): readonly PlannedStep[] {
+function planKeepalives({ name, lacksKeepalives }: Subscription): readonly StepWithoutRegion[] {
   if (!lacksKeepalives) return [];
   const block = `begin execute (select format('alter subscription %I connection %L', subname, subconninfo || ${quoteLiteral(` ${formatConninfo(failoverDetectionOptions)}`)})
  from pg_subscription where subname = ${quoteLiteral(name)} and subdbid = (select oid from pg_database where datname = current_database())); end`;

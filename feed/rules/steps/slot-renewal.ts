@@ -1,9 +1,10 @@
-// Decides the statements that give a feed a new slot. The subscription exists throughout, and its `FeedRecord` shows that the rows need a
-// comparison. A second, temporary subscription drops and creates the slot, because cfha's role in the region lacks the privilege for that.
+// Decides the statements that give a feed a new slot. The feed's subscription exists during all steps, and its `FeedRecord` shows that the
+// rows need a comparison. A second, temporary subscription drops and creates the slot, because cfha's role in the region lacks the
+// privilege for that.
 import { quoteIdentifier, quoteLiteral } from '../../../lib/postgres/sql/quoting.ts';
 import { disableStatementLoggingSql } from '../../../lib/postgres/sql/secret-statements.ts';
 import { listDropWithoutSlotSql } from './change-steps.ts';
-import { createFeedRecord, formatRecordSql } from '../continuity.ts';
+import { createFeedRecord, formatWriteRecordSql } from '../continuity.ts';
 import { findSubscription, type GlobalFacts } from '../facts.ts';
 import type { CandidateRegion } from '../findings.ts';
 import { formatSubscriptionSql, type Step } from './init-steps.ts';
@@ -20,14 +21,14 @@ export function planSlotRemoval(region: CandidateRegion, global: GlobalFacts, co
   const { name, number, facts, publication } = region;
   const [temporary, slot] = [getTemporarySubscriptionName(region), getSlotName(region, global)];
   const record = { ...createFeedRecord(facts, global), timeline: 0, isCompared: false };
-  const stop = [formatRecordSql(name, record), `alter subscription ${quoteIdentifier(name)} disable`];
+  const stop = [formatWriteRecordSql(name, record), `alter subscription ${quoteIdentifier(name)} disable`];
   const drop = [
     disableStatementLoggingSql,
     `create subscription ${temporary} connection ${quoteLiteral(conninfo)} publication ${quoteIdentifier(publication)} with (connect = false, slot_name = ${quoteLiteral(slot)})`,
     `drop subscription ${temporary}`,
   ];
   const [exists, isInterrupted] = [name, temporary].map((one) => findSubscription(global, one) !== undefined);
-  // If this global database has no such subscription, a slot of this name may belong to another global database.
+  // Without the feed's subscription or the temporary one, the slot is not dropped: it may belong to another global database.
   const hasOwnSlot = (exists === true || isInterrupted === true) && facts.slots.some((one) => one.name === slot);
   return {
     ...{ on: 'global', region: number, summary: `stop the feed of region ${number}, and drop its slot` },
@@ -52,7 +53,7 @@ export function planSlotCreation(region: CandidateRegion, global: GlobalFacts, c
       'begin',
       ...(findSubscription(global, name) === undefined ? [] : listDropWithoutSlotSql(name)),
       `alter subscription ${temporary} rename to ${quoteIdentifier(name)}`,
-      formatRecordSql(name, { ...createFeedRecord(facts, global), isCompared: false }),
+      formatWriteRecordSql(name, { ...createFeedRecord(facts, global), isCompared: false }),
       `alter subscription ${quoteIdentifier(name)} enable`,
       'commit',
     ],

@@ -1,6 +1,6 @@
 // Accesses files below a directory that another user can write. docs/decisions/0019. That user can change the directory between any two
-// system calls. A name may then lead to a file of root, to a pipe, or to nothing. So a check before the access proves nothing. For that
-// reason, the access itself has only the rights of the user who owns the directory.
+// system calls. A path may then lead to a file that root owns, to a named pipe, or to no file. So a check before the access proves nothing.
+// For that reason, the access itself has only the rights of the user who owns the directory.
 import { lstatSync, readlinkSync, realpathSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { listGroups, type User } from '../identity.ts';
@@ -8,10 +8,10 @@ import { listGroups, type User } from '../identity.ts';
 const maxLinks = 40; // the same limit as the kernel's: https://man7.org/linux/man-pages/man7/path_resolution.7.html
 
 /**
- * Returns true if only root can change which file the path leads to. Root must own each directory above the path, and neither a group nor
- * others may write there. A missing directory counts like its nearest existing ancestor, in which it would be created.
+ * Returns true if only root can change which file the path leads to. Root must own each directory above the path, and these directories
+ * must not be writable by group or others. A missing directory counts like its nearest existing ancestor, in which it would be created.
  */
-export function isWritableByRootOnly(path: string): boolean {
+export function isRootControlledPath(path: string): boolean {
   return isRootControlledDirectory(dirname(resolve(path)), maxLinks);
 }
 
@@ -29,9 +29,9 @@ function isRootControlledDirectory(directory: string, links: number): boolean {
 
 /**
  * Sets the effective uid, the effective gid and the groups to those of the user, then calls `work`. Returns the result of `work`, and
- * throws its exceptions. `work` must be synchronous: a promise would continue as root. No child process is needed, because the kernel
- * checks every file access against the effective identity. The real uid remains root's, so the user can neither signal nor trace this
- * process meanwhile.
+ * throws its exceptions. `work` must be synchronous: code after an `await` would run as root again. No child process is needed, because the
+ * kernel checks every file access against the effective identity. The real uid remains root's, so the user can neither signal nor trace
+ * this process meanwhile.
  * https://man7.org/linux/man-pages/man7/credentials.7.html
  */
 export function asServiceUser<T>(user: User, work: () => T): T {
@@ -54,19 +54,19 @@ function setEffectiveIdentity({ uid, gid }: Pick<User, 'uid' | 'gid'>, groups: r
 }
 
 /**
- * Calls `work` as root if only root can change the path, otherwise with the rights of the user. If the path is a directory, only the
- * directories above it are checked.
+ * Calls `work` as root if only root can change the path, otherwise with the rights of the user. Only the directories above the path are
+ * checked, even if the path itself is a directory.
  */
 export function asPathOwner<T>(path: string, user: User, work: () => T): T {
-  return isWritableByRootOnly(path) ? expectSynchronousResult(work()) : asServiceUser(user, work);
+  return isRootControlledPath(path) ? expectSynchronousResult(work()) : asServiceUser(user, work);
 }
 
 /**
- * Calls `work` as root if only root can change both the path and the target of a symbolic link there, otherwise with the rights of the
- * user.
+ * Like `asPathOwner`, but also checks the target of a symbolic link. `work` runs as root only if no other user can change the path or its
+ * target.
  */
 export function asTargetOwner<T>(path: string, user: User, work: () => T): T {
-  const isRootOnly = isWritableByRootOnly(path) && isWritableByRootOnly(resolveTarget(path));
+  const isRootOnly = isRootControlledPath(path) && isRootControlledPath(resolveTarget(path));
   return isRootOnly ? expectSynchronousResult(work()) : asServiceUser(user, work);
 }
 
@@ -80,7 +80,7 @@ function resolveTarget(path: string): string {
 
 const cachedGroups = new WeakMap<User, readonly number[]>();
 
-/** Returns the groups of a user. /etc/group may be long, so it is read once for each result of findUser. */
+/** Returns the groups of a user. /etc/group may be long, so the groups are cached for each `User` object. */
 function listCachedGroups(user: User): readonly number[] {
   const found = cachedGroups.get(user) ?? listGroups(user);
   cachedGroups.set(user, found);
@@ -96,8 +96,8 @@ function expectSynchronousResult<T>(result: T): T {
  * Throws if this process is root, and another user can change which file the path leads to. With its own rights, root must write only where
  * no other user can change the path.
  */
-export function expectWritableByRootOnly(path: string): void {
-  if (process.geteuid?.() !== 0 || isWritableByRootOnly(path)) return;
+export function expectRootControlledPath(path: string): void {
+  if (process.geteuid?.() !== 0 || isRootControlledPath(path)) return;
   throw new Error(
     `${path} is in a directory that other users than root can change, so cfha does not write there as root`,
   );
@@ -107,5 +107,5 @@ export function expectWritableByRootOnly(path: string): void {
 export function isRootControlledFile(path: string): boolean {
   const target = resolveTarget(path);
   const file = lstatSync(target, { throwIfNoEntry: false });
-  return file?.uid === 0 && (file.mode & 0o022) === 0 && isWritableByRootOnly(path) && isWritableByRootOnly(target);
+  return file?.uid === 0 && (file.mode & 0o022) === 0 && isRootControlledPath(path) && isRootControlledPath(target);
 }

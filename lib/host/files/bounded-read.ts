@@ -1,8 +1,9 @@
 // Reads files that another user can write. Every read has a size limit, and refuses pipes and devices. As root, a read follows no symbolic
 // link that the other user could have created.
 import { type Stats, closeSync, constants, fstatSync, openSync, readSync, statSync } from 'node:fs';
-import { isWritableByRootOnly } from './as-owner.ts';
+import { isRootControlledPath } from './as-owner.ts';
 
+/** The result of reading a file with a size limit: the text, the fact that the file is missing, or why the read failed. */
 export type BoundedText = { readonly text: string } | { readonly missing: true } | { readonly problem: string };
 
 class NotRegularFile extends Error {
@@ -14,13 +15,14 @@ class NotRegularFile extends Error {
  * always follows links.
  */
 function selectOpenFlags(file: string): number {
-  const follows = process.geteuid?.() !== 0 || isWritableByRootOnly(file);
+  const follows = process.geteuid?.() !== 0 || isRootControlledPath(file);
   return constants.O_RDONLY | constants.O_NONBLOCK | constants.O_NOCTTY | (follows ? 0 : constants.O_NOFOLLOW);
 }
 
 /** Calls `read` with an open regular file. Throws `NotRegularFile`, and the errors of the system calls. */
 export function withRegularFile<T>(file: string, read: (handle: number, found: Stats) => T): T {
-  // The type is checked before the file is opened, because opening a device can have an effect. The type is checked again afterwards.
+  // The type is checked before the file is opened, because opening a device can have an effect. The open file is checked again, because the
+  // path may have changed meanwhile.
   if (!statSync(file).isFile()) throw new NotRegularFile();
   const handle = openSync(file, selectOpenFlags(file));
   try {
@@ -40,7 +42,7 @@ function readOrUndefined<T>(read: () => T): T | undefined {
   }
 }
 
-/** Returns the text of a regular file of at most `maxBytes`, or why it cannot be read. The function does not wait for a named pipe. */
+/** Returns the text of a regular file of at most `maxBytes`, or why the file cannot be read. A named pipe does not block the call. */
 export function readBoundedText(file: string, maxBytes: number): BoundedText {
   try {
     return withRegularFile(file, (handle) => readTextUpTo(handle, maxBytes));

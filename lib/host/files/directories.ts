@@ -12,13 +12,13 @@ export function createTemporaryDirectory(prefix: string, as: FileOwner & { reado
   return directory;
 }
 
-/** Calls a function with the rights that are needed to create, rename or remove an entry of a certain directory. */
+/** Calls `work` as the user who may create, rename or remove a path: root or the service user. */
 type RunWithRights = <T>(work: () => T) => T;
 
 /**
- * Removes a file, or a user's directory with its content. The content is removed with the user's rights, because a directory may be
- * replaced by a link between two system calls. `at` provides the rights for removing the path itself; by default, `asPathOwner` chooses
- * them.
+ * Removes a file, or a user's directory with its content. The content is removed with the user's rights, because that user could replace a
+ * subdirectory by a symbolic link between two system calls. The path itself is removed inside `at`, which sets the effective user; the
+ * default is `asPathOwner`.
  */
 export function removeDirectoryTree(
   path: string,

@@ -29,7 +29,7 @@ export type FileOwner = { readonly uid: number; readonly gid: number };
 /** Size limit for files that are read as a whole. */
 const maxTextBytes = 16 * 1024 * 1024;
 
-/** Returns the text of a regular file of at most 16 MiB; undefined if it cannot be read. The function does not wait for a named pipe. */
+/** Returns the text of a regular file of at most 16 MiB; undefined if the file cannot be read. A named pipe does not block the call. */
 export function readText(file: string): string | undefined {
   const found = readBoundedText(file, maxTextBytes);
   return 'text' in found ? found.text : undefined;
@@ -101,7 +101,7 @@ export function rewriteFile(file: string, change: (text: string) => string): voi
   replaceFile(target, content, { uid, gid, mode: mode & 0o7777 });
 }
 
-/** Renames a file, also into another directory. */
+/** Renames or moves a file, and flushes the target directory with fsync. */
 export function renameFile(from: string, to: string): void {
   renameSync(from, to);
   syncDirectory(dirname(to));
@@ -124,7 +124,7 @@ export function createFile(file: string, content: string, as: FileOwner & { read
 }
 
 /** Replaces a file by a symbolic link. The replacement is not atomic: for a moment the path does not exist. */
-export function replaceLink(link: string, target: string): void {
+export function replaceWithSymlink(link: string, target: string): void {
   deleteFile(link);
   symlinkSync(target, link);
 }
@@ -136,7 +136,7 @@ export function deleteFile(file: string): void {
   syncDirectory(dirname(file));
 }
 
-/** Writes the entries of a directory to the disk, so that new names survive a crash. */
+/** Flushes a directory with fsync, so that the creation, renaming or removal of a file survives a crash. */
 export function syncDirectory(directory: string): void {
   const handle = openSync(directory, 'r');
   try {
@@ -224,7 +224,7 @@ export function exists(path: string): boolean {
   return existsSync(path);
 }
 
-/** Returns true if the path certainly does not exist. Returns false also if this process lacks the permission to check. */
+/** Returns true if the path certainly does not exist. If this process lacks the permission to check, the result is false. */
 export function isMissing(path: string): boolean {
   try {
     statSync(path);

@@ -1,5 +1,5 @@
-// Locks a file of root with flock(2). The kernel releases the lock when the process ends, for any reason. Node.js has no flock, so the
-// program flock of util-linux locks an open file that it inherits. The lock belongs to the open file, and remains with this process after
+// Locks a root-owned file with flock(2). The kernel releases the lock when the process ends, for any reason. Node.js has no flock, so this
+// process passes an open file to the program flock of util-linux. The lock belongs to the open file, and remains with this process after
 // flock has ended. https://man7.org/linux/man-pages/man2/flock.2.html
 import { spawn } from 'node:child_process';
 import { closeSync, constants, fchmodSync, fstatSync, ftruncateSync, openSync, statSync, writeSync } from 'node:fs';
@@ -12,12 +12,12 @@ import { programPath, OperationalError } from '../processes/exec.ts';
 import { cleanLine } from '../foreign-text.ts';
 import { getOwnIdentity } from '../identity.ts';
 import { findProcess, getOwnPid } from '../processes/processes.ts';
-import { expectWritableByRootOnly } from './as-owner.ts';
+import { expectRootControlledPath } from './as-owner.ts';
 
 /** `release` releases the lock. `holder` describes the other process that holds the lock (command, pid and time), for a message. */
 export type LockResult = { readonly release: () => void } | { readonly holder: string };
 
-/** The exit code of flock if the lock is held. All other exit codes of flock are errors. */
+/** The exit code of flock if another process holds the lock. Every other non-zero exit code is an error. */
 const lockConflictCode = 75;
 /** The maximum number of attempts to lock. An attempt is repeated if the file was removed or replaced between opening and locking. */
 const maxLockAttempts = 10;
@@ -30,7 +30,7 @@ export async function takeFileLock(file: string, command: string): Promise<LockR
       closeSync(handle);
       throw error;
     });
-    if (taken && isSameFile(file, handle)) {
+    if (taken && pathLeadsToHandle(file, handle)) {
       writeLockHolder(handle, command);
       return { release: () => closeSync(handle) };
     }
@@ -43,7 +43,7 @@ export async function takeFileLock(file: string, command: string): Promise<LockR
 /** Opens the lock file. Only root may open the lock file and change its directory, because every user who can open a file can lock it. */
 function openLockFile(file: string): number {
   try {
-    expectWritableByRootOnly(file);
+    expectRootControlledPath(file);
     makeDirectory(dirname(file), { uid: 0, gid: 0, mode: 0o755 });
     const handle = openSync(
       file,
@@ -85,12 +85,12 @@ function runFlock(handle: number): Promise<boolean> {
  * Returns true if the path still leads to the open file. A lock on a removed file has no effect, because the next process creates a new
  * file.
  */
-function isSameFile(file: string, handle: number): boolean {
+function pathLeadsToHandle(file: string, handle: number): boolean {
   const [named, held] = [statSync(file, { throwIfNoEntry: false }), fstatSync(handle)];
   return named?.ino === held.ino && named.dev === held.dev;
 }
 
-const holderSchema = z.object({
+const lockHolderSchema = z.object({
   pid: z.number().int(),
   startTicks: z.string(),
   command: z.string(),
@@ -108,7 +108,7 @@ function writeLockHolder(handle: number, command: string): void {
 /** Describes the process that holds the lock. Shortly after the lock was taken, the file may be empty or still name the previous holder. */
 function readLockHolder(file: string): string {
   const read = readBoundedText(file, maxHolderBytes);
-  const said = 'text' in read ? holderSchema.safeParse(parseJson(read.text)).data : undefined;
+  const said = 'text' in read ? lockHolderSchema.safeParse(parseJson(read.text)).data : undefined;
   if (said === undefined || findProcess(said.pid)?.startTicks !== said.startTicks) return 'another process';
   return `${cleanLine(said.command, 200)} (pid ${said.pid}, since ${cleanLine(said.since, 30)})`;
 }

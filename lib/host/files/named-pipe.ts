@@ -3,14 +3,15 @@
 import { constants, openSync, rmSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { OperationalError, type Exec } from '../processes/exec.ts';
-import { expectWritableByRootOnly } from './as-owner.ts';
+import { expectRootControlledPath } from './as-owner.ts';
 
 /**
- * Replaces a file by a named pipe that only its owner can use, and returns the reading or the writing end. The pipe stays open while no
- * script has it open. Reads and writes never block. Throws if mkfifo fails, and if other users than root can change the directory.
+ * Replaces a file by a named pipe that only its owner can use, and returns the reading or the writing end. The pipe is opened for both
+ * reading and writing, so it stays usable even when no script has it open. Reads and writes never block. Throws if mkfifo fails, and if
+ * other users than root can change the directory.
  */
 export async function createNamedPipe(file: string, end: 'read' | 'write', exec: Exec): Promise<Socket> {
-  expectWritableByRootOnly(file);
+  expectRootControlledPath(file);
   rmSync(file, { force: true });
   const { code, stderr } = await exec({ argv: ['mkfifo', '--mode=600', '--', file], timeoutMs: 10_000 });
   if (code !== 0) throw new OperationalError(`the pipe ${file} was not created: ${stderr}`);

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { closeSync, constants, createReadStream, fstatSync, lchownSync, openSync, writeFileSync } from 'node:fs';
 
-/** Opens a regular file for reading. Throws for any other type. The function does not wait for a named pipe. */
+/** Opens a regular file for reading. Throws for any other file type. A named pipe does not block the call. */
 export function openRegularFile(file: string): number {
   const handle = openSync(file, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK | constants.O_NOCTTY);
   if (fstatSync(handle).isFile()) return handle;
@@ -21,7 +21,9 @@ export async function hashOpenFile(handle: number): Promise<string> {
 /** The standard input of this process. */
 export const getStandardInput = (): AsyncIterable<Buffer> => process.stdin;
 
-/** Appends to a log file of this user, and creates it if it is missing. Throws if the path is not a regular file with one link. */
+/**
+ * Appends to a log file of this user, and creates it if it is missing. Throws if the path is not a regular file with exactly one hard link.
+ */
 export function appendToLog(file: string, text: string, mode = 0o640): void {
   const handle = openSync(
     file,
@@ -37,7 +39,7 @@ export function appendToLog(file: string, text: string, mode = 0o640): void {
   }
 }
 
-/** Creates a log file for another user in a directory of root. */
+/** Creates a log file in a root-owned directory, and makes another user the owner of the file. */
 export function createLogFile(file: string, { uid, gid }: { readonly uid: number; readonly gid: number }): void {
   appendToLog(file, '');
   lchownSync(file, uid, gid);

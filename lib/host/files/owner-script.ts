@@ -5,14 +5,14 @@ import type { Argv } from '../processes/exec.ts';
 /**
  * Shell functions for a program that runs as root. If the program runs as another user, each function has that user's rights.
  *
- * - `roots_alone PATH`: exits with 0 if only root can change which file the path leads to, by the rule of `isWritableByRootOnly`.
+ * - `roots_alone PATH`: exits with 0 if only root can change which file the path leads to, by the rule of `isRootControlledPath`.
  * - `as_user USER PROGRAM …`: runs the program as the user, without a terminal and with empty standard input. The input is withheld because
  *   the rest of a script that `sh -s` reads may contain passwords.
  * - `feed_user USER PROGRAM …`: like `as_user`, but the program gets the caller's standard input.
  * - `as_owner PATH USER PROGRAM …`: runs the program as root if only root can change the path, else as the user. The function fails
  *   if USER is root and another user can change the path. The program gets the caller's standard input.
- * - `make_directory PATH USER MODE`: makes a missing directory for the user. Root changes the owner only of a directory that it has
- *   made where only root can write.
+ * - `make_directory PATH USER MODE`: makes a missing directory for the user. Root runs chown only on a directory that root has
+ *   just created, and only if no other user can change the path.
  */
 export const ownerShellFunctions = `roots_alone() (
   rest=\${1%/*}; at=; links=0
@@ -72,7 +72,7 @@ make_directory() {
 export type OwnedPath = {
   /** The file or directory that is created, changed or removed. The directories above the path determine the rights. */
   readonly path: string;
-  /** The user whose rights apply if a user other than root can write there. */
+  /** The user whose rights apply if a user other than root can write to one of the directories above `path`. */
   readonly user: string;
 };
 

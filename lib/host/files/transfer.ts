@@ -67,8 +67,9 @@ function explainReadError(error: unknown): string {
 }
 
 // A shell script that writes its standard input to a file atomically. The file gets its name only when it is complete, so a broken
-// connection leaves the old file. The script checks the size and not a hash, because every user could read the hash of a password in the
-// process list. With `conv=excl` (O_EXCL), dd neither follows a symbolic link nor waits for the reader of a named pipe.
+// connection leaves the old file. The script checks the size and not a hash, because the file may contain a password, and every user could
+// read the hash in the process list. With `conv=excl` (O_EXCL), dd neither follows a symbolic link nor waits for the reader of a named
+// pipe.
 const writeFileScript = `umask 077
 new=$1.cfha-new
 rm -f -- "$new"

@@ -28,7 +28,7 @@ export function isSameAddress(a: string, b: string): boolean {
   return normalizeAddress(a) === normalizeAddress(b);
 }
 
-/** The addresses of a network as numbers. */
+/** The first and the last address of a network, as integers. */
 export type AddressRange = {
   readonly family: Family;
   readonly prefix: number;
@@ -59,6 +59,7 @@ function parsePrefixLength(mask: string, family: Family): number | undefined {
   return /^1*0*$/.test(bits) ? bits.replaceAll('0', '').length : undefined;
 }
 
+/** Returns an address as an integer of 32 bits (IPv4) or 128 bits (IPv6). */
 function parseAddressNumber(address: string): bigint {
   if (findAddressFamily(address) === 'ipv4')
     return address.split('.').reduce((sum, part) => sum * 256n + BigInt(part), 0n);

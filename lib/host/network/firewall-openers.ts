@@ -14,7 +14,7 @@ export type PortOpening = {
 
 const ruleComment = 'cfha global';
 
-/** Returns the commands that open a port; undefined for nftables, whose rules are in a file of the administrator. */
+/** Returns the commands that open a port; undefined for nftables, because an administrator maintains its rules in a file. */
 export function buildPortOpening(opener: FirewallProgram, port: number): PortOpening | undefined {
   switch (opener) {
     case 'nftables':
@@ -37,7 +37,7 @@ export function buildPortOpening(opener: FirewallProgram, port: number): PortOpe
     }
     case 'firewalld': {
       const add = `--add-port=${String(port)}/tcp`;
-      // The first command opens the port now, the second one after each reboot.
+      // The first command opens the port now, and the second command keeps it open after a reboot.
       const open: readonly Argv[] = [
         ['firewall-cmd', '-q', add],
         ['firewall-cmd', '-q', '--permanent', add],

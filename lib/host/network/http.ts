@@ -4,7 +4,10 @@ import { request as httpsRequest } from 'node:https';
 import { isIP, type Socket } from 'node:net';
 import { cleanLine } from '../foreign-text.ts';
 
-/** The CA that signed the server's certificate, and the client's certificate and key, in PEM form. By default the CAs of Node.js apply. */
+/**
+ * The CA that signed the server's certificate, and the client's certificate and key, in PEM form. Without `ca`, the built-in CAs of Node.js
+ * are trusted.
+ */
 export type ClientTls = {
   readonly ca?: string | undefined;
   readonly cert?: string | undefined;
@@ -14,8 +17,8 @@ export type ClientTls = {
 type HttpRequest = {
   readonly timeoutMs: number;
   /**
-   * The time limit for the TCP handshake alone, shorter than `timeoutMs`. The kernel of a running host completes the handshake even under
-   * high load.
+   * The time limit for the TCP handshake alone, shorter than `timeoutMs`. A short limit is safe, because the kernel of a running host
+   * completes the handshake even under high load.
    */
   readonly connectMs?: number;
   /** The body of a POST; undefined for a GET. */

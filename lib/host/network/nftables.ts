@@ -39,12 +39,15 @@ table ${gateTable} {
 `;
 }
 
-/** Returns the input for `nft -f -` that opens the gate for `forMs`. Without `forMs`, the gate is open until it is closed. */
-export function buildGateOpening(port: number, forMs?: number): string {
+/**
+ * Returns the input for `nft -f -` that opens the gate for `forMs`. Without `forMs`, the gate stays open until a later command closes it.
+ */
+export function buildOpenGateInput(port: number, forMs?: number): string {
   const end = forMs === undefined ? '' : ` timeout ${Math.floor(forMs)}ms`;
   return `flush set ${gateTable} open\nadd element ${gateTable} open { ${port}${end} }\n`;
 }
 
+/** The input for `nft -f -` that closes the gate. */
 export const closeGateInput = `flush set ${gateTable} open\n`;
 
 export const nftArgv: Argv = ['nft', '-f', '-'];
@@ -66,6 +69,7 @@ export function parseGateState({ code, stdout, stderr, failure }: Result, port: 
   return hasAllRules(parts) && open !== undefined ? classifyOpenSet(open, port) : 'absent';
 }
 
+/** Returns true if the table has at least the 2 chains and 11 rules that `buildGateRuleset` creates. */
 function hasAllRules(parts: readonly Record<string, unknown>[]): boolean {
   return parts.filter((part) => 'chain' in part).length >= 2 && parts.filter((part) => 'rule' in part).length >= 11;
 }

@@ -37,7 +37,10 @@ export type Result = {
 /** Runs a command on one host. The promise resolves even if the program fails. */
 export type Exec = (command: Command) => Promise<Result>;
 
-/** A failure that is no bug, such as a failed program or output in an unexpected form. The message is written for an administrator. */
+/**
+ * A failure that is not a bug in cfha, such as a failed program or output in an unexpected form. The message is written for an
+ * administrator.
+ */
 export class OperationalError extends Error {
   override readonly name = 'OperationalError';
 }

@@ -3,9 +3,13 @@ import { execa } from 'execa';
 import { programPath, type Argv } from './exec.ts';
 import { cleanOutputEnd } from '../foreign-text.ts';
 
+/** `release` ends the program and waits for its exit. `refused`: the output of a program that exited before it was ready. */
 export type LongRunningStartResult = { readonly release: () => Promise<void> } | { readonly refused: string };
 
-/** Starts a program and waits until it prints the line `held`. If the program exits first, its output is returned as `refused`. */
+/**
+ * Starts a program and waits until it prints the line `held`, which means that the program is ready. If the program exits first, its output
+ * is returned as `refused`.
+ */
 export async function startLongRunning(argv: Argv): Promise<LongRunningStartResult> {
   const child = startWithPipe(argv);
   const started = new Promise<'started'>((resolve) => {

@@ -1,4 +1,4 @@
-// Finds and signals processes of this host, by /proc. https://man7.org/linux/man-pages/man5/proc.5.html
+// Finds processes of this host in /proc, and sends signals to them. https://man7.org/linux/man-pages/man5/proc.5.html
 import { existsSync, readFileSync, readdirSync, readlinkSync, realpathSync } from 'node:fs';
 import { basename } from 'node:path';
 
@@ -80,7 +80,7 @@ export function getOwnPid(): number {
 
 /**
  * Sends SIGKILL to `pid` if it is a child of this process, and otherwise does nothing. A child that was started before this process called
- * exec counts too.
+ * exec(2), such as a child of a shell script, is killed too.
  */
 export function killChild(pid: number): void {
   if (findProcess(pid)?.parent === process.pid) readOrUndefined(() => process.kill(pid, 'SIGKILL'));
@@ -105,7 +105,7 @@ export type ServerIdentity = {
  * Returns true if a process belongs to this PostgreSQL server: it runs as the service user, its program is called `postgres`, and its
  * working directory is the data directory. The directories cannot be compared if the disk has failed, or if the data directory was moved,
  * removed or unmounted. In that case, the former name of the working directory or the option `-D DIRECTORY` must name the data directory.
- * Any user can choose these two values, so the program must then also be in PostgreSQL's bindir.
+ * Any user can fake that name and that option, so the program must then also be in PostgreSQL's bindir.
  */
 export function isServerProcess(pid: number, server: ServerIdentity): boolean {
   if (!isUserProcess(pid, server.uid)) return false;
@@ -113,7 +113,7 @@ export function isServerProcess(pid: number, server: ServerIdentity): boolean {
   if (program === undefined || basename(program) !== 'postgres') return false;
   return (
     hasWorkingDirectory(pid, server.data) ||
-    (isInDirectory(program, server.programs) && hasFormerDataDirectoryName(pid, server.data))
+    (isInDirectory(program, server.programs) && refersToDataDirectoryByName(pid, server.data))
   );
 }
 
@@ -145,10 +145,10 @@ export function hasWorkingDirectory(pid: number, directory: string): boolean {
 }
 
 /**
- * Returns true if the option `-D` of a process, or the name of its lost working directory, equals `directory`. The process must be in our
- * mount namespace, because the same name in a container is another directory.
+ * Returns true if the option `-D` of a process, or the former name of its removed or unreachable working directory, equals `directory`. The
+ * process must be in the caller's mount namespace, because the same name in a container is another directory.
  */
-function hasFormerDataDirectoryName(pid: number, directory: string): boolean {
+function refersToDataDirectoryByName(pid: number, directory: string): boolean {
   const named = directory.replace(/(?<=.)\/+$/, '');
   const cwd = readOrUndefined(() => readlinkSync(`/proc/${pid}/cwd`));
   const mounts = (of: number | string) => readOrUndefined(() => readlinkSync(`/proc/${of}/ns/mnt`));

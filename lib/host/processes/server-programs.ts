@@ -21,10 +21,10 @@ const serverProgramNames = new Set([
 const isServerProgram = (word: string): boolean => word.startsWith('/') && serverProgramNames.has(basename(word));
 
 /** Throws if root would run a program of PostgreSQL with its own rights. Use `execAs`, which runs it as the service user. */
-export function expectNoServerProgram({ argv, as }: Pick<Command, 'argv' | 'as'>): void {
+export function refuseServerProgramAsRoot({ argv, as }: Pick<Command, 'argv' | 'as'>): void {
   if (process.geteuid?.() !== 0 || (as !== undefined && as.uid !== 0)) return;
   const at = argv.findIndex(isServerProgram);
-  // A wrapper may come first in the command line, such as the program that protects a postmaster from the kernel's OOM killer.
+  // runuser need not be the first word. A wrapper may precede it, such as the program that protects a postmaster from the OOM killer.
   if (at < 0 || argv.slice(0, at).some((word) => basename(word) === 'runuser')) return;
   throw new Error(`root does not run ${argv[at] ?? ''}: this program must run as the service user`);
 }

@@ -23,7 +23,10 @@ export function formatExecStart(argv: readonly string[]): string {
   return formatCommandLine(argv).replaceAll('%', '%%').replaceAll('$', '$$$$');
 }
 
-/** Returns the command's arguments behind env(1), which sets its environment variables. ssh cannot pass the variables in another way. */
+/**
+ * Returns the command line with env(1) in front, which sets the command's environment variables. ssh cannot pass the variables in another
+ * way.
+ */
 export function buildEnvArgv(command: Command): [string, ...string[]] {
   const env = { PATH: programPath, LC_ALL: 'C', ...command.env };
   return ['env', ...Object.entries(env).map(([name, value]) => `${name}=${value}`), ...command.argv];

@@ -6,7 +6,7 @@ import { cleanLines } from '../foreign-text.ts';
 /**
  * Repairs the timers of Node.js after a start from a snapshot. The snapshot still has the expiry time of a timer from the build, although
  * the new process has no timers (`nextExpiry` in lib/internal/timers.js, Node 26). Node then never schedules a timer that expires later, so
- * no time limit works. After the first timer has fired, Node calculates the time again.
+ * no time limit works. This function fires one short timer, after which Node recalculates `nextExpiry`.
  */
 function repairTimers(): void {
   setTimeout(() => undefined, 1);

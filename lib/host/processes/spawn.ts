@@ -1,7 +1,7 @@
 // Runs programs on this host for the agent, with node:child_process alone. Loading execa would take 20 ms, which is as much as all other
 // work of a monitor action (docs/decisions/0003). cfha uses local.ts for most other programs.
 import { spawn, type ChildProcess } from 'node:child_process';
-import { expectNoServerProgram } from './server-programs.ts';
+import { refuseServerProgramAsRoot } from './server-programs.ts';
 import { programPath, type Command, type Exec, type Result } from './exec.ts';
 import { cleanOutputEnd } from '../foreign-text.ts';
 
@@ -22,7 +22,7 @@ export function createSpawnExec(env: () => Readonly<Record<string, string>> = ()
  * stream WAL for ever. setsid(1) detaches the program from the administrator's terminal, so that the program cannot inject input there.
  */
 export function runTiedToProcess(command: Command, signal: AbortSignal, hours: number): Promise<Result> {
-  expectNoServerProgram(command);
+  refuseServerProgramAsRoot(command);
   signal.throwIfAborted();
   const tie = [
     'setsid',
@@ -45,7 +45,7 @@ function runCommand(
   env: Readonly<Record<string, string>>,
   started: (child: ChildProcess) => void = () => undefined,
 ): Promise<Result> {
-  expectNoServerProgram(command);
+  refuseServerProgramAsRoot(command);
   const [program, ...args] = command.argv;
   return new Promise((resolve) => {
     const options = {
@@ -53,7 +53,7 @@ function runCommand(
       cwd: command.cwd ?? '/',
       ...command.as,
     };
-    // Without input no pipe is created, which saves one millisecond in a monitor action.
+    // If the command has no input, no pipe is created for stdin, which saves one millisecond in a monitor action.
     const child =
       command.input === undefined
         ? spawn(program, args, { ...options, stdio: ['ignore', 'pipe', 'pipe'] })
@@ -75,7 +75,8 @@ function runCommand(
         if (name === 'stderr') command.onErrorOutput?.(text);
       });
     }
-    // A program may end without reading its input. Unread input is no error: the program's exit code counts.
+    // A program may end without reading its input. The resulting write error is ignored, because the exit code shows whether the program
+    // failed.
     child.stdin?.on('error', () => undefined);
     child.stdin?.end(command.input);
     started(child);
@@ -106,9 +107,9 @@ const isOutputTooLong = ({ stdout, stderr }: { stdout: string; stderr: string },
   Math.max(stdout.length, stderr.length) >= most;
 
 /**
- * Calls `call` after the present content of the pipes has been read. If several programs exit together, Node reports all exits in the turn
- * of the event loop that reads the first program's pipes. Node reads the other pipes in the next turn, before the setImmediate callbacks of
- * that turn.
+ * Calls `call` after the present content of the pipes has been read. If several programs exit together, Node reports all exits in one turn
+ * of the event loop, but reads only the first program's pipes. Node reads the other pipes in the next turn, so `call` must wait for two
+ * setImmediate callbacks.
  * https://nodejs.org/en/learn/asynchronous-work/event-loop-timers-and-nexttick
  */
 function callAfterOutputIsRead(call: () => void): void {

@@ -41,10 +41,10 @@ export function buildSshTarget(address: string, { user, port, identity, known_ho
 }
 
 /**
- * Options that disable all forwarding. No command needs a forwarded connection, and an attacker who controls a host could use it against
- * the administrator. These command-line options take precedence over ssh_config. https://man.openbsd.org/ssh_config
+ * Options that disable all forwarding. No command needs a forwarded connection, and an attacker who controls a host could use forwarding to
+ * reach the administrator's machine or keys. These command-line options take precedence over ssh_config. https://man.openbsd.org/ssh_config
  */
-const forwardingOptions = {
+const noForwardingOptions = {
   ClearAllForwardings: 'yes',
   ForwardAgent: 'no',
   ForwardX11: 'no',
@@ -68,7 +68,7 @@ export function sshArgv(target: SshTarget, controlPath: string, remote: readonly
     ControlPath: controlPath,
     ControlPersist: '60',
     LogLevel: 'ERROR',
-    ...forwardingOptions,
+    ...noForwardingOptions,
     StrictHostKeyChecking: selectHostKeyChecking(target),
     ...(target.knownHosts === undefined ? {} : { UserKnownHostsFile: target.knownHosts }),
     ...(target.identity === undefined ? {} : { IdentityFile: target.identity, IdentitiesOnly: 'yes' }),

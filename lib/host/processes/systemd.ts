@@ -29,8 +29,8 @@ export function isUnitActiveArgv(unit: string): Argv {
 }
 
 /**
- * Returns true if the unit is active. Returns true also if systemd gives no clear answer, because running work must not be started a second
- * time.
+ * Returns true if the unit is active. Returns true also if systemd gives no clear answer, so that the caller never starts a second copy of
+ * a program that still runs.
  */
 export function isUnitActive({ stdout, failure }: Result): boolean {
   const word = stdout.trim();

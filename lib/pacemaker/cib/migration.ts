@@ -41,8 +41,8 @@ export function buildCibPairPaths(folder: string): CibPair {
 }
 
 /**
- * Returns the command that deletes a resource's operation history on a node, so that Pacemaker probes it again. With --force, Pacemaker
- * would probe only one instance. crm_resource(8)
+ * Returns the command that deletes a resource's operation history on a node, so that Pacemaker probes the resource again. The command has
+ * no --force, with which Pacemaker would probe only one instance of a clone. crm_resource(8)
  */
 export function refreshResourceArgv(resource: string, node: string): Argv {
   return ['crm_resource', '--refresh', `--resource=${resource}`, `--node=${node}`];
@@ -69,8 +69,8 @@ export type ResourceState = {
 };
 
 /**
- * Returns the agent, the parameters and the state of one resource. Throws `OperationalError` if the text is not a CIB. `now`: the time for
- * evaluating a pause, in ms since 1970.
+ * Returns the agent, the parameters and the state of one resource. Throws `OperationalError` if the text is not a CIB. `now`: the time in
+ * ms since 1970, which decides whether a pause (timed maintenance mode) has ended.
  */
 export function parseResourceState(xml: string, resource: string, now = 0): ResourceState {
   const { resources, options, status } = parseCib(xml);
@@ -96,6 +96,7 @@ function findLastOperation(nodeState: Element, resource: string): LastOperation 
   return { type: entry.attributes['type'] ?? '', code: deriveMonitorCode(finished.at(-1)), recurring };
 }
 
+/** Returns the exit code that a monitor would return after an operation: 8 after a successful promote, 7 after a successful stop. */
 function deriveMonitorCode(operation: Values | undefined): number | undefined {
   const code = Number(operation?.['rc-code'] ?? NaN);
   if (Number.isNaN(code)) return undefined;

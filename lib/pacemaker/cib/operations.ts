@@ -5,7 +5,7 @@ import { parseScore } from './values.ts';
 
 export type InstanceRole = 'Promoted' | 'Unpromoted';
 
-/** Returns the number that Pacemaker has given to an operation, in the order of the calls; -1 if it has not finished. */
+/** Returns the call-id of an operation, which rises with each call; -1 if the operation has not finished. */
 export const readCallId = (operation: Values): number => Number(operation['call-id'] ?? -1);
 
 /** Returns the history entries of a resource on a node. The id of a clone's instance may have a number: `postgresql:0`. */
@@ -81,7 +81,7 @@ export function findLastOperationTime(nodeState: Element | undefined, resource: 
 
 /**
  * Returns true if a recurring monitor runs. A stop ends the recurring monitors, but their records remain. So a monitor still runs only if
- * it was called after the last operation without an interval.
+ * it was called after the last non-recurring operation.
  */
 export function isMonitored(operations: readonly Values[]): boolean {
   const last = selectFinishedOperations(operations).findLast(
@@ -116,8 +116,9 @@ export function findLastFailureTime(transient: Values, resource: string): number
 }
 
 /**
- * Returns the role of an instance, from its operations. A pending operation has call-id -1 and has replaced the last operation without an
- * interval, while older monitors are still recorded. So the pending operation is evaluated after all finished ones.
+ * Returns the role of an instance, from its operations. A pending operation has call-id -1. The record of that operation replaces the
+ * record of the last non-recurring operation, but the records of older monitors remain. So the pending operation is evaluated after all
+ * finished ones.
  */
 export function findInstanceRole(operations: readonly Values[]): InstanceRole | undefined {
   const finished = selectFinishedOperations(operations);
@@ -127,8 +128,8 @@ export function findInstanceRole(operations: readonly Values[]): InstanceRole | 
 }
 
 /**
- * Returns the role during a pending operation. Pacemaker demotes only a promoted instance, promotes only a started one, and starts only a
- * stopped one.
+ * Returns the role that a pending operation implies. Pacemaker demotes only a promoted instance, promotes only a started one, and starts
+ * only a stopped one.
  */
 function findRoleDuring(
   { operation }: Values,

@@ -1,6 +1,6 @@
-// Reads and writes a pause: maintenance mode with an end time. A pause is a set of cluster options with a time rule, which Pacemaker
-// evaluates. So the pause ends on time even if no cfha process runs, and even if all nodes have restarted. Pacemaker Explained, "Using
-// Rules to Control Cluster Options".
+// Reads and writes a pause: maintenance mode with an end time. A pause is a set of cluster options with a time rule. Pacemaker itself
+// evaluates the rule. So the pause ends on time even if no cfha process runs, and even if all nodes have restarted. Pacemaker Explained,
+// "Using Rules to Control Cluster Options".
 import { escapeXml } from '../../../meta/metadata-xml.ts';
 import type { Argv } from '../../host/processes/exec.ts';
 import { child, children, descendants, getElementId, readNvpairs, type Element } from './element.ts';
@@ -22,13 +22,13 @@ const pauseId = 'cfha-pause';
 const maintenanceOption = 'maintenance-mode';
 
 /** Returns the sets of cluster options that have no rule. Such sets always apply. */
-export function listPermanentSets(config: Element | undefined): readonly Element[] {
+export function listUnconditionalOptionSets(config: Element | undefined): readonly Element[] {
   return children(config, 'cluster_property_set').filter((set) => child(set, 'rule') === undefined);
 }
 
 /** Returns the state of maintenance mode from the section crm_config. `now`: the time in ms since 1970. */
 export function readMaintenance(config: Element | undefined, now: number): Maintenance {
-  const sets = listPermanentSets(config);
+  const sets = listUnconditionalOptionSets(config);
   const permanent = sets
     .flatMap((set) => children(set, 'nvpair'))
     .filter(({ attributes }) => attributes['name'] === maintenanceOption)

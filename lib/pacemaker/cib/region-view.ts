@@ -1,7 +1,7 @@
 // Reads the state of a region for the administrator's commands, from one CIB and for one PostgreSQL resource. Pure.
 import { isSameNode } from '../node-name.ts';
 import { attributes, type AttributeKey } from '../../../meta/attributes.ts';
-import { asyncFailureExplanation } from '../../../meta/watcher.ts';
+import { asyncmonFailureExplanation } from '../../../meta/watcher.ts';
 import { OperationalError, type Result } from '../../host/processes/exec.ts';
 import { children, descendants, getElementId, readNvpairs, type Element, type Values } from './element.ts';
 import {
@@ -51,6 +51,7 @@ export type NodeView = {
 /** A reason against a failover or promotion (`says`), and its remedy (`todo`). */
 export type FailoverObjection = { readonly says: string; readonly todo: string };
 
+/** A location constraint on the clone of the PostgreSQL resource. */
 export type Constraint = {
   readonly id: string;
   readonly node: string | undefined;
@@ -58,6 +59,7 @@ export type Constraint = {
   readonly bans: boolean;
 };
 
+/** The state of a region, as one CIB shows it for one PostgreSQL resource. */
 export type View = {
   readonly resource: string;
   /** The id of the resource's clone; the id of the resource itself if it is not cloned. */
@@ -70,8 +72,8 @@ export type View = {
   readonly maintenance: boolean;
   readonly pause?: Pause;
   /**
-   * The resource agent, such as `pgsql`, in the operation history of an online node; undefined if it equals the configured agent. Pacemaker
-   * would restart PostgreSQL because of this difference.
+   * A resource agent, such as `pgsql`, that appears in an online node's operation history and is not the configured agent; otherwise
+   * undefined. Pacemaker would restart PostgreSQL because the two agents differ.
    */
   readonly formerAgent?: string | undefined;
   /** The last scheduled switchover. */
@@ -88,7 +90,7 @@ export type View = {
 
 /**
  * Returns the state of a region from the output of `cibadmin --query`. Throws `OperationalError` if the text is not a complete CIB, or has
- * no such resource. `now`: the time in ms since 1970; without it, a recorded pause counts as current.
+ * no such resource. `now`: the time in ms since 1970; without `now`, even an expired pause counts as active.
  */
 export function parseRegionView(result: Result, resource: string | undefined, now = 0): View {
   return buildRegionView(parseCibadminOutput(result), resource, now);
@@ -125,7 +127,7 @@ export function buildRegionView(cib: Cib, wanted: string | undefined, now = 0): 
     stonith: cluster.fencing,
     devices: devices.map(({ id }) => ({ id, failed: hasDeviceFailed(states, id) })),
     vip: vip && { ...vip, on: states.find((state) => isResourceRunning(state, vip.id))?.attributes['uname'] },
-    bans: listBans(constraints, cloneId),
+    bans: listLocationConstraints(constraints, cloneId),
   };
 }
 
@@ -138,8 +140,8 @@ function hasDeviceFailed(states: readonly Element[], id: string): boolean {
 const maxClockSkewMs = 3_600_000;
 
 /**
- * Returns the state of maintenance mode. An expired pause still counts, for up to an hour, until Pacemaker runs monitors again. The reason
- * is that Pacemaker may end the pause by the clock of another node, which can lag behind this node's clock.
+ * Returns the state of maintenance mode. An expired pause still counts, for up to an hour, until Pacemaker runs monitors again. Pacemaker
+ * may evaluate the end time on another node, whose clock can be behind this node's clock.
  */
 function readEffectiveMaintenance(
   options: Element | undefined,
@@ -181,7 +183,7 @@ function buildNodeView(node: ClusterNode, states: readonly Element[], resource: 
     ...(!online && node.expected === 'member' ? { lost: true } : {}),
     standby: isTrue(all['standby']),
     failures: sumFailCounts(of.reboot, resource),
-    reason: reason === 'Simulated failure' ? asyncFailureExplanation : reason,
+    reason: reason === 'Simulated failure' ? asyncmonFailureExplanation : reason,
     failing: hasFailed(state, resource, ['0', '7', '8']),
     failedAt: findLastFailureTime(of.reboot, resource),
     pendingOperation: findPendingOperation(state, resource),
@@ -234,7 +236,7 @@ export function isStreaming(view: View, node: NodeView | undefined): boolean {
   return node?.online === true && node.role === 'Unpromoted' && seen.startsWith('STREAMING|');
 }
 
-function listBans(constraints: Element | undefined, clone: string): readonly Constraint[] {
+function listLocationConstraints(constraints: Element | undefined, clone: string): readonly Constraint[] {
   const locations = children(constraints, 'rsc_location').filter((one) => one.attributes['rsc'] === clone);
   return locations.map((one) => {
     const named = descendants(one, 'expression').find((test) => test.attributes['attribute'] === '#uname');

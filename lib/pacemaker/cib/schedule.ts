@@ -1,5 +1,5 @@
 // Reads and writes a scheduled switchover. The schedule is stored as cluster options that Pacemaker ignores. So every node can read the
-// schedule, and it survives all restarts.
+// schedule, and the schedule survives a restart of all nodes.
 import { escapeXml } from '../../../meta/metadata-xml.ts';
 import type { Argv } from '../../host/processes/exec.ts';
 import { children, getElementId, readNvpairs, type Element } from './element.ts';
@@ -43,11 +43,11 @@ function modifyScheduleArgv(values: Readonly<Record<string, string | undefined>>
 }
 
 /** Returns the command that records a scheduled switchover. The caller must first delete an earlier scheduled switchover. cibadmin(8) */
-export function scheduleArgv({ at, ...rest }: ScheduledSwitchover): Argv {
+export function recordScheduleArgv({ at, ...rest }: ScheduledSwitchover): Argv {
   return modifyScheduleArgv({ at: formatCibTime(at), ...rest });
 }
 
-export function recordResultArgv(result: string): Argv {
+export function recordSwitchoverResultArgv(result: string): Argv {
   return modifyScheduleArgv({ result });
 }
 

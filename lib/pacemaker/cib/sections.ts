@@ -2,8 +2,8 @@
 // https://clusterlabs.org/projects/pacemaker/doc/2.1/Pacemaker_Explained/html/
 import { OperationalError, type Result } from '../../host/processes/exec.ts';
 import { child, children, getElementId, readNvpairs, type Element, type Values } from './element.ts';
-import { listPermanentSets } from './pause.ts';
-import { scanXml } from './xml-parser.ts';
+import { listUnconditionalOptionSets } from './pause.ts';
+import { parseXmlDocument } from './xml-parser.ts';
 
 export type Cib = {
   readonly attributes: Values;
@@ -31,7 +31,7 @@ export type Primitive = {
 
 /** Returns the sections of a CIB. Throws `OperationalError` if the text is not one complete document with the root element `cib`. */
 export function parseCib(text: string): Cib {
-  const root = scanXml(text);
+  const root = parseXmlDocument(text);
   if (root.name !== 'cib') throw new OperationalError(`the document is not a CIB: its root element is <${root.name}>`);
   const configuration = child(root, 'configuration');
   const section = (name: string) => child(configuration, name);
@@ -42,7 +42,7 @@ export function parseCib(text: string): Cib {
     resources: section('resources'),
     constraints: section('constraints'),
     options: section('crm_config'),
-    properties: readNvpairs(listPermanentSets(section('crm_config'))),
+    properties: readNvpairs(listUnconditionalOptionSets(section('crm_config'))),
     resourceDefaults: readNvpairs(children(section('rsc_defaults'), 'meta_attributes')),
     status: child(root, 'status'),
   };

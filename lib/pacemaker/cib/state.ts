@@ -4,7 +4,7 @@ import type { AttributeLifetime } from '../../../meta/attributes.ts';
 import { OperationalError, type Argv, type Result } from '../../host/processes/exec.ts';
 import { child, children, readNvpairs, type Element, type Values } from './element.ts';
 import { listOperations, findInstanceRole, type InstanceRole } from './operations.ts';
-import { scanXml } from './xml-parser.ts';
+import { parseXmlDocument } from './xml-parser.ts';
 import { expectCibadminSuccess, parseCibadminOutput, type Cib } from './sections.ts';
 import { isFencingEnabled } from './values.ts';
 
@@ -15,7 +15,7 @@ export type ClusterNode = {
    */
   readonly name: string;
   readonly online: boolean;
-  /** True if the node is in Corosync's membership. Such a node is still offline if its Pacemaker does not run or does not answer. */
+  /** True if the node is in Corosync's membership. Such a node can still be offline, if its Pacemaker does not run or does not answer. */
   readonly inMembership: boolean;
   /** The state that Pacemaker expects: `down` after a shutdown or a successful fencing, `member` if the node was lost. */
   readonly expected: 'member' | 'down' | undefined;
@@ -31,8 +31,8 @@ type AttributeChange = {
 };
 
 /**
- * Returns the node with one attribute changed, or deleted if the new value is undefined. The object is built key by key, because V8 reads
- * the result of a rest pattern slowly.
+ * Returns the node with one attribute changed, or deleted if the new value is undefined. The object is built key by key, because V8 is slow
+ * to read an object that rest destructuring has created.
  */
 export function changeNodeAttribute<N extends ClusterNode>(node: N, { lifetime, name, value }: AttributeChange): N {
   const values: Record<string, string> = {};
@@ -65,7 +65,7 @@ export function queryNodesArgv(node: string): Argv {
  */
 export function parseNodesAttributes(result: Result): Readonly<Record<string, Values>> {
   expectCibadminSuccess(result);
-  const nodes = scanXml(result.stdout);
+  const nodes = parseXmlDocument(result.stdout);
   if (nodes.name !== 'nodes') throw new OperationalError(`cibadmin printed <${nodes.name}> instead of <nodes>`);
   return Object.fromEntries(
     children(nodes, 'node').map((node) => [node.attributes['uname']?.toLowerCase() ?? '', readNodeAttributes(node)]),
@@ -99,7 +99,7 @@ function readClusterNode(node: Element, state: Element | undefined, resource: st
   return {
     name: node.attributes['uname'] ?? '',
     online,
-    inMembership: state !== undefined && isWordOrTimestamp(state.attributes['in_ccm'], 'true'),
+    inMembership: state !== undefined && isStateFlagSet(state.attributes['in_ccm'], 'true'),
     expected: readExpectedState(state?.attributes['expected']),
     attributes: { forever: readNodeAttributes(node), reboot: readNodeAttributes(child(state, 'transient_attributes')) },
     role: online ? findInstanceRole(listOperations(state, resource)) : undefined,
@@ -112,13 +112,12 @@ function readClusterNode(node: Element, state: Element | undefined, resource: st
  */
 function isOnline(state: Values): boolean {
   return (
-    isWordOrTimestamp(state['in_ccm'], 'true') &&
-    isWordOrTimestamp(state['crmd'], 'online') &&
-    state['join'] === 'member'
+    isStateFlagSet(state['in_ccm'], 'true') && isStateFlagSet(state['crmd'], 'online') && state['join'] === 'member'
   );
 }
 
-function isWordOrTimestamp(value: string | undefined, word: string): boolean {
+/** Returns true if an attribute of node_state equals `word`, or is a timestamp other than 0 (Pacemaker 2.1.7 and later). */
+function isStateFlagSet(value: string | undefined, word: string): boolean {
   return value === word || (value !== undefined && /^[1-9]\d*$/.test(value));
 }
 

@@ -1,7 +1,7 @@
-// Reads values as Pacemaker does, in a CIB of any release from 2.0 to 3.0. No other file may compare such values as text;
-// test/unit/lib/pacemaker/cib/values.test.ts checks this rule. Sources in Pacemaker: lib/common/strings.c, crm_str_to_boolean (booleans);
-// utils.c, crm_get_msec, and iso8601.c (times); scores.c, char2score (scores). Pacemaker 3.0.2 has renamed the options `stonith-…` to
-// `fencing-…`, and prefers the new names.
+// Reads values as Pacemaker does, in a CIB of any release from 2.0 to 3.0. No other file may compare booleans, durations or scores of the
+// CIB as text; test/unit/lib/pacemaker/cib/values.test.ts checks this rule. Sources in Pacemaker: lib/common/strings.c, crm_str_to_boolean
+// (booleans); utils.c, crm_get_msec, and iso8601.c (times); scores.c, char2score (scores). Pacemaker 3.0.2 has renamed the options
+// `stonith-…` to `fencing-…`, and prefers the new names.
 import type { Values } from './element.ts';
 
 const trueWords = new Set(['true', 'on', 'yes', 'y', '1']);
@@ -31,16 +31,16 @@ export function parseDurationSeconds(value: string | undefined): number | undefi
   return factor === undefined ? undefined : Number(number) * factor;
 }
 
-const durationPattern =
+const isoDurationPattern =
   /^P(?:(\d+)Y)?(?:(\d+)M)?(?:(\d+)W)?(?:(\d+)D)?(?:T(?=\d)(?:(\d+)H)?(?:(\d+)M)?(?:(\d+)(?:[.,]\d+)?S)?)?$/i;
 // Pacemaker counts years and months from the present date, so their length varies. Fixed lengths are good enough here, because no timeout
 // lasts for months.
-const durationSeconds = [31_536_000, 2_592_000, 604_800, 86_400, 3600, 60, 1] as const;
+const isoUnitSeconds = [31_536_000, 2_592_000, 604_800, 86_400, 3600, 60, 1] as const;
 
 function parseIsoDuration(text: string): number | undefined {
-  const parts: readonly (string | undefined)[] = durationPattern.exec(text)?.slice(1) ?? [];
+  const parts: readonly (string | undefined)[] = isoDurationPattern.exec(text)?.slice(1) ?? [];
   if (parts.every((part) => part === undefined)) return undefined;
-  return durationSeconds.reduce((sum, factor, at) => sum + factor * Number(parts[at] ?? 0), 0);
+  return isoUnitSeconds.reduce((sum, factor, at) => sum + factor * Number(parts[at] ?? 0), 0);
 }
 
 const infiniteScore = 1_000_000;
@@ -103,7 +103,7 @@ export function isSameValue(wanted: string, found: string | undefined): boolean 
  * Returns after how many failures Pacemaker bans a resource from a node; undefined if never. `meta`: the resource's meta attributes,
  * including the defaults.
  */
-export function readFailureLimit(meta: Readonly<Record<string, string | undefined>>): number | undefined {
+export function readMigrationThreshold(meta: Readonly<Record<string, string | undefined>>): number | undefined {
   const limit = parseScore(meta['migration-threshold']) ?? 0;
   return limit > 0 && limit < 1_000_000 ? limit : undefined;
 }

@@ -20,15 +20,15 @@ type UnfinishedElement = {
 };
 
 /** Returns the root element of an XML document. Throws `OperationalError` with the offset if the text is not one complete document. */
-export function scanXml(text: string): Element {
+export function parseXmlDocument(text: string): Element {
   return scanDocument({ text, ignored: blankPattern, at: 0 });
 }
 
 /**
  * Returns the root element of an XML document that has text between its elements. The text is ignored. Throws `OperationalError`, as
- * `scanXml` does.
+ * `parseXmlDocument` does.
  */
-export function scanXmlWithText(text: string): Element {
+export function parseXmlIgnoringText(text: string): Element {
   return scanDocument({ text, ignored: blankOrTextPattern, at: 0 });
 }
 

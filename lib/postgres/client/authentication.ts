@@ -18,7 +18,7 @@ export const authRequirements: Readonly<Record<PasswordMethod, string | undefine
   md5: '!password',
   password: undefined,
 };
-export const requireAuthMajorVersion = 16;
+export const firstVersionWithRequireAuth = 16;
 
 const okRequest = 0;
 const clearTextRequest = 3;
@@ -26,7 +26,7 @@ const md5Request = 5;
 const saslRequest = 10;
 const saslContinueRequest = 11;
 const saslFinalRequest = 12;
-/** Requests for which the client sends no password, such as those of GSSAPI and SSPI. */
+/** The codes of the authentication requests that do not expose the password, such as those of GSSAPI and SSPI. */
 const requestsWithoutPassword = [okRequest, 7, 8, 9, saslRequest, saslContinueRequest, saslFinalRequest];
 
 const methodDescriptions: Readonly<Record<number, string>> = {
@@ -40,7 +40,7 @@ const headerBytes = 9;
 /** The reason why a connection must end: a forbidden method, or data that are not PostgreSQL's protocol. */
 export type ServerProblem = { readonly insecure: string } | { readonly unreadable: string };
 
-/** Size limit of a request. libpq (fe-connect.c) and PostgreSQL use less. */
+/** The size limit of an authentication request. libpq's own limit (fe-connect.c) is lower, and PostgreSQL's requests are shorter. */
 const maxRequestBytes = 65_536;
 
 /** Finds authentication requests for forbidden methods in the data of a server. Each connection needs its own reader. */
@@ -114,6 +114,6 @@ const describeRequest = (number: number): string =>
 const unreadableProblem: ServerProblem = { unreadable: 'the server’s answer violates PostgreSQL’s protocol' };
 
 /** Returns the error message for a refused authentication request, with the server's address, the request and the remedy. */
-export function formatRefusal(where: string, problem: string, weakest: PasswordMethod): string {
+export function formatAuthRefusal(where: string, problem: string, weakest: PasswordMethod): string {
   return `the server at ${where} ${problem}. The weakest permitted method is ${weakest}. On that server, set password_encryption and the method in pg_hba.conf to scram-sha-256, then set the password again. Or change password_auth`;
 }

@@ -12,8 +12,8 @@ export function quoteConninfoValue(value: string): string {
 const pairPattern = /\s*([A-Za-z_]\w*)\s*=\s*(?:'((?:\\[^]|[^'\\])*)'|((?:\\[^]|[^\s'\\])*))(?=\s|$)/y;
 
 /**
- * Returns the keys and values of a connection string. If a key occurs twice, the last value counts, as in libpq. Throws `OperationalError`,
- * whose message contains no value.
+ * Returns the keys and values of a connection string. If a key occurs twice, the last value counts, as in libpq. Throws `OperationalError`
+ * for a syntax error. The message quotes no value, because a value may be a password.
  */
 export function parseConninfo(text: string): Conninfo {
   const found: Record<string, string> = {};

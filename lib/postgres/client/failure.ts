@@ -33,7 +33,7 @@ function readErrorCode(error: unknown): string {
 
 const kindsBySqlState: Readonly<Record<string, SessionFailure['kind']>> = {
   '57P03': 'starting', // cannot_connect_now
-  // Transient errors: the server could not start a process, restarts after a crash, or an administrator or a timeout has ended the session.
+  // Transient errors count as `hung`: a lack of resources, a restart after a crash, or a session ended by an administrator or a timeout.
   '53000': 'hung', // insufficient_resources
   '53200': 'hung', // out_of_memory
   '55P03': 'hung', // lock_not_available

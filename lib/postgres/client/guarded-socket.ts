@@ -2,7 +2,7 @@
 // that violate PostgreSQL's protocol close the connection, and do not crash this process.
 import type { EventEmitter } from 'node:events';
 import { Socket } from 'node:net';
-import { AuthenticationReader, formatRefusal, type PasswordMethod } from './authentication.ts';
+import { AuthenticationReader, formatAuthRefusal, type PasswordMethod } from './authentication.ts';
 
 /** The error of a session that was ended because the server has sent invalid data or too much data. */
 export class BadServer extends Error {
@@ -22,6 +22,7 @@ type SocketLimits = {
   readonly where: string;
 };
 
+/** A socket that closes itself if the server sends too much data, violates the protocol or requests a forbidden authentication method. */
 export class GuardedSocket extends Socket {
   readonly #guard: SocketLimits;
   /** Checks authentication requests even after the login, because pg answers a password request at any time. */
@@ -74,7 +75,7 @@ export class GuardedSocket extends Socket {
     const problem = this.#authentication.read(data);
     if (problem === undefined) return undefined;
     return 'insecure' in problem
-      ? new InsecureServer(formatRefusal(where, problem.insecure, passwords))
+      ? new InsecureServer(formatAuthRefusal(where, problem.insecure, passwords))
       : new BadServer(problem.unreadable);
   }
 

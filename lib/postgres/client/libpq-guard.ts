@@ -6,13 +6,13 @@ import { OperationalError, type Argv, type Result } from '../../host/processes/e
 import { isPrivateFile, replaceFile } from '../../host/files/disk.ts';
 import type { User } from '../../host/identity.ts';
 import { asServiceUser } from '../../host/files/as-owner.ts';
-import { formatRefusal, authRequirements, type PasswordMethod } from './authentication.ts';
+import { formatAuthRefusal, authRequirements, type PasswordMethod } from './authentication.ts';
 import { formatServiceFile, type Conninfo } from './conninfo.ts';
 import { findPassword } from './passfile.ts';
 import { openRelay, type Relay, type UpstreamServer } from './relay.ts';
 
 /**
- * Adds `require_auth` to connection parameters, unless they have it already. Only libpq 16 and later accept this parameter.
+ * Adds `require_auth` to connection parameters, unless the parameters contain it already. Only libpq 16 and later accept this parameter.
  * https://www.postgresql.org/docs/current/libpq-connect.html#LIBPQ-CONNECT-REQUIRE-AUTH
  */
 export function addRequireAuth(conninfo: Conninfo, passwords: PasswordMethod): Conninfo {
@@ -23,7 +23,7 @@ export function addRequireAuth(conninfo: Conninfo, passwords: PasswordMethod): C
 }
 
 type GuardOptions = {
-  /** A directory of `user` for the service files and the sockets of the relays. */
+  /** A directory that `user` owns, for the service files and the sockets of the relays. */
   readonly folder: string;
   readonly user: User;
   readonly passwords: PasswordMethod;
@@ -44,7 +44,7 @@ export type AuthRestrictedRunner = {
 export function createAuthRestrictedRunner(options: GuardOptions): AuthRestrictedRunner {
   const { folder, passwords, services } = options;
   const file = join(folder, 'services');
-  writeServices(
+  writeServiceFile(
     file,
     options,
     mapServices(services, (pairs) => addRequireAuth(pairs, passwords)),
@@ -59,7 +59,7 @@ export function createAuthRestrictedRunner(options: GuardOptions): AuthRestricte
     close,
     run: async (argv, run) => {
       const first = relayed === undefined ? await run(argv, file) : undefined;
-      if (first !== undefined && !hasOlderLibpq(first)) return expectPermittedMethod(first, options);
+      if (first !== undefined && !hasRejectedRequireAuth(first)) return expectPermittedMethod(first, options);
       const { file: other, relays } = await (relayed ??= openRelays(options));
       const result = await run(argv, other);
       const refusal = relays.map((one) => one.refusal()).find((why) => why !== undefined);
@@ -70,10 +70,10 @@ export function createAuthRestrictedRunner(options: GuardOptions): AuthRestricte
 }
 
 /**
- * Returns true if the program's libpq is older than 16. Such a program reads the service file before it connects, and refuses an unknown
- * option (fe-connect.c, parseServiceFile). The message is in English, because the program runs in the C locale.
+ * Returns true if the program's libpq is older than 16. That libpq reads the service file before it connects, and rejects `require_auth` as
+ * an unknown option (fe-connect.c, parseServiceFile). The message is in English, because the program runs in the C locale.
  */
-const hasOlderLibpq = ({ code, stderr }: Result): boolean =>
+const hasRejectedRequireAuth = ({ code, stderr }: Result): boolean =>
   code !== 0 && stderr.includes('syntax error in service file');
 
 /**
@@ -85,7 +85,7 @@ function expectPermittedMethod(result: Result, { services, passwords }: GuardOpt
   if (result.code === 0 || what === undefined) return result;
   const where = Object.values(services)[0] ?? {};
   throw new OperationalError(
-    formatRefusal(
+    formatAuthRefusal(
       `${selectAddress(where)} port ${selectPort(where)}`,
       `asks for the password (${what}); none was sent`,
       passwords,
@@ -93,6 +93,7 @@ function expectPermittedMethod(result: Result, { services, passwords }: GuardOpt
   );
 }
 
+/** The running relays, and the libpq service file whose entries point to them. */
 type RelayedServices = { readonly file: string; readonly relays: readonly Relay[] };
 
 async function openRelays(options: GuardOptions): Promise<RelayedServices> {
@@ -102,17 +103,17 @@ async function openRelays(options: GuardOptions): Promise<RelayedServices> {
   for (const [index, [name, pairs]] of Object.entries(services).entries()) {
     const password = asServiceUser(user, () => findServicePassword(pairs, user));
     if (password === undefined || passwords === 'password' || isServerVerified(pairs, user)) {
-      // Without a password there is nothing to protect, and an empty passfile ensures that libpq finds none.
+      // This connection needs no relay. If no password was found, an empty passfile ensures that libpq finds no password either.
       changed[name] = password === undefined ? { ...pairs, passfile: '/dev/null' } : pairs;
       continue;
     }
     const port = String(index + 1);
     const path = join(folder, `.s.PGSQL.${port}`);
     relays.push(await openRelay({ path, user, passwords, to: asServiceUser(user, () => buildUpstream(pairs, user)) }));
-    changed[name] = { ...removeRelayedSettings(pairs), host: folder, port, password };
+    changed[name] = { ...removeDirectConnectionParameters(pairs), host: folder, port, password };
   }
   const file = join(folder, 'relayed');
-  writeServices(file, options, changed);
+  writeServiceFile(file, options, changed);
   return { file, relays };
 }
 
@@ -123,7 +124,7 @@ function mapServices(
   return Object.fromEntries(Object.entries(services).map(([name, pairs]) => [name, change(pairs)] as const));
 }
 
-function writeServices(file: string, { user }: GuardOptions, services: GuardOptions['services']): void {
+function writeServiceFile(file: string, { user }: GuardOptions, services: GuardOptions['services']): void {
   asServiceUser(user, () => replaceFile(file, formatServiceFile(services), { ...user, mode: 0o600 }));
 }
 
@@ -176,7 +177,7 @@ function readOptionalFile(file: string): string | undefined {
   return 'text' in found ? found.text : undefined;
 }
 
-const relayedSettings = [
+const directConnectionParameters = [
   'host',
   'hostaddr',
   'port',
@@ -191,8 +192,8 @@ const relayedSettings = [
 ];
 
 /** Removes the address, TLS and passfile parameters, because the program connects only to the relay's Unix socket. */
-function removeRelayedSettings(pairs: Conninfo): Conninfo {
-  return Object.fromEntries(Object.entries(pairs).filter(([name]) => !relayedSettings.includes(name)));
+function removeDirectConnectionParameters(pairs: Conninfo): Conninfo {
+  return Object.fromEntries(Object.entries(pairs).filter(([name]) => !directConnectionParameters.includes(name)));
 }
 
 /**

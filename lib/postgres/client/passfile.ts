@@ -1,5 +1,5 @@
 // Finds a password in a password file of libpq. https://www.postgresql.org/docs/current/libpq-pgpass.html
-// The package pg accepts the path of a password file only in an environment variable, which child processes would inherit.
+// The package pg has its own reader, but takes the file's path only from an environment variable, which child processes would inherit.
 
 type PasswordQuery = { readonly host: string; readonly port: string; readonly database: string; readonly user: string };
 

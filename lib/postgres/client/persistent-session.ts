@@ -1,11 +1,11 @@
-// Keeps a session open for frequent queries, so that the server does not start a process for each of them.
+// Keeps a session open for frequent queries, so that the server does not start a backend for each query.
 import { describeSessionFailure, readSqlState } from './failure.ts';
 import { openSession, type QueryResult, type Session, type ConnectionTarget } from './session.ts';
 
 export type PersistentSession = {
   /** Runs a query on the open connection, or on a new one. The only time limit is the `timeoutMs` of the connection target. */
   readonly ask: (sql: string) => Promise<QueryResult>;
-  /** Ends the connection and a query that still runs. */
+  /** Closes the connection, even if a query is still running. */
   readonly end: () => void;
 };
 

@@ -1,10 +1,10 @@
-// Relays the connection between a server and a program whose libpq would answer every password request (before version 16). The relay
-// listens on a Unix socket in a directory of the program's user, and checks the server's requests. docs/decisions/0020.
+// Relays the connection between a server and a program with a libpq older than 16. Such a libpq answers every kind of password request. The
+// relay listens on a Unix socket in a directory of the program's user, and checks the server's requests. docs/decisions/0020.
 import { createConnection, createServer, type Server, type Socket } from 'node:net';
 import type { SecureContextOptions, TLSSocket } from 'node:tls';
 import type { User } from '../../host/identity.ts';
 import { asServiceUser } from '../../host/files/as-owner.ts';
-import { AuthenticationReader, formatRefusal, type PasswordMethod } from './authentication.ts';
+import { AuthenticationReader, formatAuthRefusal, type PasswordMethod } from './authentication.ts';
 import { ChannelBindingFilter } from './sasl-offer.ts';
 import { waitForSocketEvent, upgradeToTls } from './tls-upgrade.ts';
 
@@ -107,7 +107,7 @@ function forwardAuthentication(
     server.on('data', function first(data: Buffer): void {
       const problem = (bytes += data.length) > maxBytesBeforeLogin ? excessDataProblem : reader.read(data);
       if (problem !== undefined)
-        return end('insecure' in problem ? formatRefusal(where, problem.insecure, passwords) : problem.unreadable);
+        return end('insecure' in problem ? formatAuthRefusal(where, problem.insecure, passwords) : problem.unreadable);
       client.write(isEncrypted ? offer.take(data) : data);
       if (!reader.isOver) return;
       client.write(offer.remainder());
@@ -119,7 +119,7 @@ function forwardAuthentication(
   });
 }
 
-/** The size limit of all that a server sends before it accepts the client: its requests, and possibly an error. */
+/** The limit for the bytes that a server sends before it accepts the client: authentication requests, and possibly an error. */
 const maxBytesBeforeLogin = 1024 * 1024;
 const excessDataProblem = {
   unreadable: `the server sent more than ${String(maxBytesBeforeLogin)} bytes before the end of authentication`,

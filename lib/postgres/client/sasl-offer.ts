@@ -1,7 +1,7 @@
 // Removes channel binding from the SASL mechanisms that a server offers. Channel binding proves that both ends use the same TLS connection,
 // but a relay splits the connection into two. https://www.postgresql.org/docs/current/sasl-authentication.html
 
-const boundMechanism = 'SCRAM-SHA-256-PLUS';
+const channelBindingMechanism = 'SCRAM-SHA-256-PLUS';
 const requestType = 'R'.charCodeAt(0);
 const saslRequest = 10;
 
@@ -42,7 +42,7 @@ function removeChannelBinding(message: Buffer): Buffer {
     .toString('latin1', 9)
     .split('\0')
     .filter((name) => name !== '');
-  const left = mechanisms.filter((name) => name !== boundMechanism);
+  const left = mechanisms.filter((name) => name !== channelBindingMechanism);
   if (left.length === 0 || left.length === mechanisms.length) return message;
   const list = Buffer.from(`${left.join('\0')}\0\0`, 'latin1');
   const header = Buffer.from(message.subarray(0, 9));

@@ -1,5 +1,5 @@
-// Runs PostgreSQL's programs with a connection to another server. The connection parameters are in a service file for libpq, and in no
-// command line.
+// Runs PostgreSQL's programs with a connection to another server. The connection parameters are in a libpq service file, so they never
+// appear in a command line.
 import { basename, dirname, join } from 'node:path';
 import { createTemporaryDirectory, removeDirectoryTree } from '../../host/files/directories.ts';
 import { listDirectory } from '../../host/files/disk.ts';
@@ -12,6 +12,7 @@ import type { Conninfo } from './conninfo.ts';
 import { createAuthRestrictedRunner, addPsqlMemoryLimit, type AuthRestrictedRunner } from './libpq-guard.ts';
 import { addFixedSettings } from './session-settings.ts';
 
+/** Runs PostgreSQL's client programs with a temporary libpq service file. */
 export type ServiceClient = {
   /** A temporary directory that belongs to the user. */
   readonly folder: string;
@@ -29,7 +30,7 @@ export type ServiceOptions = {
   readonly env?: Readonly<Record<string, string>>;
 };
 
-/** The size limit of a program's output. No expected answer is nearly as long, but another server may send anything. */
+/** The size limit of a program's output. Expected output is far shorter, but a malicious server could send any amount. */
 const maxOutputChars = 16 * 1024 * 1024;
 
 /**
@@ -69,6 +70,7 @@ export async function withServiceClient<T>(
   }
 }
 
+/** The entries of a libpq service file: connection parameters by service name. */
 type Services = ServiceOptions['services'];
 
 /**
@@ -84,7 +86,7 @@ function separateSessionOptions(services: Services): { readonly services: Servic
 }
 
 function removeFolder(folder: string, user: User): void {
-  // A timeout kills runuser but not its child, so the child may still run in this directory.
+  // A timeout kills runuser but not its child, so the child may still run in this directory and is killed here.
   listProcessesUnder(folder, user.uid).forEach((left) => sendSignal(left, 'SIGKILL'));
   removeDirectoryTree(folder, user);
 }

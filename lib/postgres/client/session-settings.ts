@@ -5,8 +5,8 @@
 export type SessionSettings = Readonly<Record<string, string | undefined>>;
 
 /**
- * The settings of every session. PostgreSQL 12 and later has all of them, and any role may set them. The server would refuse a session with
- * an unknown setting. With an empty search path, all names and operators are those of pg_catalog.
+ * The settings of every session. Each setting exists in PostgreSQL 12 and later, and any role may set it. Otherwise the server would refuse
+ * the session. With an empty search path, unqualified names and operators resolve only to pg_catalog.
  */
 export const fixedSettings: SessionSettings = {
   search_path: '',
@@ -29,7 +29,7 @@ export const fixedSettings: SessionSettings = {
 
 /**
  * The language of error messages. Only a superuser may set lc_messages (PGC_SUSET), and the server refuses the session of any other role
- * that sets it. No decision depends on the text of a message.
+ * that sets it. A session works without this setting, because no decision depends on the text of a message.
  */
 export const messageLanguage: SessionSettings = { lc_messages: 'C' };
 
@@ -48,13 +48,12 @@ function escapeBlanks(value: string): string {
  * Returns the argument `PGOPTIONS=…` of env(1), for a psql that connects to the local server as a superuser. `settings` override
  * `fixedSettings`. For a setting that is undefined, the server's own value applies.
  */
-export function buildPgOptions(settings: SessionSettings = {}): string {
+export function formatPgOptionsAssignment(settings: SessionSettings = {}): string {
   return `PGOPTIONS=${formatSessionOptions({ ...fixedSettings, statement_timeout: '0', ...messageLanguage, ...settings })}`;
 }
 
 /**
- * Adds `fixedSettings` to the `options` of connection parameters. The added settings come after existing `options`, because the last value
- * counts.
+ * Adds `fixedSettings` to the `options` of connection parameters. The added settings come after existing `options`, and so override them.
  */
 export function addFixedSettings<T extends Readonly<Record<string, string>>>(conninfo: T): T & { options: string } {
   const own = formatSessionOptions({ ...fixedSettings, statement_timeout: '0' });

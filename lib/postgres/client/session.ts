@@ -1,6 +1,6 @@
-// Opens every SQL session of this project (eslint.config.js forbids any other way). Each session has fixed settings, a time limit and a
-// size limit for each answer, and fixed column types. docs/decisions/0017. The package pg is loaded at the first connection, so that an
-// agent action without a query does not load it. The agent's startup snapshot already contains pg.
+// Opens every SQL session of this project (eslint.config.js forbids any other way). Each session has fixed settings and converts only a
+// fixed list of column types. Each answer has a time limit and a size limit. docs/decisions/0017. The package pg is loaded at the first
+// connection, so that an agent action without a query does not load it. In the built agent, Node's startup snapshot already contains pg.
 import type pg from 'pg';
 import type { Client } from 'pg';
 import { withEffectiveUser } from '../../host/identity.ts';
@@ -75,7 +75,7 @@ export async function openSession(
   loadedPg ??= (await import('pg')).default;
   for (let at = target; ;) {
     try {
-      return await connectAsPreferred(loadedPg, at, broken);
+      return await connectWithTlsFallback(loadedPg, at, broken);
     } catch (error) {
       const next = findNextTarget(at, readSqlState(error));
       if (next === undefined) throw error;
@@ -97,18 +97,19 @@ function findNextTarget(target: ConnectionTarget, state = ''): ConnectionTarget 
   return database !== undefined && otherDatabaseSqlStates.includes(state) ? { ...rest, database } : undefined;
 }
 
-function buildOptions({ settings = {}, owner, timeoutMs }: ConnectionTarget): string {
+function buildStartupOptions({ settings = {}, owner, timeoutMs }: ConnectionTarget): string {
   if (settings === 'none') return '';
   const limit = { statement_timeout: `${Math.ceil(timeoutMs)}` };
   if (settings === 'of the server') return formatSessionOptions(limit);
   return formatSessionOptions({ ...fixedSettings, ...limit, ...(owner === true ? messageLanguage : {}), ...settings });
 }
 
+/** Returns true if the session tries TLS without requiring it, like `sslmode=prefer`. */
 const triesTls = ({ prefersTls, ca, host }: ConnectionTarget): boolean =>
   prefersTls === true && ca === undefined && !host.startsWith('/');
 
-/** Connects once more in clear text if TLS was only preferred, and the server does not support TLS or pg_hba.conf refuses TLS. */
-async function connectAsPreferred(
+/** Connects to the server. If TLS is only preferred, and the server or its pg_hba.conf refuses TLS, connects again in clear text. */
+async function connectWithTlsFallback(
   library: typeof pg,
   target: ConnectionTarget,
   broken: (session: Session) => void,
@@ -149,7 +150,7 @@ async function connectClient(
     connectionTimeoutMillis: target.connectMs ?? target.timeoutMs,
     ...{ keepAlive: target.keepsAlive === true, keepAliveInitialDelayMillis: 5000 },
     query_timeout: target.timeoutMs,
-    options: buildOptions(target),
+    options: buildStartupOptions(target),
     types: { getTypeParser: selectColumnReader },
     stream: () => socket,
     ssl: selectTls(target),

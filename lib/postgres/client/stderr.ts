@@ -6,7 +6,7 @@ import { OperationalError, type Result } from '../../host/processes/exec.ts';
 /** Returns the error messages of a program with their details, at most 300 characters. */
 export function extractErrors(stderr: string): string {
   const lines = stderr.split('\n').filter((line) => line.includes('error:') || line.includes('DETAIL:'));
-  // A progress report before the error in the same line is removed, because Pacemaker shows only a short exit reason.
+  // The text before `error:`, such as a progress report, is removed, because Pacemaker truncates a long exit reason.
   const errors = lines.map(removeErrorPrefix);
   return (errors.length > 0 ? errors : stderr.trim().split('\n').slice(-1)).join(' ').slice(0, 300);
 }

@@ -19,7 +19,9 @@ export async function upgradeToTls(plain: Socket, identity: SecureContextOptions
   return secure.on('error', () => undefined);
 }
 
-/** Returns when the connection is open or encrypted. Throws if the connection fails. */
+/**
+ * Waits until the TCP connection is open (`connect`) or the TLS handshake is complete (`secureConnect`). Throws if the connection fails.
+ */
 export function waitForSocketEvent(socket: Socket, name: 'connect' | 'secureConnect'): Promise<void> {
   return new Promise((resolve, reject) => {
     socket.once('error', reject).once('close', () => reject(new Error('closed')));

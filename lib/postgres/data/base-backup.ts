@@ -10,7 +10,10 @@ export function baseBackupArgv(pgctl: string, service: string, into: string): Ar
   return [program, '-D', into, '-d', `service=${service}`, '-X', 'stream', '-c', 'fast', '-w', '--progress'];
 }
 
-/** Returns the command that prints the version of pg_controldata. All programs in the directory of pg_ctl have the same version. */
+/**
+ * Returns the command that prints the version of pg_controldata. That is also the server's version, because pg_controldata is in the same
+ * bindir.
+ */
 export function serverVersionArgv(pgctl: string): Argv {
   return [`${dirname(pgctl)}/pg_controldata`, '--version'];
 }
@@ -42,6 +45,7 @@ export function parseCopyProgress(text: string): CopiedBytes | undefined {
   return found === undefined ? undefined : { done: Number(found[1]) * 1024, total: Number(found[2]) * 1024 };
 }
 
+/** The size and the tablespaces of the primary from which a base backup is taken. */
 export type SourceSize = {
   /** The size of the default tablespace. Without user-defined tablespaces, only the shared catalogs are stored elsewhere. */
   readonly bytes: number;

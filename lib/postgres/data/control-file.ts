@@ -13,6 +13,7 @@ export type ControlPositions = {
 
 /** The values of PG_CONTROL_VERSION in PostgreSQL 12, 13 to 16, 17 and 18. */
 const knownVersions: readonly number[] = [1201, 1300, 1700, 1800];
+/** How many bytes from the start of pg_control `parseControlPositions` needs. */
 export const pgControlBytes = 148;
 
 /** Returns the last checkpoint and the minimum recovery point; undefined for an unknown version of pg_control. */

@@ -87,8 +87,8 @@ export function wasShutDownCleanly(result: Result): boolean {
 }
 
 /**
- * Returns the LSN of the shutdown checkpoint of a former primary, which is the last record of its WAL. Undefined for a standby, and after a
- * crash.
+ * Returns the LSN of the shutdown checkpoint of a former primary. That checkpoint is the last record of its WAL. Undefined for a standby,
+ * and after a crash.
  */
 export function findShutdownCheckpoint({ stdout }: Result): Lsn | undefined {
   if (!/^Database cluster state:\s+shut down$/m.test(stdout)) return undefined;

@@ -5,7 +5,7 @@ import { dirname, resolve } from 'node:path';
 import { removeDirectoryTree } from '../../host/files/directories.ts';
 import { exists, renameFile } from '../../host/files/disk.ts';
 import type { User } from '../../host/identity.ts';
-import { asServiceUser, isWritableByRootOnly } from '../../host/files/as-owner.ts';
+import { asServiceUser, isRootControlledPath } from '../../host/files/as-owner.ts';
 
 export type DataPaths = {
   /** The configured path of the data directory, which may be a symbolic link. */
@@ -44,10 +44,10 @@ function resolveTarget(path: string): string {
 }
 
 /**
- * Returns whether the data directory is empty or incomplete; undefined if it is complete. Undefined also if it does not exist, because its
- * volume may not be mounted.
+ * Returns whether the data directory is empty or incomplete; undefined if it is complete. A missing directory also gives undefined, because
+ * the data may be on a volume that is not mounted yet.
  */
-export function findMissingData(pgdata: string): 'empty' | 'incomplete' | undefined {
+export function classifyMissingData(pgdata: string): 'empty' | 'incomplete' | undefined {
   const names = listNames(pgdata)?.filter((name) => name !== 'lost+found');
   if (names === undefined) return undefined;
   if (names.length === 0) return 'empty';
@@ -63,10 +63,10 @@ function listNames(directory: string): readonly string[] | undefined {
 }
 
 /**
- * Returns the free space in the parent of the data directory. `obstacle`: why a rename cannot replace the data directory; undefined if it
- * can.
+ * Returns the free space in the parent of the data directory. `obstacle`: why a rename cannot replace the data directory; undefined if a
+ * rename is possible.
  */
-export function checkReplacementSpace(pgdata: string): {
+export function inspectDataDirectoryParent(pgdata: string): {
   readonly freeBytes: number;
   readonly obstacle: string | undefined;
 } {
@@ -84,13 +84,13 @@ function findRenameObstacle(data: string, parent: string): string | undefined {
   return undefined;
 }
 
-/** Replaces the data directory by the complete copy. After an interruption between two renames, the next call continues. */
+/** Replaces the data directory by the complete copy. If a call is interrupted between the two renames, the next call completes the swap. */
 export function swapDataDirectory(paths: DataPaths, user: User): void {
   const { data, unfinished, complete, old } = paths;
   const at = <T>(work: () => T): T => withDataPathRights(paths, user, work);
   if (at(() => exists(data))) {
-    // If the old data of an earlier replacement still exist, they are not overwritten. These data may have transactions that exist nowhere
-    // else.
+    // If the old data of an earlier replacement still exist, they are kept, and the present data directory is removed instead. Those old
+    // data may have transactions that exist nowhere else.
     const target = at(() => exists(old)) ? unfinished : old;
     if (target !== old) removeDirectoryTree(target, user, at);
     at(() => renameFile(data, target));
@@ -108,5 +108,5 @@ export function withDataPathRights<T>(
   user: User,
   work: () => T,
 ): T {
-  return isWritableByRootOnly(configured) && isWritableByRootOnly(data) ? work() : asServiceUser(user, work);
+  return isRootControlledPath(configured) && isRootControlledPath(data) ? work() : asServiceUser(user, work);
 }

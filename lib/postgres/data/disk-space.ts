@@ -5,7 +5,7 @@ function calculateRequiredBytes(bytes: number): number {
   return Math.round(bytes * 1.1) + 256 * 1024 * 1024;
 }
 
-type BaseBackupSpace = {
+type BaseBackupConditions = {
   /** The size of the primary's data in bytes. */
   readonly bytes: number;
   readonly tablespaces?: readonly string[];
@@ -15,13 +15,13 @@ type BaseBackupSpace = {
   readonly obstacle: string | undefined;
 };
 
-/** Returns why no base backup of the primary can be taken; undefined if one can. */
+/** Returns why no base backup of the primary can be taken; undefined if there is no obstacle. */
 export function findBaseBackupObstacle({
   bytes,
   tablespaces = [],
   freeBytes,
   obstacle,
-}: BaseBackupSpace): string | undefined {
+}: BaseBackupConditions): string | undefined {
   if (tablespaces.length > 0)
     return `the primary has tablespaces (${tablespaces.join(', ')}), and an administrator must decide where this host stores them`;
   if (obstacle !== undefined) return obstacle;

@@ -3,7 +3,7 @@
 // preserve links.
 import type { Argv } from '../../host/processes/exec.ts';
 
-/** The size limit for saved files. Larger files are logs, not configuration. */
+/** The size limit for saved files. A larger file is assumed to be a log and is not saved. */
 const maxFileKilobytes = 1024;
 
 // A shell function that lists the node's own files. The function leaves out the files that PostgreSQL manages:
@@ -14,12 +14,12 @@ const listFilesFunction = `list() {
       -o -name '*.cfpgsql-new' -o -name '*.log' -o -name '*.csv' -o -path ./core -o -path './core.[0-9]*' \\) \\( "$@" \\)
 }`;
 
-const fileConditions = `-type l -o -type f -size -${maxFileKilobytes + 1}k`;
+const smallFileOrLinkTest = `-type l -o -type f -size -${maxFileKilobytes + 1}k`;
 
 const saveScript = `umask 077
 ${listFilesFunction}
 cd "$1" || exit 1
-list \\( ${fileConditions} -o -type d \\) -print0 >"$2.names" || exit 1
+list \\( ${smallFileOrLinkTest} -o -type d \\) -print0 >"$2.names" || exit 1
 tar --create --file="$2.part" --null --no-recursion --ignore-failed-read --files-from="$2.names" || exit 1
 rm -f "$2.names" && sync "$2.part" && mv -fT "$2.part" "$2"`;
 
@@ -27,10 +27,13 @@ const restoreScript = `umask 077
 ${listFilesFunction}
 cd "$1" || exit 1
 # not -delete, which takes -prune back
-list \\( ${fileConditions} \\) -exec rm -f -- {} + || exit 1
+list \\( ${smallFileOrLinkTest} \\) -exec rm -f -- {} + || exit 1
 tar --extract --preserve-permissions --file="$2" && sync -f .`;
 
-/** Returns the command that saves the node's own files in an archive. The archive gets its final name when it is complete and on disk. */
+/**
+ * Returns the command that saves the node's own files in a tar file. The tar file gets its final name only when it is complete and flushed
+ * to disk.
+ */
 export function saveNodeFilesArgv(data: string, archive: string): Argv {
   return ['sh', '-c', saveScript, 'save', data, archive];
 }

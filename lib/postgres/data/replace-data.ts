@@ -2,8 +2,8 @@
 //   1. PGDATA.cfpgsql-copying: the unfinished copy. A repeated run removes it and starts again.
 //   2. PGDATA.cfpgsql-new: the complete and verified copy. The copy gets this name only after the verification.
 //   3. PGDATA becomes PGDATA.cfpgsql-old, and PGDATA.cfpgsql-new becomes PGDATA.
-//   4. PGDATA.cfpgsql-old is removed when the new server streams.
-// An interruption after any step loses nothing: the names show which step is next. docs/decisions/0010.
+//   4. PGDATA.cfpgsql-old is removed when the server streams from the primary with the new data.
+// An interruption after any step loses nothing: the directory names show which step is next. docs/decisions/0010.
 import { dirname } from 'node:path';
 import { asServiceUser } from '../../host/files/as-owner.ts';
 import { removeDirectoryTree } from '../../host/files/directories.ts';
@@ -17,7 +17,7 @@ import { withDataPathRights, swapDataDirectory, type DataPaths } from './data-di
 
 export type DataReplacement = ServerPrograms & { readonly paths: DataPaths };
 
-/** Creates the empty directory for an unfinished copy and returns its path. Removes what an interrupted run has left there. */
+/** Creates the empty directory for an unfinished copy and returns its path. First removes the unfinished copy of an interrupted run. */
 export function createUnfinishedCopy({ paths, user }: Pick<DataReplacement, 'paths' | 'user'>): string {
   removeUnfinishedCopy({ paths, user });
   withDataPathRights(paths, user, () => makeDirectory(paths.unfinished, { ...user, mode: 0o700 }));
@@ -30,7 +30,7 @@ function removeUnfinishedCopy({ paths, user }: Pick<DataReplacement, 'paths' | '
 
 export type FailedProgram = { readonly program: string; readonly result: Result };
 
-type BackupRun = {
+type BackupRunner = {
   /** Runs pg_basebackup, which connects to the primary with the entry `replication` of a libpq service file. */
   readonly run: (argv: Argv) => Promise<Result>;
   readonly leftMs: () => number;
@@ -42,7 +42,7 @@ type BackupRun = {
  */
 export async function takeVerifiedBackup(
   replacement: DataReplacement,
-  { run, leftMs }: BackupRun,
+  { run, leftMs }: BackupRunner,
 ): Promise<FailedProgram | undefined> {
   const canVerify = await checkVerifyBackupSupport(replacement);
   const unfinished = createUnfinishedCopy(replacement);
@@ -63,7 +63,7 @@ export async function takeVerifiedBackup(
 }
 
 /**
- * Throws if pg_verifybackup is missing. The program is checked before the base backup, which may take hours. Returns false for PostgreSQL
+ * Throws if pg_verifybackup is missing. This check runs first, because the base backup may take hours. Returns false for PostgreSQL
  * 12, whose base backups have no manifest.
  */
 async function checkVerifyBackupSupport({ pgctl, user, exec }: DataReplacement): Promise<boolean> {

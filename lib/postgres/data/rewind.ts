@@ -1,6 +1,6 @@
 // Runs pg_rewind, which makes a former primary's data equal to the new primary's and copies only changed blocks.
 // https://www.postgresql.org/docs/current/app-pgrewind.html
-// The agent and the sites of a pair use these functions differently. The agent preserves pg_control and all WAL that pg_rewind reads,
+// The agent and the sites of a pair prepare for a rewind differently. The agent preserves pg_control and all WAL that pg_rewind reads,
 // so that an interrupted rewind can start again. A site preserves only diverged WAL, and takes a base backup after an interruption.
 import { dirname, join } from 'node:path';
 import { asServiceUser } from '../../host/files/as-owner.ts';
@@ -56,6 +56,7 @@ export function singleUserArgv({ pgctl, data }: RewindTarget, config: string): A
   return [`${dirname(pgctl)}/postgres`, '--single', '-D', data, '-c', `config_file=${config}`, 'template1'];
 }
 
+/** The options of a crash recovery. `config`: the path of postgresql.conf. */
 type Recovery = { readonly data: string; readonly config: string; readonly timeoutMs: number };
 
 /** Recovers a crashed server and shuts it down, because pg_rewind needs a clean shutdown. Throws `OperationalError`. */
@@ -67,7 +68,7 @@ export async function recoverInSingleUserMode(
   expectSuccess('crash recovery', await execAs(user, exec)({ argv, input: '', cwd: data, timeoutMs }));
 }
 
-type RewindRun = {
+type RewindOptions = {
   readonly psql: string;
   /** Returns how long to wait for a checkpoint of the primary, in ms. */
   readonly checkpointMs: () => number;
@@ -79,7 +80,7 @@ type RewindRun = {
 export async function runRewind(
   primary: ServiceClient,
   argv: Argv,
-  { psql, checkpointMs, timeoutMs, follow }: RewindRun,
+  { psql, checkpointMs, timeoutMs, follow }: RewindOptions,
 ): Promise<Result> {
   await waitForCheckpoint(primary, { psql, left: checkpointMs });
   return primary.run(argv, { timeoutMs: timeoutMs(), ...(follow === undefined ? {} : { onErrorOutput: follow }) });

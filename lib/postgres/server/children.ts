@@ -30,8 +30,8 @@ function findChildByTitle(what: keyof typeof titlePatterns, postmaster: Postmast
 }
 
 /**
- * Returns how long the current restore_command has been running, in ms; undefined if none runs. Recovery does nothing else meanwhile, so a
- * promotion waits too.
+ * Returns how long the current restore_command has been running, in ms; undefined if none runs. The startup process waits for the command,
+ * so a slow command also delays a promotion.
  */
 export function measureRestoreCommandMs(postmaster: Postmaster): number | undefined {
   const startup = findChildByTitle('startup', postmaster);

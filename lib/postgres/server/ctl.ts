@@ -11,7 +11,7 @@ export type StartOptions = {
   /** The options of the server, as one text that pg_ctl passes to a shell. */
   readonly serverOptions: string;
   readonly seconds: number;
-  /** False if pg_ctl exits before the server is ready. */
+  /** True if pg_ctl must wait until the server is ready, for at most `seconds`. */
   readonly wait: boolean;
 };
 

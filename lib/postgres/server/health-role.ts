@@ -1,4 +1,4 @@
-// Defines the database role of cfha serve. The role may read statistics and call one function that proves that the server accepts writes.
+// Defines the database role of cfha serve. The role may read statistics and call one function, which makes a test write.
 // An attacker with this role can do nothing else. https://www.postgresql.org/docs/current/predefined-roles.html
 export const healthRole = 'cfha_health';
 export const healthDatabase = 'postgres';
@@ -11,7 +11,7 @@ export const proveWriteFunction = `${healthRole}.prove_write()`;
 const functionOwner = 'cfha_health_owner';
 const noPrivileges = 'NOSUPERUSER NOCREATEDB NOCREATEROLE NOREPLICATION NOBYPASSRLS PASSWORD NULL';
 
-const createMissingRole = (name: string): string =>
+const formatCreateRoleIfMissing = (name: string): string =>
   `  IF NOT EXISTS (SELECT FROM pg_catalog.pg_roles WHERE rolname = '${name}') THEN CREATE ROLE ${name}; END IF;`;
 
 /**
@@ -19,8 +19,8 @@ const createMissingRole = (name: string): string =>
  * So the function remains harmless if PostgreSQL changes the privileges of PUBLIC. cfha_health cannot use the reserved connection slots.
  */
 export const healthRoleSql = `DO $do$ BEGIN
-${createMissingRole(healthRole)}
-${createMissingRole(functionOwner)}
+${formatCreateRoleIfMissing(healthRole)}
+${formatCreateRoleIfMissing(functionOwner)}
 END $do$;
 ALTER ROLE ${healthRole} LOGIN ${noPrivileges} CONNECTION LIMIT 10;
 ALTER ROLE ${functionOwner} NOLOGIN ${noPrivileges};

@@ -57,12 +57,12 @@ export type WalPositions = {
   readonly written: number | undefined;
   readonly received: number | undefined;
   readonly replayed: number | undefined;
-  /** When the last replayed transaction was committed on the primary; undefined before the first one. */
+  /** When the last replayed transaction was committed on the primary; undefined if no transaction has been replayed yet. */
   readonly replayedAt: string | undefined;
   readonly replayPaused: boolean;
 };
 
-/** A row of pg_stat_replication. The texts are null if the role of the session may not read them. */
+/** A row of pg_stat_replication. A text column is null if the session's role lacks the privilege to read it. */
 export type ConnectedStandby = {
   readonly user: string | null;
   readonly name: string | null;
@@ -84,7 +84,10 @@ const maxMessageAgeSeconds = 30;
 
 const utcFormat = `'YYYY-MM-DD HH24:MI:SS.US"+00:00"'`;
 
-/** Returns SQL for the bytes of this server's WAL after an LSN; null if the LSN is null, which `greatest` alone would turn into 0. */
+/**
+ * Returns SQL for the bytes of this server's WAL after an LSN; null if the LSN is null. Without the CASE, `greatest` would return 0 for
+ * null.
+ */
 const bytesAfterSql = (lsn: string): string =>
   `case when ${lsn} is not null then greatest(pg_wal_lsn_diff(coalesce(written, received), ${lsn}), 0) end`;
 

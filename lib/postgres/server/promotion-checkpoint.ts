@@ -1,6 +1,6 @@
 // Waits for the first checkpoint of a primary after its promotion. Until that checkpoint, the primary's pg_control has the previous
 // timeline. pg_rewind up to version 15 reads the timeline from pg_control (getTimelineHistory and minRecoveryPointTLI in
-// src/bin/pg_rewind/pg_rewind.c). A former primary that is rewound too early never starts.
+// src/bin/pg_rewind/pg_rewind.c). A former primary that is rewound before that checkpoint cannot start afterwards.
 // https://www.postgresql.org/docs/15/app-pgrewind.html, "Notes".
 import { setTimeout as sleep } from 'node:timers/promises';
 import { OperationalError, type Argv, type Result } from '../../host/processes/exec.ts';
@@ -28,7 +28,7 @@ function checkpointArgv(psql: string, service: string): Argv {
  * Returns true if the output of `queryTimelinesArgv` shows that the primary's pg_control has the present timeline. Throws
  * `OperationalError`.
  */
-export function hasRecordedTimeline({ code, stdout, stderr, failure }: Result): boolean {
+export function isTimelineInControlFile({ code, stdout, stderr, failure }: Result): boolean {
   const [, written, recorded] = /^(\d+) (\d+)$/.exec(stdout.trim()) ?? [];
   if (code !== 0 || written === undefined || recorded === undefined)
     throw new OperationalError(
@@ -37,7 +37,7 @@ export function hasRecordedTimeline({ code, stdout, stderr, failure }: Result): 
   return Number(recorded) >= Number(written);
 }
 
-type CheckpointWait = {
+type CheckpointWaitOptions = {
   readonly psql: string;
   /** Returns the remaining time in ms. */
   readonly left: () => number;
@@ -50,10 +50,10 @@ type CheckpointWait = {
  */
 export async function waitForCheckpoint(
   primary: Pick<ServiceClient, 'run'>,
-  { psql, left, pause = sleep }: CheckpointWait,
+  { psql, left, pause = sleep }: CheckpointWaitOptions,
 ): Promise<void> {
   const isRecorded = async () =>
-    hasRecordedTimeline(
+    isTimelineInControlFile(
       await primary.run(queryTimelinesArgv(psql, 'database'), { timeoutMs: Math.min(10_000, left()) }),
     );
   if (await isRecorded()) return;

@@ -1,7 +1,7 @@
 // Defines the SQL query of the agent's monitor action, and reads the result. One row has everything that the monitor needs.
 import { OperationalError } from '../../host/processes/exec.ts';
 import { parseJson } from '../../json.ts';
-import { limitNames, readLimits, type StandbyLimits } from '../settings/standby-limits.ts';
+import { standbyLimitNames, readStandbyLimits, type StandbyLimits } from '../settings/standby-limits.ts';
 import { parseLsn, type Lsn } from '../wal/lsn.ts';
 import {
   requireRow,
@@ -46,7 +46,7 @@ export type ServerStatus = {
   readonly physicalSlots: readonly string[];
   /** Replication slots that have exceeded max_slot_wal_keep_size and retain no WAL any more. */
   readonly lostSlots: readonly string[];
-  /** Logical slots that no client reads and that the server does not synchronise with its primary (`synced`, 17 and later). */
+  /** Inactive logical slots, except those that are synchronised from the primary (column `synced`, PostgreSQL 17 and later). */
   readonly strayLogicalSlots: readonly string[];
   /** The current timeline of a primary. On a standby, the newest timeline in pg_control or at the WAL receiver. */
   readonly timeline: number;
@@ -56,22 +56,25 @@ export type ServerStatus = {
    * sets the shared flag that makes commits wait for a standby.
    */
   readonly checkpointerIdle: boolean;
-  /** The settings such as max_connections, which must be at least as large as the primary's; undefined unless replay is paused. */
+  /**
+   * This standby's values of max_connections and the other `StandbyLimits`; undefined unless replay is paused. PostgreSQL pauses replay if
+   * one of these values is lower than the primary's.
+   */
   readonly pausedWith?: StandbyLimits | undefined;
-  /** Undefined unless the row comes from `slotStatusSql`. */
+  /** Undefined unless the row comes from `serverStatusWithSlotsSql`. */
   readonly logicalSlots?: LogicalSlotStatus;
 };
 
-// The WAL receiver reports a timeline before pg_control has it; see also wal-files.ts.
+// The query takes the greatest timeline, because the WAL receiver reports a new timeline before pg_control has it. See also wal-files.ts.
 const standbyTimelineSql = `greatest((select timeline_id from pg_control_checkpoint()),
  (select min_recovery_end_timeline from pg_control_recovery()), receiver.received_tli)`;
 
-const limitsSql = `json_build_object(${limitNames.map((name) => `'${name}', current_setting('${name}')`).join(', ')})::text`;
+const limitsSql = `json_build_object(${standbyLimitNames.map((name) => `'${name}', current_setting('${name}')`).join(', ')})::text`;
 
 // Works on PostgreSQL 12 and later. The CASE expressions avoid functions that fail in recovery. Each query runs in a new session, whose
-// catalog caches are empty. So the query calls the functions behind the views pg_stat_replication, pg_stat_activity, pg_stat_wal_receiver
-// and pg_replication_slots. The functions take a third of the time of the views (`src/backend/catalog/system_views.sql`;
-// docs/decisions/0011).
+// catalog caches are empty. So the query avoids the views pg_stat_replication, pg_stat_activity, pg_stat_wal_receiver and
+// pg_replication_slots, and calls their underlying functions. These functions take a third of the time of the views
+// (`src/backend/catalog/system_views.sql`; docs/decisions/0011).
 const statusColumns = `pg_is_in_recovery() as in_recovery,
  current_setting('synchronous_standby_names') as sync_names,
  pg_last_wal_receive_lsn()::text as received, pg_last_wal_replay_lsn()::text as replayed,
@@ -96,7 +99,7 @@ const statusColumns = `pg_is_in_recovery() as in_recovery,
 export const serverStatusSql = `select ${statusColumns}`;
 
 /** The query `serverStatusSql` with additional columns for `LogicalSlotStatus`. */
-export const slotStatusSql = `select current_setting('synchronized_standby_slots') as awaited_slots,
+export const serverStatusWithSlotsSql = `select current_setting('synchronized_standby_slots') as awaited_slots,
  (select json_build_object('active', coalesce(json_agg(slot_name) filter (where slot_type = 'physical' and active), '[]'),
  'failover', coalesce(json_agg(slot_name) filter (where failover and not temporary
  and invalidation_reason is null and (synced or not pg_is_in_recovery())), '[]'),
@@ -145,7 +148,7 @@ function readLogicalSlots(row: Row): Pick<ServerStatus, 'logicalSlots'> {
 
 function readPausedLimits(row: Row): Pick<ServerStatus, 'pausedWith'> {
   const value = row['paused_with'] ?? null;
-  return value === null ? {} : { pausedWith: readLimits(parseJson(readText(row, 'paused_with'))) };
+  return value === null ? {} : { pausedWith: readStandbyLimits(parseJson(readText(row, 'paused_with'))) };
 }
 
 function readSender(entry: unknown): StandbySender {

@@ -3,7 +3,7 @@
 // https://www.postgresql.org/docs/current/hot-standby.html#HOT-STANDBY-CONFLICT
 
 // PostgreSQL does not report the blocking session for every kind of conflict. So if recovery is waiting, this statement terminates all
-// sessions that are in a transaction. PostgreSQL 13 and later report that recovery is waiting.
+// sessions that are in a transaction. The statement needs the wait events of PostgreSQL 13 and later to detect that recovery is waiting.
 export const terminateConflictingSessionsSql = `select count(pg_terminate_backend(pid))::int as ended from pg_stat_activity
  where backend_type = 'client backend' and pid <> pg_backend_pid() and xact_start is not null
  and exists (select from pg_stat_activity where backend_type = 'startup'

@@ -1,4 +1,5 @@
-// Finds the reason of a failed start in the server's log. Call these functions as the service user, who can write in the log's directory.
+// Finds the reason of a failed start in the server's log. Call these functions as the service user, not as root, because that user can put
+// symbolic links into the log's directory.
 import { readdirSync, statSync } from 'node:fs';
 import { readTail } from '../../host/files/bounded-read.ts';
 import { cleanLine } from '../../host/foreign-text.ts';

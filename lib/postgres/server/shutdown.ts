@@ -16,7 +16,7 @@ export type ShutdownSchedule = {
   readonly fastMs: number;
   /** The time from the start of the shutdown until SIGKILL, in ms. */
   readonly killMs: number;
-  /** Each `call` runs once, when the fast shutdown has lasted for its `ms`. */
+  /** Callbacks during the fast shutdown. Each `call` runs once, if the server still runs `ms` after the start of the shutdown. */
   readonly meanwhile?: readonly { readonly ms: number; readonly call: () => void }[];
 };
 
@@ -60,14 +60,15 @@ export async function shutDown(
   // The postmaster is killed first, so that it starts no new children.
   [postmaster, ...children()].forEach((process) => sendSignal(process, 'SIGKILL'));
   if (!(await until(gone, killMs + maxWaitAfterKillMs))) return 'still alive';
-  // The server's lock files remain, and the next server considers them valid while any process, even a zombie, has the postmaster's pid.
+  // A killed server leaves its lock files. The next server does not start while any process, even a zombie, has the pid in these files. So
+  // the function waits until the pid is free.
   await until(() => !isPidInUse(postmaster.pid), killMs + maxWaitAfterKillMs);
   return 'killed';
 }
 
 /**
  * Returns the running postmaster of a server, if any. `hint`: the pid in postmaster.pid, which avoids a search of all processes. The
- * service user can write that file. So the pid counts only if its process belongs to the server and is no child of a postmaster.
+ * service user can write that file. So the hint is used only if its process belongs to the server and is no child of a postmaster.
  */
 export function findPostmaster(server: ServerIdentity, hint: number | undefined): Process | undefined {
   const hinted = hint === undefined || !isServerProcess(hint, server) ? undefined : findProcess(hint);

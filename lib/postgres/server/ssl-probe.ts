@@ -1,5 +1,5 @@
-// Tests whether a postmaster accepts connections. A successful connect is no proof, because the kernel also accepts connections for a
-// process that a signal has stopped.
+// Tests whether a postmaster accepts connections. A successful connect(2) does not prove that, because the kernel also accepts connections
+// for a process that a signal has stopped.
 // https://www.postgresql.org/docs/current/protocol-message-formats.html
 import { createConnection, type Socket } from 'node:net';
 import { sslRequest, upgradeToTls } from '../client/tls-upgrade.ts';
@@ -10,17 +10,17 @@ type ServerAddress = { readonly host: string; readonly port: number };
  * Sends an SSLRequest. Returns 'answers', the code of the socket error, or 'ETIMEDOUT' if no answer arrives in time. A new child of the
  * postmaster answers the request; the server logs nothing and uses no connection slot.
  */
-export function probeServer(where: ServerAddress, limitMs: number): Promise<string> {
-  // The answer is N or S. An E begins an error message, which also proves that the server runs.
+export function probeWithSslRequest(where: ServerAddress, limitMs: number): Promise<string> {
+  // The answer is N or S. An error message (E) also proves that the server runs, so any data count as an answer.
   return exchangeMessages(sslRequest, where, { limitMs, read: () => 'answers' });
 }
 
 /**
  * Returns the SQLSTATE with which a server refuses a session before authentication, such as 57P03 (cannot_connect_now). Returns 'answers'
- * if the server starts authentication or its answer is unreadable. Socket errors and timeouts are returned as by `probeServer`. The probe
- * sends no password. With `encrypted`, the probe sends nothing in clear text, and returns 'answers' for a server without TLS.
+ * if the server starts authentication or its answer is unreadable. Socket errors and timeouts are returned as by `probeWithSslRequest`. The
+ * probe sends no password. With `encrypted`, the probe sends nothing in clear text, and returns 'answers' for a server without TLS.
  */
-export function probeSession(
+export function probeWithStartupMessage(
   { user, encrypted = false, ...where }: ServerAddress & { readonly user: string; readonly encrypted?: boolean },
   limitMs: number,
 ): Promise<string> {

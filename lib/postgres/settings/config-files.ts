@@ -1,5 +1,5 @@
 // Reads the settings of a PostgreSQL server from its files, in the server's order: the configuration file with its includes, then
-// postgresql.auto.conf. The last value counts, and the command line overrides all files.
+// postgresql.auto.conf. If a setting occurs several times, the last value applies, and the command line overrides all files.
 // https://www.postgresql.org/docs/current/config-setting.html; src/backend/utils/misc/guc-file.l
 import { dirname, isAbsolute, join } from 'node:path';
 import type { BoundedText } from '../../host/files/bounded-read.ts';
@@ -36,20 +36,20 @@ const maxDepth = 10;
 /** The limit for the total number of files that are read, because a file can be included repeatedly. */
 const maxFiles = 1000;
 
-type ReadProgress = { readonly disk: ConfigReader; readonly found: Map<string, SettingSource>; files: number };
+type ConfigReadState = { readonly disk: ConfigReader; readonly found: Map<string, SettingSource>; files: number };
 
 /**
  * Returns the settings in a server's configuration files. Throws `UnreadableSettings`. Skips invalid lines and missing files, although the
  * server would not start with them.
  */
 export function readConfigFiles(config: string, data: string, disk: ConfigReader): Settings {
-  const reading: ReadProgress = { disk, found: new Map(), files: 0 };
+  const reading: ConfigReadState = { disk, found: new Map(), files: 0 };
   readConfigFile(config, 0, reading);
   readConfigFile(join(data, 'postgresql.auto.conf'), 0, reading);
   return Object.fromEntries(reading.found);
 }
 
-function readConfigFile(file: string, depth: number, reading: ReadProgress): void {
+function readConfigFile(file: string, depth: number, reading: ConfigReadState): void {
   if (depth > maxDepth) throw new UnreadableSettings(`${file} is included more than ${maxDepth} levels deep`);
   if (++reading.files > maxFiles) throw new UnreadableSettings(`more than ${maxFiles} files are included`);
   for (const one of parseConfigText(readFileText(file, reading.disk))) {

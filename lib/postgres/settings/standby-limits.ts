@@ -3,7 +3,7 @@
 import { OperationalError, type Result } from '../../host/processes/exec.ts';
 
 /** The default values of these settings in PostgreSQL 12 to 18. */
-export const limitDefaults = {
+export const standbyLimitDefaults = {
   max_connections: 100,
   max_worker_processes: 8,
   max_wal_senders: 10,
@@ -11,12 +11,12 @@ export const limitDefaults = {
   max_locks_per_transaction: 64,
 } as const;
 
-export type LimitName = keyof typeof limitDefaults;
-export type StandbyLimits = Readonly<Record<LimitName, number>>;
+export type StandbyLimitName = keyof typeof standbyLimitDefaults;
+export type StandbyLimits = Readonly<Record<StandbyLimitName, number>>;
 
-export const limitNames = Object.keys(limitDefaults) as LimitName[];
+export const standbyLimitNames = Object.keys(standbyLimitDefaults) as StandbyLimitName[];
 
-const controlDataLabels: Readonly<Record<LimitName, string>> = {
+const controlDataLabels: Readonly<Record<StandbyLimitName, string>> = {
   max_connections: 'max_connections',
   max_worker_processes: 'max_worker_processes',
   max_wal_senders: 'max_wal_senders',
@@ -38,14 +38,14 @@ export function parseRecordedLimits({ code, stdout }: Result): StandbyLimits {
  * Returns the limits, such as max_connections, in a JSON object that the server has returned; undefined for null. Throws
  * `OperationalError`.
  */
-export function readLimits(value: unknown): StandbyLimits | undefined {
+export function readStandbyLimits(value: unknown): StandbyLimits | undefined {
   if (value === null || value === undefined) return undefined;
   const all: Readonly<Record<string, unknown>> = typeof value === 'object' ? { ...value } : {};
   return collectLimits((name) => (/^\d{1,10}$/.test(String(all[name])) ? Number(all[name]) : undefined), 'the server');
 }
 
-function collectLimits(valueFor: (name: LimitName) => number | undefined, source: string): StandbyLimits {
-  const entries = limitNames.map((name) => {
+function collectLimits(valueFor: (name: StandbyLimitName) => number | undefined, source: string): StandbyLimits {
+  const entries = standbyLimitNames.map((name) => {
     const value = valueFor(name);
     if (value === undefined) throw new OperationalError(`${source} reported no valid ${name}`);
     return [name, value] as const;

@@ -1,6 +1,6 @@
-// Computes SCRAM-SHA-256 verifiers of passwords. PostgreSQL accepts verifiers in place of passwords, so no SQL statement contains a
-// password. The format, from PostgreSQL's src/common/scram-common.c: SCRAM-SHA-256$ITERATIONS:SALT$STOREDKEY:SERVERKEY (RFC 5802, RFC
-// 7677).
+// Computes SCRAM-SHA-256 verifiers of passwords. PostgreSQL accepts a verifier in place of a password, so cfha need not put the password
+// itself into an SQL statement. The format, from PostgreSQL's src/common/scram-common.c: SCRAM-SHA-256$ITERATIONS:SALT$STOREDKEY:SERVERKEY
+// (RFC 5802, RFC 7677).
 import { createHash, createHmac, pbkdf2Sync, randomBytes } from 'node:crypto';
 
 const scramIterations = 4096;

@@ -8,7 +8,8 @@ export type SegmentRun = WalSpan & { readonly names: readonly string[] };
 
 /**
  * Returns the segments from an LSN to the end of a timeline history, grouped by timeline. The segment in which a promotion happened is
- * listed under the new timeline. The promotion has copied that segment, and the former primary may never have archived the original.
+ * listed under the new timeline. The promotion copies that segment to the new timeline, and the former primary may never have archived the
+ * old timeline's file.
  */
 export function listSegmentRuns(history: TimelineHistory, start: Lsn, segmentBytes: number): readonly SegmentRun[] {
   const size = BigInt(segmentBytes);

@@ -1,5 +1,5 @@
-// Tests whether recovery can lead from a server's data to a timeline. PostgreSQL makes the same test at startup, and does not start if the
-// test fails. Source: PostgreSQL src/backend/access/transam/xlogrecovery.c, "is not a child of this server's history".
+// Tests whether a server can recover from its present data to a target timeline. PostgreSQL makes the same test at startup, and does not
+// start if the test fails. Source: PostgreSQL src/backend/access/transam/xlogrecovery.c, "is not a child of this server's history".
 import { findTimelineAt, type EarlierTimeline, type TimelineHistory } from './timeline-history.ts';
 import { formatLsn, parseLsn } from './lsn.ts';
 import type { TimelinePosition, ControlPositions } from '../data/control-file.ts';
@@ -7,13 +7,13 @@ import type { TimelinePosition, ControlPositions } from '../data/control-file.ts
 /** The content of a timeline history file. */
 export type HistoryFile = { readonly timeline: number; readonly ancestors: readonly EarlierTimeline[] };
 
-/** Returns why recovery cannot lead from a server's data to a timeline; undefined if it can. */
+/** Returns why a server with this pg_control cannot recover to the timeline of a history file; undefined if the server can. */
 export function findTimelineMismatch(
   { timeline, ancestors }: HistoryFile,
   { checkpoint, minRecovery }: ControlPositions,
 ): string | undefined {
   const line = { systemId: '', timeline, ancestors, end: 0n };
-  // The end of WAL belongs to the timeline of the byte before it.
+  // The minimum recovery point is the LSN after a record, so the timeline of the preceding byte is checked.
   const positions = [checkpoint, ...(minRecovery === undefined ? [] : [{ ...minRecovery, at: minRecovery.at - 1n }])];
   const position = positions.find((one) => findTimelineAt(line, one.at) !== one.timeline);
   return position && describeMismatch({ timeline, ancestors }, position);

@@ -46,7 +46,7 @@ function isLaterTimeline(branch: EarlierTimeline, before: EarlierTimeline): bool
   return branch.timeline > before.timeline && branch.until >= before.until;
 }
 
-export function buildHistoryName(timeline: number): string {
+export function buildHistoryFileName(timeline: number): string {
   return `${formatHexDigits(timeline)}.history`;
 }
 
@@ -61,6 +61,7 @@ function formatHexDigits(value: number | bigint): string {
   return value.toString(16).toUpperCase().padStart(8, '0');
 }
 
+/** A range of WAL on one timeline. `from` is included, `to` is not. */
 export type WalSpan = { readonly timeline: number; readonly from: Lsn; readonly to: Lsn };
 
 /** Returns the range of WAL of each timeline in a history. */
@@ -106,6 +107,7 @@ function findLastSharedTimeline(local: TimelineHistory, other: TimelineHistory):
   return { mine, yours, ends: { ours: last === ours.length - 1, theirs: last === theirs.length - 1 } };
 }
 
+/** For the local server (`ours`) and the other server (`theirs`): true if the last shared timeline is its current timeline. */
 type IsCurrentTimeline = { readonly ours: boolean; readonly theirs: boolean };
 
 /** Compares the ends of the last common timeline. `ends`: whether that timeline is also the current timeline of each server. */
@@ -119,6 +121,7 @@ function classifySpanEnds(
   return { relation: 'diverged', timeline: mine.timeline, fork: mine.to < yours.to ? mine.to : yours.to };
 }
 
+/** Returns true if two spans have the same timeline and the same start. The ends may differ. */
 function isSameSpan(a: WalSpan, b: WalSpan | undefined): boolean {
   return a.timeline === b?.timeline && a.from === b.from;
 }

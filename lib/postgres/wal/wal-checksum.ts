@@ -9,16 +9,16 @@ import type { Lsn } from './lsn.ts';
 import { isSegmentName } from './wal-files.ts';
 
 /**
- * How much WAL the checksum covers: one segment of the default size. A shorter range could be all zeroes, like the end of a segment after a
- * WAL switch.
+ * The most WAL that the checksum reads from one segment: the default segment size. A shorter range could be all zeroes, like the end of a
+ * segment after a WAL switch.
  */
 const checksumRangeBytes = 16 * 1024 * 1024;
 /** If the last segment has less WAL than this, the checksum also covers the previous segment. */
 const minBytes = 1024 * 1024;
 
 /**
- * Returns the checksum of the WAL before an LSN as 32 hexadecimal digits; undefined if pg_wal lacks a part of that WAL, or if it is all
- * zeroes. A promotion copies the last segment to the new timeline, so the function can read the file of either timeline.
+ * Returns the checksum of the WAL before an LSN as 32 hexadecimal digits; undefined if pg_wal lacks a part of that WAL, or if that WAL is
+ * all zeroes. A promotion copies the last segment to the new timeline, so the function can read the file of either timeline.
  */
 export function calculateWalChecksumBefore(data: string, lineage: TimelineHistory, at: Lsn): string | undefined {
   const bytes = readBytesBefore(join(data, 'pg_wal'), lineage, at);
@@ -39,13 +39,13 @@ function readBytesBefore(folder: string, lineage: TimelineHistory, at: Lsn): Buf
   return found.length === parts.length ? Buffer.concat(found) : undefined;
 }
 
-type SegmentEnd = { readonly to: Lsn; readonly segmentBytes: number };
+type SegmentReadLimit = { readonly to: Lsn; readonly segmentBytes: number };
 
 /** Reads the WAL of one segment up to an LSN. */
 function readWalBeforeLsn(
   folder: string,
   lineage: TimelineHistory,
-  { to: at, segmentBytes }: SegmentEnd,
+  { to: at, segmentBytes }: SegmentReadLimit,
 ): Buffer | undefined {
   const begin = at - 1n - ((at - 1n) % BigInt(segmentBytes));
   const to = Number(at - begin);

@@ -1,6 +1,6 @@
 // Selects WAL segments by their names. A name has three parts of 8 hexadecimal digits: the timeline, then two for the position.
 // https://www.postgresql.org/docs/current/functions-admin.html#FUNCTIONS-ADMIN-BACKUP (pg_walfile_name)
-import { buildHistoryName, buildSegmentName } from './timeline-history.ts';
+import { buildHistoryFileName, buildSegmentName } from './timeline-history.ts';
 import type { Lsn } from './lsn.ts';
 import { parseWalHeader } from './wal-header.ts';
 
@@ -9,7 +9,8 @@ export const isSegmentName = (name: string): boolean => /^[0-9A-F]{24}$/.test(na
 type WalRange = { readonly from: Lsn; readonly to: Lsn; readonly segmentBytes: number };
 
 /**
- * Returns the names of the segments in an LSN range, of any timeline. Later files are left out: they are recycled segments with old WAL.
+ * Returns the names of the segments in an LSN range, of any timeline. Files whose names are beyond `to` are left out, because they are
+ * recycled segments with old WAL.
  */
 export function selectSegments(names: readonly string[], { from, to, segmentBytes }: WalRange): readonly string[] {
   const formatSegmentPosition = (at: Lsn): string => buildSegmentName(1, at, segmentBytes).slice(8);
@@ -29,15 +30,16 @@ export function matchesSegmentName(name: string, beginning: Buffer | undefined):
 }
 
 /**
- * Returns the newest timeline that has WAL, by the names in pg_wal; undefined if there is none. A standby without a primary reports only
- * the timeline of its last restartpoint. A timeline counts only if both its history file and a segment exist. The reason is that the
- * history file arrives before the WAL, and pg_rewind removes the history file but leaves segments.
+ * Returns the newest timeline that has WAL, by the names in pg_wal; undefined if there is none. The file names are needed because a standby
+ * without a primary reports only the timeline of its last restartpoint. A timeline counts only if both its history file and a segment
+ * exist. Either file alone can mislead: a history file arrives before its WAL, and pg_rewind removes a history file but leaves the
+ * segments.
  */
 export function findNewestWalTimeline(names: readonly string[]): number | undefined {
   const all = new Set(names);
   const timelines = names
     .filter(isSegmentName)
     .map((name) => parseInt(name.slice(0, 8), 16))
-    .filter((timeline) => timeline === 1 || all.has(buildHistoryName(timeline)));
+    .filter((timeline) => timeline === 1 || all.has(buildHistoryFileName(timeline)));
   return timelines.length === 0 ? undefined : timelines.reduce((a, b) => Math.max(a, b));
 }

@@ -21,7 +21,7 @@ export type ScanResult =
   | { readonly lastRecord: Lsn }
   /** There is no record at or after the start LSN. */
   | 'nothing'
-  /** All files were read to their end. */
+  /** pg_waldump found no invalid record, and stopped because the next segment file is missing. */
   | 'to the last file';
 
 /**
@@ -88,7 +88,7 @@ export function calculateRecordEnd(start: Lsn, length: number, { segmentBytes, b
 }
 
 /** Returns the command that prints the commits and rollbacks in a range of WAL. */
-export function transactionsArgv(wal: WalSource, { timeline, from, to }: WalSpan): Argv {
+export function printTransactionsArgv(wal: WalSource, { timeline, from, to }: WalSpan): Argv {
   const range = [`--timeline=${timeline}`, `--start=${formatLsn(from)}`, `--end=${formatLsn(to)}`];
   return [...buildWaldumpArgv(wal), '--rmgr=Transaction', ...range];
 }
@@ -96,12 +96,13 @@ export function transactionsArgv(wal: WalSource, { timeline, from, to }: WalSpan
 export type Transaction = { readonly xid: string; readonly lsn: string; readonly committed: string };
 
 /** Matches a commit record. For `COMMIT PREPARED`, `tx` is 0, and the prepared transaction's xid comes before the timestamp. */
-const commitLine = /tx:\s+(\d+), lsn: (\S+), .*desc: COMMIT(?:_PREPARED (\d+):)? (\d{4}-\d\d-\d\d \d\d:\d\d:\d\d[^;]*)/;
+const commitLinePattern =
+  /tx:\s+(\d+), lsn: (\S+), .*desc: COMMIT(?:_PREPARED (\d+):)? (\d{4}-\d\d-\d\d \d\d:\d\d:\d\d[^;]*)/;
 
 /** Returns the commits that pg_waldump has printed. Rollbacks are left out, because losing their WAL loses no data. */
 export function parseCommits({ stdout }: Result): readonly Transaction[] {
   return stdout.split('\n').flatMap((line) => {
-    const found = commitLine.exec(line);
+    const found = commitLinePattern.exec(line);
     const [, own = '', lsn = '', xid = own, committed = ''] = found ?? [];
     return found === null ? [] : [{ xid, lsn, committed: committed.trim() }];
   });

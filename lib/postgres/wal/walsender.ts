@@ -8,6 +8,7 @@ import type { ServiceClient } from '../client/service-file.ts';
 import { parseHistoryFile, type EarlierTimeline, type TimelineHistory } from './timeline-history.ts';
 import { parseLsn } from './lsn.ts';
 
+/** `answers`: the timeline history that the server has sent. `silent`: why the server did not answer. */
 export type HistoryAnswer =
   { readonly answers: TimelineHistory; readonly inRecovery: boolean } | { readonly silent: string };
 
@@ -46,8 +47,8 @@ export function identifySystemArgv(from: Pick<HistoryQuery, 'psql' | 'service'>)
 
 /**
  * Returns the command that queries the timeline history, and whether the server is a standby. in_hot_standby exists since PostgreSQL 14; in
- * older versions, transaction_read_only shows a standby. IDENTIFY_SYSTEM is repeated, because another server may answer by now. Timeline 1
- * has no history.
+ * older versions, transaction_read_only shows a standby. IDENTIFY_SYSTEM is repeated, because this second connection may reach a different
+ * server. Timeline 1 has no history.
  */
 export function queryHistoryArgv(from: Pick<HistoryQuery, 'psql' | 'service'>, timeline: number): Argv {
   const titled = [
@@ -64,7 +65,7 @@ function hasNoConnection({ code, failure }: Result): boolean {
   return code === 2 || failure === 'timed out';
 }
 
-/** The messages of libpq if no server answers, in the C locale. A server's own messages may be in any language. */
+/** Parts of the error messages that libpq prints in the C locale if no server answers. A server's own messages may be in any language. */
 const connectionErrors = [
   'could not connect',
   'Connection refused',
@@ -96,14 +97,14 @@ function selectFirstLine(text: string): string {
 }
 
 /** The row that IDENTIFY_SYSTEM returns: `systemid|timeline|xlogpos|dbname`. */
-const systemPattern = String.raw`(?<system>\d{1,20})\|(?<timeline>[1-9]\d{0,9})\|(?<position>[0-9A-F]{1,8}/[0-9A-F]{1,8})\|[^\n|]*\n`;
-const systemRowPattern = new RegExp(`^${systemPattern}$`);
+const identifySystemRowSource = String.raw`(?<system>\d{1,20})\|(?<timeline>[1-9]\d{0,9})\|(?<position>[0-9A-F]{1,8}/[0-9A-F]{1,8})\|[^\n|]*\n`;
+const identifySystemRowPattern = new RegExp(`^${identifySystemRowSource}$`);
 const historyAnswerPattern = new RegExp(
-  `^${systemPattern}standby\n(?<standby>[^]*?)readonly\n(?<readonly>[^]*?)history\n(?<history>[^]*)end\n$`,
+  `^${identifySystemRowSource}standby\n(?<standby>[^]*?)readonly\n(?<readonly>[^]*?)history\n(?<history>[^]*)end\n$`,
 );
 
 function parseSystemTimeline(result: Result): number {
-  const found = result.code === 0 ? systemRowPattern.exec(result.stdout)?.groups?.['timeline'] : undefined;
+  const found = result.code === 0 ? identifySystemRowPattern.exec(result.stdout)?.groups?.['timeline'] : undefined;
   return found === undefined ? throwInvalidAnswer(result) : Number(found);
 }
 

@@ -2,12 +2,12 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { formatServerFactsSql } from '../../../bootstrap/look/look-script.ts';
-import { formatRolesSql } from '../../../bootstrap/files/roles.ts';
+import { formatRolesAndDatabasesSql } from '../../../bootstrap/files/roles.ts';
 import { shutdownBlockersSql } from '../../../operate/switchover/shutdown-blockers.ts';
 import { localReplicationSql } from '../../../operate/status/local-server.ts';
 import { primaryTimelineSql } from '../../../operate/status/timeline-records.ts';
-import { retentionSql } from '../../../sites/wal-retention/policy.ts';
-import { watchServer } from '../../../health/watch.ts';
+import { buildRetentionSql } from '../../../sites/wal-retention/policy.ts';
+import { createServerChecker } from '../../../health/watch.ts';
 import { createSpawnExec } from '../../../lib/host/processes/spawn.ts';
 import { withServiceClient } from '../../../lib/postgres/client/service-file.ts';
 import { sourceSizeArgv } from '../../../lib/postgres/data/base-backup.ts';
@@ -15,11 +15,11 @@ import { healthRole, healthRoleSql } from '../../../lib/postgres/server/health-r
 import { waitForCheckpoint } from '../../../lib/postgres/server/promotion-checkpoint.ts';
 import { serverStatusSql } from '../../../lib/postgres/server/queries.ts';
 import { terminateConflictingSessionsSql } from '../../../lib/postgres/server/replay-conflicts.ts';
-import { buildPgOptions } from '../../../lib/postgres/client/session-settings.ts';
+import { formatPgOptionsAssignment } from '../../../lib/postgres/client/session-settings.ts';
 import { query } from '../../../lib/postgres/client/session.ts';
 import { serverFactsQuery } from '../../../verify/static/node-script.ts';
 import { collationQuery } from '../../../verify/static/platform-script.ts';
-import { walServerSql } from '../../../wal/required-wal.ts';
+import { serverWalStateSql } from '../../../wal/required-wal.ts';
 import { postgresPrograms } from '../../differential/programs.ts';
 import { aSpec } from '../../unit/bootstrap/pretend-hosts.ts';
 import { expectThat, type Case } from '../server/case.ts';
@@ -35,8 +35,8 @@ const questions: Readonly<Record<string, string>> = {
   'cfha status': localReplicationSql,
   'cfha status, what holds a shutdown up': shutdownBlockersSql,
   'cfha verify, records of promotions': primaryTimelineSql,
-  'cfha wal': walServerSql,
-  'cfha global, WAL for the other site': retentionSql('db2'),
+  'cfha wal': serverWalStateSql,
+  'cfha global, WAL for the other site': buildRetentionSql('db2'),
 };
 
 async function sessions({ folder, user }: HostileDatabase): Promise<void> {
@@ -59,7 +59,13 @@ async function sessions({ folder, user }: HostileDatabase): Promise<void> {
 async function serve({ folder, user }: HostileDatabase, mayWrite = true): Promise<void> {
   for (const role of ['postgres', healthRole]) {
     const target = { host: folder, port, user: role, database: 'postgres', as: user, owner: role === 'postgres' };
-    const watched = watchServer({ target, gate: () => Promise.resolve(true), limitMs: 10_000, freshMs: 0, proofMs: 0 });
+    const watched = createServerChecker({
+      target,
+      gate: () => Promise.resolve(true),
+      limitMs: 10_000,
+      freshMs: 0,
+      proofMs: 0,
+    });
     const { failure, written, state } = await watched.find();
     watched.end();
     const isRight = failure === undefined && written === mayWrite && state?.mayWrite === mayWrite;
@@ -69,10 +75,10 @@ async function serve({ folder, user }: HostileDatabase, mayWrite = true): Promis
 
 /** psql by the scripts of bootstrap and verify: as the server's owner, with the settings in PGOPTIONS. */
 function scripts({ folder }: HostileDatabase): void {
-  const texts = { 'cfha bootstrap': formatServerFactsSql(aSpec()), 'roles of a region': formatRolesSql(aSpec(), verifiers), 'cfha verify': serverFactsQuery, collations: collationQuery }; // prettier-ignore
+  const texts = { 'cfha bootstrap': formatServerFactsSql(aSpec()), 'roles of a region': formatRolesAndDatabasesSql(aSpec(), verifiers), 'cfha verify': serverFactsQuery, collations: collationQuery }; // prettier-ignore
   for (const [name, input] of Object.entries(texts)) {
     const psql = [join(postgresPrograms(), 'psql'), '-XAtq', '-v', 'ON_ERROR_STOP=1', '-h', folder, '-d', 'postgres', '-f', '-']; // prettier-ignore
-    const out = execFileSync('runuser', ['-u', 'postgres', '--', 'env', buildPgOptions(), ...psql], { cwd: '/', input, encoding: 'utf8' }); // prettier-ignore
+    const out = execFileSync('runuser', ['-u', 'postgres', '--', 'env', formatPgOptionsAssignment(), ...psql], { cwd: '/', input, encoding: 'utf8' }); // prettier-ignore
     expectThat(out !== '' || name === 'roles of a region', `${name}: no answer`);
   }
 }

@@ -5,7 +5,7 @@ import { chownSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { findUser, type User } from '../../../lib/host/identity.ts';
 import { createSpawnExec } from '../../../lib/host/processes/spawn.ts';
-import { buildPgOptions } from '../../../lib/postgres/client/session-settings.ts';
+import { formatPgOptionsAssignment } from '../../../lib/postgres/client/session-settings.ts';
 import { postgresPrograms } from '../../differential/programs.ts';
 
 export type HostileDatabase = {
@@ -115,7 +115,7 @@ export async function hostileDatabase(setUp: string): Promise<HostileDatabase> {
     psql('postgres', settings.join('\n'));
     const calls = (): readonly string[] => readFileSync(log, 'utf8').match(/CANARY .*/g) ?? [];
     const explained = (): number => readFileSync(log, 'utf8').match(/Query Text: /g)?.length ?? 0;
-    const execute = (text: string): void => void execFileSync('runuser', ['-u', 'postgres', '--', 'env', buildPgOptions(), join(postgresPrograms(), 'psql'), '-Xq', '-v', 'ON_ERROR_STOP=1', '-h', folder, '-d', 'postgres', '-f', '-'], { cwd: '/', input: text }); // prettier-ignore
+    const execute = (text: string): void => void execFileSync('runuser', ['-u', 'postgres', '--', 'env', formatPgOptionsAssignment(), join(postgresPrograms(), 'psql'), '-Xq', '-v', 'ON_ERROR_STOP=1', '-h', folder, '-d', 'postgres', '-f', '-'], { cwd: '/', input: text }); // prettier-ignore
     return { folder, user, calls, explained, made, execute, end };
   } catch (error) {
     end();

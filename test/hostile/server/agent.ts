@@ -3,13 +3,13 @@ import { execFile } from 'node:child_process';
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { healthRoleSql } from '../../../lib/postgres/server/health-role.ts';
-import { exitCodes, type ExitName } from '../../../meta/exit-codes.ts';
+import { exitCodes, type ExitCodeName } from '../../../meta/exit-codes.ts';
 import { ourAgent, postgresPrograms } from '../../differential/programs.ts';
 import { hostileDatabase, type HostileDatabase } from '../role/server.ts';
 import { Proxy, type Change } from './answers.ts';
 import { expectThat, type Case } from './case.ts';
 
-type Ended = { readonly exit: ExitName | undefined; readonly stderr: string; readonly ms: number };
+type Ended = { readonly exit: ExitCodeName | undefined; readonly stderr: string; readonly ms: number };
 type Call = { readonly action: string; readonly socketdir: string; readonly env?: Readonly<Record<string, string>> };
 
 const timeoutMs = 8000;
@@ -42,7 +42,7 @@ async function callAgent({ folder }: HostileDatabase, { action, socketdir, env =
     return await new Promise((resolve) => {
       execFile(ourAgent(), [action], { env: environment, cwd: '/' }, (error, _, stderr) => {
         const code = error === null ? 0 : error.code;
-        const exit = (Object.keys(exitCodes) as ExitName[]).find((name) => exitCodes[name].code === code);
+        const exit = (Object.keys(exitCodes) as ExitCodeName[]).find((name) => exitCodes[name].code === code);
         resolve({ exit, stderr, ms: performance.now() - began });
       });
     });
@@ -52,7 +52,7 @@ async function callAgent({ folder }: HostileDatabase, { action, socketdir, env =
 }
 
 /** What monitor of a single server has to report of each answer. */
-const monitored: readonly (readonly [change: Change, exit: ExitName])[] = [
+const monitored: readonly (readonly [change: Change, exit: ExitCodeName])[] = [
   [{ at: -1, with: 'nothing else' }, 'success'],
   [{ at: 0, with: { value: '[[[' } }, 'success'], // a boolean that is not `t` is false; it runs in any case
   [{ at: 0, with: { value: undefined } }, 'generic'],
@@ -80,7 +80,7 @@ const primary = {
 }; // prettier-ignore
 
 /** The actions of a primary that ask its server. */
-const asking: readonly (readonly [action: string, env: Readonly<Record<string, string>>, exit: ExitName])[] = [
+const asking: readonly (readonly [action: string, env: Readonly<Record<string, string>>, exit: ExitCodeName])[] = [
   ['monitor', { CRM_meta_interval: '3000' }, 'promoted'],
   ['notify', { CRM_meta_notify_type: 'post', CRM_meta_notify_operation: 'start' }, 'success'],
 ];

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, chmodSync, rmSync } from 'node:fs';
 import { createConnection, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { localReplicationSql, parseLocalReplication } from '../../../operate/status/local-server.ts';
-import { watchServer } from '../../../health/watch.ts';
+import { createServerChecker } from '../../../health/watch.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import { createSpawnExec } from '../../../lib/host/processes/spawn.ts';
 import { withServiceClient, type ServiceClient } from '../../../lib/postgres/client/service-file.ts';
@@ -13,7 +13,7 @@ import { waitForCheckpoint } from '../../../lib/postgres/server/promotion-checkp
 import { serverStatusSql, readServerStatus } from '../../../lib/postgres/server/queries.ts';
 import { query } from '../../../lib/postgres/client/session.ts';
 import { queryTimelineHistory } from '../../../lib/postgres/wal/walsender.ts';
-import { readWalServer, walServerSql } from '../../../wal/required-wal.ts';
+import { parseServerWalState, serverWalStateSql } from '../../../wal/required-wal.ts';
 import { postgresPrograms } from '../../differential/programs.ts';
 import { hostileDatabase, type HostileDatabase } from '../role/server.ts';
 import { flood, message } from './asking-server.ts';
@@ -158,7 +158,7 @@ const program = (name: string, ask: (other: ServiceClient) => Promise<unknown>):
 
 const clients: readonly Client[] = [
   session('the agent’s monitor, and the look at the other site', serverStatusSql, readServerStatus),
-  session('cfha wal', walServerSql, readWalServer),
+  session('cfha wal', serverWalStateSql, parseServerWalState),
   session('cfha status', localReplicationSql, parseLocalReplication),
   session('cfha check', serverFiguresSql, parseServerFigures),
   {
@@ -175,7 +175,13 @@ const clients: readonly Client[] = [
     name: 'cfha serve',
     ask: ({ folder, database: { user } }) => {
       const target = { host: folder, port: 5432, user: 'postgres', database: 'postgres', as: user, owner: true };
-      const watched = watchServer({ target, gate: () => Promise.resolve(true), limitMs: 3000, freshMs: 0, proofMs: 0 });
+      const watched = createServerChecker({
+        target,
+        gate: () => Promise.resolve(true),
+        limitMs: 3000,
+        freshMs: 0,
+        proofMs: 0,
+      });
       return watched.find().finally(watched.end);
     },
   },

@@ -3,11 +3,11 @@ import { judgeStaticChecks } from '../../../verify/static/checks.ts';
 import { expect } from '../../scenarios/waiting.ts';
 import { aNode, aPlatform, facts } from '../../unit/verify/pretend-nodes.ts';
 import type { Case, TestbedCase } from '../case.ts';
-import type { Platform } from '../../../verify/static/platform-facts.ts';
+import type { PlatformFacts } from '../../../verify/static/platform-facts.ts';
 import { offered } from '../../scenarios/packaged.ts';
 import { verify } from '../../verify/verify.ts';
 
-const verdictOf = (code: string, platform: Partial<Platform>): string => {
+const verdictOf = (code: string, platform: Partial<PlatformFacts>): string => {
   const nodes = [aNode('db1', { platform: aPlatform(platform) }), aNode('db2')];
   return judgeStaticChecks(facts({ nodes })).find((one) => one.code === code)?.verdict ?? 'missing';
 };
@@ -54,7 +54,7 @@ export const cases: readonly Case[] = [
     core: true,
     play: () => {
       const needrestart = { mode: 'a', units: ['corosync.service', 'pacemaker.service'] };
-      const all: readonly (readonly [string, string, Partial<Platform>])[] = [
+      const all: readonly (readonly [string, string, Partial<PlatformFacts>])[] = [
         ['NEEDRESTART', 'broken', { needrestart }],
         ['NEEDRESTART', 'held', { needrestart: { mode: 'a', units: [] } }],
         ['UNATTENDED_UPGRADES', 'broken', { upgrades: { by: 'apt', except: [] } }],

@@ -7,7 +7,7 @@ import type { DivergenceEvidence } from '../../../agent/rules/rejoin/divergence.
 import { parseLogicalWaitConf } from '../../../agent/rules/sync/logical-wait.ts';
 import { parseRepModeConf, formatRepModeConf } from '../../../agent/rules/sync/sync-names.ts';
 import type { NodeInterface } from '../../../agent/loop.ts';
-import type { ServerSession, Snapshot, ServerState } from '../../../agent/snapshot.ts';
+import type { StatusQueryResult, Snapshot, ServerState } from '../../../agent/snapshot.ts';
 import { describeStep as inWords, type Step } from '../../../agent/steps.ts';
 import type { ClusterNode } from '../../../lib/pacemaker/cib/state.ts';
 import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
@@ -117,7 +117,7 @@ export function aSnapshot(changes: Partial<Snapshot> = {}): Snapshot {
 }
 
 const postmaster = { pid: 4711, status: 'ready' } as const;
-const failing = (kind: SessionFailure['kind']): ServerSession => ({ failure: { kind, message: `it is ${kind}` } });
+const failing = (kind: SessionFailure['kind']): StatusQueryResult => ({ failure: { kind, message: `it is ${kind}` } });
 
 /** One snapshot for each state the agent can find. */
 export const aSnapshotOfEachState: Readonly<Record<ServerState, Snapshot>> = {

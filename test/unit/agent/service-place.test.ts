@@ -4,11 +4,11 @@ import { execFileSync } from 'node:child_process';
 import { chownSync, existsSync, lstatSync, mkdirSync, readFileSync, renameSync, rmSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs'; // prettier-ignore
 import { join } from 'node:path';
 import { executeFileStep } from '../../../agent/act/files.ts';
-import { adoptEarlierRewind } from '../../../agent/records/earlier-rewind.ts';
+import { migrateLegacyRewindRecord } from '../../../agent/records/earlier-rewind.ts';
 import { readServerFiles } from '../../../agent/look/files.ts';
 import { buildPreservedWalPath } from '../../../agent/look/rejoin-facts.ts';
 import {
-  isEarlierRewindAdopted,
+  isLegacyRewindMigrated,
   readPreservedWalRecord,
   readStartedRewind,
   writeStartedRewind,
@@ -189,22 +189,22 @@ describe('the record of a rewind', () => {
   it('of an earlier version is moved there, with what was kept', async () => {
     earlier(`${name}\n`);
     writeFileSync(join(place, `tmp/kept/${name}/no-rewind`), 'it has not worked\n');
-    await adoptEarlierRewind(aSite());
+    await migrateLegacyRewindRecord(aSite());
     expect(readStartedRewind(aSite().call)).toBe(name);
     expect(readPreservedWalRecord(aSite().call, name)).toEqual({ systemId: '7000000000000000001', end: '0/3000400', noRewind: 'it has not worked' }); // prettier-ignore
     expect(existsSync(join(place, 'tmp/rejoin'))).toBe(false);
   });
 
   it('is not believed a second time', async () => {
-    await adoptEarlierRewind(aSite());
+    await migrateLegacyRewindRecord(aSite());
     earlier(`${name}\n`);
-    await adoptEarlierRewind(aSite());
-    expect([isEarlierRewindAdopted(aSite().call), readStartedRewind(aSite().call)]).toEqual([true, undefined]);
+    await migrateLegacyRewindRecord(aSite());
+    expect([isLegacyRewindMigrated(aSite().call), readStartedRewind(aSite().call)]).toEqual([true, undefined]);
   });
 
   it.each(['../..', '../../etc', '1-0_3000000/../x', `${name}\0`, ''])('names nothing else: %j', async (text) => {
     earlier(text);
-    await adoptEarlierRewind(aSite());
+    await migrateLegacyRewindRecord(aSite());
     expect(readStartedRewind(aSite().call)).toBeUndefined();
     expect(() => buildPreservedWalPath(text, aSite())).toThrow(/not a valid folder name for preserved WAL/);
   });
@@ -213,8 +213,8 @@ describe('the record of a rewind', () => {
     earlier(`${name}\n`);
     // Killed between the record and the word that all has been moved.
     writeStartedRewind(aSite().call, name);
-    await adoptEarlierRewind(aSite());
-    expect([isEarlierRewindAdopted(aSite().call), readStartedRewind(aSite().call)]).toEqual([true, name]);
+    await migrateLegacyRewindRecord(aSite());
+    expect([isLegacyRewindMigrated(aSite().call), readStartedRewind(aSite().call)]).toEqual([true, name]);
     expect(existsSync(join(place, 'tmp/rejoin'))).toBe(false);
   });
 });

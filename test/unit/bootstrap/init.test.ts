@@ -7,7 +7,7 @@ import { findCibDifferences } from '../../../bootstrap/plan/cib/configuration-di
 import { buildDesiredConfiguration } from '../../../bootstrap/plan/cib/desired-configuration.ts';
 import { buildRegionFile, findInvalidAnswers, type Answers } from '../../../bootstrap/region-file/init/questions.ts';
 import { formatCommentedFile } from '../../../bootstrap/region-file/init/commented-file.ts';
-import { selectPresentSettings } from '../../../bootstrap/region-file/init/present-settings.ts';
+import { selectSettingsToPreserve } from '../../../bootstrap/region-file/init/present-settings.ts';
 import type { RunningCluster } from '../../../bootstrap/region-file/init/cluster-facts.ts';
 import { deriveRegionFile } from '../../../bootstrap/region-file/init/running-cluster.ts';
 import { parseRegionFile } from '../../../bootstrap/region-file/region-file.ts';
@@ -160,7 +160,7 @@ describe('a region file of a running cluster', () => {
       file: { postgres: { version: 15, settings: { wal_keep_size: '512MB' } } },
       notes: expect.arrayContaining(['Other databases stay as they are: more.']),
     });
-    expect(selectPresentSettings(settings)).toEqual({ wal_keep_size: '512MB' });
+    expect(selectSettingsToPreserve(settings)).toEqual({ wal_keep_size: '512MB' });
   }); // prettier-ignore
 
   it('tells what is to be filled in', () => {

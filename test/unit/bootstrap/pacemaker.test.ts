@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import {
   findCibDifferences,
-  findForeignResources,
+  findResourcesWithOtherAgent,
   listEditCommands,
 } from '../../../bootstrap/plan/cib/configuration-differences.ts';
 import {
@@ -255,7 +255,7 @@ describe('a difference', () => {
 
   it('of the agent is nothing that is mended', () => {
     const found = parseCibConfiguration(recorded.replaceAll('type="cfpgsql"', 'type="pgsql"'));
-    expect(findForeignResources(wanted, found)).toEqual([
+    expect(findResourcesWithOtherAgent(wanted, found)).toEqual([
       { resource: 'postgresql', found: 'ocf:custom:pgsql', wanted: 'ocf:custom:cfpgsql' },
     ]);
   });

@@ -1,11 +1,11 @@
 import { describe, expect, it } from '@jest/globals';
-import { compareRows, confirmDifferences, listComparableTables, listDifferentBlocks, type Rows } from '../../../feed/rules/comparison.ts'; // prettier-ignore
+import { compareRows, confirmDifferences, listComparableTables, listDifferentBlocks, type RowChecksums } from '../../../feed/rules/comparison.ts'; // prettier-ignore
 import { findExtraRows } from '../../../feed/look/comparison.ts';
 import type { Row, Session } from '../../../lib/postgres/client/session.ts';
 import { vms } from './pretend-feed.ts';
 
 /** Returns rows from `ID:CHECKSUM:VERSION`. */
-const rows = (...all: readonly string[]): Rows =>
+const rows = (...all: readonly string[]): RowChecksums =>
   new Map(
     all.map((one) => {
       const [id = '', checksum = '', version = ''] = one.split(':');
@@ -14,7 +14,8 @@ const rows = (...all: readonly string[]): Rows =>
   );
 
 describe('a comparison of rows', () => {
-  const compare = (before: Rows, global: Rows, after: Rows) => compareRows('vms', { before, global, after });
+  const compare = (before: RowChecksums, global: RowChecksums, after: RowChecksums) =>
+    compareRows('vms', { before, global, after });
 
   it('finds rows that are different, missing or left over', () => {
     const region = rows('1:a:7', '2:b:7', '3:c:7');

@@ -4,12 +4,12 @@ import { parseSamples } from '../../../feed/picture/samples.ts';
 import { findPendingError } from '../../../feed/rules/apply-error.ts';
 import {
   findFeedGap,
-  findRepairObstacle,
+  findAutomaticRepairObstacle,
   parseFeedRecord,
   type ContinuityFacts,
 } from '../../../feed/rules/continuity.ts';
 import { planSlotRemoval } from '../../../feed/rules/steps/slot-renewal.ts';
-import { judgeStream } from '../../../feed/rules/stream.ts';
+import { computeFeedStatus } from '../../../feed/rules/stream.ts';
 import { aCandidate, aGlobal, aSubscription } from './pretend-feed.ts';
 
 const region = { system: '7001', timeline: 3 };
@@ -39,7 +39,7 @@ describe('a gap in a feed', () => {
     [{ region: { ...region, system: '7002' } }, true, 'the system identifier of the region has changed'],
     [{ record: undefined }, true, 'the subscription has no record of the region’s system identifier and timeline'],
   ])('is repaired automatically only from the same data: %j', (changes, isEnabled, obstacle) =>
-    expect(findRepairObstacle({ ...whole, ...changes }, isEnabled)).toBe(obstacle),
+    expect(findAutomaticRepairObstacle({ ...whole, ...changes }, isEnabled)).toBe(obstacle),
   );
 
   it.each([null, 'ours', 'cfha feed: null', 'cfha feed: {'])('has no record in the comment %j', (comment) =>
@@ -79,7 +79,7 @@ describe('the page of the backlog', () => {
     bytes: n,
     timeline,
   }));
-  const feed = judgeStream({
+  const feed = computeFeedStatus({
     region: 10,
     subscription: '<script>',
     subscriber: undefined,

@@ -1,18 +1,18 @@
 import { describe, expect, it } from '@jest/globals';
-import { planRemoval, planSkip, planEnableOrDisable } from '../../../feed/rules/steps/change-steps.ts';
-import { planFeed } from '../../../feed/rules/steps/init-steps.ts';
+import { planFeedRemoval, planSkip, planEnableOrDisable } from '../../../feed/rules/steps/change-steps.ts';
+import { planFeedSetup } from '../../../feed/rules/steps/init-steps.ts';
 import { disableStatementLoggingSql } from '../../../lib/postgres/sql/secret-statements.ts';
 import { aCandidate, aGlobal, aSubscription } from './pretend-feed.ts';
 
 const secrets = { conninfo: 'host=db password=geheim', verifier: 'SCRAM-SHA-256$…' };
 const existing = { ...aGlobal, subscriptions: [aSubscription] };
 const slots = [{ name: aSubscription.name, isActive: true, walStatus: 'reserved', isCarried: false }];
-const statements = (steps: ReturnType<typeof planFeed>): string =>
+const statements = (steps: ReturnType<typeof planFeedSetup>): string =>
   steps.flatMap((step) => [...step.statements, ...(step.lastly ?? [])]).join('\n');
 
 describe('cfha feed init', () => {
   it('creates role, publication and subscription', () => {
-    const steps = planFeed(aCandidate(), aGlobal, secrets);
+    const steps = planFeedSetup(aCandidate(), aGlobal, secrets);
     expect(steps.map(({ on, summary }) => `${on}: ${summary}`)).toEqual([
       'region: create the role cfha_feed in region 10',
       'region: create the publication miq in region 10 with 1 tables',
@@ -25,21 +25,23 @@ describe('cfha feed init', () => {
   });
 
   it('keeps statements with a password out of the server’s records', () => {
-    const secret = planFeed(aCandidate(), aGlobal, secrets).filter((one) => /SCRAM|geheim/.test(statements([one])));
+    const secret = planFeedSetup(aCandidate(), aGlobal, secrets).filter((one) =>
+      /SCRAM|geheim/.test(statements([one])),
+    );
     expect(secret.map((step) => step.statements[0])).toEqual([disableStatementLoggingSql, disableStatementLoggingSql]);
   });
 
   it('deletes the rows of this region alone', () => {
-    const step = planFeed(aCandidate({ merge: { occupied: ['vms'] }, mayReplace: true }), aGlobal, secrets).at(-2);
+    const step = planFeedSetup(aCandidate({ merge: { occupied: ['vms'] }, mayReplace: true }), aGlobal, secrets).at(-2);
     expect(step?.statements).toContain('delete from public."vms" where id >= 10000000000000 and id < 11000000000000');
   });
 
   it('changes nothing of an existing feed', () =>
-    expect(planFeed(aCandidate({ facts: { slots } }), existing, secrets)).toEqual([]));
+    expect(planFeedSetup(aCandidate({ facts: { slots } }), existing, secrets)).toEqual([]));
 
   it('marks an existing slot of PostgreSQL 17 for its standbys, and enables the subscription after an error too', () => {
     const global = { ...aGlobal, version: 170000, subscriptions: [{ ...aSubscription, failover: false }] };
-    const [step] = planFeed(aCandidate({ facts: { slots, version: 170000 } }), global, secrets);
+    const [step] = planFeedSetup(aCandidate({ facts: { slots, version: 170000 } }), global, secrets);
     const alter = (what: string) => `alter subscription "region_10_subscription" ${what}`;
     expect(step?.statements).toEqual([alter('disable'), alter('set (failover = true)')]);
     expect(step?.lastly).toEqual([alter('enable')]);
@@ -51,20 +53,24 @@ describe('a global database with standbys', () => {
   const option = "synchronous_commit = 'on'";
 
   it('confirms no change that its standbys lack', () => {
-    expect(statements(planFeed(aCandidate(), global, secrets))).toContain(option);
-    const steps = planFeed(aCandidate({ facts: { slots } }), { ...global, subscriptions: [aSubscription] }, secrets);
+    expect(statements(planFeedSetup(aCandidate(), global, secrets))).toContain(option);
+    const steps = planFeedSetup(
+      aCandidate({ facts: { slots } }),
+      { ...global, subscriptions: [aSubscription] },
+      secrets,
+    );
     expect(statements(steps)).toBe(`alter subscription "region_10_subscription" set (${option})`);
   });
 
   it('keeps a subscription that waits for the standbys already', () => {
     const subscriptions = [{ ...aSubscription, synchronousCommit: 'remote_write' }];
-    expect(planFeed(aCandidate({ facts: { slots } }), { ...global, subscriptions }, secrets)).toEqual([]);
+    expect(planFeedSetup(aCandidate({ facts: { slots } }), { ...global, subscriptions }, secrets)).toEqual([]);
   });
 });
 
 it('a subscription that is taken over gets keepalives, and its password stays in the server', () => {
   const subscriptions = [{ ...aSubscription, lacksKeepalives: true }];
-  const sql = statements(planFeed(aCandidate({ facts: { slots } }), { ...aGlobal, subscriptions }, secrets));
+  const sql = statements(planFeedSetup(aCandidate({ facts: { slots } }), { ...aGlobal, subscriptions }, secrets));
   expect(sql).toMatch(/subconninfo \|\| .*keepalives/);
   expect(sql).not.toContain('password');
 });
@@ -83,18 +89,20 @@ describe('cfha feed remove', () => {
   const publication = { tables: ['vms'], isOurs: true };
 
   it('drops what cfha has created', () =>
-    expect(statements(planRemoval(aCandidate({ facts: { slots, login, publication } }), existing)).split('\n')).toEqual(
-      [
-        'drop subscription "region_10_subscription"',
-        'drop publication "miq"',
-        'drop owned by "cfha_feed"',
-        'drop role "cfha_feed"',
-      ],
-    ));
+    expect(
+      statements(planFeedRemoval(aCandidate({ facts: { slots, login, publication } }), existing)).split('\n'),
+    ).toEqual([
+      'drop subscription "region_10_subscription"',
+      'drop publication "miq"',
+      'drop owned by "cfha_feed"',
+      'drop role "cfha_feed"',
+    ]));
 
   it('leaves the publication and the role of others', () => {
     const facts = { slots, login: { ...login, isOurs: false }, publication: { ...publication, isOurs: false } };
-    expect(statements(planRemoval(aCandidate({ facts }), existing))).toBe('drop subscription "region_10_subscription"');
+    expect(statements(planFeedRemoval(aCandidate({ facts }), existing))).toBe(
+      'drop subscription "region_10_subscription"',
+    );
   });
 
   it('leaves the publication if another slot may read it', () => {
@@ -103,11 +111,11 @@ describe('cfha feed remove', () => {
       login,
       publication,
     };
-    expect(planRemoval(aCandidate({ facts }), existing)).toHaveLength(1);
+    expect(planFeedRemoval(aCandidate({ facts }), existing)).toHaveLength(1);
   });
 
   it('drops a subscription whose slot is missing', () =>
-    expect(statements(planRemoval(aCandidate(), existing))).toContain('set (slot_name = none)'));
+    expect(statements(planFeedRemoval(aCandidate(), existing))).toContain('set (slot_name = none)'));
 });
 
 describe('cfha feed pause and resume', () => {

@@ -1,6 +1,11 @@
 import { describe, expect, it } from '@jest/globals';
-import { judgeStream, selectExitCode, type PublisherFacts, type StreamFacts } from '../../../feed/rules/stream.ts';
-import { formatFeed, formatReplicationStatus } from '../../../feed/rules/stream-text.ts';
+import {
+  computeFeedStatus,
+  selectExitCode,
+  type PublisherFacts,
+  type StreamFacts,
+} from '../../../feed/rules/stream.ts';
+import { formatFeedStatus, formatReplicationStatus } from '../../../feed/rules/stream-text.ts';
 
 const slot = {
   isActive: true,
@@ -66,12 +71,12 @@ describe('the state of a feed', () => {
     ['copying', { ...facts, subscriber: stalledCopy, publisher: { ...publisher, hasCopySlot: true } }],
     ['absent', { ...facts, subscriber: undefined }],
     ['unknown', { ...facts, publisher: { readError: 'timeout expired' } }],
-  ] as const)('is %s', (state, given) => expect(judgeStream(given).state).toBe(state));
+  ] as const)('is %s', (state, given) => expect(computeFeedStatus(given).state).toBe(state));
 
-  it('includes the time until the slot is lost', () => expect(judgeStream(facts).secondsToLimit).toBe(3000));
+  it('includes the time until the slot is lost', () => expect(computeFeedStatus(facts).secondsToLimit).toBe(3000));
 
   it('is printed with backlog, WAL and failover', () =>
-    expect(formatFeed(judgeStream(facts))).toBe(`region 10: streaming, 1 tables
+    expect(formatFeedStatus(computeFeedStatus(facts))).toBe(`region 10: streaming, 1 tables
   backlog:   2.0 kB, 0.4 s, at most 12 transactions
   WAL:       the slot retains 1.0 GB; limit 4.0 GB, reached after 50 min without the global database
   failover:  ready: the slot is on db2
@@ -89,14 +94,14 @@ describe('a feed is ready for a failover', () => {
     // before PostgreSQL 17
     [false, { slot: { ...synced, isSynced: undefined }, hasCarrier: false }],
     [true, { slot: { ...synced, isSynced: undefined }, hasCarrier: true }],
-  ])('%s: %j', (ready, standby) => expect(judgeStream(withStandby(standby)).failover.isReady).toBe(ready));
+  ])('%s: %j', (ready, standby) => expect(computeFeedStatus(withStandby(standby)).failover.isReady).toBe(ready));
 
   it('never without a standby', () =>
-    expect(judgeStream({ ...facts, publisher: { ...publisher, standbys: [] } }).failover.isReady).toBe(false));
+    expect(computeFeedStatus({ ...facts, publisher: { ...publisher, standbys: [] } }).failover.isReady).toBe(false));
 });
 
 it('the exit code shows the worst feed', () => {
-  const [good, unready, paused] = [facts, withStandby({}), { ...facts, subscriber: { ...subscriber, isEnabled: false } }].map(judgeStream);
+  const [good, unready, paused] = [facts, withStandby({}), { ...facts, subscriber: { ...subscriber, isEnabled: false } }].map(computeFeedStatus);
   expect([[good], [good, unready], [unready, paused]].map((feeds) => selectExitCode(feeds.flatMap((feed) => feed ?? [])))).toEqual([0, 3, 4]);
 }); // prettier-ignore
 

@@ -2,7 +2,7 @@ import { describe, expect, it } from '@jest/globals';
 import type { Result } from '../../../lib/host/processes/exec.ts';
 import {
   createSshRegion,
-  findWorstCode,
+  findWorstExitCode,
   remoteStatusCommand,
   type RemoteRegion,
 } from '../../../operate/observation/remote-status.ts';
@@ -73,5 +73,5 @@ describe('cfha status with region files', () => {
     [[3, 1], 1],
     [[1, 4], 4],
     [[0], 0],
-  ])('%j is %d together', (codes, worst) => expect(findWorstCode(codes)).toBe(worst));
+  ])('%j is %d together', (codes, worst) => expect(findWorstExitCode(codes)).toBe(worst));
 });

@@ -2,7 +2,11 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
-import { recordResultArgv, scheduleArgv, type ScheduledSwitchover } from '../../../lib/pacemaker/cib/schedule.ts';
+import {
+  recordSwitchoverResultArgv,
+  recordScheduleArgv,
+  type ScheduledSwitchover,
+} from '../../../lib/pacemaker/cib/schedule.ts';
 import { parseRegionView } from '../../../lib/pacemaker/cib/region-view.ts';
 import {
   cancelScheduledSwitchover,
@@ -28,18 +32,18 @@ describe('a schedule in the CIB', () => {
     );
 
   it('is read as it was written', () => {
-    expect(read(xmlOf(scheduleArgv(wanted))).schedule).toEqual(wanted);
+    expect(read(xmlOf(recordScheduleArgv(wanted))).schedule).toEqual(wanted);
     expect(read('').schedule).toBeUndefined();
   });
 
   it('gets its result beside the other values', () => {
-    const [, pair = ''] = /(<nvpair.*\/>)/.exec(xmlOf(recordResultArgv('cancelled: <x>'))) ?? [];
-    const set = xmlOf(scheduleArgv(wanted)).replace('</cluster', `${pair}</cluster`);
+    const [, pair = ''] = /(<nvpair.*\/>)/.exec(xmlOf(recordSwitchoverResultArgv('cancelled: <x>'))) ?? [];
+    const set = xmlOf(recordScheduleArgv(wanted)).replace('</cluster', `${pair}</cluster`);
     expect(read(set).schedule).toEqual({ ...wanted, result: 'cancelled: <x>' });
   });
 
   it('shares no id with the constraint of a switchover', () => {
-    expect(xmlOf(scheduleArgv(wanted))).not.toMatch(/id="cfha-switchover"/);
+    expect(xmlOf(recordScheduleArgv(wanted))).not.toMatch(/id="cfha-switchover"/);
   });
 });
 

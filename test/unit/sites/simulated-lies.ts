@@ -1,7 +1,7 @@
 // A witness that lies, a line that lies, and a server that says what it is not. One witness of a history, and any line, may do so.
 import type { OtherServer } from '../../../sites/rules/facts.ts';
 import {
-  answerRequest,
+  decideLeaseRequest,
   emptyVoterRecord,
   type VoterAnswer,
   type Voter,
@@ -66,11 +66,11 @@ export class Lies {
     const kinds: readonly (() => { voter: Voter; answer: VoterAnswer | undefined })[] = [
       () => ({ voter, answer: named }),
       () => ({ voter, answer: named }),
-      () => answerRequest({ ...this.restored(), leasedUntilMs: 0 }, request, nowMs),
+      () => decideLeaseRequest({ ...this.restored(), leasedUntilMs: 0 }, request, nowMs),
       () => ({ voter, answer: this.invented(request) }),
       () => ({ voter, answer: { ...named, epoch: this.lastAskedBy(request) } }),
       () => ({ voter, answer: { ...voter.record, granted: true, waitMs: 0 } }),
-      () => answerRequest(voter, request, nowMs),
+      () => decideLeaseRequest(voter, request, nowMs),
     ];
     return pick(random, kinds)();
   }

@@ -1,16 +1,16 @@
 // What a simulated pair is made of: its rules, its nodes, its times.
 import type { Facts, SiteState, ServerState } from '../../../sites/rules/facts.ts';
-import { restartVoter, type FalseWitnessLimit, type VoterReports } from '../../../sites/lease/voter.ts';
-import { planAcquisition } from '../../../sites/rules/situations.ts';
+import { buildRestartedVoter, type LyingWitnessLimit, type VoterReports } from '../../../sites/lease/voter.ts';
+import { planEpochAcquisition } from '../../../sites/rules/situations.ts';
 import {
-  requestTimeoutMs,
+  calculateRequestTimeoutMs,
   removeImplausibleReports,
   isStaleRequest,
-  leaseDurationMs,
+  calculateLeaseMs,
   isAcquisitionGranted,
   isRenewalGranted,
   calculateNextEpoch,
-  holderLeaseMs,
+  calculateHolderLeaseMs,
 } from '../../../sites/lease/majority.ts';
 import { siteNames, type SiteName } from '../../../sites/config/site-name.ts';
 import { seals } from './simulated-seals.ts';
@@ -18,7 +18,7 @@ import { seals } from './simulated-seals.ts';
 const always = (): boolean => true;
 
 /** The rules that carry the promise; a variant breaks one of them. */
-export const rules = { isAcquisitionGranted, isRenewalGranted, holderLeaseMs, started: restartVoter, begins: planAcquisition, isStaleRequest, explained: removeImplausibleReports, nextEpoch: calculateNextEpoch, ...seals, lying: 1 as FalseWitnessLimit, givesWayToSql: false }; // prettier-ignore
+export const rules = { isAcquisitionGranted, isRenewalGranted, holderLeaseMs: calculateHolderLeaseMs, started: buildRestartedVoter, begins: planEpochAcquisition, isStaleRequest, explained: removeImplausibleReports, nextEpoch: calculateNextEpoch, ...seals, lying: 1 as LyingWitnessLimit, givesWayToSql: false }; // prettier-ignore
 export type Rules = typeof rules;
 
 const highest = ({ reports, state }: Pick<Facts, 'reports' | 'state'>): number => {
@@ -43,8 +43,8 @@ export type End = { readonly violation: string | undefined; readonly served: boo
 
 /** As impatient as the file allows: it leaves the least time for anything to go wrong unseen. */
 export const failover = { interval: 1, failures: 1 };
-export const leaseMs = leaseDurationMs(failover);
-export const askMs = requestTimeoutMs(leaseMs);
+export const leaseMs = calculateLeaseMs(failover);
+export const askMs = calculateRequestTimeoutMs(leaseMs);
 /** Clocks: at most this much too fast or too slow. Of the quarter that the holder gives away, the rest is for late steps. */
 export const drift = 0.04;
 /** An attempt raises the epoch by no more: one, beyond what a single witness can claim. */

@@ -2,9 +2,9 @@
 // run alike, cuts, crashes, pauses, lies, and an administrator who brings sites back. One seed is one history.
 import type { Facts, OtherServer, Step } from '../../../sites/rules/facts.ts';
 import {
-  answerRequest,
+  decideLeaseRequest,
   emptyVoterRecord,
-  restartVoter,
+  buildRestartedVoter,
   type VoterAnswer,
   type Voter,
   type LeaseRequest,
@@ -12,7 +12,7 @@ import {
 import { isFailureCountDue, calculateNextLookMs } from '../../../sites/rules/look-schedule.ts';
 import { isOtherPrimaryPromotedLater } from '../../../sites/rules/step-down.ts';
 import { decideSiteSteps } from '../../../sites/rules/situations.ts';
-import { requestLifetimeMs } from '../../../sites/lease/majority.ts';
+import { calculateRequestLifetimeMs } from '../../../sites/lease/majority.ts';
 import { findOtherSite, siteNames, type SiteName } from '../../../sites/config/site-name.ts';
 import { Agenda } from './agenda.ts';
 import { between, chance, pick, seeded, type Random } from '../../simulation/random.ts';
@@ -43,7 +43,7 @@ export class World {
     this.lies = new Lies(this.random, pick(this.random, witnessNames));
     for (const name of voterNames) {
       this.rates.set(name, 1 + (between(this.random, -1000, 1000) / 1000) * drift);
-      this.voters.set(name, restartVoter(emptyVoterRecord, 0));
+      this.voters.set(name, buildRestartedVoter(emptyVoterRecord, 0));
     }
     const state = { epoch: 0, requested: 0, followed: 0, failures: 0 };
     const site = (name: SiteName, asStandby: boolean): Site => ({ name, on: true, boot: 0, server: asStandby ? 'standby' : 'primary', asStandby, timeline: 1, state, openUntil: 0, busy: false, working: false }); // prettier-ignore
@@ -226,7 +226,7 @@ export class World {
     if (voter === undefined || this.deaf.has(to) || (host !== undefined && !this.sites[host].on)) return undefined;
     const lies = this.lies.lying && to === this.lies.liar;
     if (lies) this.tally.lies += 1;
-    const { voter: next, answer } = lies ? this.lies.answer(voter, request, this.clock(to)) : answerRequest(voter, request, this.clock(to)); // prettier-ignore
+    const { voter: next, answer } = lies ? this.lies.answer(voter, request, this.clock(to)) : decideLeaseRequest(voter, request, this.clock(to)); // prettier-ignore
     this.voters.set(to, next);
     return answer;
   }
@@ -277,7 +277,8 @@ export class World {
 
   protected *yielded(epoch: number, site: Site): Generator<number, void, void> {
     const { own, other, witnesses } = yield* this.askVoters(site, { operation: 'release', epoch, attempt: '' });
-    if (![own, other, ...witnesses].every(Boolean)) yield this.truly(site.name, requestLifetimeMs(leaseMs) - askMs);
+    if (![own, other, ...witnesses].every(Boolean))
+      yield this.truly(site.name, calculateRequestLifetimeMs(leaseMs) - askMs);
   }
 
   protected *hold(epoch: number, site: Site): Generator<number, boolean, void> {

@@ -9,7 +9,7 @@ import { buildRestoreCommand, replaceStandbySettings } from '../../../sites/comm
 import {
   endConnectionsArgv,
   buildGateRuleset,
-  buildGateOpening,
+  buildOpenGateInput,
   parseGateState,
 } from '../../../lib/host/network/nftables.ts';
 import type { Facts } from '../../../sites/rules/facts.ts';
@@ -47,7 +47,7 @@ describe('the gate', () => {
   it('touches one port only', () => {
     const lines = buildGateRuleset({ port: 5432, always: ['10.0.0.2'] }).split('\n');
     expect(lines.filter((line) => /drop|reject/.test(line)).every((line) => line.includes('5432'))).toBe(true);
-    expect(buildGateOpening(5432, 2250.7)).toContain('{ 5432 timeout 2250ms }');
+    expect(buildOpenGateInput(5432, 2250.7)).toContain('{ 5432 timeout 2250ms }');
     expect(endConnectionsArgv({ port: 5432, always: ['10.0.0.2'] }).at(-1)).toContain('not dst 10.0.0.2');
   });
   it('is written down for others', () => {

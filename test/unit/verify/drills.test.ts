@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { describe, expect, it, test } from '@jest/globals';
 import { selectRegionDrills, regionDrills } from '../../../verify/region/drills/order.ts';
 import type { RegionDrill, RegionBaseline } from '../../../verify/region/drill.ts';
-import { judgeDrill, type ClientLimits, type DrillMeasurements } from '../../../verify/drills/result.ts';
+import { judgeDrill, type GapAndLossLimits, type DrillMeasurements } from '../../../verify/drills/result.ts';
 import { buildRegionBaseline } from '../../../verify/region/situation.ts';
 import { isPrimaryInAnyCib, findRegionProblems } from '../../../verify/region/observation.ts';
 import { joinUndoScripts } from '../../../verify/drills/undo.ts';
@@ -144,9 +144,9 @@ const played: DrillMeasurements = {
   measure: { seconds: 60, acknowledged: 1000, failed: 0, uncertain: 0, uncertainKept: 0, lost: 0, lostNumbers: [], duplicated: 0, gaps: [], longestGap: 8 },
   ...{ perSecond: [], overlap: undefined, spans: [], phases: [], lines: [], interrupted: false },
 };
-const noLimits: ClientLimits = { maxGapSeconds: undefined, noLoss: false };
+const noLimits: GapAndLossLimits = { maxGapSeconds: undefined, noLoss: false };
 
-type Conditions = { readonly expected?: ClientLimits; readonly of?: RegionBaseline };
+type Conditions = { readonly expected?: GapAndLossLimits; readonly of?: RegionBaseline };
 
 function because(
   name: string,

@@ -9,7 +9,7 @@ import { selectPairDrills, pairDrills, type PairBaseline } from '../../../verify
 import { parseStatus } from '../../../verify/sites/pair-facts.ts';
 import { createPairPage } from '../../../verify/sites/report-page.ts';
 import { findPairProblems, type PairFacts, type SiteFacts } from '../../../verify/sites/observation.ts';
-import { siteStateScript, createSiteScript } from '../../../verify/sites/site-script.ts';
+import { siteInventoryScript, createSiteScript } from '../../../verify/sites/site-script.ts';
 import { formatHtmlReport } from '../../../verify/report/html.ts';
 import { judgeVerification } from '../../../verify/report/text.ts';
 
@@ -151,7 +151,7 @@ describe('the scripts', () => {
     ...drill.undo(situation).map(({ script }) => script),
   ]);
 
-  test.each([...texts, siteStateScript])('have valid shell syntax: %s', (text) => {
+  test.each([...texts, siteInventoryScript])('have valid shell syntax: %s', (text) => {
     expect(spawnSync('sh', ['-n'], { input: text, encoding: 'utf8' })).toMatchObject({ status: 0, stderr: '' });
   });
 

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { VerifyFacts, NodeFacts, ServerFacts } from '../../../verify/static/facts.ts';
-import type { Platform } from '../../../verify/static/platform-facts.ts';
+import type { PlatformFacts } from '../../../verify/static/platform-facts.ts';
 import { parseCibFacts } from '../../../verify/static/cib-facts.ts';
 
 export const recorded = readFileSync(join(import.meta.dirname, '../../recordings/cibadmin/2.1.5/region.xml'), 'utf8');
@@ -40,7 +40,7 @@ export function aServer(changes: Partial<ServerFacts> = {}): ServerFacts {
   };
 }
 
-export function aPlatform(changes: Partial<Platform> = {}): Platform {
+export function aPlatform(changes: Partial<PlatformFacts> = {}): PlatformFacts {
   return {
     libraries: { glibc: '2.36', ICU: '72' },
     ...{

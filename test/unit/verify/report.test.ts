@@ -6,7 +6,7 @@ import { formatHtmlReport, createRegionPage } from '../../../verify/report/html.
 import { formatJunitReport } from '../../../verify/report/junit.ts';
 import { formatVerificationResult, formatDrillResult, judgeVerification } from '../../../verify/report/text.ts';
 import { drawTimeline } from '../../../verify/report/timeline.ts';
-import type { RegionFindings } from '../../../verify/region/verify.ts';
+import type { RegionVerificationResult } from '../../../verify/region/verify.ts';
 import { facts, recorded } from './pretend-nodes.ts';
 
 const beganMs = 1_795_617_060_000;
@@ -45,7 +45,7 @@ const notPlayed: DrillResult = {
   played: undefined,
 };
 
-function someFindings(changes: Partial<RegionFindings> = {}): RegionFindings {
+function someFindings(changes: Partial<RegionVerificationResult> = {}): RegionVerificationResult {
   const of = facts();
   return {
     subject: 'region',
@@ -60,7 +60,7 @@ function someFindings(changes: Partial<RegionFindings> = {}): RegionFindings {
   };
 }
 
-const pageOf = (findings: RegionFindings, region: string) =>
+const pageOf = (findings: RegionVerificationResult, region: string) =>
   formatHtmlReport(findings, createRegionPage(findings, region));
 
 describe('the verdict', () => {

@@ -4,7 +4,7 @@ import { unitName } from '../../../health/systemd-unit.ts';
 import type { Result } from '../../../lib/host/processes/exec.ts';
 import { listStateDifferences } from '../../../verify/drills/state-differences.ts';
 import { listFenceDevices } from '../../../verify/static/cib-queries.ts';
-import { createNodeScript, createRestoreScript } from '../../../verify/static/node-script.ts';
+import { createNodeScript, createWalRestoreTestScript } from '../../../verify/static/node-script.ts';
 import { parseNodeFacts, parseConnectionTest } from '../../../verify/static/node-facts.ts';
 import type { ReachableHosts } from '../../../verify/hosts.ts';
 import { recordUndoScripts, runRecordedUndo } from '../../../verify/drills/undo.ts';
@@ -28,7 +28,7 @@ test.each([
   ['that collects a node’s facts', createNodeScript(cib)],
   [
     'that restores a WAL segment',
-    createRestoreScript(cib, 'test ! -e x && cp \'/a b/%f\' "%p"', '000000010000000000000003'),
+    createWalRestoreTestScript(cib, 'test ! -e x && cp \'/a b/%f\' "%p"', '000000010000000000000003'),
   ],
 ])('the script %s has valid shell syntax', (_, text) => {
   expect(spawnSync('sh', ['-n'], { input: text, encoding: 'utf8' })).toMatchObject({ status: 0, stderr: '' });

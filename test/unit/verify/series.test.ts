@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { runDrills } from '../../../verify/drills/series.ts';
-import type { DrillSystem } from '../../../verify/drills/system.ts';
+import type { SystemUnderTest } from '../../../verify/drills/system.ts';
 import type { RegionDrill, RegionBaseline, NodeState } from '../../../verify/region/drill.ts';
 import { selectRegionDrills } from '../../../verify/region/drills/order.ts';
 
@@ -9,7 +9,7 @@ const first = { primary: 'db1', containers: { db1: 'lxc' } } as unknown as Regio
 const system = {
   context: { isInterrupted: () => false },
   waitUntilHealthy: () => Promise.resolve(first),
-} as DrillSystem<RegionBaseline, NodeState>;
+} as SystemUnderTest<RegionBaseline, NodeState>;
 
 test.each([
   ['is skipped among all drills', [], 'refused'],

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { parseWalName } from '../../../lib/postgres/wal/wal-names.ts';
 import type { ArchiveListing, WalFile } from '../../../wal/archive-contents/listing.ts';
 import { getWalPosition } from '../../../wal/archive-contents/listing.ts';
-import type { WalServer } from '../../../wal/required-wal.ts';
+import type { ServerWalState } from '../../../wal/required-wal.ts';
 import { selectFilesToPrune, formatSegmentRange, type PruningFacts } from '../../../wal/pruning.ts';
 import { formatPruningJson, formatPruningText } from '../../../wal/pruning-text.ts';
 
@@ -24,7 +24,7 @@ const segmentName = (n: number, timeline = 1): string =>
 const segments = Array.from({ length: 20 }, (_, n) => file(segmentName(n + 1), (20 - n - 1) / 2));
 const lsn = (segment: number, offset = 0x28): bigint => BigInt(segment * mb + offset);
 
-const server: WalServer = {
+const server: ServerWalState = {
   ...{ inRecovery: false, systemId: '7', timeline: 1, segmentBytes: mb, restart: lsn(20) },
   ...{ standbys: [], slots: [], backups: 0, archiver: { waiting: 0, failing: undefined } },
 };

@@ -6,7 +6,7 @@ import { parseWalHeader } from '../../../lib/postgres/wal/wal-header.ts';
 import { parseWalName, calculateSegmentNumber } from '../../../lib/postgres/wal/wal-names.ts';
 import { listArchive } from '../../../wal/archive-contents/listing.ts';
 import { parseWalFileCommand } from '../../../wal/command-line.ts';
-import { readWalServer } from '../../../wal/required-wal.ts';
+import { parseServerWalState } from '../../../wal/required-wal.ts';
 import { readStandbyNotes, removeNoteFile, writeNoteFile } from '../../../wal/archive-contents/standby-notes.ts';
 import { defaultSettings, parseWalSettings } from '../../../wal/settings.ts';
 import { initArchive, removeArchivedFiles } from '../../../wal/archive-changes.ts';
@@ -79,7 +79,7 @@ const row = {
 };
 
 it('the server’s answer is read, and what cannot be read is never nothing', () => {
-  expect(readWalServer(row).standbys).toEqual([{ who: 'db2', from: 0x4000000n }, { who: 'db3', from: undefined }]); // prettier-ignore
+  expect(parseServerWalState(row).standbys).toEqual([{ who: 'db2', from: 0x4000000n }, { who: 'db3', from: undefined }]); // prettier-ignore
   for (const broken of [
     { standbys: '[["db2", "somewhere"]]' },
     { slots: '[[1, "0/1"]]' },
@@ -87,8 +87,8 @@ it('the server’s answer is read, and what cannot be read is never nothing', ()
     { restart: '' },
     { timeline: null },
   ])
-    expect(() => readWalServer({ ...row, ...broken })).toThrow(/the server returned/);
-  expect(() => readWalServer(undefined)).toThrow('no row');
+    expect(() => parseServerWalState({ ...row, ...broken })).toThrow(/the server returned/);
+  expect(() => parseServerWalState(undefined)).toThrow('no row');
 });
 
 it('a standby’s note is read again; a damaged one is no note; the primary removes its own', () => {

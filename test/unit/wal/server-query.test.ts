@@ -3,7 +3,7 @@ import type { Server as SocketServer } from 'node:net';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from '@jest/globals';
-import { queryWalServer } from '../../../wal/server-query.ts';
+import { queryServerWalState } from '../../../wal/server-query.ts';
 import { defaultSettings } from '../../../wal/settings.ts';
 import { servePostgres, type Answer } from '../lib/postgres/client/pretend-server.ts';
 import { place, remove, type Place } from './archive-of.ts';
@@ -24,7 +24,7 @@ const row = {
 const ask = async (answer?: Answer) => {
   writeFileSync(join(at.data, 'postmaster.pid'), `4711\n${at.data}\n1\n5432\n${at.root}\n`);
   if (answer !== undefined) server = await servePostgres(at.root, answer);
-  return queryWalServer({ ...defaultSettings, data: at.data });
+  return queryServerWalState({ ...defaultSettings, data: at.data });
 };
 
 it('a server is found by its postmaster.pid, and its answer is read', async () =>
@@ -38,7 +38,7 @@ it('a server is found by its postmaster.pid, and its answer is read', async () =
   }));
 
 it('without postmaster.pid, or without a socket, there is no server', async () => {
-  expect(await queryWalServer({ ...defaultSettings, data: at.data })).toEqual({
+  expect(await queryServerWalState({ ...defaultSettings, data: at.data })).toEqual({
     absent: `no server runs in ${at.data}`,
   });
   expect(await ask()).not.toHaveProperty('server');

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
 import { parseWalName } from '../../../lib/postgres/wal/wal-names.ts';
 import type { WalFile } from '../../../wal/archive-contents/listing.ts';
-import type { WalServer } from '../../../wal/required-wal.ts';
+import type { ServerWalState } from '../../../wal/required-wal.ts';
 import { findGaps, buildWalStatus, formatWalStatus, type StatusFacts } from '../../../wal/status.ts';
 import { formatSize } from '../../../lib/host/size-text.ts';
 
@@ -17,7 +17,7 @@ function file(name: string, hours: number, bytes = mb): WalFile {
 const segment = (place: string, timeline = '00000001') => `${timeline}00000000${place}`;
 const six = [1, 2, 3, 4, 5, 6].map((n) => file(segment(`0000000${n}`), 12 - 2 * n));
 
-const server: WalServer = {
+const server: ServerWalState = {
   ...{ inRecovery: false, systemId: '7', timeline: 1, segmentBytes: mb, restart: 0n, standbys: [], slots: [] },
   ...{ backups: 0, archiver: { waiting: 0, failing: undefined } },
 };

@@ -2,7 +2,7 @@
 import { quoted } from '../../../lib/host/processes/shell.ts';
 import type { RegionDrill, RegionBaseline, RegionStep } from '../drill.ts';
 import { hasRebooted, isPrimaryInAnyCib } from '../observation.ts';
-import { wrapAsServiceUser, buildSignalCommand, waitForFailover, waitForWrites } from './steps.ts';
+import { wrapAsServiceUser, buildSignalCommand, buildFailoverWaitStep, buildWriteWaitStep } from './steps.ts';
 
 export function buildKillPostmasterStep(s: RegionBaseline): RegionStep {
   return {
@@ -31,7 +31,7 @@ export const serverFailureDrills: readonly RegionDrill[] = [
     steps: (s) => [
       { do: 'run', on: s.primary, says: `pg_ctl stop on ${s.primary}`, breaks: true, seconds: 90, script: wrapAsServiceUser(s, `${s.place.bindir}/pg_ctl -D ${quoted(s.place.pgdata)} -w -t 60 -m fast stop`) },
       { do: 'wait', says: 'clients cannot write', seconds: 30, until: ({ sinceAcknowledgedMs }) => sinceAcknowledgedMs > 1000 },
-      waitForWrites(),
+      buildWriteWaitStep(),
     ],
     undo: () => [],
     expected: { primary: 'either', rebooted: () => [], loss: 'never', gapSeconds: 60 },
@@ -44,7 +44,7 @@ export const serverFailureDrills: readonly RegionDrill[] = [
     undone: 'the cluster starts the server again as a standby, after failure-timeout (60 s)',
     source: 'SAPHanaSR-tester; fault 1; measured upstream: 16.1 s',
     faults: [1],
-    steps: (s) => [buildKillPostmasterStep(s), waitForFailover(s), waitForWrites()],
+    steps: (s) => [buildKillPostmasterStep(s), buildFailoverWaitStep(s), buildWriteWaitStep()],
     undo: () => [],
     expected: { primary: 'moves', rebooted: () => [], loss: 'async', gapSeconds: 60 },
   },
@@ -60,7 +60,7 @@ export const serverFailureDrills: readonly RegionDrill[] = [
     steps: (s) => [
       { do: 'run', on: s.primary, says: `the server of ${s.primary} is frozen (SIGSTOP)`, breaks: true, script: buildSignalCommand(s, 'STOP', 'all') },
       { do: 'wait', says: `a node other than ${s.primary} is the primary`, seconds: 300, until: (observation) => s.standbys.some((name) => isPrimaryInAnyCib(observation, name)) },
-      waitForWrites(),
+      buildWriteWaitStep(),
     ],
     undo: (s) => [{ on: s.primary, script: `pkill -CONT -u ${quoted(s.place.pgdba)} postgres || true` }],
     expected: { primary: 'moves', rebooted: () => 'any', loss: 'async', gapSeconds: 300 },
@@ -77,7 +77,7 @@ export const serverFailureDrills: readonly RegionDrill[] = [
     steps: (s) => [
       { do: 'run', on: s.primary, says: `the agent on ${s.primary} is killed`, breaks: true, seconds: 30, script: killAgentScript, expects: /^killed$/m },
       { do: 'stays', says: 'no node is fenced', seconds: 8, while: (observation) => s.nodes.every((name) => !hasRebooted(observation, name)) },
-      waitForWrites(),
+      buildWriteWaitStep(),
     ],
     undo: () => [],
     expected: { primary: 'either', rebooted: () => [], loss: 'never', gapSeconds: 60 },

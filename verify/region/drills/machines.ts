@@ -1,7 +1,13 @@
 // Drills in which a node fails: it is fenced, loses its power, panics or reboots; or the whole cluster is stopped.
 import type { RegionDrill, RegionBaseline, RegionStep } from '../drill.ts';
 import { findAgreedPrimary } from '../observation.ts';
-import { bootLimitSeconds, buildFenceCommand, waitForFailover, waitForReboot, waitForWrites } from './steps.ts';
+import {
+  rebootTimeoutSeconds,
+  buildFenceCommand,
+  buildFailoverWaitStep,
+  buildRebootWaitStep,
+  buildWriteWaitStep,
+} from './steps.ts';
 
 function buildFencingSteps(from: string, target: string): readonly RegionStep[] {
   return [
@@ -13,7 +19,7 @@ function buildFencingSteps(from: string, target: string): readonly RegionStep[] 
       seconds: 120,
       script: `stonith_admin --reboot ${target} --timeout=90 2>&1`,
     },
-    waitForReboot(target, target),
+    buildRebootWaitStep(target, target),
   ];
 }
 
@@ -22,8 +28,8 @@ const powerOffExitCode = 2;
 
 /**
  * Returns the steps that verify `pcmk_host_map` before the first fencing. A standby shuts down, and the fence device must report that
- * node’s machine as off. If the map swapped two machines, a node that requests fencing would be powered off itself, and then the surviving
- * node too.
+ * node’s machine as off. If the map swapped two machines, a node that tries to fence its peer would power itself off. The surviving node
+ * would then do the same.
  */
 function buildHostMapTestSteps(s: RegionBaseline, target: string): readonly RegionStep[] {
   const [status, ownStatus, on] = [
@@ -63,14 +69,14 @@ function buildHostMapTestSteps(s: RegionBaseline, target: string): readonly Regi
       seconds: 240,
       script: buildPowerOnScript(on, status),
     },
-    waitForReboot(target),
+    buildRebootWaitStep(target),
     { do: 'healthy' },
   ];
 }
 
 /**
  * Returns a script that waits up to a minute until the fence device reports a machine as off. The script fails at once if the device
- * reports the machine of the querying node as off.
+ * reports the script's own node as off, because pcmk_host_map then has the machines swapped.
  */
 function buildWaitForPowerOffScript(status: string, ownStatus: string): string {
   return `n=0
@@ -97,9 +103,10 @@ echo 'the fence device reported success, but the machine is still off: switch it
 }
 
 /**
- * Starts Pacemaker if it is stopped. On a node that was reported as fenced but still runs, Pacemaker stops and does not restart by itself.
+ * Starts Pacemaker if it is stopped. Pacemaker stops, and does not restart by itself, on a node that keeps running after the cluster has
+ * declared it fenced.
  */
-const startPacemakerCommand = 'systemctl --quiet is-active pacemaker || systemctl start pacemaker';
+const startPacemakerIfStoppedCommand = 'systemctl --quiet is-active pacemaker || systemctl start pacemaker';
 
 function buildPowerOffStep(s: RegionBaseline, from: string, target: string): RegionStep {
   return {
@@ -132,13 +139,13 @@ export const nodeFailureDrills: readonly RegionDrill[] = [
       ...s.standbys.flatMap((target) => buildHostMapTestSteps(s, target)),
       ...s.standbys.flatMap((target): RegionStep[] => [...buildFencingSteps(s.primary, target), { do: 'healthy' }]),
       ...buildFencingSteps(s.standby, s.primary),
-      waitForFailover(s),
-      waitForWrites(),
+      buildFailoverWaitStep(s),
+      buildWriteWaitStep(),
     ],
     undo: (s) => [
       // Switches all machines on, because a wrong pcmk_host_map may have switched off any of them.
       { on: s.primary, script: s.nodes.map((node) => `${buildFenceCommand(s, node, 'on') ?? 'true'} >/dev/null 2>&1 || true`).join('; ') },
-      ...s.nodes.map((on) => ({ on, script: startPacemakerCommand })),
+      ...s.nodes.map((on) => ({ on, script: startPacemakerIfStoppedCommand })),
     ],
     expected: { primary: 'moves', rebooted: ({ nodes }) => nodes, loss: 'async', gapSeconds: 60 },
   },
@@ -154,13 +161,13 @@ export const nodeFailureDrills: readonly RegionDrill[] = [
     refuse: describeMissingFencing,
     steps: (s) => [
       buildPowerOffStep(s, s.standby, s.primary),
-      waitForFailover(s),
-      waitForWrites(),
-      waitForReboot(s.primary),
+      buildFailoverWaitStep(s),
+      buildWriteWaitStep(),
+      buildRebootWaitStep(s.primary),
       { do: 'healthy' },
       buildPowerOffStep(s, s.standby, s.primary),
       { do: 'wait', says: `${s.primary} does not answer`, seconds: 90, until: ({ states }) => states[s.primary] === undefined },
-      { do: 'wait', says: `${s.primary} answers, and clients write`, seconds: bootLimitSeconds, until: ({ states, sinceAcknowledgedMs }) => states[s.primary] !== undefined && sinceAcknowledgedMs < 500 },
+      { do: 'wait', says: `${s.primary} answers, and clients write`, seconds: rebootTimeoutSeconds, until: ({ states, sinceAcknowledgedMs }) => states[s.primary] !== undefined && sinceAcknowledgedMs < 500 },
     ],
     undo: (s) => [{ on: s.standby, script: `${buildFenceCommand(s, s.primary, 'on') ?? 'true'} >/dev/null 2>&1 || true` }],
     expected: { primary: 'moves', rebooted: ({ primary }) => [primary], loss: 'async', gapSeconds: 60 },
@@ -177,9 +184,9 @@ export const nodeFailureDrills: readonly RegionDrill[] = [
     refuse: ({ containers, primary }) => (containers[primary] === undefined ? undefined : `${primary} is a container without its own kernel (${containers[primary] ?? ''}): a panic would stop its host`),
     steps: (s) => [
       { do: 'run', on: s.primary, says: `the kernel of ${s.primary} panics`, breaks: true, mayFail: true, seconds: 10, script: 'sync; echo 1 >/proc/sys/kernel/sysrq; (sleep 1; echo c >/proc/sysrq-trigger) >/dev/null 2>&1 &' },
-      waitForFailover(s),
-      waitForWrites(),
-      waitForReboot(s.primary),
+      buildFailoverWaitStep(s),
+      buildWriteWaitStep(),
+      buildRebootWaitStep(s.primary),
     ],
     undo: () => [],
     expected: { primary: 'moves', rebooted: ({ primary }) => [primary], loss: 'async', gapSeconds: 60 },
@@ -195,9 +202,9 @@ export const nodeFailureDrills: readonly RegionDrill[] = [
     losesNode: true,
     steps: (s) => [
       { do: 'run', on: s.primary, says: `${s.primary} reboots`, breaks: true, mayFail: true, seconds: 20, script: 'systemctl reboot' },
-      waitForFailover(s),
-      waitForWrites(),
-      waitForReboot(s.primary),
+      buildFailoverWaitStep(s),
+      buildWriteWaitStep(),
+      buildRebootWaitStep(s.primary),
     ],
     undo: () => [],
     expected: { primary: 'moves', rebooted: ({ primary }) => [primary], loss: 'never', gapSeconds: 60 },
@@ -216,7 +223,7 @@ export const nodeFailureDrills: readonly RegionDrill[] = [
       { do: 'wait', says: 'clients cannot write', seconds: 30, until: ({ sinceAcknowledgedMs }) => sinceAcknowledgedMs > 1000 },
       { do: 'undo', says: 'the cluster starts' },
       { do: 'wait', says: 'there is a primary', seconds: 180, until: ({ states }) => findAgreedPrimary(states) !== undefined },
-      waitForWrites(),
+      buildWriteWaitStep(),
     ],
     undo: (s) => [{ on: s.primary, script: 'pcs cluster start --all >/dev/null 2>&1' }],
     expected: { primary: 'either', rebooted: () => [], loss: 'never', gapSeconds: 300 },

@@ -6,15 +6,15 @@ import { hasRebooted, isPrimaryInAnyCib } from '../observation.ts';
 import { buildKillPostmasterStep } from './failures.ts';
 import { buildSwitchoverUndoScripts, buildSwitchoverStep } from './planned.ts';
 import {
-  bootLimitSeconds,
+  rebootTimeoutSeconds,
   listFenceDeviceAddresses,
   buildBlockCorosyncCommand,
   unblockCorosyncCommand,
   buildPsqlCommand,
-  waitForFailover,
-  waitForAnyReboot,
-  waitForReboot,
-  waitForWrites,
+  buildFailoverWaitStep,
+  buildAnyRebootWaitStep,
+  buildRebootWaitStep,
+  buildWriteWaitStep,
 } from './steps.ts';
 
 function buildPartitionStep(s: RegionBaseline, directions: readonly ('in' | 'out')[]): RegionStep {
@@ -28,7 +28,7 @@ function buildPartitionStep(s: RegionBaseline, directions: readonly ('in' | 'out
 }
 
 /** Returns a condition that holds while no standby is promoted and no node has rebooted. */
-function hasNoFailover(s: RegionBaseline): (observation: RegionObservation) => boolean {
+function buildNoFailoverCondition(s: RegionBaseline): (observation: RegionObservation) => boolean {
   return (observation) =>
     s.standbys.every((name) => !isPrimaryInAnyCib(observation, name)) &&
     s.nodes.every((name) => !hasRebooted(observation, name));
@@ -38,6 +38,7 @@ const buildBlockRouteCommand = (address: string) => `ip route add unreachable ${
 const buildUnblockRouteCommand = (address: string) =>
   `ip route delete unreachable ${findEnclosingNetwork(address)} 2>/dev/null || true`;
 
+/** Returns the path, as a shell expression, of the file that fills the WAL disk. */
 const buildFillerFilePath = ({ place }: RegionBaseline) =>
   `"$(readlink -f ${quoted(`${place.pgdata}/pg_wal`)})/cfha-verify.filler"`;
 
@@ -53,10 +54,10 @@ export const networkDrills: readonly RegionDrill[] = [
     faults: [25, 27, 34],
     losesNode: true,
     steps: (s) => [
-      buildPartitionStep(s, ['in', 'out']), waitForReboot(s.standby), { do: 'healthy' },
+      buildPartitionStep(s, ['in', 'out']), buildRebootWaitStep(s.standby), { do: 'healthy' },
       buildPartitionStep(s, ['in']), { do: 'wait', says: `${s.standby} does not answer`, seconds: 60, until: ({ states }) => states[s.standby] === undefined },
-      { do: 'wait', says: `${s.standby} answers`, seconds: bootLimitSeconds, until: ({ states }) => states[s.standby] !== undefined },
-      waitForWrites(),
+      { do: 'wait', says: `${s.standby} answers`, seconds: rebootTimeoutSeconds, until: ({ states }) => states[s.standby] !== undefined },
+      buildWriteWaitStep(),
     ],
     undo: (s) => [{ on: s.standby, script: unblockCorosyncCommand }],
     expected: { primary: 'stays', rebooted: ({ standby }) => [standby], loss: 'never', gapSeconds: 60 },
@@ -74,13 +75,14 @@ export const networkDrills: readonly RegionDrill[] = [
     steps: (s) => [
       ...s.nodes.map((on): RegionStep => ({ do: 'run', on, says: `${on} cannot reach the fence device`, script: listFenceDeviceAddresses(s).map(buildBlockRouteCommand).join('; ') })),
       buildPartitionStep(s, ['in', 'out']),
-      { do: 'stays', says: 'no standby is promoted, no node is fenced', seconds: 30, while: hasNoFailover(s) },
+      { do: 'stays', says: 'no standby is promoted, no node is fenced', seconds: 30, while: buildNoFailoverCondition(s) },
       ...s.nodes.map((on): RegionStep => ({ do: 'run', on, says: `${on} reaches the fence device again`, script: listFenceDeviceAddresses(s).map(buildUnblockRouteCommand).join('; ') })),
-      waitForAnyReboot(s),
-      waitForWrites(),
+      buildAnyRebootWaitStep(s),
+      buildWriteWaitStep(),
     ],
     undo: (s) => s.nodes.map((on) => ({ on, script: [...listFenceDeviceAddresses(s).map(buildUnblockRouteCommand), ...(on === s.standby ? [unblockCorosyncCommand] : [])].join('; ') })),
-    // All nodes retry the fencing. When the fence device answers again, any node's retry can come first, despite priority-fencing-delay.
+    // All nodes retry the fencing. When the fence device answers again, any node's retry can come first, despite priority-fencing-delay. So
+    // either node can end up as the primary.
     expected: { primary: 'either', rebooted: () => 'any', loss: 'async', gapSeconds: 240 },
     seconds: 240,
   },
@@ -96,8 +98,8 @@ export const networkDrills: readonly RegionDrill[] = [
     steps: (s) => [
       { do: 'run', on: s.primary, says: 'a file fills the WAL disk', breaks: true, seconds: 120, script: `cat /dev/zero >${buildFillerFilePath(s)} 2>/dev/null; df ${buildFillerFilePath(s)}` },
       { do: 'run', on: s.primary, says: 'WAL is written until the disk is full', seconds: 120, mayFail: true, script: `for n in $(seq 60); do ${buildPsqlCommand(s, 'select pg_switch_wal()')} >/dev/null || break; ${buildPsqlCommand(s, 'checkpoint')} >/dev/null || break; done` },
-      waitForFailover(s, 180),
-      waitForWrites(),
+      buildFailoverWaitStep(s, 180),
+      buildWriteWaitStep(),
     ],
     undo: (s) => [{ on: s.primary, script: `rm -f ${buildFillerFilePath(s)}; sleep 1; crm_resource --cleanup --resource=${s.cib.view.clone} >/dev/null 2>&1 || true` }],
     expected: { primary: 'moves', rebooted: () => 'any', loss: 'async', gapSeconds: 120 },
@@ -113,10 +115,10 @@ export const networkDrills: readonly RegionDrill[] = [
     faults: [47],
     steps: (s) => [
       { do: 'load', turn: 'on' },
-      buildSwitchoverStep(s.standby), waitForFailover(s), waitForWrites(), { do: 'healthy' },
+      buildSwitchoverStep(s.standby), buildFailoverWaitStep(s), buildWriteWaitStep(), { do: 'healthy' },
       { ...buildKillPostmasterStep({ ...s, primary: s.standby }), says: `the postmaster of ${s.standby} is killed (SIGKILL)` },
       { do: 'wait', says: `${s.primary} is the primary again`, seconds: 120, until: (observation) => isPrimaryInAnyCib(observation, s.primary) && !isPrimaryInAnyCib(observation, s.standby) },
-      waitForWrites(),
+      buildWriteWaitStep(),
       { do: 'load', turn: 'off' },
     ],
     undo: buildSwitchoverUndoScripts,

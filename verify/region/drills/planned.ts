@@ -3,9 +3,9 @@ import { expandRestoreCommand } from '../../../lib/postgres/wal/restore-command.
 import { quoted } from '../../../lib/host/processes/shell.ts';
 import { losslessMessage } from '../../../operate/switchover/switchover.ts';
 import type { RegionDrill, RegionBaseline, RegionStep } from '../drill.ts';
-import { buildPgOptions } from '../../../lib/postgres/client/session-settings.ts';
+import { formatPgOptionsAssignment } from '../../../lib/postgres/client/session-settings.ts';
 import { findAgreedPrimary } from '../observation.ts';
-import { wrapAsServiceUser, buildPsqlCommand, waitForFailover, waitForWrites } from './steps.ts';
+import { wrapAsServiceUser, buildPsqlCommand, buildFailoverWaitStep, buildWriteWaitStep } from './steps.ts';
 
 /** Returns a step that runs `cfha switchover` on the node that becomes the primary. */
 export function buildSwitchoverStep(node: string): RegionStep {
@@ -41,8 +41,8 @@ said=$( ${wrapAsServiceUser(baseline, `timeout 25 sh -c ${quoted(program)} resto
 [ "$(printf '%s\\n' "$said" | sed -n 's/^\\([0-9a-f]\\{64\\}\\) .*/\\1/p' | tail -n 1)" = "$hash" ] && echo 'restored unchanged' || printf '%s\\n' "$said"`;
 }
 
-const expectedSwitchover = { primary: 'moves', rebooted: () => [], loss: 'never', gapSeconds: 30 } as const;
-const expectedNoSwitchover = { primary: 'stays', rebooted: () => [], loss: 'never', gapSeconds: 5 } as const;
+const switchoverOutcome = { primary: 'moves', rebooted: () => [], loss: 'never', gapSeconds: 30 } as const;
+const unchangedPrimaryOutcome = { primary: 'stays', rebooted: () => [], loss: 'never', gapSeconds: 5 } as const;
 
 // prettier-ignore
 export const plannedDrills: readonly RegionDrill[] = [
@@ -63,7 +63,7 @@ export const plannedDrills: readonly RegionDrill[] = [
       { do: 'run', on: s.primary, says: 'the table is dropped', script: buildPsqlCommand(s, 'drop table cfha_verify.readwrite') },
     ],
     undo: () => [],
-    expected: expectedNoSwitchover,
+    expected: unchangedPrimaryOutcome,
   },
   {
     name: 'archive',
@@ -79,7 +79,7 @@ export const plannedDrills: readonly RegionDrill[] = [
         do: 'run', on: s.primary, says: 'a WAL segment is completed and archived', seconds: 90, expects: /archived/,
         script: `wal=$( ${buildPsqlCommand(s, 'select pg_walfile_name(pg_current_wal_lsn())')} | tr -cd '0-9A-F' ); ${buildPsqlCommand(s, 'select pg_switch_wal()')} >/dev/null
 hash=$( ${wrapAsServiceUser(s, `timeout 20 sha256sum ${quoted(s.place.pgdata)}/pg_wal/"$wal"`)} | cut -d ' ' -f 1 )
-( cd /; runuser -u ${quoted(s.place.pgdba)} -- env ${quoted(buildPgOptions())} ${s.place.bindir}/psql -XAtq ${s.place.socket} -p ${s.place.port} -d ${quoted(s.database)} -v ON_ERROR_STOP=1 -c "drop table if exists cfha_verify.archived; create table cfha_verify.archived as select '$wal'::text as wal, '$hash'::text as hash" ) || exit 1
+( cd /; runuser -u ${quoted(s.place.pgdba)} -- env ${quoted(formatPgOptionsAssignment())} ${s.place.bindir}/psql -XAtq ${s.place.socket} -p ${s.place.port} -d ${quoted(s.database)} -v ON_ERROR_STOP=1 -c "drop table if exists cfha_verify.archived; create table cfha_verify.archived as select '$wal'::text as wal, '$hash'::text as hash" ) || exit 1
 for n in $(seq 60); do [ "$( ${buildPsqlCommand(s, 'select last_archived_wal from pg_stat_archiver')} )" \\< "$wal" ] || { echo "$wal is archived"; exit 0; }; sleep 1; done
 echo "$wal is not archived after 60 s"`,
       },
@@ -87,7 +87,7 @@ echo "$wal is not archived after 60 s"`,
       { do: 'run', on: s.primary, says: 'the table is dropped', script: buildPsqlCommand(s, 'drop table cfha_verify.archived') },
     ],
     undo: () => [],
-    expected: expectedNoSwitchover,
+    expected: unchangedPrimaryOutcome,
   },
   {
     name: 'switchover',
@@ -97,9 +97,9 @@ echo "$wal is not archived after 60 s"`,
     undone: 'a switchover back, after all drills',
     source: 'docs/day-two.md',
     faults: [],
-    steps: (s) => [buildSwitchoverStep(s.standby), waitForFailover(s), waitForWrites()],
+    steps: (s) => [buildSwitchoverStep(s.standby), buildFailoverWaitStep(s), buildWriteWaitStep()],
     undo: buildSwitchoverUndoScripts,
-    expected: expectedSwitchover,
+    expected: switchoverOutcome,
   },
   {
     name: 'vip',
@@ -115,15 +115,15 @@ echo "$wal is not archived after 60 s"`,
       return [
         { do: 'run', on: s.primary, says: `${address} is deleted on ${s.primary}`, breaks: true, script: `set -- $(ip -o address show to ${address} | awk '{ print $4, $2 }'); ip address delete "$1" dev "$2"` },
         { do: 'wait', says: 'clients cannot write', seconds: 10, until: ({ sinceAcknowledgedMs }) => sinceAcknowledgedMs > 1000 },
-        waitForWrites(60),
+        buildWriteWaitStep(60),
         buildSwitchoverStep(s.standby),
-        waitForFailover(s),
-        waitForWrites(),
+        buildFailoverWaitStep(s),
+        buildWriteWaitStep(),
         { do: 'poll', on: s.primary, says: `${s.primary} resolves ${address} to ${s.standby}’s MAC address`, seconds: 30, script: `ping -c 1 -W 1 ${address} >/dev/null; ip neigh show ${address}`, expects: new RegExp(s.macs[s.standby] ?? 'unknown', 'i') },
       ];
     },
     undo: buildSwitchoverUndoScripts,
-    expected: expectedSwitchover,
+    expected: switchoverOutcome,
   },
   {
     name: 'standby',
@@ -135,12 +135,12 @@ echo "$wal is not archived after 60 s"`,
     faults: [21],
     steps: (s) => [
       { do: 'run', on: s.standby, says: `${s.primary} goes into standby`, breaks: true, script: `crm_attribute --node=${s.primary} --name=standby --lifetime=forever --update=on` },
-      waitForFailover(s),
-      waitForWrites(),
+      buildFailoverWaitStep(s),
+      buildWriteWaitStep(),
       { do: 'undo', says: `${s.primary} leaves standby` },
       { do: 'wait', says: `${s.primary} is a standby`, seconds: 120, until: ({ states }) => findAgreedPrimary(states) === s.standby },
     ],
     undo: (s) => s.nodes.map((on) => ({ on, script: `crm_attribute --node=${s.primary} --name=standby --lifetime=forever --delete` })),
-    expected: expectedSwitchover,
+    expected: switchoverOutcome,
   },
 ];

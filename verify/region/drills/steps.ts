@@ -1,13 +1,13 @@
 // The steps and commands that the drills of a region share.
 import { findAddressFamily } from '../../../lib/host/network/address.ts';
 import { quoted } from '../../../lib/host/processes/shell.ts';
-import { buildPgOptions } from '../../../lib/postgres/client/session-settings.ts';
+import { formatPgOptionsAssignment } from '../../../lib/postgres/client/session-settings.ts';
 import { listFenceDevices } from '../../static/cib-queries.ts';
 import type { RegionBaseline, RegionStep } from '../drill.ts';
 import { findAgreedPrimary, hasRebooted } from '../observation.ts';
 import { findFirstPlug, formatFenceOptions } from '../../../lib/pacemaker/fence-device.ts';
 
-export function waitForFailover({ primary }: RegionBaseline, seconds = 120): RegionStep {
+export function buildFailoverWaitStep({ primary }: RegionBaseline, seconds = 120): RegionStep {
   return {
     do: 'wait',
     says: `a node other than ${primary} is the primary`,
@@ -16,33 +16,33 @@ export function waitForFailover({ primary }: RegionBaseline, seconds = 120): Reg
   };
 }
 
-export function waitForWrites(seconds = 120): RegionStep {
+export function buildWriteWaitStep(seconds = 120): RegionStep {
   return { do: 'wait', says: 'clients write', seconds, until: ({ sinceAcknowledgedMs }) => sinceAcknowledgedMs < 500 };
 }
 
 /** How long a step waits for a reboot: a physical server takes minutes. */
-export const bootLimitSeconds = 600;
+export const rebootTimeoutSeconds = 600;
 
 /**
  * Returns a step that waits until the node has rebooted. If `nodeExpectedDown` is set, the step fails after 30 s if that node still answers
  * and has not rebooted.
  */
-export function waitForReboot(node: string, nodeExpectedDown?: string): RegionStep {
+export function buildRebootWaitStep(node: string, nodeExpectedDown?: string): RegionStep {
   return {
     do: 'wait',
     says: `${node} has rebooted`,
-    seconds: bootLimitSeconds,
+    seconds: rebootTimeoutSeconds,
     until: (observation) => hasRebooted(observation, node),
     ...(nodeExpectedDown === undefined ? {} : { nodeExpectedDown }),
   };
 }
 
 /** Returns a step that waits until any node has rebooted. After a partition it is not known which node fences first. */
-export function waitForAnyReboot({ nodes }: RegionBaseline): RegionStep {
+export function buildAnyRebootWaitStep({ nodes }: RegionBaseline): RegionStep {
   return {
     do: 'wait',
     says: `one of ${nodes.join(' and ')} has rebooted`,
-    seconds: bootLimitSeconds,
+    seconds: rebootTimeoutSeconds,
     until: (observation) => nodes.some((node) => hasRebooted(observation, node)),
   };
 }
@@ -56,7 +56,7 @@ export function buildPsqlCommand(baseline: RegionBaseline, text: string, databas
   const { bindir, port, socket } = baseline.place;
   return wrapAsServiceUser(
     baseline,
-    `env ${quoted(buildPgOptions())} ${bindir}/psql -XAtq -v ON_ERROR_STOP=1 ${socket} -p ${port} -d ${quoted(database)} -c ${quoted(text)} 2>&1`,
+    `env ${quoted(formatPgOptionsAssignment())} ${bindir}/psql -XAtq -v ON_ERROR_STOP=1 ${socket} -p ${port} -d ${quoted(database)} -c ${quoted(text)} 2>&1`,
   );
 }
 

@@ -4,7 +4,7 @@ import type { WeakPasswords } from '../facts.ts';
 import { passCheck, createUnknownVerdict, failIfProblems, type Check } from '../check.ts';
 import { listNodesWithServer } from './settings.ts';
 
-const methodProblems: Readonly<Record<string, string>> = {
+const authMethodRisks: Readonly<Record<string, string>> = {
   md5: 'accepts md5, whose hash can be cracked',
   password: 'makes clients send the password in clear text',
   trust: 'admits other hosts without a password',
@@ -14,7 +14,7 @@ const methodProblems: Readonly<Record<string, string>> = {
 function describeWeakPasswords({ roles, lines }: WeakPasswords): readonly string[] {
   return [
     ...(roles.length === 0 ? [] : [`roles with an md5 hash, which cannot log in with SCRAM: ${roles.join(', ')}`]),
-    ...lines.map(({ line, method }) => `${line} ${methodProblems[method] ?? `has the method ${method}`}`),
+    ...lines.map(({ line, method }) => `${line} ${authMethodRisks[method] ?? `has the method ${method}`}`),
   ];
 }
 

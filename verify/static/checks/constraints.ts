@@ -11,10 +11,11 @@ import {
   type CheckVerdict,
 } from '../check.ts';
 import type { Values } from '../../../lib/pacemaker/cib/element.ts';
-import { readFailureLimit, parseScore } from '../../../lib/pacemaker/cib/values.ts';
+import { readMigrationThreshold, parseScore } from '../../../lib/pacemaker/cib/values.ts';
 
-const setupSource = 'reference architecture, cluster setup; docs/bootstrap.md';
+const clusterSetupCitation = 'reference architecture, cluster setup; docs/bootstrap.md';
 
+/** Calls `judge` with the IDs of the virtual IP's resource and of its group. Without a virtual IP, the check does not apply. */
 function judgeVip(cib: CibFacts, judge: (names: readonly string[]) => CheckVerdict): CheckVerdict {
   const vip = findVip(cib);
   return vip === undefined
@@ -22,7 +23,7 @@ function judgeVip(cib: CibFacts, judge: (names: readonly string[]) => CheckVerdi
     : judge(listConstraintTargetIds(vip));
 }
 
-function listCloneNames({ view }: CibFacts): readonly string[] {
+function listPostgresResourceIds({ view }: CibFacts): readonly string[] {
   return [view.clone, view.resource];
 }
 
@@ -30,16 +31,20 @@ function findColocations(cib: CibFacts, names: readonly string[]): readonly Valu
   const is = (one: Values) =>
     one['constraint'] === 'colocation' &&
     names.includes(one['rsc'] ?? '') &&
-    listCloneNames(cib).includes(one['with-rsc'] ?? '');
+    listPostgresResourceIds(cib).includes(one['with-rsc'] ?? '');
   return cib.constraints.filter(is);
 }
 
-function findOrders(cib: CibFacts, names: readonly string[], actions: readonly [string, string]): readonly Values[] {
+function findOrderConstraints(
+  cib: CibFacts,
+  names: readonly string[],
+  actions: readonly [string, string],
+): readonly Values[] {
   const [first, then] = actions;
   return cib.constraints.filter(
     (one) =>
       one['constraint'] === 'order' &&
-      listCloneNames(cib).includes(one['first'] ?? '') &&
+      listPostgresResourceIds(cib).includes(one['first'] ?? '') &&
       names.includes(one['then'] ?? '') &&
       one['first-action'] === first &&
       (one['then-action'] ?? one['first-action']) === then,
@@ -66,8 +71,8 @@ function judgeColocation(cib: CibFacts, names: readonly string[]): CheckVerdict 
       );
 }
 
-/** Matches the IDs of constraints that `pcs resource move`, `pcs resource ban` or an interrupted `cfha` command has left. */
-const temporaryConstraintIds = /^(cli-(ban|prefer|standby)-|cfha-)/;
+/** Matches the IDs of constraints that `pcs resource move`, `pcs resource ban` or an interrupted `cfha` command has left behind. */
+const temporaryConstraintPattern = /^(cli-(ban|prefer|standby)-|cfha-)/;
 
 // prettier-ignore
 export const constraintChecks: readonly Check[] = [
@@ -76,7 +81,7 @@ export const constraintChecks: readonly Check[] = [
     severity: 'critical',
     asks: 'configuration',
     says: 'master_ip, the address to which standbys connect, is a resource of the cluster',
-    source: setupSource,
+    source: clusterSetupCitation,
     judge: ({ cib }) => {
       const address = cib.view.parameters['master_ip'];
       if (address === undefined) return createInapplicableVerdict('master_ip is not set');
@@ -90,7 +95,7 @@ export const constraintChecks: readonly Check[] = [
     severity: 'warning',
     asks: 'configuration',
     says: 'Pacemaker monitors the virtual IP',
-    source: setupSource,
+    source: clusterSetupCitation,
     judge: ({ cib }) => {
       const monitor = findVip(cib)?.operations.find(({ name }) => name === 'monitor');
       if (findVip(cib) === undefined) return createInapplicableVerdict('there is no virtual IP in the cluster');
@@ -106,7 +111,7 @@ export const constraintChecks: readonly Check[] = [
     source: 'Pacemaker Explained, migration-threshold; the drill vip',
     judge: ({ cib }) =>
       judgeVip(cib, () => {
-        const limit = readFailureLimit({ ...cib.defaults, ...findVip(cib)?.meta });
+        const limit = readMigrationThreshold({ ...cib.defaults, ...findVip(cib)?.meta });
         return passIf(limit === undefined, `migration-threshold is ${String(limit ?? 'INFINITY')}`);
       }),
     remedy: 'pcs resource meta pgvip migration-threshold=INFINITY',
@@ -116,7 +121,7 @@ export const constraintChecks: readonly Check[] = [
     severity: 'critical',
     asks: 'configuration',
     says: 'a mandatory colocation keeps the virtual IP on the primary’s node',
-    source: setupSource,
+    source: clusterSetupCitation,
     judge: ({ cib }) => judgeVip(cib, (names) => judgeColocation(cib, names)),
     remedy: 'pcs constraint colocation add pgvip with Promoted CLONE INFINITY, and remove the wrong colocation, if there is one',
   },
@@ -125,10 +130,10 @@ export const constraintChecks: readonly Check[] = [
     severity: 'critical',
     asks: 'configuration',
     says: 'the virtual IP starts after the promotion',
-    source: setupSource,
+    source: clusterSetupCitation,
     judge: ({ cib }) =>
       judgeVip(cib, (names) => {
-        const found = findOrders(cib, names, ['promote', 'start']).filter((one) => one['kind'] !== 'Optional');
+        const found = findOrderConstraints(cib, names, ['promote', 'start']).filter((one) => one['kind'] !== 'Optional');
         return passIf(found.length > 0, found.map(describeConstraint)[0] ?? `no order constraint: promote ${cib.view.clone} then start ${names[0] ?? ''}`);
       }),
     remedy: 'pcs constraint order promote CLONE then start pgvip symmetrical=false kind=Mandatory',
@@ -138,10 +143,10 @@ export const constraintChecks: readonly Check[] = [
     severity: 'warning',
     asks: 'configuration',
     says: 'the virtual IP stops after the demotion, so that PostgreSQL can still close the clients’ connections',
-    source: setupSource,
+    source: clusterSetupCitation,
     judge: ({ cib }) =>
       judgeVip(cib, (names) => {
-        const found = findOrders(cib, names, ['demote', 'stop']);
+        const found = findOrderConstraints(cib, names, ['demote', 'stop']);
         return passIf(found.length > 0, found.map(describeConstraint)[0] ?? `no order constraint: demote ${cib.view.clone} then stop ${names[0] ?? ''}`);
       }),
     remedy: 'pcs constraint order demote CLONE then stop pgvip symmetrical=false kind=Optional',
@@ -153,7 +158,7 @@ export const constraintChecks: readonly Check[] = [
     says: 'no location constraint is left over from a move, a switchover or a rejoin',
     source: 'Trento (cli- constraints); docs/day-two.md',
     judge: ({ cib }) => {
-      const found = cib.constraints.filter((one) => temporaryConstraintIds.test(one['id'] ?? ''));
+      const found = cib.constraints.filter((one) => temporaryConstraintPattern.test(one['id'] ?? ''));
       return failIfProblems(found.map((one) => `${one['id'] ?? ''}: ${describeConstraint(one)}`), 'no such constraint');
     },
     remedy: 'pcs resource clear CLONE, or pcs constraint delete ID',
@@ -167,7 +172,7 @@ export const constraintChecks: readonly Check[] = [
     judge: ({ cib }) => {
       const stickiness = parseScore(cib.defaults['resource-stickiness']) ?? 0;
       const preferences = cib.constraints.filter(
-        (one) => one['constraint'] === 'location' && listCloneNames(cib).includes(one['rsc'] ?? '') && !temporaryConstraintIds.test(one['id'] ?? '') && (parseScore(one['score']) ?? 0) > stickiness,
+        (one) => one['constraint'] === 'location' && listPostgresResourceIds(cib).includes(one['rsc'] ?? '') && !temporaryConstraintPattern.test(one['id'] ?? '') && (parseScore(one['score']) ?? 0) > stickiness,
       );
       return failIfProblems(preferences.map(describeConstraint), 'no such constraint');
     },

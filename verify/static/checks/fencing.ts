@@ -5,7 +5,7 @@ import type { CibFacts } from '../facts.ts';
 import { passIf, failIfProblems, createInapplicableVerdict, type Check } from '../check.ts';
 import { findFirstPlug } from '../../../lib/pacemaker/fence-device.ts';
 
-const redHatPolicies = 'Red Hat, Support Policies for RHEL High Availability Clusters (articles/2881341)';
+const redHatPolicyCitation = 'Red Hat, Support Policies for RHEL High Availability Clusters (articles/2881341)';
 
 function listNodeNames({ view }: CibFacts): readonly string[] {
   return view.nodes.map(({ name }) => name);
@@ -22,9 +22,9 @@ function describeFencingDelay(cib: CibFacts): string | undefined {
   return delayed && `${delayed.id} has a pcmk_delay`;
 }
 
-// A stonith-max-attempts of at least this value counts as unlimited. Even a fence device that fails immediately needs about a day for this
-// number of attempts.
-const unlimitedAttempts = 50_000;
+// A stonith-max-attempts of at least this value counts as unlimited. Even if the fence device fails immediately each time, Pacemaker needs
+// about a day to use up these attempts.
+const unlimitedAttemptsThreshold = 50_000;
 
 export const fencingChecks: readonly Check[] = [
   {
@@ -32,7 +32,7 @@ export const fencingChecks: readonly Check[] = [
     severity: 'critical',
     asks: 'configuration',
     says: 'fencing is enabled',
-    source: redHatPolicies,
+    source: redHatPolicyCitation,
     judge: ({ cib }) => {
       const value = readFencingProperty(cib, 'enabled');
       return passIf(isTrue(value, true), `stonith-enabled is ${value ?? 'not set, which means true'}`);
@@ -44,7 +44,7 @@ export const fencingChecks: readonly Check[] = [
     severity: 'critical',
     asks: 'configuration',
     says: 'every node has a fence device',
-    source: redHatPolicies,
+    source: redHatPolicyCitation,
     judge: ({ cib }) =>
       failIfProblems(
         listNodeNames(cib)
@@ -146,7 +146,7 @@ export const fencingChecks: readonly Check[] = [
       'measured: a device that fails at once uses up ten attempts (the default) in 18 s; then no standby is promoted until the next cluster-recheck-interval, 15 minutes later',
     judge: ({ cib }) => {
       const value = readFencingProperty(cib, 'max-attempts') ?? '10';
-      return passIf((parseScore(value) ?? 0) >= unlimitedAttempts, `stonith-max-attempts is ${value}`);
+      return passIf((parseScore(value) ?? 0) >= unlimitedAttemptsThreshold, `stonith-max-attempts is ${value}`);
     },
     remedy: 'pcs property set stonith-max-attempts=INFINITY',
   },

@@ -1,4 +1,4 @@
-// Checks of what a PostgreSQL instance needs: its own directories, its environment, and room for a base backup.
+// Checks of what a PostgreSQL instance needs: its own directories, its environment, and a data directory that a base backup can replace.
 import { readParameter } from '../cib-queries.ts';
 import type { ParameterName } from '../../../meta/parameters.ts';
 import { parseRejoinMethods } from '../../../meta/parameter-types.ts';
@@ -9,7 +9,7 @@ function isPostgresResource({ agent }: Primitive): boolean {
   return /:(cf)?pgsql$/.test(agent);
 }
 
-/** Returns each pair of PostgreSQL resources that have the same value of a parameter. */
+/** Returns a message for each pair of PostgreSQL resources that have the same value of the parameter `name`. */
 function findSharedValues(
   cib: CibFacts,
   name: ParameterName,

@@ -21,7 +21,7 @@ export function listValuesByNode(
   return nodes.map((node) => [node.node, of(node)]);
 }
 
-const clockLimitMs = 1000;
+const maxClockSkewMs = 1000;
 
 function findVipDevice(node: NodeFacts, vip: string): string | undefined {
   const found = node.addresses.find(({ address }) => isSameAddress(address.split('/')[0] ?? '', vip));
@@ -92,7 +92,7 @@ export const nodeChecks: readonly Check[] = [
     judge: ({ nodes }) => {
       const [first] = nodes;
       if (first === undefined || nodes.length < 2) return createInapplicableVerdict('only one node answers');
-      const limitMs = (node: NodeFacts) => clockLimitMs + node.clockErrorMs + first.clockErrorMs;
+      const limitMs = (node: NodeFacts) => maxClockSkewMs + node.clockErrorMs + first.clockErrorMs;
       const off = nodes.filter((node) => Math.abs(node.clockMs - first.clockMs) > limitMs(node));
       const describe = ({ node, clockMs }: NodeFacts) => `${node} and ${first.node} differ by ${((clockMs - first.clockMs) / 1000).toFixed(1)} s`;
       return failIfProblems(off.map(describe), ...nodes.slice(1).map(describe));

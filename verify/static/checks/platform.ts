@@ -15,7 +15,7 @@ import type { CollationDifference } from '../platform-facts.ts';
 import { listValuesByNode } from './nodes.ts';
 import { listNodesWithServer } from './settings.ts';
 
-const collationManual = 'PostgreSQL manual, ALTER COLLATION and ALTER DATABASE: REFRESH COLLATION VERSION';
+const collationCitation = 'PostgreSQL manual, ALTER COLLATION and ALTER DATABASE: REFRESH COLLATION VERSION';
 
 function describeCollation(node: string, { database, collation, recorded, actual }: CollationDifference): string {
   return `${node}: database ${database}${collation === undefined ? '' : `, collation ${collation}`}: recorded version ${recorded}, version of this node ${actual ?? 'none'}`;
@@ -37,7 +37,7 @@ export const platformChecks: readonly Check[] = [
     severity: 'critical',
     asks: 'nodes',
     says: 'every node has the collation versions with which the indexes were built',
-    source: collationManual,
+    source: collationCitation,
     judge: ({ nodes }) => {
       if (listNodesWithServer(nodes).length === 0) return createUnknownVerdict('no PostgreSQL server answers');
       return failIfProblems(nodes.flatMap(({ node, platform }) => platform.collations.map((one) => describeCollation(node, one))), 'all versions are the recorded ones');

@@ -1,5 +1,5 @@
 // Checks of replication, the WAL archive, certificates and disks. These checks need facts from the running nodes.
-import { limitNames } from '../../../lib/postgres/settings/standby-limits.ts';
+import { standbyLimitNames } from '../../../lib/postgres/settings/standby-limits.ts';
 import type { NodeFacts, ServerFacts, ConnectionTest } from '../facts.ts';
 import {
   passCheck,
@@ -31,7 +31,7 @@ const bytesPerGib = 1024 ** 3;
  */
 function describeLowerSettings({ settings }: ServerFacts, nodes: readonly NodeFacts[]): string {
   const primary = listNodesWithServer(nodes).find(({ server }) => !server.standby)?.server.settings;
-  const below = limitNames.filter((name) => Number(settings[name]) < Number(primary?.[name]));
+  const below = standbyLimitNames.filter((name) => Number(settings[name]) < Number(primary?.[name]));
   return below
     .map((name) => `, and ${name} is ${settings[name] ?? ''}, but the primary has ${primary?.[name] ?? ''}`)
     .join('');

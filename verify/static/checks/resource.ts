@@ -7,7 +7,8 @@ import { findRequiredTimeoutSeconds } from '../../../meta/actions.ts';
 import { parameters, type ParameterName } from '../../../meta/parameters.ts';
 import { parameterTypes } from '../../../meta/parameter-types.ts';
 
-const promotableSource = 'Pacemaker Explained, promotable clones; the agents elect a primary in their notifications';
+const promotableCloneCitation =
+  'Pacemaker Explained, promotable clones; the agents elect a primary in their notifications';
 
 const checkedOperations = ['start', 'stop', 'promote', 'demote', 'notify', 'monitor'];
 /** Pacemaker's default for an operation without a timeout. */
@@ -61,13 +62,13 @@ function findParameterProblems({ postgres }: CibFacts): readonly string[] {
   });
 }
 
-function createCloneCheck(
+function createCloneMetaCheck(
   code: string,
   [meta, isRight]: readonly [string, (value: string | undefined) => boolean],
   rest: Pick<Check, 'says' | 'severity'>,
 ): Check {
   return {
-    ...{ code, asks: 'configuration', source: promotableSource, ...rest },
+    ...{ code, asks: 'configuration', source: promotableCloneCitation, ...rest },
     judge: ({ cib }) => {
       const value = cib.cloneMeta[meta] ?? cib.cloneMeta[meta.replace('promoted', 'master')];
       return passIf(isRight(value), `${meta} of ${cib.view.clone} is ${value ?? 'not set'}`);
@@ -78,15 +79,15 @@ function createCloneCheck(
 
 // prettier-ignore
 export const resourceChecks: readonly Check[] = [
-  createCloneCheck('CLONE_PROMOTABLE', ['promotable', (value) => isTrue(value)], { severity: 'critical', says: 'the PostgreSQL resource is a promotable clone' }),
-  createCloneCheck('CLONE_NOTIFY', ['notify', (value) => isTrue(value)], { severity: 'critical', says: 'Pacemaker notifies the agents of each promotion (the clone has notify=true)' }),
-  createCloneCheck('CLONE_ONE_PRIMARY', ['promoted-max', (value) => (parseScore(value) ?? 1) === 1], { severity: 'critical', says: 'Pacemaker promotes at most one PostgreSQL instance' }),
+  createCloneMetaCheck('CLONE_PROMOTABLE', ['promotable', (value) => isTrue(value)], { severity: 'critical', says: 'the PostgreSQL resource is a promotable clone' }),
+  createCloneMetaCheck('CLONE_NOTIFY', ['notify', (value) => isTrue(value)], { severity: 'critical', says: 'Pacemaker notifies the agents of each promotion (the clone has notify=true)' }),
+  createCloneMetaCheck('CLONE_ONE_PRIMARY', ['promoted-max', (value) => (parseScore(value) ?? 1) === 1], { severity: 'critical', says: 'Pacemaker promotes at most one PostgreSQL instance' }),
   {
     code: 'CLONE_EVERYWHERE',
     severity: 'warning',
     asks: 'configuration',
     says: 'the PostgreSQL clone has an instance on every node',
-    source: promotableSource,
+    source: promotableCloneCitation,
     judge: ({ cib }) => {
       const count = cib.cloneMeta['clone-max'] ?? String(cib.view.nodes.length);
       return passIf(Number(count) >= cib.view.nodes.length, `clone-max is ${count}, nodes: ${String(cib.view.nodes.length)}`);

@@ -12,7 +12,7 @@ import {
 } from '../check.ts';
 import { parseDurationSeconds } from '../../../lib/pacemaker/cib/values.ts';
 
-const standbyManual = 'PostgreSQL manual, 27.2 Log-Shipping Standby Servers, and pg_rewind';
+const standbyCitation = 'PostgreSQL manual, 27.2 Log-Shipping Standby Servers, and pg_rewind';
 
 type NodeWithServer = NodeFacts & { readonly server: ServerFacts };
 
@@ -46,7 +46,7 @@ function createSettingCheck(
   rest: Pick<Check, 'says' | 'severity' | 'remedy'>,
 ): Check {
   return {
-    ...{ code, asks: 'nodes', source: standbyManual, ...rest },
+    ...{ code, asks: 'nodes', source: standbyCitation, ...rest },
     judge: ({ nodes, cib }) =>
       judgeEachServer(
         nodes,
@@ -59,7 +59,7 @@ function createSettingCheck(
   };
 }
 
-/** The assumed speed of crash recovery: a third of the measured speed, to allow for slow disks. */
+/** The assumed speed of crash recovery: a third of the WAL replay speed that was measured in tests, to allow for slow disks. */
 const replayBytesPerSecond = 32 * 1024 * 1024;
 
 function estimateRecoverySeconds(server: ServerFacts): number {
@@ -82,7 +82,7 @@ export const settingChecks: readonly Check[] = [
     severity: 'warning',
     asks: 'nodes',
     says: 'data checksums or wal_log_hints are on, which pg_rewind needs to rewind a former primary',
-    source: standbyManual,
+    source: standbyCitation,
     judge: ({ nodes }) => judgeEachServer(nodes, (server) => (server.checksums || readSetting(server, 'wal_log_hints') === 'on' ? undefined : 'neither checksums nor wal_log_hints are on'), 'checksums or wal_log_hints are on'),
     remedy: 'wal_log_hints = on, then restart',
   },

@@ -4,7 +4,7 @@ import { passIf, failIfProblems, type Check } from '../check.ts';
 import { findStalePromotions } from '../../../operate/status/timeline-records.ts';
 import { findPrimaryNode, isStreaming, getAttribute } from '../../../lib/pacemaker/cib/region-view.ts';
 
-const statusSource = 'Trento; cfha status';
+const statusCitation = 'Trento; cfha status';
 
 // prettier-ignore
 export const statusChecks: readonly Check[] = [
@@ -13,7 +13,7 @@ export const statusChecks: readonly Check[] = [
     severity: 'critical',
     asks: 'configuration',
     says: 'Pacemaker manages the PostgreSQL resource: no maintenance mode, pause or disabled resource',
-    source: statusSource,
+    source: statusCitation,
     judge: ({ cib }) =>
       failIfProblems(
         [
@@ -33,7 +33,7 @@ export const statusChecks: readonly Check[] = [
     severity: 'critical',
     asks: 'status',
     says: 'every node is online and not in standby',
-    source: statusSource,
+    source: statusCitation,
     judge: ({ cib }) =>
       failIfProblems(
         cib.view.nodes.flatMap(({ name, online, standby }) => [...(online ? [] : [`${name} is offline`]), ...(standby ? [`${name} is in standby`] : [])]),

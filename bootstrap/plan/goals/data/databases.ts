@@ -6,14 +6,14 @@ import {
   findRoleDifferences,
   listRolePasswords,
   listRoles,
-  formatRolesSql,
+  formatRolesAndDatabasesSql,
 } from '../../../files/roles.ts';
 import { matchesVerifier } from '../../../../lib/postgres/sql/password-verifier.ts';
 import { getHostFacts, type Facts, type HostFacts, type ServerFacts } from '../../../look/facts.ts';
 import { listAgentParameters } from '../../../region-file/schema.ts';
 import type { Goal } from '../../goal.ts';
 import { listNodeNames } from '../nodes.ts';
-import { runSqlAsServiceUser } from './standby-data.ts';
+import { psqlAsServiceUserArgv } from './standby-data.ts';
 
 type PrimaryFacts = Extract<ServerFacts, { state: 'primary' }>;
 
@@ -85,8 +85,8 @@ export function buildDatabasesPresentGoal(context: RegionContext): Goal {
       {
         on: primary(facts) ?? layout.first.name,
         summary: 'create roles and databases',
-        run: runSqlAsServiceUser(...psql),
-        input: formatRolesSql(spec, verifiers),
+        run: psqlAsServiceUserArgv(...psql),
+        input: formatRolesAndDatabasesSql(spec, verifiers),
       },
     ],
   };

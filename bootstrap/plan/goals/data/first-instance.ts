@@ -1,20 +1,20 @@
 // The goal that the first node has a PostgreSQL instance: created by initdb, unpacked from a tar file, copied from a running server or a
 // dump, upgraded, or taken over in place.
 import type { RegionContext } from '../../../context.ts';
-import { includeSettingsArgv, adaptForeignDataArgv } from '../../../files/data-directory.ts';
+import { includeCfhaConfArgv, adaptForeignDataArgv } from '../../../files/data-directory.ts';
 import { getHostFacts } from '../../../look/facts.ts';
 import type { Command, Goal } from '../../goal.ts';
 import { formatConnectionString } from '../../../look/probe.ts';
 import { writeFileCommand } from '../nodes.ts';
 import {
-  runSqlAsServiceUser,
-  runAsServiceUser,
+  psqlAsServiceUserArgv,
+  asServiceUserArgv,
   renameDirectoryCommand,
   prepareDirectoryCommand,
   startServerArgv,
   stopServerArgv,
 } from './standby-data.ts';
-import { formatRolesSql } from '../../../files/roles.ts';
+import { formatRolesAndDatabasesSql } from '../../../files/roles.ts';
 import { findSourceLocation } from '../../../region-file/schema.ts';
 import { analyzeArgv, listDumpPrograms, restoreFileArgv } from '../../../files/source-dump.ts';
 import { unpackTarArgv } from '../../../files/source-tar.ts';
@@ -25,24 +25,24 @@ const passwordFromStdinScript = `IFS= read -r PGPASSWORD; PGREQUIREAUTH='!passwo
 
 function listFirstInstanceCommands(context: RegionContext): Command[] {
   const { source } = context.spec.postgres;
-  return source?.in_place === true ? listInPlaceCommands(context) : listNewInstanceCommands(context);
+  return source?.in_place === true ? listInPlaceTakeoverCommands(context) : listNewInstanceCommands(context);
 }
 
 function buildFirstNodeCommand({ layout }: RegionContext, summary: string, run: Command['run']): Command {
   return { on: layout.first.name, summary, run };
 }
 
-/** Returns the commands that create the instance in DATA.cfha-new and rename this directory when it is complete. */
+/** Returns the commands that build the instance in a temporary directory, and then rename that directory to the data directory. */
 function listNewInstanceCommands(context: RegionContext): Command[] {
   const { layout, serverFiles, accessFile } = context;
   const { building, data, first } = layout;
   return [
     prepareDirectoryCommand(context, first.name),
-    ...listFillDataCommands(context),
+    ...listFillDataDirectoryCommands(context),
     ...[...serverFiles, accessFile].map((file) =>
       writeFileCommand(first.name, { ...file, path: file.path.replace(data, building) }),
     ),
-    buildFirstNodeCommand(context, 'include cfha.conf in postgresql.conf', includeSettingsArgv(building)),
+    buildFirstNodeCommand(context, 'include cfha.conf in postgresql.conf', includeCfhaConfArgv(building)),
     ...listDatabaseCommands(context, building),
     renameDirectoryCommand(context, first.name),
   ];
@@ -52,7 +52,7 @@ function listNewInstanceCommands(context: RegionContext): Command[] {
  * Returns the commands that take over an existing data directory. cfha.conf is written last, so that an interrupted run repeats all
  * commands.
  */
-function listInPlaceCommands(context: RegionContext): Command[] {
+function listInPlaceTakeoverCommands(context: RegionContext): Command[] {
   const { layout, serverFiles, accessFile } = context;
   const { data, first, version } = layout;
   const mark = serverFiles.filter(({ path }) => path.endsWith('/cfha.conf'));
@@ -64,13 +64,13 @@ function listInPlaceCommands(context: RegionContext): Command[] {
       adaptForeignDataArgv(data, version),
     ),
     ...[...others, accessFile].map((file) => writeFileCommand(first.name, file)),
-    buildFirstNodeCommand(context, 'include cfha.conf in postgresql.conf', includeSettingsArgv(data)),
+    buildFirstNodeCommand(context, 'include cfha.conf in postgresql.conf', includeCfhaConfArgv(data)),
     ...listDatabaseCommands(context, data),
     ...mark.map((file) => writeFileCommand(first.name, file)),
   ];
 }
 
-function listFillDataCommands(context: RegionContext): Command[] {
+function listFillDataDirectoryCommands(context: RegionContext): Command[] {
   const { spec, layout, passwords } = context;
   const { building, bindir, version } = layout;
   const { source, locale } = spec.postgres;
@@ -84,7 +84,7 @@ function listFillDataCommands(context: RegionContext): Command[] {
   if (source?.clone !== undefined) {
     const from = formatConnectionString(source.clone);
     const copy = [`${bindir}/pg_basebackup`, '-D', building, '-d', from, '-X', 'stream', '-c', 'fast', '-w'] as const;
-    const argv = runAsServiceUser('sh', '-euc', passwordFromStdinScript, 'clone', ...copy);
+    const argv = asServiceUserArgv('sh', '-euc', passwordFromStdinScript, 'clone', ...copy);
     return [
       {
         ...buildFirstNodeCommand(context, `copy the server at ${source.clone.address}`, argv),
@@ -96,7 +96,7 @@ function listFillDataCommands(context: RegionContext): Command[] {
   if (source?.upgrade !== undefined) {
     const argv = upgradeArgv(source.upgrade, { bindir, data: building });
     const summary = `check ${source.upgrade.data} with pg_upgrade, and upgrade a copy`;
-    return [buildFirstNodeCommand(context, summary, runAsServiceUser(...argv))];
+    return [buildFirstNodeCommand(context, summary, asServiceUserArgv(...argv))];
   }
   const initdb = [
     `${bindir}/initdb`,
@@ -108,7 +108,7 @@ function listFillDataCommands(context: RegionContext): Command[] {
     '--auth-local=peer',
     '--auth-host=scram-sha-256',
   ] as const;
-  return [buildFirstNodeCommand(context, 'initdb', runAsServiceUser(...initdb))];
+  return [buildFirstNodeCommand(context, 'initdb', asServiceUserArgv(...initdb))];
 }
 
 /** Returns the commands that create roles and databases. The server accepts no TCP connections while these commands run. */
@@ -144,8 +144,8 @@ function listDatabaseCommands(context: RegionContext, folder: string): Command[]
     ),
     ...before,
     {
-      ...buildFirstNodeCommand(context, 'create roles and databases', runSqlAsServiceUser(...psql)),
-      input: formatRolesSql(spec, verifiers),
+      ...buildFirstNodeCommand(context, 'create roles and databases', psqlAsServiceUserArgv(...psql)),
+      input: formatRolesAndDatabasesSql(spec, verifiers),
     },
     ...after,
     buildFirstNodeCommand(context, 'stop the new instance', stopServerArgv(context, folder)),
@@ -165,13 +165,13 @@ function listSourceCommands(context: RegionContext, data: string): SourceCommand
   const analyze = buildFirstNodeCommand(
     context,
     'collect statistics for the planner',
-    runAsServiceUser(...analyzeArgv(server)),
+    asServiceUserArgv(...analyzeArgv(server)),
   );
   if (source?.dump !== undefined) {
     const from = source.dump.address;
     const programs = listDumpPrograms({ server, source: formatConnectionString(source.dump) });
     const copies = programs.map(({ summary, argv }) => ({
-      ...buildFirstNodeCommand(context, `${summary} of ${from}`, runAsServiceUser(...argv)),
+      ...buildFirstNodeCommand(context, `${summary} of ${from}`, asServiceUserArgv(...argv)),
       input: `${passwords.source}\n`,
     }));
     return { before: [...copies, analyze], after: [] };

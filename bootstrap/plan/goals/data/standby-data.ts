@@ -1,7 +1,7 @@
 // The goals that each standby has a base backup of the first node, and that only Pacemaker runs PostgreSQL.
 import type { Argv } from '../../../../lib/host/processes/exec.ts';
 import { formatCommandLine } from '../../../../lib/host/processes/shell.ts';
-import { buildPgOptions } from '../../../../lib/postgres/client/session-settings.ts';
+import { formatPgOptionsAssignment } from '../../../../lib/postgres/client/session-settings.ts';
 import type { RegionContext } from '../../../context.ts';
 import { renameCompleteDirectoryArgv, prepareDirectoryArgv, serviceUser } from '../../../files/data-directory.ts';
 import { formatTlsConninfo } from '../../../files/tls.ts';
@@ -12,19 +12,19 @@ import { isRegionCluster } from '../cluster.ts';
 import { listMissingOnNodes, listNodeNames } from '../nodes.ts';
 
 /** Returns the command that runs a program as the user postgres, in the directory /. */
-export function runAsServiceUser(...argv: Argv): Argv {
+export function asServiceUserArgv(...argv: Argv): Argv {
   return ['env', '-C', '/', 'runuser', '-u', serviceUser, '--', ...argv];
 }
 
 /** Returns the command that runs psql as the service user, with the session settings that cfha always uses. */
-export function runSqlAsServiceUser(...argv: Argv): Argv {
-  return ['env', '-C', '/', buildPgOptions(), 'runuser', '-u', serviceUser, '--', ...argv];
+export function psqlAsServiceUserArgv(...argv: Argv): Argv {
+  return ['env', '-C', '/', formatPgOptionsAssignment(), 'runuser', '-u', serviceUser, '--', ...argv];
 }
 
 /** Returns the command that starts PostgreSQL. If the start fails, the command prints the end of the server's log. */
 export function startServerArgv({ layout }: RegionContext, data: string, options: readonly string[]): Argv {
   const script = `"$1" -w -t 3600 -D "$2" -l "$2/cfha-start.log" -o "$3" start >/dev/null || { tail -c 65536 "$2/cfha-start.log" >&2; exit 1; }; rm -f -- "$2/cfha-start.log"`;
-  return runAsServiceUser(
+  return asServiceUserArgv(
     'sh',
     '-euc',
     script,
@@ -36,7 +36,7 @@ export function startServerArgv({ layout }: RegionContext, data: string, options
 }
 
 export function stopServerArgv({ layout }: RegionContext, data: string): Argv {
-  return runAsServiceUser(`${layout.bindir}/pg_ctl`, '-w', '-t', '300', '-m', 'fast', '-D', data, 'stop');
+  return asServiceUserArgv(`${layout.bindir}/pg_ctl`, '-w', '-t', '300', '-m', 'fast', '-D', data, 'stop');
 }
 
 export function prepareDirectoryCommand({ layout }: RegionContext, name: string): Command {
@@ -59,7 +59,7 @@ export function renameDirectoryCommand({ layout }: RegionContext, name: string):
  * Returns the commands that take a base backup from `address` into the node's prepared directory, and rename that directory to the data
  * directory.
  */
-export function listCopyDataCommands(context: RegionContext, name: string, address: string): Command[] {
+export function listBaseBackupCommands(context: RegionContext, name: string, address: string): Command[] {
   const { spec, layout } = context;
   const { building, bindir, passfile } = layout;
   const from = `host=${address} port=${String(spec.postgres.port)} user=${spec.postgres.replication.user} passfile=${passfile} connect_timeout=10${formatTlsConninfo(spec, layout)}`;
@@ -67,7 +67,7 @@ export function listCopyDataCommands(context: RegionContext, name: string, addre
     {
       on: name,
       summary: 'take a base backup over the network',
-      run: runAsServiceUser(`${bindir}/pg_basebackup`, '-D', building, '-d', from, '-X', 'stream', '-c', 'fast', '-w'),
+      run: asServiceUserArgv(`${bindir}/pg_basebackup`, '-D', building, '-d', from, '-X', 'stream', '-c', 'fast', '-w'),
     },
     renameDirectoryCommand(context, name),
   ];
@@ -88,7 +88,7 @@ export function buildStandbysClonedGoal(context: RegionContext): Goal {
     commands: (facts) => [
       ...without(facts).map(({ name }) => prepareDirectoryCommand(context, name)),
       ...(getHostFacts(facts, first.name).server.state === 'stopped' ? [startFirst] : []),
-      ...without(facts).flatMap(({ name }) => listCopyDataCommands(context, name, first.address)),
+      ...without(facts).flatMap(({ name }) => listBaseBackupCommands(context, name, first.address)),
     ],
   };
 }
@@ -99,7 +99,7 @@ export function isManagedByPacemaker({ spec }: RegionContext, facts: Facts): boo
   return found !== undefined && hasPostgresResource(spec, found);
 }
 
-export function buildServersManagedByClusterGoal(context: RegionContext): Goal {
+export function buildNoUnmanagedServerGoal(context: RegionContext): Goal {
   const all = listNodeNames(context);
   // Pacemaker might be running although it did not answer the last query. In that case Pacemaker might manage a primary with clients, so
   // the server is not stopped.

@@ -2,19 +2,19 @@
 import type { RegionContext } from '../../../context.ts';
 import type { Facts, SettingLine } from '../../../look/facts.ts';
 import type { Message } from '../../../messages/messages.ts';
-import { classifyForeignSettings, listRemovedSettings } from '../../../plan/foreign-settings.ts';
+import { classifyForeignSettings, listSettingsToRemove } from '../../../plan/foreign-settings.ts';
 import type { LocateKey } from './settings.ts';
 
 /**
- * Returns a finding for each configuration line that PostgreSQL refuses or that contradicts the region file. Also returns one note per file
- * that lists the administrator's remaining settings.
+ * Returns a finding for each configuration line that PostgreSQL refuses or that contradicts the region file. Also returns a note with the
+ * administrator's other settings, one note for each file.
  */
 export function listSettingLineFindings(context: RegionContext, facts: Facts, locateKey: LocateKey): Message[] {
   const locate = (name: string) =>
     name in context.spec.postgres.settings ? locateKey(`postgres.settings.${name}`) : 'in cfha.conf';
   return Object.entries(facts.hosts).flatMap(([host, found]) => {
     const { refused, conflicts, others } = classifyForeignSettings(context, found);
-    const removed = listRemovedSettings(context, found);
+    const removed = listSettingsToRemove(context, found);
     const stays = (one: SettingLine) => !removed.some(({ name }) => name === one.name);
     return [
       ...refused.map(({ file, line, name, error }): Message => ({

@@ -8,22 +8,19 @@ import type { Facts, HostFacts, ReplicationSlot } from '../../../look/facts.ts';
 import type { Message } from '../../../messages/messages.ts';
 import type { LocateKey } from './settings.ts';
 
-/** PostgreSQL's default of max_active_replication_origins. cfha.conf sets all other settings that this file checks. */
+/** PostgreSQL's default of max_active_replication_origins. The other checked settings need no default here, because cfha.conf sets them. */
 const defaultOriginLimit = '10';
 
 /** The value that a setting will have after the next start of PostgreSQL, and where that value is set. */
-type NextSetting = { readonly setting: string; readonly value: string; readonly at: string };
+type SettingAfterRestart = { readonly setting: string; readonly value: string; readonly at: string };
 
-/**
- * Returns a finding for each setting with which PostgreSQL would not start again, or with which a standby or subscriber could not
- * reconnect.
- */
-export function listSettingUseFindings(context: RegionContext, facts: Facts, locateKey: LocateKey): Message[] {
+/** Returns a finding for each setting that is too low: PostgreSQL would not start again, or a standby or subscriber could not reconnect. */
+export function listSettingTooLowFindings(context: RegionContext, facts: Facts, locateKey: LocateKey): Message[] {
   const originLimit = context.layout.version < 18 ? 'max_replication_slots' : 'max_active_replication_origins';
   return Object.entries(facts.hosts).flatMap(([host, found]) => {
     if (found.replicationUse === undefined) return [];
     const { slots, receivers, origins } = found.replicationUse;
-    const next = (name: string) => findNextSetting(context, name, { found, locateKey });
+    const next = (name: string) => findSettingAfterRestart(context, name, { found, locateKey });
     return [
       ...listSlotLimitFindings(host, slots, next('max_replication_slots')),
       ...listLogicalSlotFindings(host, slots, next('wal_level')),
@@ -34,11 +31,11 @@ export function listSettingUseFindings(context: RegionContext, facts: Facts, loc
 }
 
 /** Returns a setting's value for the next start of PostgreSQL: from the last line that overrides cfha.conf, or else from cfha.conf. */
-function findNextSetting(
+function findSettingAfterRestart(
   { spec, layout }: RegionContext,
   setting: string,
   { found, locateKey }: { readonly found: HostFacts; readonly locateKey: LocateKey },
-): NextSetting {
+): SettingAfterRestart {
   const line = found.settingLines?.findLast(({ name, last, error }) => name === setting && last && error === '');
   if (line !== undefined) return { setting, value: line.value, at: `${line.file} line ${String(line.line)}` };
   const isInFile = spec.postgres.settings[setting] !== undefined;
@@ -49,52 +46,53 @@ function findNextSetting(
 
 const failedStartConsequence = 'PostgreSQL would not start again';
 
-type LimitExcess = {
+type TooLowDetails = {
   readonly used: string;
   readonly needed: string;
   readonly consequence?: string;
   readonly or?: string;
 };
 
-function buildFinding(
+function buildTooLowFinding(
   host: string,
-  next: NextSetting,
-  { used, needed, consequence = failedStartConsequence, or = '' }: LimitExcess,
+  next: SettingAfterRestart,
+  { used, needed, consequence = failedStartConsequence, or = '' }: TooLowDetails,
 ): Message {
   return { code: 'SETTING_TOO_LOW', host, ...next, used, consequence, needed, or };
 }
 
-function listSlotLimitFindings(host: string, slots: readonly ReplicationSlot[], next: NextSetting): Message[] {
+function listSlotLimitFindings(host: string, slots: readonly ReplicationSlot[], next: SettingAfterRestart): Message[] {
   if (!isLimitBelow(next, slots.length)) return [];
   const needed = String(slots.length);
-  const used = `${needed} replication slots: ${listNames(slots)}`;
-  return [buildFinding(host, next, { used, needed, or: formatDropSlotAdvice(slots) })];
+  const used = `${needed} replication slots: ${formatSlotNames(slots)}`;
+  return [buildTooLowFinding(host, next, { used, needed, or: formatDropSlotAdvice(slots) })];
 }
 
-function listLogicalSlotFindings(host: string, all: readonly ReplicationSlot[], next: NextSetting): Message[] {
+function listLogicalSlotFindings(host: string, all: readonly ReplicationSlot[], next: SettingAfterRestart): Message[] {
   const slots = all.filter(({ logical }) => logical);
   if (slots.length === 0 || next.value.toLowerCase() === 'logical') return [];
-  const used = `logical replication slots: ${listNames(slots)}`;
-  return [buildFinding(host, next, { used, needed: 'logical', or: formatDropSlotAdvice(slots) })];
+  const used = `logical replication slots: ${formatSlotNames(slots)}`;
+  return [buildTooLowFinding(host, next, { used, needed: 'logical', or: formatDropSlotAdvice(slots) })];
 }
 
-function listOriginLimitFindings(host: string, origins: readonly string[], next: NextSetting): Message[] {
+function listOriginLimitFindings(host: string, origins: readonly string[], next: SettingAfterRestart): Message[] {
   if (!isLimitBelow(next, origins.length)) return [];
   const needed = String(origins.length);
   const used = `${needed} replication origins of subscriptions: ${origins.join(', ')}`;
-  return [buildFinding(host, next, { used, needed })];
+  return [buildTooLowFinding(host, next, { used, needed })];
 }
 
-function listReceiverLimitFindings(host: string, receivers: readonly string[], next: NextSetting): Message[] {
+function listReceiverLimitFindings(host: string, receivers: readonly string[], next: SettingAfterRestart): Message[] {
   if (!isLimitBelow(next, receivers.length)) return [];
   const needed = String(receivers.length);
   const used = `${needed} connected receivers: ${receivers.join(', ')}`;
-  return [buildFinding(host, next, { used, needed, consequence: 'some receivers could not connect again' })];
+  return [buildTooLowFinding(host, next, { used, needed, consequence: 'some receivers could not connect again' })];
 }
 
-const isLimitBelow = ({ value }: NextSetting, used: number): boolean => (parseIntegerSetting(value) ?? Infinity) < used;
+const isLimitBelow = ({ value }: SettingAfterRestart, used: number): boolean =>
+  (parseIntegerSetting(value) ?? Infinity) < used;
 
-const listNames = (slots: readonly ReplicationSlot[]): string => slots.map(({ name }) => name).join(', ');
+const formatSlotNames = (slots: readonly ReplicationSlot[]): string => slots.map(({ name }) => name).join(', ');
 
 /** Returns the advice to drop an unused slot, with the command; an empty text if all slots are in use. */
 function formatDropSlotAdvice(slots: readonly ReplicationSlot[]): string {

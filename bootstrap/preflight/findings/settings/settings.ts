@@ -2,10 +2,10 @@
 import { findClosestWord } from '../../../../lib/host/did-you-mean.ts';
 import { formatSuggestion } from '../../../../lib/config-file/values.ts';
 import type { RegionContext } from '../../../context.ts';
-import type { SettingCheck } from '../../../look/setting-test.ts';
+import type { SettingCheckResult } from '../../../look/setting-test.ts';
 import type { Message } from '../../../messages/messages.ts';
 
-export type SettingChecksByHost = Readonly<Record<string, SettingCheck>>;
+export type SettingChecksByHost = Readonly<Record<string, SettingCheckResult>>;
 
 /** Returns where a key is in the region file, such as `line 31, column 15`. */
 export type LocateKey = (path: string) => string;
@@ -29,7 +29,7 @@ export function listSettingFindings(
 
 function buildRefusedSettingFinding(
   { spec, layout }: RegionContext,
-  { name, error }: SettingCheck['refused'][number],
+  { name, error }: SettingCheckResult['refused'][number],
   { known, locateKey }: { readonly known: readonly string[]; readonly locateKey: LocateKey },
 ): Message {
   const [at, version] = [locateKey(`postgres.settings.${name}`), String(layout.version)];

@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { describe, expect, it } from '@jest/globals';
 import {
-  withoutUnitVariables,
+  withoutAgentOnlyVariables,
   withOomProtection,
   buildServerEnvironment,
   buildServerPath,
@@ -45,8 +45,11 @@ describe('the environment of a server', () => {
   });
 
   it('is passed to the background job with the parameters', () => {
-    expect(withoutUnitVariables(given)).toMatchObject({ OCF_RESKEY_monitor_password: 'secret', TZ: 'Europe/Vienna' });
-    expect(Object.keys(withoutUnitVariables(given))).not.toContain('CFPGSQL_ASKED');
+    expect(withoutAgentOnlyVariables(given)).toMatchObject({
+      OCF_RESKEY_monitor_password: 'secret',
+      TZ: 'Europe/Vienna',
+    });
+    expect(Object.keys(withoutAgentOnlyVariables(given))).not.toContain('CFPGSQL_ASKED');
   });
 });
 

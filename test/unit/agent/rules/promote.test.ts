@@ -5,7 +5,7 @@ import { finishPromotion, promoteStandby, resumePromotion } from '../../../../ag
 import type { Snapshot } from '../../../../agent/snapshot.ts';
 import type { ClusterNode } from '../../../../lib/pacemaker/cib/state.ts';
 import { describeStep as inWords } from '../../../../agent/steps.ts';
-import { limitDefaults } from '../../../../lib/postgres/settings/standby-limits.ts';
+import { standbyLimitDefaults } from '../../../../lib/postgres/settings/standby-limits.ts';
 import { aCall, aNode, anAnswer, aPrimary, aSnapshotOfEachState, history } from '../pretend-region.ts';
 
 const later = '00000002-7000000000000000001';
@@ -40,7 +40,7 @@ describe('the promotion of a standby', () => {
   });
 
   it('resumes replay that is paused', () => {
-    const session = { answer: anAnswer({ pausedWith: limitDefaults }) };
+    const session = { answer: anAnswer({ pausedWith: standbyLimitDefaults }) };
     expect(promote({}, { session }).steps.slice(-2)).toEqual(['resume replay', 'promote server']);
   });
 
@@ -59,8 +59,8 @@ describe('the promotion of a standby', () => {
   });
 
   it('restarts a server with lower limits first, unless the promotion restarts it anyway', () => {
-    const limits = { ...limitDefaults, max_connections: 300 };
-    const changes = { session: { answer: anAnswer({ pausedWith: limitDefaults }) }, configured: { settings: {}, limits } };
+    const limits = { ...standbyLimitDefaults, max_connections: 300 };
+    const changes = { session: { answer: anAnswer({ pausedWith: standbyLimitDefaults }) }, configured: { settings: {}, limits } };
     expect(promote({}, changes)).toEqual({
       ...{ steps: ['stop server (fast for 30 s)', 'start server with its own max_connections'], then: 'look again', code: 'LIMITS_BELOW' },
     });

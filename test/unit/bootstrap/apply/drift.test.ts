@@ -5,7 +5,7 @@ import { buildDesiredConfiguration } from '../../../../bootstrap/plan/cib/desire
 import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
 import { formatNewAccessFile } from '../../../../bootstrap/access/region-rules.ts';
 import { aContext, aSpec, PretendHosts } from '../pretend-hosts.ts';
-import { buildSettingsInForceGoal } from '../../../../bootstrap/plan/goals/server.ts';
+import { buildNoPendingRestartGoal } from '../../../../bootstrap/plan/goals/server.ts';
 
 const context = aContext();
 const { properties: sound } = buildDesiredConfiguration(context.spec, context.layout);
@@ -108,7 +108,7 @@ describe('a region that has drifted', () => {
     const hosts = await made();
     for (const name of ['db1', 'db2'])
       hosts.host(name).pendingRestart = [{ name: 'max_connections', now: '100', next }];
-    const goal = buildSettingsInForceGoal({ ...context, switchover: true });
+    const goal = buildNoPendingRestartGoal({ ...context, switchover: true });
     expect(goal.commands(hosts.facts).map(({ on, summary }) => `${on}: ${summary}`)).toEqual(commands);
     expect(goal.effects?.(hosts.facts)).toEqual([expect.stringContaining(effect)]);
   });

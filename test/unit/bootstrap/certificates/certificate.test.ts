@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import {
   authorityFolderPath,
   issueCertificates,
-  findNodesToIssue,
+  findNodesNeedingCertificate,
   readIssuedCertificates,
 } from '../../../../bootstrap/certificates/authority.ts';
 import {
@@ -17,7 +17,7 @@ import {
 } from '../../../../bootstrap/certificates/certificate.ts';
 import { certificatesCommand } from '../../../../bootstrap/certificates/command.ts';
 import {
-  listAuthorityFindings,
+  listMissingCaFindings,
   listCertificateFindings,
 } from '../../../../bootstrap/preflight/findings/certificates.ts';
 import { inIpv6 } from '../pretend-addresses.ts';
@@ -82,9 +82,9 @@ describe('a certificate that cfha issues', () => {
   });
 
   it('stays until a name changes or its last 30 days begin, and the CA stays', async () => {
-    expect(findNodesToIssue(spec, issued)).toEqual([]);
+    expect(findNodesNeedingCertificate(spec, issued)).toEqual([]);
     const moved = { ...spec, vip: { ...spec.vip, address: '10.77.0.101' } };
-    expect(findNodesToIssue(moved, issued)).toEqual(['db1', 'db2']);
+    expect(findNodesNeedingCertificate(moved, issued)).toEqual(['db1', 'db2']);
     const again = await issueIn('own');
     expect(again).toEqual(issued);
   });
@@ -158,10 +158,10 @@ describe('the folder of the CA', () => {
   it('must be here if the nodes trust a CA', () => {
     const context = aContext(spec);
     const hosts = new PretendHosts(context);
-    expect(listAuthorityFindings(context, {}, hosts.facts)).toEqual([]);
+    expect(listMissingCaFindings(context, {}, hosts.facts)).toEqual([]);
     hosts.host('db2').files = { '/var/lib/postgresql/.cfha/ca.pem': { sha256: 'a', mode: '0600', owner: 'postgres' } };
-    expect(listAuthorityFindings(context, {}, hosts.facts)).toEqual([{ code: 'CA_ELSEWHERE', host: 'db2', folder: 'dc1-tls' }]);
-    expect(listAuthorityFindings(context, issued, hosts.facts)).toEqual([]);
+    expect(listMissingCaFindings(context, {}, hosts.facts)).toEqual([{ code: 'CA_ELSEWHERE', host: 'db2', folder: 'dc1-tls' }]);
+    expect(listMissingCaFindings(context, issued, hosts.facts)).toEqual([]);
   });
 }); // prettier-ignore
 

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 import { chmodSync, chownSync, existsSync, lstatSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'; // prettier-ignore
 import { join } from 'node:path';
 import {
-  includeSettingsArgv,
+  includeCfhaConfArgv,
   checkUnchangedArgv,
   renameCompleteDirectoryArgv,
   prepareDirectoryArgv,
@@ -66,7 +66,7 @@ describe('what is done to a data directory', () => {
       const kept = (known: string) => checkUnchangedArgv(join(there, 'pg_hba.conf'), { known, copies: true }, user);
       for (const argv of [
         adaptForeignDataArgv(there, 0, user),
-        includeSettingsArgv(there, user),
+        includeCfhaConfArgv(there, user),
         kept(hashText('b\n')),
         kept(''),
       ])
@@ -80,8 +80,8 @@ describe('what is done to a data directory', () => {
     await shell('cd "$1"; echo "a = 1" >postgresql.conf; echo b >pg_hba.conf; echo 1 >postmaster.pid; echo l >log', data); // prettier-ignore
     for (const argv of [
       adaptForeignDataArgv(data, 0, user),
-      includeSettingsArgv(data, user),
-      includeSettingsArgv(data, user),
+      includeCfhaConfArgv(data, user),
+      includeCfhaConfArgv(data, user),
     ])
       expect(await run(argv)).toMatchObject({ code: 0, stderr: '' });
     expect(readFileSync(join(data, 'postgresql.conf'), 'utf8')).toBe("a = 1\n\ninclude_if_exists 'cfha.conf'\n");
@@ -111,7 +111,7 @@ describe('what is done to a data directory', () => {
 
   asRoot('with a pipe for settings it is refused and does not wait', async () => {
     await asNobody('mkfifo "$1/postgresql.conf"', data);
-    for (const argv of [adaptForeignDataArgv(data, 0, user), includeSettingsArgv(data, user)])
+    for (const argv of [adaptForeignDataArgv(data, 0, user), includeCfhaConfArgv(data, user)])
       expect(await run(argv)).toMatchObject({ code: 1, stderr: `${data}/postgresql.conf is not a regular file\n` });
   });
 });

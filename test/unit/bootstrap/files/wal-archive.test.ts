@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import { formatArchiveSettings, listArchiveFiles } from '../../../../bootstrap/files/wal-archive.ts';
+import { formatArchiveSettings, listArchiveConfigFiles } from '../../../../bootstrap/files/wal-archive.ts';
 import { findConsistencyProblems } from '../../../../bootstrap/region-file/consistency.ts';
 import { formatLookScript } from '../../../../bootstrap/look/look-script.ts';
 import { buildDesiredConfiguration } from '../../../../bootstrap/plan/cib/desired-configuration.ts';
@@ -53,7 +53,7 @@ describe('a region with a WAL archive', () => {
     expect(formatArchiveSettings(spec)).toContain(`archive_command = '/usr/sbin/cfha wal archive %p %f'\n`);
     const [database] = buildDesiredConfiguration(spec, layout).resources.filter(({ id }) => id === 'postgresql');
     expect(database?.attributes['restore_command']).toBe('/usr/sbin/cfha wal restore %f %p');
-    const [conf, service, timer] = listArchiveFiles(spec, layout);
+    const [conf, service, timer] = listArchiveConfigFiles(spec, layout);
     expect(parseWalSettings(conf?.content ?? '')).toMatchObject({
       directory: '/srv/wal',
       keepDays: 3,
@@ -66,7 +66,7 @@ describe('a region with a WAL archive', () => {
 
   it('has none unless the file says so', () => {
     const { spec, layout } = aContext();
-    expect([formatArchiveSettings(spec), listArchiveFiles(spec, layout)]).toEqual(['', []]);
+    expect([formatArchiveSettings(spec), listArchiveConfigFiles(spec, layout)]).toEqual(['', []]);
     expect(JSON.stringify(buildDesiredConfiguration(spec, layout))).not.toContain('restore_command');
     expect(listGoals(aContext()).some(({ id }) => id.startsWith('archive/'))).toBe(false);
   });

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
 import { findConsistencyProblems } from '../../../../bootstrap/region-file/consistency.ts';
 import { listFencingLevels } from '../../../../bootstrap/inventory/fence-devices.ts';
-import { listDeviceFindings } from '../../../../bootstrap/preflight/findings/fencing.ts';
+import { listFenceDeviceFindings } from '../../../../bootstrap/preflight/findings/fencing.ts';
 import { buildDesiredConfiguration } from '../../../../bootstrap/plan/cib/desired-configuration.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 import { listRegionFindings } from '../../../../bootstrap/preflight/preflight.ts';
@@ -119,7 +119,7 @@ describe('the options of a device', () => {
   ]; // prettier-ignore
   const told = (options: object, agent = 'fence_vmware_soap') => {
     const one = aSpec({ fencing: { devices: [{ ...vcenter, agent, options }] } });
-    return listDeviceFindings(one, surveys).map((report) => ('option' in report ? `${report.code} ${report.option}` : report.code)); // prettier-ignore
+    return listFenceDeviceFindings(one, surveys).map((report) => ('option' in report ? `${report.code} ${report.option}` : report.code)); // prettier-ignore
   };
   it.each<[string, object, string[]]>([
     ['that are right', { ip: 'vc', username: 'cfha', ssl: 'on', login_timeout: 5 }, []],
@@ -139,7 +139,7 @@ describe('the options of a device', () => {
 
   it('that make one of two nodes wait are no race', () => {
     const race = (options: object) =>
-      listDeviceFindings(aSpec({ fencing: { ...aFile.fencing, delay: 0, options } }), []).map(({ code }) => code);
+      listFenceDeviceFindings(aSpec({ fencing: { ...aFile.fencing, delay: 0, options } }), []).map(({ code }) => code);
     expect(race({})).toEqual(['FENCE_RACE']);
     expect(race({ pcmk_delay_max: '10s' })).toEqual([]);
   });

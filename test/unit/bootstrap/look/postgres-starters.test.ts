@@ -3,7 +3,7 @@ import { expect, test } from '@jest/globals';
 import { parseScriptOutput } from '../../../../bootstrap/inventory/script-output.ts';
 import {
   parseStarters,
-  starterScript,
+  findStartersScript,
   selectStartersForData,
   starterVariables,
   type PostgresStarter,
@@ -64,7 +64,7 @@ test('lines of cron at boot are found', () => {
 
 test('the script runs where there is no systemd', () => {
   const variables = `user=nobody\nlisting=${quoted(starterVariables.listing)}\n`;
-  const input = `${ownerShellFunctions}${variables}${starterScript}\necho end\n`;
+  const input = `${ownerShellFunctions}${variables}${findStartersScript}\necho end\n`;
   const { status, stdout } = spawnSync('sh', ['-s'], { input, encoding: 'utf8' });
   expect(status).toBe(0);
   expect(() => parseStarters(parseScriptOutput({ code: 0, stdout, stderr: '' }))).not.toThrow();

@@ -6,7 +6,7 @@ import { messageTexts, formatMessage, type Message } from '../../../../bootstrap
 import { createVerifier, matchesVerifier } from '../../../../lib/postgres/sql/password-verifier.ts';
 import { formatNewAccessFile } from '../../../../bootstrap/access/region-rules.ts';
 import { formatServerSettings } from '../../../../bootstrap/files/server-settings.ts';
-import { formatRolesSql } from '../../../../bootstrap/files/roles.ts';
+import { formatRolesAndDatabasesSql } from '../../../../bootstrap/files/roles.ts';
 import { aContext, aFile, aSpec, PretendHosts } from '../pretend-hosts.ts';
 import { parseConfigText } from '../../../../lib/postgres/settings/config-text.ts';
 import { listSecrets } from '../../../../bootstrap/apply/side-effects.ts';
@@ -73,7 +73,7 @@ describe('files of the server', () => {
 
   it('run in one transaction, without being logged', () => {
     const { spec, verifiers } = aContext();
-    const sql = formatRolesSql(spec, verifiers);
+    const sql = formatRolesAndDatabasesSql(spec, verifiers);
     expect(sql.startsWith(disableStatementLoggingSql)).toBe(true);
     expect(sql).toContain('COMMIT');
     expect(sql).not.toContain('secret');

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import { parseHostFacts } from '../../../../bootstrap/look/facts-reader.ts';
-import { listAgentKeyFindings, listTimeoutFindings } from '../../../../bootstrap/preflight/findings/agent.ts';
+import { listAgentSettingFindings, listTimeoutFindings } from '../../../../bootstrap/preflight/findings/agent.ts';
 import { aContext, aSpec } from '../pretend-hosts.ts';
 
 const { postgres } = aSpec();
@@ -31,7 +31,7 @@ describe('the keys of the agent', () => {
       { code: 'KEY_RENAMED', former: 'postgres.parameters', present: 'agent.parameters' },
     ]],
   ])('%s', (_, changes, expected) => {
-    expect(listAgentKeyFindings(aSpec(changes))).toEqual(expected);
+    expect(listAgentSettingFindings(aSpec(changes))).toEqual(expected);
   }); // prettier-ignore
 });
 

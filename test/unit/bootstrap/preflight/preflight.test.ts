@@ -5,7 +5,7 @@ import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 import {
   listNodeDifferenceFindings,
   listClockFindings,
-  buildNoServerFinding,
+  buildNoPostgresFinding,
 } from '../../../../bootstrap/preflight/findings/node-differences.ts';
 import { listHostFindings } from '../../../../bootstrap/preflight/findings/hosts.ts';
 import { listRegionFindings, type PreflightInput } from '../../../../bootstrap/preflight/preflight.ts';
@@ -73,7 +73,7 @@ describe('a host', () => {
       { ...complete, host: 'db1' },
       { ...complete, host: 'db2', servers: {} },
     ];
-    expect(buildNoServerFinding(spec, hosts)).toMatchObject({ code: 'NO_SERVER', found: 'db1 has 15; db2 has none' });
+    expect(buildNoPostgresFinding(spec, hosts)).toMatchObject({ code: 'NO_SERVER', found: 'db1 has 15; db2 has none' });
   });
 });
 

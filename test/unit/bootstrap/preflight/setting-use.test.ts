@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
 import type { Facts, ReplicationUse, SettingLine } from '../../../../bootstrap/look/facts.ts';
 import { formatMessage } from '../../../../bootstrap/messages/messages.ts';
-import { listSettingUseFindings } from '../../../../bootstrap/preflight/findings/settings/setting-use.ts';
+import { listSettingTooLowFindings } from '../../../../bootstrap/preflight/findings/settings/setting-use.ts';
 import { aContext, aFile, aSpec } from '../pretend-hosts.ts';
 
 const slot = (name: string, more = {}) => ({ name, logical: false, inUse: false, ...more });
@@ -18,7 +18,7 @@ function found({ settings = {}, use = {}, version = 15, settingLines = [] }: Giv
   const replicationUse = { slots: [], receivers: [], origins: [], ...use };
   const facts = { hosts: { db1: { replicationUse, settingLines }, db2: {} } } as unknown as Facts;
   const at = { ...context, layout: { ...context.layout, version } };
-  return listSettingUseFindings(at, facts, (path) => `${path}: line 9`).map(formatMessage);
+  return listSettingTooLowFindings(at, facts, (path) => `${path}: line 9`).map(formatMessage);
 }
 
 describe('a limit of the region file', () => {

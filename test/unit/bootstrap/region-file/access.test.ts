@@ -6,7 +6,7 @@ import { stringify } from 'yaml';
 import { formatNewAccessFile } from '../../../../bootstrap/access/region-rules.ts';
 import { listPortOpenings } from '../../../../bootstrap/files/firewall.ts';
 import { listClientNameFindings, listWeakAccessFindings } from '../../../../bootstrap/preflight/findings/access.ts';
-import { formatMessage, isAcceptable } from '../../../../bootstrap/messages/messages.ts';
+import { formatMessage, isPreflightWarningCode } from '../../../../bootstrap/messages/messages.ts';
 import { parseRegionFile } from '../../../../bootstrap/region-file/region-file.ts';
 import { aFile, aSpec, type PretendHosts } from '../pretend-hosts.ts';
 
@@ -84,7 +84,7 @@ describe('access rules of a region file', () => {
       { code: 'ACCESS_WEAK', at: 'at postgres.access[0].method', method: 'trust' },
       { code: 'ACCESS_WEAK', at: 'at postgres.access[1].method', method: 'md5' },
     ]);
-    expect(isAcceptable('ACCESS_WEAK')).toBe(true);
+    expect(isPreflightWarningCode('ACCESS_WEAK')).toBe(true);
   });
 
   it('with a host name are reported unless all nodes resolve it to the same addresses', () => {

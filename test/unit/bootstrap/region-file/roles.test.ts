@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { stringify } from 'yaml';
-import { formatRolesSql } from '../../../../bootstrap/files/roles.ts';
+import { formatRolesAndDatabasesSql } from '../../../../bootstrap/files/roles.ts';
 import { parseRegionFile } from '../../../../bootstrap/region-file/region-file.ts';
 import { aContext, aFile, aSpec, PretendHosts } from '../pretend-hosts.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
@@ -62,7 +62,7 @@ describe('the SQL of roles and databases', () => {
   const spec = aSpec(having({ roles, databases })); // prettier-ignore
 
   it('has attributes, memberships, databases and extensions', () => {
-    const sql = formatRolesSql(spec, { cloudforms: 'SCRAM-x' });
+    const sql = formatRolesAndDatabasesSql(spec, { cloudforms: 'SCRAM-x' });
     for (const part of [
       'ALTER ROLE "replicator" LOGIN REPLICATION;',
       `ALTER ROLE "cloudforms" LOGIN CREATEDB NOCREATEROLE PASSWORD 'SCRAM-x';`,

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 import { createPrinter } from '../../../../bootstrap/apply/printer.ts';
-import { createActions, listSecrets } from '../../../../bootstrap/apply/side-effects.ts';
+import { createCommandSideEffects, listSecrets } from '../../../../bootstrap/apply/side-effects.ts';
 import { openLogFile, maskSecrets } from '../../../../lib/host/log.ts';
 import { formatCommandLine, quoted } from '../../../../lib/host/processes/shell.ts';
 import { aContext, PretendHosts } from '../../bootstrap/pretend-hosts.ts';
@@ -92,7 +92,7 @@ describe.each(awkward)('the secret %j', (secret) => {
     const failing = {
       run: () => Promise.resolve({ code: 1, stdout: '', stderr: `psql: ${inSql(secret)} ${JSON.stringify(secret)}\n` }),
     };
-    const world = createActions({
+    const world = createCommandSideEffects({
       hosts: failing as never,
       printer,
       log,

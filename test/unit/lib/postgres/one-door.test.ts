@@ -31,7 +31,8 @@ it('every psql has our settings', () => {
   );
   expect(calls.length).toBeGreaterThan(8);
   const without = calls.filter(
-    ({ file, line }) => known[file] === undefined && !/buildPgOptions\(|"\$options"|PGCONNECT_TIMEOUT/.test(line),
+    ({ file, line }) =>
+      known[file] === undefined && !/formatPgOptionsAssignment\(|"\$options"|PGCONNECT_TIMEOUT/.test(line),
   );
   expect(without).toEqual([]);
   expect(Object.keys(known).filter((file) => !calls.some((call) => call.file === file))).toEqual([]);

@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals';
-import { addNodeReports, planReportUpdate } from '../../../../operate/observation/node-reports.ts';
+import { addPeerProblemWarnings, planProblemCodesUpdate } from '../../../../operate/observation/node-reports.ts';
 import type { FactsOutsideCib } from '../../../../operate/status/region-status.ts';
 import { aView } from '../pretend-view.ts';
 
@@ -20,7 +20,7 @@ it.each([
   ['a solved problem', reportOnFirstNode('ARCHIVE_FAILING'), plain, '--delete'],
   ['a problem that every node finds', aView({ stonith: false }), plain, undefined],
 ])('the report of a node with %s', (...[, view, facts, expected]) =>
-  expect(planReportUpdate(view, facts, 'db1')?.at(-1)).toBe(expected),
+  expect(planProblemCodesUpdate(view, facts, 'db1')?.at(-1)).toBe(expected),
 );
 
 it.each([
@@ -28,6 +28,6 @@ it.each([
   ['the reporting node, whose problem is solved', 'db1', plain, []],
   ['a node that finds the same', 'db2', failing, ['']],
 ])('the warnings on %s', (...[, node, facts, expected]) => {
-  const { warnings } = addNodeReports(reportOnFirstNode('ARCHIVE_FAILING \u001b[2j'), facts, node);
+  const { warnings } = addPeerProblemWarnings(reportOnFirstNode('ARCHIVE_FAILING \u001b[2j'), facts, node);
   expect(warnings?.map(({ says }) => says)).toEqual(expected);
 });

@@ -5,7 +5,7 @@ import { closeSync, constants, existsSync, mkdtempSync, openSync, readSync, rmSy
 import { join } from 'node:path';
 import { selectSteadyExit, type SteadyExit } from '../../../../agent/steady-monitor.ts';
 import { exit, exitAfter, lookAgainAfter } from '../../../../agent/decision.ts';
-import { replaceLink } from '../../../../lib/host/files/disk.ts';
+import { replaceWithSymlink } from '../../../../lib/host/files/disk.ts';
 import { isProgramRunning, readEnvironment } from '../../../../lib/host/processes/processes.ts';
 import { createSpawnExec } from '../../../../lib/host/processes/spawn.ts';
 import { buildLauncherScript } from '../../../../meta/launcher.ts';
@@ -100,13 +100,13 @@ describe('a monitor with a watcher', () => {
     ['has died', '/proc/0/exe'],
   ])('starts the agent if the watcher %s', async (_, program) => {
     await startWatcher(() => Promise.resolve('promoted'));
-    replaceLink(channel.program, program);
+    replaceWithSymlink(channel.program, program);
     expect(await callLauncher()).toBe(agentCode);
   });
 
   it('leaves only one request in the pipe of a watcher that hangs', async () => {
     await execa('mkfifo', [channel.requests, channel.replies]);
-    replaceLink(channel.program, process.execPath);
+    replaceWithSymlink(channel.program, process.execPath);
     const pipe = openSync(channel.requests, constants.O_RDWR | constants.O_NONBLOCK);
     const codes = [await callLauncher(), await callLauncher(), await callLauncher()];
     const bytes = Buffer.alloc(1024);

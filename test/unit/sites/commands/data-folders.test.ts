@@ -14,7 +14,7 @@ import { chmodSync, linkSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
 import { pruneArchive } from '../../../../sites/commands/wal-archive.ts';
-import { findPostmaster } from '../../../../sites/site/local-server.ts';
+import { readLivePidFile } from '../../../../sites/site/local-server.ts';
 import { checkPassfilePrivacy } from '../../../../sites/config/passfile.ts';
 import { removeDirectoryTree } from '../../../../lib/host/files/directories.ts';
 import { buildDataPaths } from '../../../../lib/postgres/data/data-directory.ts';
@@ -105,7 +105,7 @@ const shapes: readonly [string, (path: string) => void][] = [
     it('the pid file and the password file are read without waiting', () => {
       shape(join(theirs, 'postmaster.pid'));
       shape(join(theirs, '.pgpass'));
-      expect(findPostmaster(siteOf(theirs))).toBeUndefined();
+      expect(readLivePidFile(siteOf(theirs))).toBeUndefined();
       expect(['missing', 'open to others']).toContain(checkPassfilePrivacy(join(theirs, '.pgpass'), user));
     });
 

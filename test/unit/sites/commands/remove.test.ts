@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { removeHostFiles } from '../../../../sites/commands/removal.ts';
-import { gateUnit } from '../../../../sites/rules/host-files.ts';
+import { gateUnitName } from '../../../../sites/rules/host-files.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'cfha-remove-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
@@ -24,12 +24,12 @@ async function takenAway(names: readonly string[]): Promise<readonly string[]> {
 describe('what is taken away', () => {
   it('is disabled, stopped and gone; the gate last, when PostgreSQL requires it no more', async () => {
     const watch = 'cfha-global-watch.service';
-    expect(await takenAway([gateUnit, watch])).toEqual([
-      `disable --quiet ${gateUnit}`,
+    expect(await takenAway([gateUnitName, watch])).toEqual([
+      `disable --quiet ${gateUnitName}`,
       `disable --quiet ${watch}`,
       `stop ${watch}`,
       'daemon-reload (gone)',
-      `stop ${gateUnit} (gone)`,
+      `stop ${gateUnitName} (gone)`,
     ]);
   });
   it('leaves the gate alone, and PostgreSQL with it, if that stays', async () => {

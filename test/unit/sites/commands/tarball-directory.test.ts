@@ -17,9 +17,9 @@ import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
 import {
   getBackupPath,
   openBackup,
-  readBackup,
+  readBackupDescription,
   receiveBackup,
-  requireBackupFolder,
+  prepareBackupFolder,
 } from '../../../../sites/commands/failback-folder.ts';
 
 const root = process.geteuid?.() === 0;
@@ -43,10 +43,10 @@ const receive = (text = content) => receiveBackup(spec, about(text), inParts(tex
 
 (root ? describe : describe.skip)('the place of the backup', () => {
   it('is made for root alone, and holds what has arrived whole', async () => {
-    requireBackupFolder(spec, 1000);
-    expect(readBackup(spec)).toBeUndefined();
+    prepareBackupFolder(spec, 1000);
+    expect(readBackupDescription(spec)).toBeUndefined();
     await receive();
-    expect(readBackup(spec)).toEqual(about(content));
+    expect(readBackupDescription(spec)).toEqual(about(content));
     expect(readFileSync(getBackupPath(spec), 'utf8')).toBe('a backup');
     expect(statSync(spec.failback.folder).mode & 0o777).toBe(0o700);
     expect(statSync(getBackupPath(spec)).mode & 0o777).toBe(0o600);
@@ -56,7 +56,7 @@ const receive = (text = content) => receiveBackup(spec, about(text), inParts(tex
     await expect(receiveBackup(spec, about(content), inParts(Buffer.from('a back')))).rejects.toThrow(
       /is incomplete or damaged/,
     );
-    expect(readBackup(spec)).toBeUndefined();
+    expect(readBackupDescription(spec)).toBeUndefined();
     expect(existsSync(`${getBackupPath(spec)}.part`)).toBe(false);
   });
 
@@ -69,7 +69,7 @@ const receive = (text = content) => receiveBackup(spec, about(text), inParts(tex
   });
 
   it('is refused where there is no room', () => {
-    expect(() => requireBackupFolder(spec, Number.MAX_SAFE_INTEGER)).toThrow(/cannot store the backup: .* are free$/);
+    expect(() => prepareBackupFolder(spec, Number.MAX_SAFE_INTEGER)).toThrow(/cannot store the backup: .* are free$/);
   });
 
   it.each([
@@ -87,19 +87,19 @@ const receive = (text = content) => receiveBackup(spec, about(text), inParts(tex
     ],
   ])('is refused in a folder %s, before anything is stopped', (_, prepare) => {
     prepare();
-    expect(() => requireBackupFolder(spec, 1)).toThrow(/users other than root can write to it/);
+    expect(() => prepareBackupFolder(spec, 1)).toThrow(/users other than root can write to it/);
   });
 
   it('replaces a part that an earlier call has left, a link for one', async () => {
-    requireBackupFolder(spec, 1);
+    prepareBackupFolder(spec, 1);
     const victim = join(base, 'victim');
     writeFileSync(victim, 'untouched');
     symlinkSync(victim, `${getBackupPath(spec)}.part`);
-    requireBackupFolder(spec, 1);
+    prepareBackupFolder(spec, 1);
     linkSync(victim, `${getBackupPath(spec)}.part`);
     await receive();
     expect(readFileSync(victim, 'utf8')).toBe('untouched');
-    expect(readBackup(spec)).toEqual(about(content));
+    expect(readBackupDescription(spec)).toEqual(about(content));
   });
 
   it.each([
@@ -112,7 +112,7 @@ const receive = (text = content) => receiveBackup(spec, about(text), inParts(tex
   ])('is not believed with %s', async (_, prepare) => {
     await receive();
     prepare();
-    expect(() => readBackup(spec)).toThrow(/could have been changed by a user other than root/);
+    expect(() => readBackupDescription(spec)).toThrow(/could have been changed by a user other than root/);
     if (!existsSync(`${getBackupPath(spec)}.json`) || statSync(`${getBackupPath(spec)}.json`).uid === 0)
       expect(() => openBackup(spec)).toThrow(/could have been changed by a user other than root/);
   });

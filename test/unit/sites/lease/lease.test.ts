@@ -12,7 +12,7 @@ import { createWitnessSecret } from '../../../../sites/lease/voter-keys.ts';
 import {
   acquireLease,
   probeFromWitnesses,
-  readVoters,
+  fetchVoterReports,
   releaseLease,
   renewLease,
   waitForEnoughAnswers,
@@ -93,7 +93,7 @@ describe('the lease of a site, with five voters of its own', () => {
     const until = (await renewLease(aSite('first'), 1)) ?? 0;
     expect(until - began).toBeGreaterThanOrEqual(2250); // three quarters of 3 s, from before the request
     expect(until).toBeLessThanOrEqual(monotonicMs() + 2250);
-    expect(await readVoters(aSite('second'))).toMatchObject({ own: { epoch: 1, holder: 'first' }, lying: 0 });
+    expect(await fetchVoterReports(aSite('second'))).toMatchObject({ own: { epoch: 1, holder: 'first' }, lying: 0 });
     expect(await acquireLease(aSite('second'), 2)).toBe(false);
     await releaseLease(aSite('first'), 1);
     expect(await acquireLease(aSite('second'), 2)).toBe(true);
@@ -103,7 +103,7 @@ describe('the lease of a site, with five voters of its own', () => {
   it('leaves no epoch behind that too few voters have granted', async () => {
     await stop(witnesses[0] ?? '', witnesses[1] ?? '');
     expect(await acquireLease(aSite('first'), 7)).toBe(false);
-    const { own, other, witnesses: others } = (await readVoters(aSite('first'))) ?? {};
+    const { own, other, witnesses: others } = (await fetchVoterReports(aSite('first'))) ?? {};
     expect([own?.epoch, other?.epoch, others?.map((report) => report?.epoch)]).toEqual([0, 0, [undefined, undefined, 0]]);
   }); // prettier-ignore
 
@@ -116,19 +116,19 @@ describe('the lease of a site, with five voters of its own', () => {
 
   it('needs no voter in a pair without witnesses', async () => {
     const alone = aSite('first', { secret: undefined });
-    expect([await readVoters(alone), await renewLease(alone, 1), await acquireLease(alone, 1)]).toEqual([undefined, undefined, true]); // prettier-ignore
+    expect([await fetchVoterReports(alone), await renewLease(alone, 1), await acquireLease(alone, 1)]).toEqual([undefined, undefined, true]); // prettier-ignore
   });
 
   it('may count on one witness that lies, if the file says so', async () => {
     const site = aSite('first');
     const witnessed = { ...site.spec, witnesses: { ...site.spec.witnesses, lying: 1 } } as Site['spec'];
-    expect((await readVoters({ ...site, spec: witnessed }))?.lying).toBe(1);
+    expect((await fetchVoterReports({ ...site, spec: witnessed }))?.lying).toBe(1);
   });
 
   it('needs the secret of the sites', async () => {
     const odd = witnesses[0] ?? '';
     const own = aSite('first', { secret: createWitnessSecret(secret, odd) });
-    await expect(readVoters(own)).rejects.toThrow(`contains the secret of the witness ${odd}`);
+    await expect(fetchVoterReports(own)).rejects.toThrow(`contains the secret of the witness ${odd}`);
   });
 
   it('logs a problem of a voter once, until that voter answers', async () => {
@@ -138,14 +138,14 @@ describe('the lease of a site, with five voters of its own', () => {
       const other = createServer((socket) => void socket.on('error', () => undefined).end('HTTP/1.1 400\n'));
       voters.set(odd, other.listen(port, odd));
       await once(other, 'listening');
-      for (let n = 0; n < 2; n++) await readVoters(aSite('first'));
+      for (let n = 0; n < 2; n++) await fetchVoterReports(aSite('first'));
     };
     const problem = ['ERROR', `${odd} does not answer as a voter: another program listens on witnesses.port`];
     await asOther();
     expect(lines).toEqual([problem]);
     await stop(odd);
     await start(odd);
-    await readVoters(aSite('first'));
+    await fetchVoterReports(aSite('first'));
     await asOther();
     expect(lines).toEqual([problem, problem]);
   });

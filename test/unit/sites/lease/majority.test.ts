@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
 import type { VoterReport } from '../../../../sites/lease/voter.ts';
-import { removeImplausibleReports, isEpochGranted, isMajority, isAcquisitionGranted, isRenewalGranted, getDefaultFalseWitnessLimit, countWitnessesNeeded, calculateNextEpoch } from '../../../../sites/lease/majority.ts'; // prettier-ignore
+import { removeImplausibleReports, isEpochGranted, isMajority, isAcquisitionGranted, isRenewalGranted, getDefaultLyingWitnessLimit, countWitnessesNeeded, calculateNextEpoch } from '../../../../sites/lease/majority.ts'; // prettier-ignore
 import { allSay } from '../pretend-sites.ts';
 
 const none = { epoch: 0, requested: 0, followed: 0, failures: 0 };
@@ -75,6 +75,6 @@ it('an epoch is given by all that it takes, and not by a majority and the own vo
 
 it('where the file states nothing, a witness may be down, and with five another one may lie', () => {
   for (const of of [1, 3, 5, 7])
-    expect(countWitnessesNeeded(of, getDefaultFalseWitnessLimit(of))).toBeLessThanOrEqual(Math.max(1, of - 1));
-  expect([1, 3, 5, 7].map(getDefaultFalseWitnessLimit)).toEqual([0, 0, 1, 1]);
+    expect(countWitnessesNeeded(of, getDefaultLyingWitnessLimit(of))).toBeLessThanOrEqual(Math.max(1, of - 1));
+  expect([1, 3, 5, 7].map(getDefaultLyingWitnessLimit)).toEqual([0, 0, 1, 1]);
 });

@@ -7,15 +7,15 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { askVoter } from '../../../../sites/lease/voter-client.ts';
 import { deriveVoterKey } from '../../../../sites/lease/voter-keys.ts';
-import { createVoterRecord, readVoterRecord, serveVoter } from '../../../../sites/lease/voter-service.ts';
+import { writeInitialVoterRecord, readVoterRecord, serveVoter } from '../../../../sites/lease/voter-service.ts';
 import {
-  answerRequest,
+  decideLeaseRequest,
   emptyVoterRecord,
-  restartVoter,
+  buildRestartedVoter,
   type Voter,
   type LeaseRequest,
 } from '../../../../sites/lease/voter.ts';
-import { requestTimeoutMs } from '../../../../sites/lease/majority.ts';
+import { calculateRequestTimeoutMs } from '../../../../sites/lease/majority.ts';
 import { parseGreeting, signLine, toWireRequest } from '../../../../sites/lease/protocol.ts';
 import { OperationalError } from '../../../../lib/host/processes/exec.ts';
 
@@ -31,10 +31,10 @@ const request = (...[operation, site, epoch, attempt = 'a']: Asked): LeaseReques
 
 /** Requests one after the other, each with its time; what was granted. */
 function play(...requests: readonly (readonly [atMs: number, LeaseRequest])[]): { granted: string; voter: Voter } {
-  let voter = restartVoter(emptyVoterRecord, 0);
+  let voter = buildRestartedVoter(emptyVoterRecord, 0);
   let granted = '';
   for (const [at, one] of requests) {
-    const result = answerRequest(voter, one, at);
+    const result = decideLeaseRequest(voter, one, at);
     voter = result.voter;
     granted += result.answer.granted ? 'y' : 'n';
   }
@@ -71,7 +71,7 @@ describe('a voter', () => {
   });
   it('that was restarted waits as long as it may have lent', () => {
     const { record } = play([0, request('acquire', 'first', 1)]).voter;
-    expect(answerRequest(restartVoter(record, 50_000), request('acquire', 'second', 2), 52_999).answer).toMatchObject({ granted: false, waitMs: 1 }); // prettier-ignore
+    expect(decideLeaseRequest(buildRestartedVoter(record, 50_000), request('acquire', 'second', 2), 52_999).answer).toMatchObject({ granted: false, waitMs: 1 }); // prettier-ignore
   });
 });
 
@@ -106,7 +106,7 @@ describe('the service', () => {
 
   it('lends nothing at first: its disk may have been lost, with what it knew of a loan', async () => {
     const file = join(folder, 'new.json');
-    createVoterRecord(file, 60_000);
+    writeInitialVoterRecord(file, 60_000);
     await run(file, async (port) => {
       const answer = await askVoter({ host, port, key }, request('acquire', 'first', 1), 2000);
       expect(answer).toMatchObject({ granted: false, epoch: 0 });
@@ -122,7 +122,7 @@ describe('the service', () => {
 
   it('takes nothing that comes long after its number was given out: a yield would end the next loan', async () => {
     const file = join(folder, 'late.json');
-    createVoterRecord(file, 0);
+    writeInitialVoterRecord(file, 0);
     await run(file, async (port) => {
       const to = { host, port, key };
       const say = async (operation: LeaseRequest['operation'], afterMs: number): Promise<string> => {
@@ -140,7 +140,7 @@ describe('the service', () => {
         return String(answer[0]);
       };
       expect(await say('renew', 0)).toContain('granted');
-      expect(await say('release', requestTimeoutMs(leaseMs) + 50)).not.toContain('granted');
+      expect(await say('release', calculateRequestTimeoutMs(leaseMs) + 50)).not.toContain('granted');
       expect((await askVoter(to, request('read', 'first', 0), 2000))?.waitMs).toBeGreaterThan(1000);
       expect(await say('release', 0)).toContain('granted');
       expect((await askVoter(to, request('read', 'first', 0), 2000))?.waitMs).toBe(0);
@@ -150,7 +150,7 @@ describe('the service', () => {
   it('remembers its grants across a restart, and answers no request without the secret', async () => {
     const file = join(folder, 'voter.json');
     expect(readVoterRecord(file)).toBeUndefined();
-    createVoterRecord(file, 0);
+    writeInitialVoterRecord(file, 0);
     await run(file, async (port) => {
       const to = { host, port, key };
       expect(await askVoter(to, request('acquire', 'first', 1), 2000)).toMatchObject({ granted: true, epoch: 1, holder: 'first' }); // prettier-ignore

@@ -2,25 +2,25 @@
 import { describe, expect, it } from '@jest/globals';
 import {
   findAgreedEpoch,
-  canAcquireEpoch,
-  holderLeaseMs,
+  hasEnoughWitnessAnswers,
+  calculateHolderLeaseMs,
   isAcquisitionGranted,
   isMajority,
   isRenewalBlocked,
   isRenewalGranted,
   isStaleRequest,
   isEpochSuperseded,
-  leaseDurationMs,
+  calculateLeaseMs,
   calculateEpochWaitMs,
   calculateNextEpoch,
   removeImplausibleReports,
-  requestLifetimeMs,
-  requestTimeoutMs,
+  calculateRequestLifetimeMs,
+  calculateRequestTimeoutMs,
 } from '../../../../sites/lease/majority.ts';
 import {
-  answerRequest,
+  decideLeaseRequest,
   emptyVoterRecord,
-  restartVoter,
+  buildRestartedVoter,
   type LeaseRequest,
   type Voter,
   type VoterRecord,
@@ -35,7 +35,7 @@ const voter = (changes: Partial<VoterRecord> = {}, leasedUntilMs = 5000): Voter 
 });
 const ask = (...[operation, site, epoch, attempt = 'b']: readonly [LeaseRequest['operation'], LeaseRequest['site'], number, string?]): LeaseRequest => ({ operation, site, epoch, attempt, leaseMs }); // prettier-ignore
 const isGranted = (request: LeaseRequest, at = 1000, changes: Partial<VoterRecord> = {}) =>
-  answerRequest(voter(changes), request, at).answer.granted;
+  decideLeaseRequest(voter(changes), request, at).answer.granted;
 
 describe('a voter grants', () => {
   it('the holder its own epoch, and later ones at any time', () => {
@@ -64,17 +64,17 @@ describe('a voter grants', () => {
   });
 
   it('the cancellation of the attempt that acquired the epoch, once', () => {
-    const cancelled = answerRequest(voter(), ask('cancel', 'first', 2, 'a'), 1000);
+    const cancelled = decideLeaseRequest(voter(), ask('cancel', 'first', 2, 'a'), 1000);
     expect(cancelled.voter).toEqual({ record: { ...emptyVoterRecord, epoch: 1 }, previous: undefined, leasedUntilMs: 1000 });
-    expect(answerRequest(cancelled.voter, ask('cancel', 'first', 2, 'a'), 1000).answer.granted).toBe(false);
+    expect(decideLeaseRequest(cancelled.voter, ask('cancel', 'first', 2, 'a'), 1000).answer.granted).toBe(false);
     for (const request of [ask('cancel', 'first', 2, 'b'), ask('cancel', 'second', 2, 'a'), ask('cancel', 'first', 3, 'a')])
-      expect(answerRequest(voter(), request, 1000).answer.granted).toBe(false);
-    expect(answerRequest({ ...voter(), previous: undefined }, ask('cancel', 'first', 2, 'a'), 1000).answer.granted).toBe(false);
+      expect(decideLeaseRequest(voter(), request, 1000).answer.granted).toBe(false);
+    expect(decideLeaseRequest({ ...voter(), previous: undefined }, ask('cancel', 'first', 2, 'a'), 1000).answer.granted).toBe(false);
   });
 }); // prettier-ignore
 
 describe('after a grant', () => {
-  const after = (request: LeaseRequest, before = voter(), at = 1000) => answerRequest(before, request, at).voter;
+  const after = (request: LeaseRequest, before = voter(), at = 1000) => decideLeaseRequest(before, request, at).voter;
 
   it('a renewal is recorded, and can no longer be cancelled', () => {
     expect(after(ask('renew', 'first', 2))).toEqual({ record: { ...held, renewed: true }, previous: undefined, leasedUntilMs: 5000 });
@@ -96,11 +96,11 @@ describe('after a grant', () => {
   });
 
   it('a restarted voter waits for a whole lease', () =>
-    expect(restartVoter(held, 100)).toEqual({ record: held, previous: undefined, leasedUntilMs: 3100 }));
+    expect(buildRestartedVoter(held, 100)).toEqual({ record: held, previous: undefined, leasedUntilMs: 3100 }));
 
   it('the answer has the time that is left, and is never negative', () => {
-    expect(answerRequest(voter(), ask('read', 'first', 0), 4000).answer).toEqual({ granted: false, epoch: 2, holder: 'first', renewed: false, waitMs: 1000 });
-    expect(answerRequest(voter(), ask('read', 'first', 0), 6000).answer.waitMs).toBe(0);
+    expect(decideLeaseRequest(voter(), ask('read', 'first', 0), 4000).answer).toEqual({ granted: false, epoch: 2, holder: 'first', renewed: false, waitMs: 1000 });
+    expect(decideLeaseRequest(voter(), ask('read', 'first', 0), 6000).answer.waitMs).toBe(0);
   });
 }); // prettier-ignore
 
@@ -120,7 +120,7 @@ describe('votes', () => {
   it('acquire an epoch with the own voter and enough witnesses', () => {
     const acquired = (own: boolean, witnesses: readonly boolean[]) => isAcquisitionGranted({ own, other: true, witnesses }, 0);
     expect([acquired(true, [true, true, false]), acquired(false, [true, true, true]), acquired(true, [true, false, false])]).toEqual([true, false, false]);
-    expect([canAcquireEpoch(reports([at(1), at(1), undefined])), canAcquireEpoch(reports([at(1), undefined, undefined]))]).toEqual([true, false]);
+    expect([hasEnoughWitnessAnswers(reports([at(1), at(1), undefined])), hasEnoughWitnessAnswers(reports([at(1), undefined, undefined]))]).toEqual([true, false]);
   });
 }); // prettier-ignore
 
@@ -172,13 +172,15 @@ describe('the reports of the voters', () => {
 
 describe('the times of a lease', () => {
   it('follow from the failover’s interval and failures, from 3 s to 30 s', () => {
-    const lease = (interval: number, failures: number) => leaseDurationMs({ interval, failures });
+    const lease = (interval: number, failures: number) => calculateLeaseMs({ interval, failures });
     expect([lease(1, 1), lease(1, 4), lease(2, 4), lease(60, 2)]).toEqual([3000, 4000, 8000, 30_000]);
   });
 
   it('leave a holder three quarters, and a request a sixth, at most a second', () => {
-    expect([holderLeaseMs(4000), requestTimeoutMs(3000), requestTimeoutMs(30_000)]).toEqual([3000, 500, 1000]);
-    expect(requestLifetimeMs(3000)).toBe(1200);
+    expect([calculateHolderLeaseMs(4000), calculateRequestTimeoutMs(3000), calculateRequestTimeoutMs(30_000)]).toEqual([
+      3000, 500, 1000,
+    ]);
+    expect(calculateRequestLifetimeMs(3000)).toBe(1200);
     expect([isStaleRequest(500, 3000), isStaleRequest(501, 3000)]).toEqual([false, true]);
   });
 });

@@ -1,11 +1,11 @@
 import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
 import type { Facts } from '../../../../sites/rules/facts.ts';
-import { answerTimeoutMs } from '../../../../sites/site/local-server.ts';
+import { calculateQueryTimeoutMs } from '../../../../sites/site/local-server.ts';
 import { isFailureCountDue, calculateNextLookMs } from '../../../../sites/rules/look-schedule.ts';
 import { findSituation, type Situation } from '../../../../sites/rules/classification.ts';
 import { decideSiteSteps, rulesBySituation } from '../../../../sites/rules/situations.ts';
-import { leaseDurationMs, holderLeaseMs } from '../../../../sites/lease/majority.ts';
+import { calculateLeaseMs, calculateHolderLeaseMs } from '../../../../sites/lease/majority.ts';
 import type { VoterReports } from '../../../../sites/lease/voter.ts';
 import { allSay, aPrimary, aStandby, silent } from '../pretend-sites.ts';
 
@@ -144,7 +144,7 @@ it('a primary renews the epoch that it has requested and was granted, whatever i
 
 describe('the next look', () => {
   const slow = { interval: 60, failures: 2 };
-  const usable = holderLeaseMs(leaseDurationMs(slow));
+  const usable = calculateHolderLeaseMs(calculateLeaseMs(slow));
   const after = (facts: Facts) => ({ facts, steps: decideSiteSteps(facts).steps });
   const promoting = after({ ...aStandby, other: silent, state: { ...aStandby.state, failures: 1 }, reports: allSay({ epoch: 1, holder: 'first', waitMs: 0 }) }); // prettier-ignore
   const pause = (last: ReturnType<typeof after> | undefined, failover = slow, hasWitnesses = true) =>
@@ -167,10 +167,10 @@ describe('the next look', () => {
     const whole = fc.integer({ min: 1, max: 3600 });
     fc.assert(
       fc.property(whole, fc.integer({ min: 1, max: 100 }), (interval, failures) => {
-        const lease = leaseDurationMs({ interval, failures });
+        const lease = calculateLeaseMs({ interval, failures });
         const asked = Math.min(1000, lease / 6); // of the voters, once more
-        const cycle = Math.max(answerTimeoutMs({ failover: { interval, failures } }), pause(undefined, { interval, failures })); // prettier-ignore
-        return cycle + asked < holderLeaseMs(lease);
+        const cycle = Math.max(calculateQueryTimeoutMs({ failover: { interval, failures } }), pause(undefined, { interval, failures })); // prettier-ignore
+        return cycle + asked < calculateHolderLeaseMs(lease);
       }),
     );
   });

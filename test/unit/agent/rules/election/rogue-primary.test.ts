@@ -1,7 +1,7 @@
 // A server that runs as a primary is the region's primary only by a recorded promotion.
 import { describe, expect, it } from '@jest/globals';
 import { runAction } from '../../../../../agent/loop.ts';
-import { findRogueReason, findRogueReasonByRecord } from '../../../../../agent/rules/election/rogue-primary.ts';
+import { findRogueReason, findRogueReasonInCib } from '../../../../../agent/rules/election/rogue-primary.ts';
 import type { Snapshot } from '../../../../../agent/snapshot.ts';
 import type { ClusterNode } from '../../../../../lib/pacemaker/cib/state.ts';
 import { aCall, aNode, aPrimary, aSnapshotOfEachState, PretendRegion } from '../../pretend-region.ts';
@@ -271,7 +271,7 @@ describe('a running primary that the cluster has not promoted', () => {
 
 describe('a server that does not answer', () => {
   const why = (db1: ClusterNode, db2: ClusterNode, env = {}) =>
-    findRogueReasonByRecord({ snapshot: seen({ db1, db2, timeline: 2 }), call: aCall({}, env) });
+    findRogueReasonInCib({ snapshot: seen({ db1, db2, timeline: 2 }), call: aCall({}, env) });
   const out = aNode('db1', { dataStatus: 'DISCONNECT' });
 
   it.each<[string, string | undefined, Parameters<typeof why>]>([

@@ -9,7 +9,7 @@ import {
   hasRogueData,
   parseTimelineId,
   recordMissingPromotion,
-  recordStartedTimeline,
+  recordStartedPromotionTimeline,
   recordOwnTimeline,
   recordPrimaryTimeline,
 } from '../../../../../agent/rules/election/timeline-record.ts';
@@ -150,7 +150,7 @@ describe('the data of a stopped server', () => {
 
   it('show a started promotion, which is then recorded', () => {
     const steps = (nodes: readonly ClusterNode[], changes: Partial<Snapshot>) =>
-      recordStartedTimeline(aContext(nodes, changes)).map(inWords);
+      recordStartedPromotionTimeline(aContext(nodes, changes)).map(inWords);
     const started = { lock: true, walTimeline: 17 };
     expect(steps([recorded], started)).toEqual([`set timeline of db1 to 00000011-${system}`]);
     expect(steps([recorded], { ...started, walTimeline: 16 })).toEqual([]);

@@ -13,11 +13,11 @@ import {
   removeEmptyTimelines,
   type DivergenceEvidence,
 } from '../../../../../agent/rules/rejoin/divergence.ts';
-import { needsFollowCheck } from '../../../../../agent/rules/rejoin/follow-failure.ts';
+import { needsStandbyDivergenceCheck } from '../../../../../agent/rules/rejoin/follow-failure.ts';
 import { startFormerPrimary } from '../../../../../agent/rules/rejoin/former-primary.ts';
 import {
   findCloneObstacle,
-  needsBackupSource,
+  mayNeedBaseBackup,
   needsDivergenceEvidence,
   prepareDataForStart,
 } from '../../../../../agent/rules/rejoin/rejoin.ts';
@@ -71,7 +71,7 @@ describe('evidence', () => {
 describe('the size of the primary', () => {
   const isAsked = (world: World) => {
     const { snapshot, call } = aContext(world);
-    return needsBackupSource(snapshot, call);
+    return mayNeedBaseBackup(snapshot, call);
   };
   const consent = { values: { rejoinConsent: 'clone' }, given: manual };
 
@@ -206,7 +206,7 @@ describe('the check of a standby that does not follow', () => {
     const changes = { ...aSnapshotOfEachState.standby, session: { answer: anAnswer({ walReceiver: false }) } };
     const check = (rejoin: string) => {
       const { cluster } = aContext({ values: missed }).snapshot;
-      return needsFollowCheck('monitor', { ...changes, cluster }, aCall({ rejoin }));
+      return needsStandbyDivergenceCheck('monitor', { ...changes, cluster }, aCall({ rejoin }));
     };
     expect([check('rewind'), check('manual')]).toEqual([true, false]);
   });

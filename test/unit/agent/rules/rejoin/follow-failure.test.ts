@@ -2,7 +2,7 @@
 import { describe, expect, it } from '@jest/globals';
 import { readParameters } from '../../../../../agent/invocation.ts';
 import { runAction } from '../../../../../agent/loop.ts';
-import { needsFollowCheck } from '../../../../../agent/rules/rejoin/follow-failure.ts';
+import { needsStandbyDivergenceCheck } from '../../../../../agent/rules/rejoin/follow-failure.ts';
 import type { Snapshot, BackupSource } from '../../../../../agent/snapshot.ts';
 import {
   aCall,
@@ -43,7 +43,7 @@ async function monitor(snapshot: Snapshot, rejoin: string, more: Record<string, 
 
 describe('the outlook is asked for', () => {
   it('where the primary and an earlier monitor say that it does not follow, and something may be done', () => {
-    expect(needsFollowCheck('monitor', aStandby(), call('rewind,clone'))).toBe(true);
+    expect(needsStandbyDivergenceCheck('monitor', aStandby(), call('rewind,clone'))).toBe(true);
   });
 
   const streams = { session: { answer: anAnswer() } };
@@ -57,14 +57,14 @@ describe('the outlook is asked for', () => {
     ['before the primary misses it', 'monitor', aStandby({}, { ...missed, dataStatus: 'STREAMING|ASYNC' }), 'rewind'],
     ['of a server that does not run', 'monitor', aStandby({ postmaster: undefined, session: undefined }), 'rewind'],
   ] as const)('not %s', (...[, action, snapshot, rejoin]) => {
-    expect(needsFollowCheck(action, snapshot, call(rejoin))).toBe(false);
+    expect(needsStandbyDivergenceCheck(action, snapshot, call(rejoin))).toBe(false);
   });
 
   it('not by a probe', () => {
     const env = { OCF_RESKEY_CRM_meta_interval: '0' };
     const probe = { ...aCall({ rejoin: 'clone' }, env), probe: true };
     expect(readParameters(env).problems).toEqual([]);
-    expect(needsFollowCheck('monitor', aStandby(), probe)).toBe(false);
+    expect(needsStandbyDivergenceCheck('monitor', aStandby(), probe)).toBe(false);
   });
 });
 

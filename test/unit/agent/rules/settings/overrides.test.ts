@@ -2,7 +2,7 @@
 import { describe, expect, it } from '@jest/globals';
 import { runAction } from '../../../../../agent/loop.ts';
 import type { Settings } from '../../../../../lib/postgres/settings/config-files.ts';
-import { limitDefaults, type StandbyLimits } from '../../../../../lib/postgres/settings/standby-limits.ts';
+import { standbyLimitDefaults, type StandbyLimits } from '../../../../../lib/postgres/settings/standby-limits.ts';
 import type { ConfiguredSettings, Snapshot } from '../../../../../agent/snapshot.ts';
 import { changeIncludeLine } from '../../../../../agent/rules/settings/include-line.ts';
 import {
@@ -16,12 +16,12 @@ import { needsConfiguredSettings } from '../../../../../agent/rules/settings/rea
 import { aCall, aNode, anAnswer, aSnapshot, aSnapshotOfEachState, PretendRegion } from '../../pretend-region.ts';
 
 const auto = '/data/postgresql.auto.conf';
-const primary: StandbyLimits = { ...limitDefaults, max_connections: 300 };
+const primary: StandbyLimits = { ...standbyLimitDefaults, max_connections: 300 };
 
 /** Each in a line of its own of postgresql.auto.conf. */
 function configured(
   values: Readonly<Record<string, string>>,
-  limits: StandbyLimits = limitDefaults,
+  limits: StandbyLimits = standbyLimitDefaults,
 ): ConfiguredSettings {
   const settings: Settings = Object.fromEntries(
     Object.entries(values).map(([name, value], n) => [name, { value, file: auto, line: n + 1 }]),
@@ -132,7 +132,7 @@ function standby(values: Parameters<typeof aNode>[1], changes: Partial<Snapshot>
   };
 }
 
-const paused = { session: { answer: anAnswer({ pausedWith: limitDefaults }) } };
+const paused = { session: { answer: anAnswer({ pausedWith: standbyLimitDefaults }) } };
 const pausedByHand = { session: { answer: anAnswer({ pausedWith: primary }) } };
 const streaming = { dataStatus: 'STREAMING|ASYNC', status: 'HS:async' } as const;
 const missed = { dataStatus: 'DISCONNECT', status: 'HS:alone' } as const;
@@ -239,7 +239,7 @@ describe('the settings that are read', () => {
   it('are all that a start overrides or refuses, or a monitor reports', () => {
     const value = (name: string) => (name === 'hot_standby' ? 'off' : '1');
     const settings = new Proxy<Settings>({}, { get: (_, name) => ({ value: value(String(name)), file: auto }) });
-    const limits = Object.fromEntries(Object.keys(limitDefaults).map((name) => [name, 1000])) as StandbyLimits;
+    const limits = Object.fromEntries(Object.keys(standbyLimitDefaults).map((name) => [name, 1000])) as StandbyLimits;
     const snapshot = aSnapshot({ configured: { settings, limits } });
     const { overrides = [] } = buildSettingOverrides({ snapshot, call: aCall({ replication_slot_name: 'ha' }) });
     const others = ['synchronous_standby_names', 'data_directory', 'synchronized_standby_slots'];

@@ -3,12 +3,12 @@ import { describe, expect, it } from '@jest/globals';
 import { isRecordedDisconnected } from '../../../../../agent/rules/settings/read-condition.ts';
 import {
   findStandbyObstacle,
-  buildRestartSteps,
+  buildStandbyRestartSteps,
   restartToRemoveObstacle,
 } from '../../../../../agent/rules/settings/standby-obstacle.ts';
 import type { Snapshot } from '../../../../../agent/snapshot.ts';
 import { describeStep as inWords } from '../../../../../agent/steps.ts';
-import { limitDefaults } from '../../../../../lib/postgres/settings/standby-limits.ts';
+import { standbyLimitDefaults } from '../../../../../lib/postgres/settings/standby-limits.ts';
 import { aCall, aNode, anAnswer, aSnapshotOfEachState } from '../../pretend-region.ts';
 
 const missed = { dataStatus: 'DISCONNECT', status: 'HS:alone' } as const;
@@ -43,11 +43,11 @@ it('the primary misses a standby that both have recorded as cut off', () => {
 
 describe('an obstacle', () => {
   it('is a limit below that of the primary, or replay that is paused by hand', () => {
-    const pausedWith = { ...limitDefaults, max_connections: 50, max_wal_senders: 5 };
+    const pausedWith = { ...standbyLimitDefaults, max_connections: 50, max_wal_senders: 5 };
     const session = { answer: anAnswer({ pausedWith }) };
     const settings = "max_connections is 50, the primary's is 100; max_wal_senders is 5, the primary's is 10";
-    const found = (limits?: typeof limitDefaults) => findStandbyObstacle(aContext({ session, configured: { settings: {}, limits } }));
-    expect(found(limitDefaults)).toEqual({ code: 'LIMITS_BELOW', settings });
+    const found = (limits?: typeof standbyLimitDefaults) => findStandbyObstacle(aContext({ session, configured: { settings: {}, limits } }));
+    expect(found(standbyLimitDefaults)).toEqual({ code: 'LIMITS_BELOW', settings });
     expect(found()).toEqual({ code: 'REPLAY_PAUSED' });
   });
 
@@ -63,7 +63,7 @@ describe('an obstacle', () => {
 describe('the restart of a standby', () => {
   it('gives the server half of the time-out to end, or less', () => {
     const seconds = (given: Record<string, string>, timeout: number) =>
-      buildRestartSteps(aContext({}, { given, env: { OCF_RESKEY_CRM_meta_timeout: `${timeout}` } }))[0];
+      buildStandbyRestartSteps(aContext({}, { given, env: { OCF_RESKEY_CRM_meta_timeout: `${timeout}` } }))[0];
     expect(seconds({}, 60_000)).toEqual({ do: 'stop server', fastSeconds: 30 });
     expect(seconds({ stop_escalate_in_slave: '7' }, 60_000)).toEqual({ do: 'stop server', fastSeconds: 7 });
   });

@@ -6,7 +6,7 @@ import {
   findGoAloneObstacle,
   findMemberWithoutRecord,
   findPossiblePrimary,
-  findPromotionObstacle,
+  findWhyPeerMayBePromoted,
   isKnownDown,
   isLostAndNotFenced,
   isProbeWithoutQuorum,
@@ -115,7 +115,7 @@ describe('a second promotion', () => {
     ['is possible on a lost node', { parameters: inAsync, nodes: { db2: aNode('db2', out, lost) }, copies }, 'db2 is lost and not fenced yet'],
     ['is possible without a record', { parameters: inAsync, copies }, 'the record is not written yet'],
     ['is not examined with go_alone=unproven', { parameters: unproven }, undefined],
-  ])('%s', (_, world, why) => expect(findPromotionObstacle('db2', aContext(world))).toBe(why)); // prettier-ignore
+  ])('%s', (_, world, why) => expect(findWhyPeerMayBePromoted('db2', aContext(world))).toBe(why)); // prettier-ignore
 
   const ofOther = 'its CIB has the record of another promotion, which marks this node as out of date';
   it.each<[string, World, object | undefined]>([

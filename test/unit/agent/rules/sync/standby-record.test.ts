@@ -4,7 +4,7 @@ import type { RuleArguments } from '../../../../../agent/decision.ts';
 import {
   countSynchronousAfterChange,
   disqualifyPeers,
-  isEligibleRecord,
+  isEligibleDataStatus,
   recordStandby,
   selectStandbyStatus,
 } from '../../../../../agent/rules/sync/standby-record.ts';
@@ -43,7 +43,7 @@ it.each([
   ['STREAMING|POTENTIAL', [false, false]],
   ['DISCONNECT', [false, false]],
 ])('the record %s makes a node eligible in sync and in async mode: %j', (dataStatus, expected) => {
-  const inMode = (rep_mode: string) => isEligibleRecord(dataStatus, aCall({ rep_mode }));
+  const inMode = (rep_mode: string) => isEligibleDataStatus(dataStatus, aCall({ rep_mode }));
   expect([inMode('sync'), inMode('async')]).toEqual(expected);
 });
 

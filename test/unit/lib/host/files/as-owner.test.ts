@@ -13,8 +13,8 @@ import { join } from 'node:path';
 import {
   asPathOwner,
   asServiceUser,
-  expectWritableByRootOnly,
-  isWritableByRootOnly,
+  expectRootControlledPath,
+  isRootControlledPath,
 } from '../../../../../lib/host/files/as-owner.ts';
 
 const otherUser = { name: 'nobody', uid: 65534, gid: 65534, home: '/nonexistent' };
@@ -30,14 +30,14 @@ afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
 describe('who can change what a path leads to', () => {
   test('a system directory is root’s alone, whatever does not exist below it', () => {
-    expect(isWritableByRootOnly('/etc/passwd')).toBe(true);
-    expect(isWritableByRootOnly('/etc/none/at/all')).toBe(true);
-    expect(isWritableByRootOnly('/usr/bin/env')).toBe(true);
+    expect(isRootControlledPath('/etc/passwd')).toBe(true);
+    expect(isRootControlledPath('/etc/none/at/all')).toBe(true);
+    expect(isRootControlledPath('/usr/bin/env')).toBe(true);
   });
 
   test('a directory for all is not, and nothing below it', () => {
-    expect(isWritableByRootOnly('/tmp/file')).toBe(false);
-    expect(isWritableByRootOnly('/tmp/folder/file')).toBe(false);
+    expect(isRootControlledPath('/tmp/file')).toBe(false);
+    expect(isRootControlledPath('/tmp/folder/file')).toBe(false);
   });
 
   (root ? test : test.failing)(
@@ -52,16 +52,16 @@ describe('who can change what a path leads to', () => {
       symlinkSync(join(folder, 'theirs/link'), join(folder, 'ours/link'));
       symlinkSync('/etc', join(folder, 'ours/good'));
       symlinkSync(join(folder, 'ours/round'), join(folder, 'ours/round'));
-      expect(isWritableByRootOnly(join(folder, 'ours/file'))).toBe(true);
-      expect(isWritableByRootOnly(join(folder, 'ours/good/file'))).toBe(true);
-      expect(isWritableByRootOnly(join(folder, 'theirs'))).toBe(true);
-      expect(isWritableByRootOnly(join(folder, 'theirs/file'))).toBe(false);
-      expect(isWritableByRootOnly(join(folder, 'theirs/deeper/file'))).toBe(false);
-      expect(isWritableByRootOnly(join(folder, 'group/file'))).toBe(false);
+      expect(isRootControlledPath(join(folder, 'ours/file'))).toBe(true);
+      expect(isRootControlledPath(join(folder, 'ours/good/file'))).toBe(true);
+      expect(isRootControlledPath(join(folder, 'theirs'))).toBe(true);
+      expect(isRootControlledPath(join(folder, 'theirs/file'))).toBe(false);
+      expect(isRootControlledPath(join(folder, 'theirs/deeper/file'))).toBe(false);
+      expect(isRootControlledPath(join(folder, 'group/file'))).toBe(false);
       // The kernel would go to /etc: today. The owner of a link can change its target.
-      expect(isWritableByRootOnly(join(folder, 'ours/link/file'))).toBe(false);
-      expect(isWritableByRootOnly(join(folder, 'ours/round/file'))).toBe(false);
-      expect(() => expectWritableByRootOnly(join(folder, 'theirs/file'))).toThrow(/cfha does not write there as root/);
+      expect(isRootControlledPath(join(folder, 'ours/link/file'))).toBe(false);
+      expect(isRootControlledPath(join(folder, 'ours/round/file'))).toBe(false);
+      expect(() => expectRootControlledPath(join(folder, 'theirs/file'))).toThrow(/cfha does not write there as root/);
     },
   );
 });

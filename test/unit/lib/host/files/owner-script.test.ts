@@ -5,7 +5,7 @@ import fc from 'fast-check';
 import { writeFileArgv } from '../../../../../lib/host/files/transfer.ts';
 import { localExec } from '../../../../../lib/host/processes/local.ts';
 import { ownerScriptArgv, ownerShellFunctions, rootScriptArgv } from '../../../../../lib/host/files/owner-script.ts';
-import { isWritableByRootOnly } from '../../../../../lib/host/files/as-owner.ts';
+import { isRootControlledPath } from '../../../../../lib/host/files/as-owner.ts';
 
 const root = process.geteuid?.() === 0;
 const asRoot = root ? test : test.failing; // what is tried is root's rights
@@ -46,7 +46,7 @@ describe('the shell tells places apart as service-files.ts does', () => {
     const directories = [...Object.keys(links).map((name) => `ours/${name}`), 'ours', 'theirs', 'theirs/link', 'group', 'none', 'victim', '']; // prettier-ignore
     const paths = directories.flatMap((one) => [one, `${one}/x`, `${one}/none/y`].map((end) => join(folder, end)));
     for (const path of [...paths, '/', '/etc', '/etc/passwd', '/tmp/x', '/tmp/x/y', '/none/x'])
-      expect([path, await shellFinds(path)]).toEqual([path, isWritableByRootOnly(path)]);
+      expect([path, await shellFinds(path)]).toEqual([path, isRootControlledPath(path)]);
     expect(await shellFinds(join(folder, 'ours/x'))).toBe(true);
     expect(await shellFinds(join(folder, 'ours/through/x'))).toBe(false);
   });

@@ -1,11 +1,11 @@
 import { expect, it } from '@jest/globals';
 import { withOomProtection } from '../../../../../agent/act/server-environment.ts';
 import { execAs } from '../../../../../lib/host/identity.ts';
-import { expectNoServerProgram } from '../../../../../lib/host/processes/server-programs.ts';
+import { refuseServerProgramAsRoot } from '../../../../../lib/host/processes/server-programs.ts';
 import { createSpawnExec } from '../../../../../lib/host/processes/spawn.ts';
 import { controlDataArgv } from '../../../../../lib/postgres/data/controldata.ts';
 import { rewindArgv, singleUserArgv } from '../../../../../lib/postgres/data/rewind.ts';
-import { scanWalArgv, transactionsArgv } from '../../../../../lib/postgres/wal/waldump.ts';
+import { scanWalArgv, printTransactionsArgv } from '../../../../../lib/postgres/wal/waldump.ts';
 import { isRoot, serviceUser } from '../../../service-user.ts';
 
 const where = { pgctl: '/usr/lib/postgresql/15/bin/pg_ctl', data: '/data' };
@@ -13,7 +13,7 @@ const span = { timeline: 1, from: 0n, to: 1n };
 const all = [
   controlDataArgv(where.pgctl, where.data),
   scanWalArgv(where, span),
-  transactionsArgv(where, span),
+  printTransactionsArgv(where, span),
   rewindArgv(where, 'database'),
   singleUserArgv(where, '/data/postgresql.conf'),
   ['prlimit', '--as=1', '/usr/bin/psql', '-X'],
@@ -26,13 +26,13 @@ const all = [
 it('they are run as the server’s user', async () => {
   const run: string[] = [];
   const exec = execAs(serviceUser, (command) => {
-    expectNoServerProgram(command);
+    refuseServerProgramAsRoot(command);
     run.push(command.argv[0]);
     return Promise.resolve({ code: 0, stdout: '', stderr: '' });
   });
   for (const argv of all) await exec({ argv });
   expect(run).toHaveLength(all.length);
-  expectNoServerProgram({ argv: withOomProtection(['runuser', '-u', 'postgres', '--', where.pgctl, 'start']) });
+  refuseServerProgramAsRoot({ argv: withOomProtection(['runuser', '-u', 'postgres', '--', where.pgctl, 'start']) });
 });
 
 it('names of users and units are no programs', () => {
@@ -41,5 +41,5 @@ it('names of users and units are no programs', () => {
     ['systemctl', 'stop', 'postgresql'],
     ['/bin/ls', '/data'],
   ] as const)
-    expect(() => expectNoServerProgram({ argv })).not.toThrow();
+    expect(() => refuseServerProgramAsRoot({ argv })).not.toThrow();
 });

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
 import { OperationalError } from '../../../../../lib/host/processes/exec.ts';
-import { scanXml } from '../../../../../lib/pacemaker/cib/xml-parser.ts';
+import { parseXmlDocument } from '../../../../../lib/pacemaker/cib/xml-parser.ts';
 import type { Element } from '../../../../../lib/pacemaker/cib/element.ts';
 import { parseXml } from '../../../parse-xml.ts';
 
@@ -33,20 +33,20 @@ function print({ name: tag, attributes, children }: Element): string {
 
 describe('the scanner', () => {
   it('reads a recorded CIB as xml2js does', async () => {
-    expect(scanXml(recording)).toEqual(await parseXml(recording));
+    expect(parseXmlDocument(recording)).toEqual(await parseXml(recording));
   });
 
   it('reads every document back', () => {
     fc.assert(
       fc.property(element, (root) =>
-        expect(scanXml(`<?xml version="1.0"?>\n<!-- x -->${print(root)}\n`)).toEqual(root),
+        expect(parseXmlDocument(`<?xml version="1.0"?>\n<!-- x -->${print(root)}\n`)).toEqual(root),
       ),
     );
   });
 
   it('refuses a document truncated anywhere', () => {
     for (let n = 0; n < recording.trimEnd().length; n += 13)
-      expect(() => scanXml(recording.slice(0, n))).toThrow(OperationalError);
+      expect(() => parseXmlDocument(recording.slice(0, n))).toThrow(OperationalError);
   });
 
   it('refuses a document with a character too few or changed, or reads what xml2js reads', async () => {
@@ -56,7 +56,7 @@ describe('the scanner', () => {
         fc.constantFrom('', '<', '>', '"', '/', 'x', '&', '='),
         async (at, by) => {
           const text = recording.slice(0, at) + by + recording.slice(at + 1);
-          const ours = attempt(() => scanXml(text));
+          const ours = attempt(() => parseXmlDocument(text));
           if (ours === undefined) return;
           const theirs = await parseXml(text).catch(() => undefined);
           // An ampersand that begins no entity is left as it is here, and an error there.
@@ -68,9 +68,9 @@ describe('the scanner', () => {
   });
 
   it('knows the entities, and refuses two roots, text, and other closing tags', () => {
-    expect(scanXml(`<a b='&lt;&gt;&amp;&quot;&apos;&#65;&#x42;'/>`).attributes).toEqual({ b: `<>&"'AB` });
+    expect(parseXmlDocument(`<a b='&lt;&gt;&amp;&quot;&apos;&#65;&#x42;'/>`).attributes).toEqual({ b: `<>&"'AB` });
     for (const text of ['', '<a/><b/>', '<a>text</a>', '<a></b>', '<a b=c/>', '<a b="1" b/>', '{}']) {
-      expect(() => scanXml(text)).toThrow(OperationalError);
+      expect(() => parseXmlDocument(text)).toThrow(OperationalError);
     }
   });
 });

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
 import {
   formatSessionOptions,
-  buildPgOptions,
+  formatPgOptionsAssignment,
   addFixedSettings,
 } from '../../../../../lib/postgres/client/session-settings.ts';
 
@@ -22,11 +22,11 @@ describe('the settings of a session', () => {
   });
 
   it('set the language only for the server’s owner, because any other role would be refused', () => {
-    expect(buildPgOptions()).toContain('-c lc_messages=C');
+    expect(formatPgOptionsAssignment()).toContain('-c lc_messages=C');
     expect(addFixedSettings({}).options).not.toContain('lc_messages');
   });
 
   it('can leave the value of the server', () => {
-    expect(buildPgOptions({ default_transaction_read_only: undefined })).not.toContain('read_only');
+    expect(formatPgOptionsAssignment({ default_transaction_read_only: undefined })).not.toContain('read_only');
   });
 });

@@ -3,7 +3,7 @@ import { createServer, type Server, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from '@jest/globals';
-import { probeSession, probeServer } from '../../../../../lib/postgres/server/ssl-probe.ts';
+import { probeWithStartupMessage, probeWithSslRequest } from '../../../../../lib/postgres/server/ssl-probe.ts';
 
 let folder: string;
 let server: Server | undefined;
@@ -19,7 +19,7 @@ function listening(answer: (socket: Socket) => void): Promise<void> {
   return new Promise((resolve) => server?.listen(join(folder, '.s.PGSQL.5432'), resolve));
 }
 
-const probeSsl = (limitMs = 2000) => probeServer({ host: folder, port: 5432 }, limitMs);
+const probeSsl = (limitMs = 2000) => probeWithSslRequest({ host: folder, port: 5432 }, limitMs);
 
 it('sends an SSLRequest of eight bytes and receives one byte', async () => {
   const received = new Promise<string | Buffer>((resolve) => {
@@ -40,10 +40,10 @@ it('fails if the server is silent, closes the connection, or does not exist', as
   await expect(probeSsl(30)).resolves.toBe('ETIMEDOUT');
   server?.removeAllListeners('connection').on('connection', (socket) => socket.destroy());
   await expect(probeSsl()).resolves.toMatch(/ECONNRESET|EPIPE/);
-  await expect(probeServer({ host: join(folder, 'no'), port: 5432 }, 2000)).resolves.toBe('ENOENT');
+  await expect(probeWithSslRequest({ host: join(folder, 'no'), port: 5432 }, 2000)).resolves.toBe('ENOENT');
 });
 
-const probe = (limitMs = 2000) => probeSession({ host: folder, port: 5432, user: 'replicator' }, limitMs);
+const probe = (limitMs = 2000) => probeWithStartupMessage({ host: folder, port: 5432, user: 'replicator' }, limitMs);
 const error = (fields: string): Buffer => {
   const body = Buffer.from(`${fields}\0`);
   const length = Buffer.alloc(4);
@@ -76,7 +76,7 @@ it('sends nothing but an SSLRequest in clear text if the connection must be encr
       socket.write('N');
     });
   });
-  await expect(probeSession({ host: folder, port: 5432, user: 'replicator', encrypted: true }, 2000)).resolves.toBe('answers'); // prettier-ignore
+  await expect(probeWithStartupMessage({ host: folder, port: 5432, user: 'replicator', encrypted: true }, 2000)).resolves.toBe('answers'); // prettier-ignore
   expect([...Buffer.concat(received)]).toEqual([0, 0, 0, 8, 4, 210, 22, 47]);
 });
 

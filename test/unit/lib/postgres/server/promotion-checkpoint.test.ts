@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import type { Result } from '../../../../../lib/host/processes/exec.ts';
-import { hasRecordedTimeline, waitForCheckpoint } from '../../../../../lib/postgres/server/promotion-checkpoint.ts';
+import { isTimelineInControlFile, waitForCheckpoint } from '../../../../../lib/postgres/server/promotion-checkpoint.ts';
 
 const said = (stdout: string, code = 0): Result => ({ code, stdout, stderr: code === 0 ? '' : 'ERROR:  no' });
 
@@ -57,12 +57,12 @@ describe('the answer of the primary', () => {
     ['6 4', false],
     ['6 6', true],
     ['6 7\n', true],
-  ])('%j', (text, recorded) => expect(hasRecordedTimeline(said(text))).toBe(recorded));
+  ])('%j', (text, recorded) => expect(isTimelineInControlFile(said(text))).toBe(recorded));
 
   it.each(['', '6', '6 ', 'x y', '6 4 2', '\0'])('is not %j', (text) =>
-    expect(() => hasRecordedTimeline(said(text))).toThrow('did not report its timeline'),
+    expect(() => isTimelineInControlFile(said(text))).toThrow('did not report its timeline'),
   );
 
   it('is not an error either', () =>
-    expect(() => hasRecordedTimeline(said('6 6', 1))).toThrow('did not report its timeline'));
+    expect(() => isTimelineInControlFile(said('6 6', 1))).toThrow('did not report its timeline'));
 });

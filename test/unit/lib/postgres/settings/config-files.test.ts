@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { readConfigFiles, parseServerOptions, UnreadableSettings, type ConfigReader } from '../../../../../lib/postgres/settings/config-files.ts'; // prettier-ignore
 import { parseConfigText } from '../../../../../lib/postgres/settings/config-text.ts';
 import {
-  limitNames,
+  standbyLimitNames,
   parseIntegerSetting,
   parseRecordedLimits,
 } from '../../../../../lib/postgres/settings/standby-limits.ts';
@@ -121,7 +121,7 @@ describe('the limits of a primary', () => {
   });
 
   it('are known all or not', () => {
-    for (const left of limitNames.keys())
+    for (const left of standbyLimitNames.keys())
       expect(() => parseRecordedLimits(printed(lines.filter((_, n) => n !== left).join('\n')))).toThrow(
         'pg_controldata',
       );

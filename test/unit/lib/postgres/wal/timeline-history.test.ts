@@ -2,7 +2,7 @@
 import { describe, expect, it } from '@jest/globals';
 import {
   compareTimelineHistories,
-  buildHistoryName,
+  buildHistoryFileName,
   parseHistoryFile,
   buildSegmentName,
   findSharedSpan,
@@ -31,7 +31,7 @@ describe('a history file', () => {
     (text) => expect(() => parseHistoryFile(text)).toThrow('invalid line in a timeline history'),
   ); // prettier-ignore
 
-  it('is named by its timeline', () => expect(buildHistoryName(31)).toBe('0000001F.history'));
+  it('is named by its timeline', () => expect(buildHistoryFileName(31)).toBe('0000001F.history'));
 });
 
 it('a segment is named by its timeline, log and place in the log', () => {
