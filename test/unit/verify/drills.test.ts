@@ -256,3 +256,9 @@ describe('the observation of a region', () => {
     expect(isPrimaryInAnyCib({ states: { db1: { view: aView(), boot: 'a' } } }, 'db2')).toBe(false);
   });
 });
+
+it('the drill archive does not take a segment that is not archived for an archived one', () => {
+  const [first] = drill('archive').steps(aSituation());
+  const passes = (output: string) => first?.do === 'run' && first.expects?.test(output);
+  expect(['0A is archived\n', '0A is not archived after 60 s\n'].map(passes)).toEqual([true, false]);
+});

@@ -4,7 +4,6 @@ import { quoted } from '../../../lib/host/processes/shell.ts';
 import { losslessMessage } from '../../../operate/switchover/switchover.ts';
 import type { RegionDrill, RegionBaseline, RegionStep } from '../drill.ts';
 import { formatPgOptionsAssignment } from '../../../lib/postgres/client/session-settings.ts';
-import { findAgreedPrimary } from '../observation.ts';
 import { wrapAsServiceUser, buildPsqlCommand, buildFailoverWaitStep, buildWriteWaitStep } from './steps.ts';
 
 /** Returns a step that runs `cfha switchover` on the node that becomes the primary. */
@@ -76,7 +75,7 @@ export const plannedDrills: readonly RegionDrill[] = [
     refuse: ({ archive }) => (archive.configured ? (archive.restoreCommand === '' ? 'the standbys have no restore_command' : undefined) : 'no archive is configured: archive_mode is off, or archive_command is empty'),
     steps: (s) => [
       {
-        do: 'run', on: s.primary, says: 'a WAL segment is completed and archived', seconds: 90, expects: /archived/,
+        do: 'run', on: s.primary, says: 'a WAL segment is completed and archived', seconds: 90, expects: / is archived$/m,
         script: `wal=$( ${buildPsqlCommand(s, 'select pg_walfile_name(pg_current_wal_lsn())')} | tr -cd '0-9A-F' ); ${buildPsqlCommand(s, 'select pg_switch_wal()')} >/dev/null
 hash=$( ${wrapAsServiceUser(s, `timeout 20 sha256sum ${quoted(s.place.pgdata)}/pg_wal/"$wal"`)} | cut -d ' ' -f 1 )
 ( cd /; runuser -u ${quoted(s.place.pgdba)} -- env ${quoted(formatPgOptionsAssignment())} ${s.place.bindir}/psql -XAtq ${s.place.socket} -p ${s.place.port} -d ${quoted(s.database)} -v ON_ERROR_STOP=1 -c "drop table if exists cfha_verify.archived; create table cfha_verify.archived as select '$wal'::text as wal, '$hash'::text as hash" ) || exit 1
@@ -138,7 +137,7 @@ echo "$wal is not archived after 60 s"`,
       buildFailoverWaitStep(s),
       buildWriteWaitStep(),
       { do: 'undo', says: `${s.primary} leaves standby` },
-      { do: 'wait', says: `${s.primary} is a standby`, seconds: 120, until: ({ states }) => findAgreedPrimary(states) === s.standby },
+      buildFailoverWaitStep(s),
     ],
     undo: (s) => s.nodes.map((on) => ({ on, script: `crm_attribute --node=${s.primary} --name=standby --lifetime=forever --delete` })),
     expected: switchoverOutcome,
