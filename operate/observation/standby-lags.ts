@@ -4,7 +4,13 @@ import type { ActionContext } from '../../agent/context.ts';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
-import { findNode, findPrimaryNode, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import {
+  findNode,
+  findPrimaryNode,
+  isStreaming,
+  type NodeView,
+  type View,
+} from '../../lib/pacemaker/cib/region-view.ts';
 import type { LocalReplication, StandbyLag } from '../status/local-server.ts';
 import { answerLimitMs } from './silent-nodes.ts';
 
@@ -21,7 +27,7 @@ export async function measureStandbyLags(
   if (local?.role === 'primary')
     return local.standbys.filter(({ node, bytes }) => Number.isFinite(bytes) && findNode(view, node) !== undefined);
   if (context === undefined) return [];
-  const standbys = view.nodes.filter(({ online, role }) => online && role === 'Unpromoted');
+  const standbys = view.nodes.filter((node) => isStreaming(view, node));
   const others = standbys.filter(({ name }) => !isSameNode(name, context.call.node));
   const own = readOwnLag(local, context.call.node);
   return others.length === 0 ? own : [...own, ...(await measureLagsByLsn(view, others, context))];

@@ -1,7 +1,7 @@
 // Collects the facts for `cfha sites status` on one site of the pair.
 import { formatLsn } from '../../lib/postgres/wal/lsn.ts';
 import { queryRetainedWal } from '../wal-retention/slot.ts';
-import { lookAtSite, lookAtOwnServer } from '../site/site-facts.ts';
+import { findStandbyWalEnd, lookAtSite, lookAtOwnServer } from '../site/site-facts.ts';
 import { probeFromWitnesses } from '../lease/lease.ts';
 import { calculateLagBytes, summarizePairStatus, type PairStatus } from '../rules/pair-status.ts';
 import { getOtherHost, type Site } from '../config/site.ts';
@@ -23,7 +23,7 @@ async function queryReplayLag(site: Site): Promise<number | undefined> {
 
 /** Returns the end of WAL on this site: the last received LSN on a standby, or the last written LSN on a primary. */
 function findOwnWalEnd(says: ServerStatus | undefined): bigint | undefined {
-  return says?.inRecovery === true ? (says.received ?? says.replayed) : says?.written;
+  return says?.inRecovery === true ? findStandbyWalEnd(says) : says?.written;
 }
 
 const formatOptionalLsn = (lsn: bigint | undefined): string | undefined =>
