@@ -7,7 +7,7 @@ import { findMaintenanceObjection } from './status/pause-text.ts';
 import {
   endCommand,
   firstDefined,
-  refusePlan,
+  buildRefusal,
   type CommandStep,
   type CommandPlan,
   type CommandProgress,
@@ -51,7 +51,7 @@ function refuseIfPrimaryExists(primary: NodeView | undefined, to: string): Comma
   if (primary === undefined) return undefined;
   return isSameNode(primary.name, to)
     ? { nothing: `${primary.name} is the primary already` }
-    : refusePlan(`${primary.name} is the primary`, `cfha switchover --to ${to}`);
+    : buildRefusal(`${primary.name} is the primary`, `cfha switchover --to ${to}`);
 }
 
 function describeDroppedSlots(view: View, node: NodeView | undefined, loss: string | undefined): readonly string[] {
@@ -65,12 +65,12 @@ function buildFailoverPlan(view: View, node: NodeView | undefined, loss: string 
   const losses = findPossibleLosses(view, node);
   const name = getNodeName(node);
   if (losses.length > 0 && loss === undefined)
-    return refusePlan(
+    return buildRefusal(
       `a promotion of ${name} may lose data: ${losses.join('; ')}${formatCandidateLosses(view)}`,
       `start the nodes that have the missing WAL, or accept the loss: cfha failover --to ${name} --accept-loss all`,
     );
   if (loss !== undefined && loss !== 'all' && !isRecordedEligible(view, node))
-    return refusePlan(
+    return buildRefusal(
       `${name} is recorded as out of date, so --accept-loss with a number of bytes is not enough: ${losses.join('; ')}${formatCandidateLosses(view)}`,
       `to promote it anyway: cfha failover --to ${name} --accept-loss all`,
     );
@@ -99,7 +99,7 @@ function listFailoverRefusals(view: View, node: NodeView | undefined, to: string
       `"${to}" is not a node of the cluster`,
       `the nodes are ${view.nodes.map((n) => n.name).join(', ')}`,
     ),
-    maintenance && refusePlan(maintenance.says, maintenance.todo),
+    maintenance && buildRefusal(maintenance.says, maintenance.todo),
     refuseIf(!view.quorate, 'this partition of the cluster has no quorum', quorumRemedy),
     refuseIf(node?.online !== true, `${to} is not online`, `pcs cluster start ${to}`),
     refuseIf(node?.role === undefined, `PostgreSQL does not run on ${to}`, 'see cfha status for the remedy'),

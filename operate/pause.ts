@@ -14,7 +14,7 @@ import { formatEndMaintenanceCommand, isManualMaintenance, formatLocalTime } fro
 import {
   endCommand,
   firstDefined,
-  refusePlan,
+  buildRefusal,
   waitUntilLimit,
   type CommandStep,
   type CommandPlan,
@@ -80,13 +80,13 @@ function refuseDuringFailover(view: View): CommandPlan | undefined {
   const busy = view.nodes.find(({ pendingOperation }) => pendingOperation !== undefined);
   const todo = 'wait until cfha status shows a primary, then run the same command again';
   if (busy !== undefined)
-    return refusePlan(
+    return buildRefusal(
       `a failover may be under way: the ${busy.pendingOperation ?? ''} operation of PostgreSQL is running on ${busy.name}`,
       todo,
     );
   return isPrimary(view, findPrimaryNode(view))
     ? undefined
-    : refusePlan('a failover may be under way: there is no primary', todo);
+    : buildRefusal('a failover may be under way: there is no primary', todo);
 }
 
 function nextPauseStep(view: View, progress: CommandProgress, wanted: Pause): CommandStep {
@@ -144,7 +144,7 @@ export function resumeRegion(servers: ServerStates): RegionCommand {
 
 function planResume(view: View, servers: ServerStates): CommandPlan {
   if (isManualMaintenance(view))
-    return refusePlan(
+    return buildRefusal(
       'maintenance mode was set without cfha pause, and has no end time',
       `if the maintenance is finished: ${formatEndMaintenanceCommand(view)}`,
     );

@@ -41,12 +41,12 @@ export type RegionCommand = {
   readonly pausesPoolers?: (view: View, progress: CommandProgress) => boolean;
 };
 
-export function refusePlan(refused: string, todo: string): CommandPlan {
+export function buildRefusal(refused: string, todo: string): CommandPlan {
   return { refused, todo };
 }
 
 export function refuseIf(holds: boolean, because: string, todo: string): CommandPlan | undefined {
-  return holds ? refusePlan(because, todo) : undefined;
+  return holds ? buildRefusal(because, todo) : undefined;
 }
 
 /** Returns a step that runs a program. Afterwards `mark` is added to `CommandProgress.done`. */
@@ -64,7 +64,7 @@ export function firstDefined<T>(...candidates: readonly (T | undefined)[]): T | 
 }
 
 export function refuseUnknownNode(view: View, name: string): CommandPlan {
-  return refusePlan(
+  return buildRefusal(
     `the cluster has no node "${name}"`,
     `the nodes are ${view.nodes.map((node) => node.name).join(', ')}`,
   );

@@ -18,7 +18,7 @@ import { findMaintenanceObjection } from './status/pause-text.ts';
 import {
   endCommand,
   firstDefined,
-  refusePlan,
+  buildRefusal,
   isPostgresRunning,
   refuseUnknownNode,
   waitUntilLimit,
@@ -53,7 +53,7 @@ function planRestart(view: View, node: NodeView | undefined, name: string): Comm
 function listRestartRefusals(view: View, node: NodeView): (CommandPlan | undefined)[] {
   const maintenance = findMaintenanceObjection(view);
   return [
-    maintenance && refusePlan(maintenance.says, maintenance.todo),
+    maintenance && buildRefusal(maintenance.says, maintenance.todo),
     refuseIf(
       !usesReplication(view),
       'the agent restarts PostgreSQL only with rep_mode=async or rep_mode=sync',

@@ -3,7 +3,7 @@ import {
   describeRoleChangeWait,
   describeStandbyStopWait,
   endCommand,
-  refusePlan,
+  buildRefusal,
   isPostgresRunning,
   refuseUnknownNode,
   waitUntilLimit,
@@ -45,7 +45,10 @@ function planStandby(view: View, node: NodeView | undefined, name: string): Comm
   if (findPrimaryNode(view) !== node) return { plan: [stops], wait: describeStandbyStopWait(view, node.name) };
   const next = findSuccessor(view, node.name);
   if (next === undefined)
-    return refusePlan(`${node.name} is the primary, and no standby streams from it`, 'see cfha status for the remedy');
+    return buildRefusal(
+      `${node.name} is the primary, and no standby streams from it`,
+      'see cfha status for the remedy',
+    );
   return {
     plan: [
       `${view.nodes.length > 2 ? 'a standby' : next.name} becomes the primary with all WAL of ${node.name}`,

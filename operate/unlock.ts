@@ -5,7 +5,7 @@ import { buildConsentStep, waitForStreaming, listRejoinRefusals, clearFailures }
 import {
   endCommand,
   firstDefined,
-  refusePlan,
+  buildRefusal,
   type CommandStep,
   type CommandPlan,
   type CommandProgress,
@@ -45,12 +45,12 @@ function planUnlockByRecordedDivergence(
   if (what !== 'diverged') return planWalComparison(view, node, accept);
   const [loss = ''] = describeDivergedWal(view, node);
   if (accept === undefined)
-    return refusePlan(
+    return buildRefusal(
       loss.replace('lost:', 'would be lost:'),
       `to accept this loss: cfha unlock ${name} --accept-loss ${bytes}`,
     );
   if (accept !== bytes)
-    return refusePlan(
+    return buildRefusal(
       `--accept-loss ${accept} differs from the actual loss: ${loss}`,
       `to accept the loss: cfha unlock ${name} --accept-loss ${bytes}`,
     );
@@ -68,7 +68,7 @@ function planUnlockByRecordedDivergence(
 function planWalComparison(view: View, node: NodeView | undefined, accept: string | undefined): CommandPlan {
   const [name, primary] = [getNodeName(node), getNodeName(findPrimaryNode(view))];
   const why = /^unknown (.*)$/.exec(getAttribute(view, node, 'evidence') ?? '')?.[1];
-  if (accept !== undefined) return refusePlan(`no loss is known on ${name}`, `compare again: cfha unlock ${name}`);
+  if (accept !== undefined) return buildRefusal(`no loss is known on ${name}`, `compare again: cfha unlock ${name}`);
   return {
     plan: [
       why === undefined ? `no divergence of ${name} is recorded` : `the last comparison failed: ${why}`,

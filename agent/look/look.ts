@@ -76,8 +76,8 @@ function measureRestoreCommandWait({ action }: ActionContext, postmaster: Proces
 }
 
 /**
- * Returns the time until which the action may wait for a change. In the background job of a rejoin, the time limit starts at the end of the
- * last step, because a base backup may take hours.
+ * Returns the time until which the action may wait for a change. In the background job of a rejoin, the time limit restarts after each
+ * step, because a base backup may take hours.
  */
 export function calculateWaitDeadline(
   { deadline, maxWaitMs }: ActionContext,

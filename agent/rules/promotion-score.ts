@@ -1,6 +1,6 @@
 // The promotion score of each node. No other file decides or writes a score: a rule in eslint.config.js enforces that.
 //   -INFINITY  banned     Pacemaker never promotes this node.
-//   100        candidate  A standby that its primary has recorded as current: Pacemaker may promote it without an election.
+//   100        candidate  A standby whose data-status shows that it is up to date: Pacemaker may promote it without an election.
 //   1000       elected    The primary, or the standby that has won the election. Above 100, so that Pacemaker keeps the primary.
 // A node without a score is not promoted either: the resource has not been started on that node.
 import type { PromotionScore } from '../../meta/attributes.ts';

@@ -6,7 +6,7 @@ import { formatConninfo } from '../../lib/postgres/client/conninfo.ts';
 import { createVerifier } from '../../lib/postgres/sql/password-verifier.ts';
 import { getRowFilters, getSubscriptionName, listExcludedTables, type FeedFile } from '../file/feed-file.ts';
 import type { RegionSpec } from '../file/schema.ts';
-import type { GlobalFacts, MergeFacts, RegionFacts } from '../rules/facts.ts';
+import type { GlobalFacts, InitialCopyFacts, RegionFacts } from '../rules/facts.ts';
 import type { CandidateRegion } from '../rules/findings.ts';
 import { failoverDetectionOptions, type LoginSecrets } from '../rules/steps/init-steps.ts';
 import { findTableChanges, hasNumericId, selectReplicatedTables } from '../rules/publication.ts';
@@ -138,7 +138,7 @@ async function readCandidateRegion(sources: CandidateSources, facts: RegionFacts
     mayReplace: replaced.includes(region.number),
     changes: findTableChanges(facts, listExcludedTables(spec, region)),
     merge: isNew
-      ? await readMergeFacts(sources, facts, tables)
+      ? await readInitialCopyFacts(sources, facts, tables)
       : { occupied: [], unclear: [], loginFailure: undefined },
   };
 }
@@ -171,11 +171,11 @@ export async function readTableAdditions(
   }));
 }
 
-async function readMergeFacts(
+async function readInitialCopyFacts(
   { file, region, session, global }: CandidateSources,
   { login }: RegionFacts,
   tables: CandidateRegion['tables'],
-): Promise<MergeFacts> {
+): Promise<InitialCopyFacts> {
   const conninfo = buildSubscriptionConninfo(file, region, global);
   const mayTry = global.isSuperuser && login?.canLogin === true && login.canReplicate;
   return {

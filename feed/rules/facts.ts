@@ -110,7 +110,7 @@ export function findUnsubscribedTable(
 export type RegionConnection = { readonly address: string; readonly isVerified: boolean };
 
 /** What may prevent a region's initial copy into the global database: existing rows, or a failing login. */
-export type MergeFacts = {
+export type InitialCopyFacts = {
   /** The global tables that already have rows with IDs of this region. */
   readonly occupied: readonly string[];
   /** The global tables that have rows but no numeric column `id`. The region of those rows is unknown. */

@@ -4,7 +4,7 @@ import {
   type GlobalFacts,
   type IdRange,
   type RegionConnection,
-  type MergeFacts,
+  type InitialCopyFacts,
   type RegionFacts,
   type Subscription,
   type Table,
@@ -65,7 +65,7 @@ export type CandidateRegion = {
   /** True if an administrator has agreed to delete the region’s rows in the global database. */
   readonly mayReplace: boolean;
   readonly facts: RegionFacts;
-  readonly merge: MergeFacts;
+  readonly merge: InitialCopyFacts;
   /**
    * `wanted`: the connection that the feed file describes. `present`: the connection that the subscription uses; equal to `wanted` if there
    * is no subscription.

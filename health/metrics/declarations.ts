@@ -5,13 +5,8 @@ import { programVersion } from '../../meta/program-version.ts';
 import { selectRegion } from '../../lib/pacemaker/status-record.ts';
 import { isWritable, type HealthCheckResult } from '../answer.ts';
 import { isArchiveFailing } from '../../lib/postgres/server/warnings.ts';
-import {
-  createSample,
-  listLabelledSamples,
-  createRegionReader,
-  createServerReader,
-  type MetricDeclaration,
-} from './samples.ts';
+import { createSample, listSamples, createNodeReader, createRegionReader, createServerReader } from './samples.ts';
+import type { MetricDeclaration } from './samples.ts';
 
 const findLastFailover = ({ record }: HealthCheckResult) =>
   record?.events?.findLast(({ event }) => event === 'failover');
@@ -99,58 +94,56 @@ export const metrics = {
     type: 'gauge',
     help: 'WAL that a standby of this server does not have on disk',
     label: 'member',
-    read: ({ state }) =>
-      listLabelledSamples(state?.standbys, 'member', ({ name, missingBytes }) => [name, missingBytes]),
+    read: ({ state }) => listSamples(state?.standbys, 'member', ({ name, missingBytes }) => [name, missingBytes]),
   },
   cfha_member_lag_bytes: {
     type: 'gauge',
     help: 'WAL that a standby of this server has not replayed',
     label: 'member',
-    read: ({ state }) => listLabelledSamples(state?.standbys, 'member', ({ name, lagBytes }) => [name, lagBytes]),
+    read: ({ state }) => listSamples(state?.standbys, 'member', ({ name, lagBytes }) => [name, lagBytes]),
   },
   cfha_member_lag_seconds: {
     type: 'gauge',
     help: 'Time from a commit on this server until a standby has replayed it',
     label: 'member',
-    read: ({ state }) =>
-      listLabelledSamples(state?.standbys, 'member', ({ name, lagSeconds }) => [name, lagSeconds ?? 0]),
+    read: ({ state }) => listSamples(state?.standbys, 'member', ({ name, lagSeconds }) => [name, lagSeconds ?? 0]),
   },
   cfha_slot_active: {
     type: 'gauge',
     help: '1 if a client reads the replication slot',
     label: 'slot',
-    read: ({ state }) => listLabelledSamples(state?.slots, 'slot', ({ name, active }) => [name, active]),
+    read: ({ state }) => listSamples(state?.slots, 'slot', ({ name, active }) => [name, active]),
   },
   cfha_slot_lost: {
     type: 'gauge',
     help: '1 if the slot is lost: WAL that its client needs has been removed',
     label: 'slot',
-    read: ({ state }) => listLabelledSamples(state?.slots, 'slot', ({ name, lost }) => [name, lost]),
+    read: ({ state }) => listSamples(state?.slots, 'slot', ({ name, lost }) => [name, lost]),
   },
   cfha_slot_retained_bytes: {
     type: 'gauge',
     help: 'WAL that the slot retains',
     label: 'slot',
-    read: ({ state }) => listLabelledSamples(state?.slots, 'slot', ({ name, retainedBytes }) => [name, retainedBytes]),
+    read: ({ state }) => listSamples(state?.slots, 'slot', ({ name, retainedBytes }) => [name, retainedBytes]),
   },
   cfha_slot_safe_bytes: {
     type: 'gauge',
     help: 'WAL that can still be written before the slot is lost; no series without a limit',
     label: 'slot',
-    read: ({ state }) => listLabelledSamples(state?.slots, 'slot', ({ name, safeBytes }) => [name, safeBytes]),
+    read: ({ state }) => listSamples(state?.slots, 'slot', ({ name, safeBytes }) => [name, safeBytes]),
   },
   cfha_feed_backlog_bytes: {
     type: 'gauge',
     help: 'WAL of this primary that the subscriber of a logical slot has not confirmed',
     label: 'slot',
-    read: ({ state }) => listLabelledSamples(state?.slots, 'slot', ({ name, backlogBytes }) => [name, backlogBytes]),
+    read: ({ state }) => listSamples(state?.slots, 'slot', ({ name, backlogBytes }) => [name, backlogBytes]),
   },
   cfha_feed_connected: {
     type: 'gauge',
     help: '1 if a subscriber reads the logical slot of this primary',
     label: 'slot',
     read: ({ state }) =>
-      listLabelledSamples(state?.slots, 'slot', (slot) => [slot.name, slot.backlogBytes === null ? null : slot.active]),
+      listSamples(state?.slots, 'slot', (slot) => [slot.name, slot.backlogBytes === null ? null : slot.active]),
   },
   cfha_archive_archived_total: {
     type: 'counter',
@@ -230,7 +223,7 @@ export const metrics = {
     help: '1 if the fence device did not answer Pacemaker’s last check',
     label: 'device',
     read: ({ record }) =>
-      listLabelledSamples(selectRegion(record)?.fencing.devices, 'device', ({ id, failed }) => [id, failed]),
+      listSamples(selectRegion(record)?.fencing.devices, 'device', ({ id, failed }) => [id, failed]),
   },
   cfha_fencing_last_timestamp_seconds: {
     type: 'gauge',
@@ -262,14 +255,14 @@ export const metrics = {
     help: 'Duration of each phase of the last failover; the phase "fenced" is the time that fencing took',
     label: 'phase',
     read: (checkResult) =>
-      listLabelledSamples(findLastFailover(checkResult)?.phases, 'phase', (one) => [one.phase, one.took_ms / 1000]),
+      listSamples(findLastFailover(checkResult)?.phases, 'phase', (one) => [one.phase, one.took_ms / 1000]),
   },
   cfha_rejoin_progress_ratio: {
     type: 'gauge',
     help: 'Progress of a running rewind or clone, from 0 to 1',
     label: 'node',
     read: ({ record }) =>
-      listLabelledSamples(selectRegion(record)?.rejoins, 'node', (one) => [
+      listSamples(selectRegion(record)?.rejoins, 'node', (one) => [
         one.node,
         one.totalBytes && one.doneBytes / one.totalBytes,
       ]),
@@ -278,15 +271,13 @@ export const metrics = {
     type: 'gauge',
     help: 'Time of the last successful backup, check or restore proof in the region',
     label: 'step',
-    read: ({ record }) =>
-      listLabelledSamples(selectRegion(record)?.backups, 'step', (one) => [one.job, one.succeeded_at]),
+    read: ({ record }) => listSamples(selectRegion(record)?.backups, 'step', (one) => [one.job, one.succeeded_at]),
   },
   cfha_backup_failed: {
     type: 'gauge',
     help: '1 if the last backup, check or restore proof has failed',
     label: 'step',
-    read: ({ record }) =>
-      listLabelledSamples(selectRegion(record)?.backups, 'step', ({ job, failed }) => [job, failed]),
+    read: ({ record }) => listSamples(selectRegion(record)?.backups, 'step', ({ job, failed }) => [job, failed]),
   },
   cfha_settings_drift: {
     type: 'gauge',
@@ -297,15 +288,13 @@ export const metrics = {
     type: 'gauge',
     help: '1 if the node is online in the cluster',
     label: 'node',
-    read: ({ record }) =>
-      listLabelledSamples(selectRegion(record)?.nodes, 'node', ({ name, online }) => [name, online]),
+    read: createNodeReader(({ online }) => online),
   },
   cfha_node_failures: {
     type: 'gauge',
     help: 'Fail count of PostgreSQL on the node; at 1000000, Pacemaker does not start PostgreSQL there',
     label: 'node',
-    read: ({ record }) =>
-      listLabelledSamples(selectRegion(record)?.nodes, 'node', ({ name, failures }) => [name, failures]),
+    read: createNodeReader(({ failures }) => failures),
   },
   cfha_certificate_expiry_timestamp_seconds: {
     type: 'gauge',

@@ -34,8 +34,14 @@ export const createRegionReader =
     return createSample(region && read(region));
   };
 
+/** Returns a `read` function with one sample for each node of the region. */
+export const createNodeReader =
+  (read: (node: RegionRecord['nodes'][number]) => number | boolean | null): SampleReader =>
+  ({ record }) =>
+    listSamples(selectRegion(record)?.nodes, 'node', (node) => [node.name, read(node)]);
+
 /** Returns one labelled sample for each element. Elements whose name or value is null are skipped. */
-export function listLabelledSamples<T>(
+export function listSamples<T>(
   all: readonly T[] | undefined,
   label: string,
   read: (element: T) => readonly [string | null, number | boolean | null],

@@ -9,7 +9,7 @@ import { formatLocalTime } from '../status/pause-text.ts';
 import { findSwitchoverTarget } from './switchover.ts';
 import {
   endCommand,
-  refusePlan,
+  buildRefusal,
   refuseUnknownNode,
   type CommandStep,
   type CommandPlan,
@@ -39,8 +39,8 @@ function planSchedule(view: View, { at, to, node }: ScheduledSwitchover, obstacl
   const standbys = view.nodes.filter((one) => one !== findPrimaryNode(view)).map(({ name }) => name);
   const todo = `name the node to promote with --to: ${standbys.join(', ')}`;
   if (target === undefined)
-    return to === undefined ? refusePlan('there is not exactly one standby', todo) : refuseUnknownNode(view, to);
-  if (target === findPrimaryNode(view)) return refusePlan(`${target.name} is the primary already`, todo);
+    return to === undefined ? buildRefusal('there is not exactly one standby', todo) : refuseUnknownNode(view, to);
+  if (target === findPrimaryNode(view)) return buildRefusal(`${target.name} is the primary already`, todo);
   const former = findPendingSwitchover(view);
   return {
     plan: [

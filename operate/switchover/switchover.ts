@@ -7,7 +7,7 @@ import {
   describeRoleChangeWait,
   endCommand,
   firstDefined,
-  refusePlan,
+  buildRefusal,
   type CommandStep,
   type CommandPlan,
   type CommandProgress,
@@ -63,13 +63,13 @@ export function createSwitchoverCommand(
 function refuseIfTargetDamaged(plan: CommandPlan, view: View, to: string | undefined): CommandPlan {
   const damage = findDamagedNodes(view).find(({ node }) => node === findSwitchoverTarget(view, to)?.name);
   return 'plan' in plan && damage !== undefined
-    ? refusePlan(damage.says.replace(/^no: /, ''), `${damage.todo}; or switch over anyway: cfha switchover --force`)
+    ? buildRefusal(damage.says.replace(/^no: /, ''), `${damage.todo}; or switch over anyway: cfha switchover --force`)
     : plan;
 }
 
 function refuseIfShutdownBlocked(plan: CommandPlan, blockers: readonly string[]): CommandPlan {
   return 'plan' in plan && blockers.length > 0
-    ? refusePlan(
+    ? buildRefusal(
         `something would delay the shutdown of the primary: ${blockers.join('; ')}`,
         'repair the cause; or accept the delay: cfha switchover --force',
       )
@@ -85,7 +85,7 @@ function refuseIfLogicalSlotsMissing(plan: CommandPlan, view: View, to: string |
   const there = listLogicalSlots(view, target);
   const missing = listLogicalSlots(view, findPrimaryNode(view)).filter((name) => !there.includes(name));
   return 'plan' in plan && missing.length > 0
-    ? refusePlan(
+    ? buildRefusal(
         `subscribers would stop: ${getNodeName(target)} has not synchronised their logical slots: ${missing.join(', ')}`,
         'let the subscribers run until their slots advance; drop a slot without a subscriber; or switch over anyway: cfha switchover --force',
       )
@@ -142,7 +142,7 @@ function listSwitchoverRefusals(
       'the node to promote is missing or unknown',
       `name one with --to: ${listOtherNodeNames(view, getNodeName(primary)).join(', ')}`,
     ),
-    maintenance && refusePlan(maintenance.says, maintenance.todo),
+    maintenance && buildRefusal(maintenance.says, maintenance.todo),
     refuseIf(!view.quorate, 'this partition of the cluster has no quorum', quorumRemedy),
     refuseIf(target?.online === false, `${name} is not online`, `pcs cluster start ${name}`),
     refuseIf(target?.standby === true, `${name} is in standby`, `cfha unstandby ${name}`),
@@ -151,7 +151,7 @@ function listSwitchoverRefusals(
       `PostgreSQL has failed on ${name}`,
       `repair the cause that cfha status shows, then cfha cleanup ${name}`,
     ),
-    obstacle && refusePlan(obstacle.says.replace(/^no: /, ''), obstacle.todo),
+    obstacle && buildRefusal(obstacle.says.replace(/^no: /, ''), obstacle.todo),
     refuseIf(!isStreaming(view, target), `${name} does not stream from the primary`, 'see cfha status for the remedy'),
     refuseIf(
       others.length > 0,

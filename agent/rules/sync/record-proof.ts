@@ -28,7 +28,7 @@ export function needsPromotionProof({ snapshot, call }: RuleArguments): boolean 
 /** Returns why commits must still wait for the standby on `peer`; undefined if they need not. */
 export function findGoAloneObstacle(peer: string, { snapshot, call }: RuleArguments): string | undefined {
   if (!needsRecordProof(call)) return undefined;
-  return findRecordProofObstacle(peer, snapshot) ?? findUnconfirmedRecord(peer, { snapshot, call });
+  return findRecordProofObstacle(peer, snapshot) ?? findWhyRecordIsUnconfirmed(peer, { snapshot, call });
 }
 
 /**
@@ -38,7 +38,7 @@ export function findGoAloneObstacle(peer: string, { snapshot, call }: RuleArgume
  */
 export function findWhyPeerMayBePromoted(peer: string, context: RuleArguments): string | undefined {
   if (!needsPromotionProof(context)) return undefined;
-  return findPromotionProofObstacle(peer, context) ?? findUnconfirmedRecord(peer, context);
+  return findPromotionProofObstacle(peer, context) ?? findWhyRecordIsUnconfirmed(peer, context);
 }
 
 /** Returns why quorum or fencing do not yet allow the proof that `peer` cannot be promoted; undefined if the proof is possible. */
@@ -70,8 +70,8 @@ export function isProbeWithoutQuorum(cluster: Snapshot['cluster'], call: AgentCa
 }
 
 /**
- * Returns true if the agent must read the cluster membership again: while a promotion waits for the proof of its records, or a probe of a
- * primary waits for quorum.
+ * Returns true if the agent must read the cluster membership again. That is so while a promotion waits until all members have its
+ * node attributes, and while a probe that has found a primary waits for quorum.
  */
 export function needsFreshMembership(action: string, context: RuleArguments): boolean {
   if (isProbeWithoutQuorum(context.snapshot.cluster, context.call))
@@ -142,7 +142,7 @@ export function canProveRecord(peer: string, { snapshot, call }: RuleArguments):
  * Returns why the record that `peer` is out of date is not proven; undefined if the record is proven. Every member must have the record,
  * because any member's copy of the CIB may become the cluster's CIB after the next partition.
  */
-function findUnconfirmedRecord(peer: string, { snapshot, call }: RuleArguments): string | undefined {
+function findWhyRecordIsUnconfirmed(peer: string, { snapshot, call }: RuleArguments): string | undefined {
   if (findNode(snapshot, peer) === undefined) return undefined;
   if (!isRecordedOutOfDate(peer, { snapshot, call })) return 'the record is not written yet';
   const unconfirmedMember = listOtherMembers(snapshot, call).find((member) =>

@@ -83,7 +83,7 @@ export type StandbyRecording = {
 const maxCatchUpWaitMs = 10_000;
 const pollMs = 200;
 
-/** Returns the decision to look again while standbys catch up, because a standby that has caught up can be recorded as synchronous. */
+/** Returns the decision to poll the standbys again while they catch up, so that this action can record them as synchronous. */
 export function awaitStandbys(
   then: ExitCodeName,
   { steps, again }: StandbyRecording,

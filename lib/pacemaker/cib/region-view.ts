@@ -90,7 +90,7 @@ export type View = {
 
 /**
  * Returns the state of a region from the output of `cibadmin --query`. Throws `OperationalError` if the text is not a complete CIB, or has
- * no such resource. `now`: the time in ms since 1970; without `now`, even an expired pause counts as active.
+ * no such resource. `now`: the time in ms since 1970; without `now`, even an expired `cfha pause` counts as active.
  */
 export function parseRegionView(result: Result, resource: string | undefined, now = 0): View {
   return buildRegionView(parseCibadminOutput(result), resource, now);

@@ -28,7 +28,7 @@ const pollMs = 10;
 const maxWaitAfterKillMs = 3000;
 
 /**
- * Shuts the server down. Returns when the postmaster and all its children have ended, or when the last time limit has passed. The logger
+ * Shuts the server down. Returns when the postmaster and all its children have ended, or a few seconds after SIGKILL. The logger
  * and busy backends end after the postmaster, and a remaining child would be mistaken for a running server.
  */
 export async function shutDown(

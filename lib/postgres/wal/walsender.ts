@@ -121,14 +121,14 @@ export function parseHistoryAnswer(result: Result, timeline: number): HistoryAns
   return { answers, inRecovery: isStandbyAnswer(sections) };
 }
 
-type Sections = Readonly<Record<string, string>>;
+type PsqlOutputFields = Readonly<Record<string, string>>;
 
-function isStandbyAnswer({ standby = '', readonly = '' }: Sections): boolean {
+function isStandbyAnswer({ standby = '', readonly = '' }: PsqlOutputFields): boolean {
   return standby === '' ? readonly === 'on\n' : standby !== 'off\n';
 }
 
 /** Returns the timeline history from psql's output, where it has the form `00000002.history|…`. Timeline 1 has no history file. */
-function buildTimelineHistory(sections: Sections): TimelineHistory {
+function buildTimelineHistory(sections: PsqlOutputFields): TimelineHistory {
   const [systemId, id, position, history] = ['system', 'timeline', 'position', 'history'].map(
     (name) => sections[name] ?? '',
   ) as [string, string, string, string];

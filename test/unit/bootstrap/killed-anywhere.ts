@@ -19,3 +19,10 @@ export async function endsTheSame(
     expect(hosts.facts).toEqual(whole.facts);
   }
 }
+
+/** Returns the position of the first line of the story that contains the text. Throws if there is none. */
+export function findInStory({ story }: PretendHosts, text: string): number {
+  const position = story.findIndex((line) => line.includes(text));
+  if (position < 0) throw new Error(`no line of the story has "${text}"`);
+  return position;
+}

@@ -209,13 +209,6 @@ export class PretendHosts implements SideEffects {
   look = () => Promise.resolve({ facts: this.facts });
   wait = (seconds: number) => Promise.resolve(void (this.clock += seconds));
   seconds = () => this.clock;
-  /** Returns the position of the first line of the story that contains the text. Throws if there is none. */
-  findInStory(text: string): number {
-    const position = this.story.findIndex((line) => line.includes(text));
-    if (position < 0) throw new Error(`no line of the story has "${text}"`);
-    return position;
-  }
-
   shouldStop = () => this.story.length >= this.stopAfter;
   report = () => undefined;
   clusterStatus = () => Promise.resolve('');

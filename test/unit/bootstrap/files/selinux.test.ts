@@ -5,7 +5,7 @@ import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
 import { parseHostFacts } from '../../../../bootstrap/look/facts-reader.ts';
 import { createSpawnExec } from '../../../../lib/host/processes/spawn.ts';
-import { endsTheSame } from '../killed-anywhere.ts';
+import { findInStory, endsTheSame } from '../killed-anywhere.ts';
 import { aContext, aFile, aSpec, PretendHosts } from '../pretend-hosts.ts';
 
 const data = '/data/main';
@@ -23,7 +23,7 @@ describe('where SELinux enforces', () => {
   it('data elsewhere are labelled before the cluster starts them, killed anywhere to the same end', async () => {
     const hosts = enforcing();
     expect(await run(hosts)).toMatchObject({ ended: 'done' });
-    const at = (text: string) => hosts.findInStory(text);
+    const at = (text: string) => findInStory(hosts, text);
     expect(at(`db2: label ${data}`)).toBeGreaterThan(0);
     expect(at('start')).toBeLessThan(at(`label ${data}`));
     expect(at(`db2: label ${data}`)).toBeLessThan(at('create the cluster'));

@@ -10,7 +10,7 @@ import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
 import { parseHostFacts } from '../../../../bootstrap/look/facts-reader.ts';
 import { formatServerSettings } from '../../../../bootstrap/files/server-settings.ts';
 import { createSpawnExec } from '../../../../lib/host/processes/spawn.ts';
-import { endsTheSame } from '../killed-anywhere.ts';
+import { findInStory, endsTheSame } from '../killed-anywhere.ts';
 import { aContext, aFile, aSpec, PretendHosts } from '../pretend-hosts.ts';
 
 const route = { to: '10.19.8.0/21', via: '10.18.11.1', device: 'eth1' };
@@ -48,7 +48,7 @@ describe('a region whose nodes are prepared', () => {
   it('has its storage before there is anything in it', async () => {
     const hosts = bare();
     await run(hosts);
-    const at = (text: string) => hosts.findInStory(text);
+    const at = (text: string) => findInStory(hosts, text);
     expect(at('at /var/lib/postgresql, at every boot')).toBeGreaterThan(at('format /dev/vg_data/pgsql on /dev/sdb with ext4'));
     expect(at('replication.pgpass')).toBeGreaterThan(at('change the owner of /var/lib/postgresql to postgres'));
     expect(at('mount filer:/vol/wal')).toBeGreaterThan(at('add the routes'));
