@@ -1,7 +1,6 @@
 // cfha switchover: Pacemaker demotes the primary and promotes a standby, without data loss. A temporary constraint forbids the promotion of
-// all other nodes. The constraint expires by itself if this process is killed.
+// the old primary. The constraint expires by itself if this process is killed.
 import { findMaintenanceObjection } from '../status/pause-text.ts';
-import type { Argv } from '../../lib/host/processes/exec.ts';
 import { readPromotionObstacle } from '../status/standby-obstacle.ts';
 import {
   describeRoleChangeWait,
@@ -28,9 +27,10 @@ import {
 } from '../../lib/pacemaker/cib/region-view.ts';
 import { quorumRemedy } from '../../meta/status-problems.ts';
 import { findDamagedNodes } from '../observation/job-findings.ts';
+import { isRecordedEligible } from '../status/promotion-loss.ts';
+import { banPromotionArgv, constraintId, deleteConstraintArgv, targetConstraintId } from './promotion-ban.ts';
 
-const constraintId = 'cfha-switchover';
-const limitSeconds = { promotion: 120, cancelled: 90, standby: 60 } as const;
+const limitSeconds = { target: 30, promotion: 120, cancelled: 90, standby: 60 } as const;
 
 /**
  * Returns the command `cfha switchover`. `until`: when the temporary location constraint expires. `blockers`: what would delay the shutdown
@@ -129,7 +129,7 @@ function listSwitchoverRefusals(
 ): (CommandPlan | undefined)[] {
   const maintenance = findMaintenanceObjection(view);
   const name = getNodeName(target);
-  const others = view.bans.filter(({ id }) => id !== constraintId);
+  const others = view.bans.filter(({ id }) => id !== constraintId && id !== targetConstraintId);
   const obstacle = target && readPromotionObstacle(view, target);
   return [
     refuseIf(
@@ -153,6 +153,12 @@ function listSwitchoverRefusals(
     ),
     obstacle && buildRefusal(obstacle.says.replace(/^no: /, ''), obstacle.todo),
     refuseIf(!isStreaming(view, target), `${name} does not stream from the primary`, 'see cfha status for the remedy'),
+    // The agent promotes such a standby only after it has compared the WAL of all nodes, which must run for that.
+    refuseIf(
+      view.parameters['rep_mode'] === 'sync' && !demotesToStandby(view) && !isRecordedEligible(view, target),
+      `${name} is not a synchronous standby, so the agent would not promote it`,
+      'name a synchronous standby with --to; cfha status lists them',
+    ),
     refuseIf(
       others.length > 0,
       `location constraints would interfere: ${others.map(({ id }) => id).join(', ')}`,
@@ -171,22 +177,44 @@ function nextSwitchoverStep(view: View, progress: CommandProgress, { to, until }
   const { before, done, stopping } = progress;
   const pair = { old: getNodeName(findPrimaryNode(before)), target: getNodeName(findSwitchoverTarget(before, to)) };
   if (done.includes('end')) return waitForFormerPrimary(view, progress, pair);
-  if (done.includes('begin')) return waitForPromotion(view, progress, pair.target);
-  return stopping
-    ? endCommand(1, 'interrupted; nothing was changed')
-    : buildRunStep(
-        'begin',
-        `forbid the promotion of ${listOtherNodeNames(before, pair.target).join(' and ')} temporarily`,
-        createConstraintArgv(before.clone, pair.target, until),
-      );
+  if (done.includes('begin'))
+    return selectTargetBanStep(view, progress, pair) ?? waitForPromotion(view, progress, pair);
+  if (stopping) return endCommand(1, 'interrupted; nothing was changed');
+  const argv = banPromotionArgv(before.clone, { id: constraintId, operation: 'eq', node: pair.old, until });
+  return buildRunStep('begin', `forbid the promotion of ${pair.old} temporarily`, argv);
 }
 
 type SwitchedNodes = { readonly old: string; readonly target: string };
 
-function waitForPromotion(view: View, progress: CommandProgress, target: string): CommandStep {
-  return findPrimaryNode(view)?.name === target || mustCancel(view, progress, target)
-    ? buildRunStep('end', 'remove the constraint', deleteConstraintArgv)
-    : { do: 'wait', for: `${target} is promoted`, seconds: limitSeconds.promotion };
+/**
+ * Returns the step that adds or removes the constraint against all nodes but the target; undefined if none is due. A third node has the
+ * same WAL, and could win the election. The constraint expires soon, so that a third node takes over if the target cannot.
+ */
+function selectTargetBanStep(view: View, progress: CommandProgress, pair: SwitchedNodes): CommandStep | undefined {
+  const { before, done, nowMs } = progress;
+  if (before.nodes.length <= 2 || done.includes('release')) return undefined;
+  if (done.includes('reserve'))
+    return hasPromotionEnded(view, progress, pair)
+      ? buildRunStep(
+          'release',
+          'permit the promotion of the other standbys again',
+          deleteConstraintArgv(targetConstraintId),
+        )
+      : undefined;
+  const until = new Date(nowMs + limitSeconds.target * 1000);
+  const argv = banPromotionArgv(before.clone, { id: targetConstraintId, operation: 'ne', node: pair.target, until });
+  return buildRunStep('reserve', `permit only the promotion of ${pair.target} for ${limitSeconds.target} s`, argv);
+}
+
+function waitForPromotion(view: View, progress: CommandProgress, pair: SwitchedNodes): CommandStep {
+  return progress.done.includes('release') || hasPromotionEnded(view, progress, pair)
+    ? buildRunStep('end', 'remove the constraint', deleteConstraintArgv(constraintId))
+    : { do: 'wait', for: `${pair.target} is promoted`, seconds: limitSeconds.promotion };
+}
+
+/** Returns true if another node than the old primary is promoted, or if the switchover must be cancelled. */
+function hasPromotionEnded(view: View, progress: CommandProgress, { old, target }: SwitchedNodes): boolean {
+  return (findPrimaryNode(view)?.name ?? old) !== old || mustCancel(view, progress, target);
 }
 
 function waitForFormerPrimary(view: View, progress: CommandProgress, pair: SwitchedNodes): CommandStep {
@@ -242,16 +270,3 @@ function endWithLossReport(view: View, { old, target }: SwitchedNodes): CommandS
   const record = { from: old, to: target, ended, position, proven };
   return { do: 'end', code: 0, says: [`${target} is the primary`, proof], record };
 }
-
-/**
- * Bans all nodes but `target` from promotion. A third node might have the same WAL as `target`, and could otherwise win the election. The
- * command uses cibadmin, because `crm_resource --ban --lifetime` of Pacemaker 2.1.5 ignores the role and would stop PostgreSQL.
- */
-function createConstraintArgv(clone: string, target: string, until: Date): Argv {
-  const last = `${until.toISOString().slice(0, 19).replace('T', ' ')}Z`;
-  const rule = `<rule id="${constraintId}-rule" role="Promoted" score="-INFINITY" boolean-op="and"><expression id="${constraintId}-node" attribute="#uname" operation="ne" value="${target}"/><date_expression id="${constraintId}-until" operation="lt" end="${last}"/></rule>`;
-  const xml = `<rsc_location id="${constraintId}" rsc="${clone}">${rule}</rsc_location>`;
-  return ['cibadmin', '--modify', '--allow-create', '--scope=constraints', `--xml-text=${xml}`];
-}
-
-const deleteConstraintArgv: Argv = ['cibadmin', '--delete', `--xml-text=<rsc_location id="${constraintId}"/>`];

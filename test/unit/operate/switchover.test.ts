@@ -114,16 +114,32 @@ describe('cfha switchover with three nodes', () => {
   const three = aView({ nodes: [primary('db1'), standby('db2'), standby('db3')] });
   const toThird = createSwitchoverCommand('db3', until);
 
-  it('permits the promotion of the named node alone', () => {
-    const step = toThird.next(three, { before: three, done: [], sinceMs: 0, quietMs: 0, nowMs: 0, stopping: false });
-    expect(step).toMatchObject({ says: 'forbid the promotion of db1 and db2 temporarily' });
-    expect(step.do === 'run' && step.argv.join(' ')).toContain('attribute="#uname" operation="ne" value="db3"');
+  it('permits only the named node for 30 s, so that a third one can take over if that node or cfha dies', () => {
+    const progress = { before: three, done: ['begin'], sinceMs: 0, quietMs: 0, nowMs: 0, stopping: false };
+    const step = toThird.next(three, progress);
+    expect(step.do === 'run' && step.argv.join(' ')).toMatch(/operation="ne" value="db3".*end="1970-01-01 00:00:30Z"/);
+  });
+
+  it.each([
+    ['db3', 0],
+    ['db2', 1],
+  ])('removes both constraints as soon as %s is promoted', (winner, code) => {
+    const nodes = ['db1', 'db2', 'db3'].map((name) => (name === winner ? primary : standby)(name));
+    const { marks, end } = play(toThird, three, { act: (mark) => (mark === 'begin' ? three : aView({ nodes })) });
+    expect([marks, end?.code]).toEqual([['begin', 'reserve', 'release', 'end'], code]);
+  });
+
+  it('refuses an asynchronous standby in mode sync, unless the old primary will run for a comparison', () => {
+    const plan = (more: Record<string, string>) =>
+      toThird.plan({ ...three, parameters: { rep_mode: 'sync', ...more } });
+    expect(plan({})).toMatchObject({ refused: expect.stringContaining('db3 is not a synchronous standby') });
+    expect(plan({ demote_to: 'standby' })).toHaveProperty('plan');
   });
 
   it('names the node that was promoted after a cancellation', () => {
     const failed = standby('db3', { failures: 1 });
     const act = (mark: string) =>
-      aView({ nodes: [standby('db1'), (mark === 'begin' ? standby : primary)('db2'), failed] });
+      aView({ nodes: [standby('db1'), (mark === 'end' ? primary : standby)('db2'), failed] });
     expect(play(toThird, three, { act }).end).toMatchObject({
       code: 1,
       says: ['db2 was promoted instead of db3', expect.anything()],

@@ -1,6 +1,7 @@
 // Drills without a failure of PostgreSQL or of a node: replication, the virtual IP, WAL archiving, and planned changes of the primary.
 import { expandRestoreCommand } from '../../../lib/postgres/wal/restore-command.ts';
-import { quoted } from '../../../lib/host/processes/shell.ts';
+import { formatCommandLine, quoted } from '../../../lib/host/processes/shell.ts';
+import { constraintId, deleteConstraintArgv, targetConstraintId } from '../../../operate/switchover/promotion-ban.ts';
 import { losslessMessage } from '../../../operate/switchover/switchover.ts';
 import type { RegionDrill, RegionBaseline, RegionStep } from '../drill.ts';
 import { formatPgOptionsAssignment } from '../../../lib/postgres/client/session-settings.ts';
@@ -20,7 +21,8 @@ export function buildSwitchoverStep(node: string): RegionStep {
 }
 
 export function buildSwitchoverUndoScripts({ nodes }: RegionBaseline) {
-  const script = `cibadmin --delete --xml-text='<rsc_location id="cfha-switchover"/>' >/dev/null 2>&1 || true`;
+  const commands = [targetConstraintId, constraintId].map((id) => formatCommandLine(deleteConstraintArgv(id)));
+  const script = commands.map((command) => `${command} >/dev/null 2>&1 || true`).join('; ');
   return nodes.map((on) => ({ on, script }));
 }
 
