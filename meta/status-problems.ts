@@ -118,7 +118,7 @@ export const statusProblems = {
   ],
   CONSTRAINTS_LEFT: [
     'location constraints keep PostgreSQL or its promotion away from a node',
-    'Run `pcs resource clear RESOURCE-clone`.',
+    'Run `pcs constraint delete ID`.',
   ],
 } as const satisfies Readonly<Record<string, ProblemText>>;
 

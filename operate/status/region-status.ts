@@ -264,7 +264,7 @@ function findFailoverProblems(
       view.bans.length > 0,
       'CONSTRAINTS_LEFT',
       `unsure: location constraints ban PostgreSQL from nodes: ${view.bans.map(({ id }) => id).join(', ')}`,
-      `pcs resource clear ${view.clone}`,
+      `pcs constraint delete ${view.bans.map(({ id }) => id).join(' ')}`,
     ),
   ];
 }

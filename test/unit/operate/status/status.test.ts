@@ -57,7 +57,7 @@ describe('cfha status', () => {
     ['fencing off', { stonith: false }, 3, /stonith-enabled=true/],
     ['no fence device', { devices: [] }, 3, /stonith create/],
     ['a silent fence device', { devices: [{ id: 'f1', failed: true }] }, 3, /cleanup f1/],
-    ['a constraint', { bans: [{ id: 'cli-ban', node: 'db2', bans: true }] }, 3, /resource clear/],
+    ['a constraint', { bans: [{ id: 'cli-ban', node: 'db2', bans: true }] }, 3, /constraint delete cli-ban/],
     ['maintenance mode', { maintenance: true }, 3, /maintenance-mode=false/],
     ['no quorum', { quorate: false }, 3, /other node/],
     ['no primary, and an election', { parameters: { rep_mode: 'async' }, nodes: [standby('db1'), standby('db2')] }, 4, /wait: an election.*db1, db2/],
