@@ -66,7 +66,7 @@ set -eu
 PATH=/usr/sbin:/usr/bin:/sbin:/bin
 ${formattersByFirewall[program](listPortOpenings(spec))}
 case \${1:-start} in
-start) stop; start ;;
+start) ${program === 'firewalld' ? '' : 'stop; '}start ;;
 check) check ;;
 stop) stop ;;
 esac
@@ -207,12 +207,15 @@ ${rules.join('\n')}
 RULES
 }
 each() { while read -r rule; do firewall-cmd -q --permanent "--$1-rich-rule=$rule" </dev/null || return 1; done; }
+remove() { { wanted; [ ! -e ${addedRulesFile} ] || cat ${addedRulesFile}; } | sort -u | each remove; }
 stop() {
-  { wanted; [ ! -e ${addedRulesFile} ] || cat ${addedRulesFile}; } | sort -u | each remove
+  remove
   rm -f ${addedRulesFile}
   firewall-cmd -q --reload
 }
+# Permanent rules take effect only at the reload, so no port is closed meanwhile.
 start() {
+  remove
   mkdir -p ${dirname(addedRulesFile)}
   wanted >${addedRulesFile}
   wanted | each add
@@ -237,6 +240,7 @@ Before=pcsd.service corosync.service pacemaker.service
 Type=oneshot
 RemainAfterExit=yes
 ExecStart=/etc/cfha/firewall start
+ExecReload=/etc/cfha/firewall start
 ExecStop=/etc/cfha/firewall stop
 
 [Install]

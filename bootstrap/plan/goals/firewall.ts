@@ -28,7 +28,11 @@ export function buildFirewallConfiguredGoal(context: RegionContext): Goal {
         ...missing(getHostFacts(facts, name)).map((file) => writeFileCommand(name, file)),
         { on: name, summary: 'reload systemd', run: ['systemctl', 'daemon-reload'] as const },
         { on: name, summary: 'enable the firewall rules at boot', run: ['systemctl', 'enable', firewallUnit] as const },
-        { on: name, summary: 'activate the firewall rules', run: ['systemctl', 'restart', firewallUnit] as const },
+        {
+          on: name,
+          summary: 'activate the firewall rules',
+          run: ['systemctl', 'reload-or-restart', firewallUnit] as const,
+        },
       ]),
   };
 }

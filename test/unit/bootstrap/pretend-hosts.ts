@@ -355,13 +355,13 @@ export class PretendHosts implements SideEffects {
   private unit(host: Host, unit: string, verb: string): void {
     const { active, enabled } = host.units[unit] ?? { active: false, enabled: false };
     const verbs: Readonly<Record<string, UnitFacts>> = {
-      restart: { active: true, enabled },
+      ...{ restart: { active: true, enabled }, 'reload-or-restart': { active: true, enabled } },
       enable: { active, enabled: true },
       'enable --now': { active: true, enabled: true },
       disable: { active, enabled: false },
     };
     host.units = { ...host.units, [unit]: verbs[verb] ?? { active, enabled } };
-    if (verb === 'restart') this.inForce(host, unit);
+    if (verb.endsWith('restart')) this.inForce(host, unit);
   }
 
   /** The effect of starting one of our units. */
