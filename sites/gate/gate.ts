@@ -80,10 +80,12 @@ export async function openGate(
   const { code } = await exec({ argv: nftArgv, input: buildOpenGateInput(port, forMs), timeoutMs: nftTimeoutMs });
   // The timeout after which the kernel closes the gate starts only when nft runs. After a slow nft call the gate could stay open beyond the
   // lease, so the gate is closed again.
-  if (code === 0 && until.now() <= until.untilMs - forMs + forMs / 6) {
-    writeGateRecord({ open: true, untilMs: until.untilMs });
-    return true;
+  if (until.now() <= until.untilMs - forMs + forMs / 6) {
+    // A failed transaction of nft changes nothing, so the gate and its record still expire with the former lease.
+    if (code === 0) writeGateRecord({ open: true, untilMs: until.untilMs });
+    return code === 0;
   }
+  recordClosedGate();
   await exec({ argv: nftArgv, input: closeGateInput, timeoutMs: nftTimeoutMs });
   return false;
 }
