@@ -1,7 +1,7 @@
 // Builds the connection parameters of a standby to its primary: as text for recovery.conf, and as options for a service file.
 import { authRequirements, firstVersionWithRequireAuth } from '../../../lib/postgres/client/authentication.ts';
 import { quoteConninfoValue, parseConninfo, type Conninfo } from '../../../lib/postgres/client/conninfo.ts';
-import type { AgentCall } from '../../invocation.ts';
+import { isReplicated, type AgentCall } from '../../invocation.ts';
 
 /** From this major version on, libpq has target_session_attrs=primary. */
 const primaryTargetMajorVersion = 14;
@@ -16,8 +16,10 @@ export function formatReceiverConninfo(call: AgentCall): string {
  * if primary_conninfo_opt sets it. With demote_to=standby, a former primary starts while it still has the virtual IP, and would stream from
  * itself. After the address has moved, the WAL sender of that connection would keep one CPU busy until wal_sender_timeout.
  */
-function formatTargetSessionAttrs({ parameters: p, serverMajor = 0 }: AgentCall): string {
-  const isNeeded = p.demote_to === 'standby' && !/\btarget_session_attrs\s*=/.test(p.primary_conninfo_opt);
+function formatTargetSessionAttrs(call: AgentCall): string {
+  const { parameters: p, serverMajor = 0 } = call;
+  const isNeeded =
+    isReplicated(call) && p.demote_to === 'standby' && !/\btarget_session_attrs\s*=/.test(p.primary_conninfo_opt);
   return isNeeded && serverMajor >= primaryTargetMajorVersion ? ' target_session_attrs=primary' : '';
 }
 

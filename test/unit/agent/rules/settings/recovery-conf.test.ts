@@ -48,6 +48,7 @@ describe('the WAL receiver refuses a standby, so that a demoted primary does not
 
   it.each<[string, Record<string, string>, number | undefined, string]>([
     ['from PostgreSQL 14 on', demoted, 14, ' target_session_attrs=primary'],
+    ['not in mode slave, which may follow a standby', { ...demoted, rep_mode: 'slave' }, 14, ''],
     ['not with PostgreSQL 13', demoted, 13, ''],
     ['not with an unknown version', demoted, undefined, ''],
     ['not where a demotion leaves the server stopped', {}, 14, ''],
