@@ -160,9 +160,8 @@ function deriveReplicationKeys({ database: { attributes }, replicationVip }: Reg
 }
 
 function isColocatedWithPrimary({ constraints }: Configuration, id: string): boolean {
-  return constraints.some(
-    (c) => c['constraint'] === 'colocation' && c['rsc'] === id && c['with-rsc-role'] === 'Promoted',
-  );
+  const own = constraints.filter((one) => one['constraint'] === 'colocation' && one['rsc'] === id);
+  return own.some((one) => one['with-rsc-role'] === 'Promoted' && one['score']?.startsWith('-') !== true);
 }
 
 function deriveDataAndPortKeys({ attributes }: NamedResource): object {
