@@ -139,7 +139,7 @@ export const faults: readonly Case[] = [
       withoutStandby(pair, async () => {
         const before = await systemId(pair);
         await pair.sh('db2', `mkdir -p /mnt/kept; mount --bind ${parent} /mnt/kept; mount -t tmpfs -o size=100m,mode=755 none ${parent}; chown postgres: ${parent}`); // prettier-ignore
-        await isRefused(pair, { node: 'db2', call: 'pgsql-standby-initialize', code: 1, says: 'are free: nothing was changed' }); // prettier-ignore
+        await isRefused(pair, { node: 'db2', call: 'pgsql-standby-initialize', code: 1, says: 'are free: the data are unchanged' }); // prettier-ignore
         await pair.sh('db2', `umount ${parent} /mnt/kept`);
         expect((await systemId(pair)) === before, 'the data are still there');
       }),

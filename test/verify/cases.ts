@@ -105,12 +105,11 @@ async function withSharedArchive(stage: Stage, play: () => Promise<void>): Promi
       await stage.must(node, ['sh', '-euc', `cat >${archiveProgram}`], { input: program });
       await sql(stage, node, 'alter system set archive_mode = on');
       await sql(stage, node, `alter system set archive_command = '${client('put %p %f')}'`);
-      await sql(stage, node, `alter system set restore_command = '${client('get %f %p')}'`);
     }
     await stage.must(stage.nodes[0], [
       'sh',
       '-euc',
-      'pcs resource disable postgresql-clone --wait=90; pcs resource enable postgresql-clone --wait=90',
+      `pcs resource disable postgresql-clone --wait=90; pcs resource update postgresql restore_command='${client('get %f %p')}'; pcs resource enable postgresql-clone --wait=90`,
     ]);
     await untilHealthy(stage, 120);
     await play();

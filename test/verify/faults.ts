@@ -40,7 +40,7 @@ const passfile = '/var/lib/postgresql/.cfha/replication.pgpass';
 const backUp = (file: string): string => `cp -p ${file} ${file}.right`;
 const putBack = (file: string): string => `mv -f ${file}.right ${file}`;
 const oldStart = '/usr/lib/postgresql/15/bin/pg_ctl start -w -D /var/lib/postgresql/15/main';
-const archive = 'archive_mode = on|archive_command = cp %p /srv/archive/%f|restore_command = cp /srv/archive/%f %p';
+const archive = 'archive_mode = on|archive_command = cp %p /srv/archive/%f';
 
 export const faults: readonly PlantedFault[] = [
   {
@@ -185,7 +185,7 @@ export const faults: readonly PlantedFault[] = [
       await shell(
         stage,
         primary,
-        'pcs resource disable postgresql-clone --wait=90; pcs resource enable postgresql-clone --wait=90',
+        `pcs resource disable postgresql-clone --wait=90; pcs resource update postgresql restore_command='cp /srv/archive/%f %p'; pcs resource enable postgresql-clone --wait=90`,
       );
     },
   },
