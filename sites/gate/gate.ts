@@ -85,8 +85,11 @@ export async function openGate(
     if (code === 0) writeGateRecord({ open: true, untilMs: until.untilMs });
     return code === 0;
   }
-  recordClosedGate();
-  await exec({ argv: nftArgv, input: closeGateInput, timeoutMs: nftTimeoutMs });
+  try {
+    recordClosedGate();
+  } finally {
+    await exec({ argv: nftArgv, input: closeGateInput, timeoutMs: nftTimeoutMs });
+  }
   return false;
 }
 
