@@ -98,6 +98,16 @@ function running(changes: Partial<RunningCluster> = {}): RunningCluster {
 } // prettier-ignore
 
 describe('a region file of a running cluster', () => {
+  it.each([
+    ['follows a standby', 'with-rsc-role="Slave" score="INFINITY"'],
+    ['avoids the primary', 'with-rsc-role="Master" score="-INFINITY"'],
+  ])('does not take an address that %s as the virtual IP', (_, colocation) => {
+    const configuration = parseCibConfiguration(cib.replace('with-rsc-role="Master" score="INFINITY"', colocation));
+    expect(deriveRegionFile(running({ configuration }))).toMatchObject({
+      notes: expect.arrayContaining([expect.stringContaining('No IPaddr2 resource follows the primary')]),
+    });
+  });
+
   it('says what runs, and nothing secret', () => {
     const made = deriveRegionFile(running());
     expect(made).toMatchObject({

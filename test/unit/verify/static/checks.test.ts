@@ -220,6 +220,11 @@ describe('the static checks', () => {
     expect(broken(facts({ nodes: two({ corosync }) }))).toEqual([]);
   });
 
+  it('do not accept a virtual IP that runs nowhere, although there is no primary either', () => {
+    const nothingRuns = recorded.replaceAll(/<lrm .*?<\/lrm>/gs, '');
+    expect(broken(facts({}, nothingRuns))).toContain('VIP_PLACE');
+  });
+
   it('are printed with evidence, remedy and source if they fail', () => {
     const text = formatChecks(judgeStaticChecks(facts({}, recorded.replace('with-rsc-role="Promoted"', ''))), false);
     expect(text).toContain('FAIL VIP_COLOCATION (critical)');
