@@ -171,6 +171,12 @@ describe('the names of the slots', () => {
     expect(region.story).toContain('delete logicalSlots of db2');
   });
 
+  it('are not reported as lost by a next primary that has them all', async () => {
+    const former = aNode('db2', { dataStatus: 'DISCONNECT', logicalSlots: 'feed' });
+    const region = aRegion({ more: { cluster: { nodes: { db1, db2: former }, quorate: true, fencing: true } } });
+    expect(await runAction('promote', aCall(wanted), region)).toEqual({ exit: 'success' });
+  });
+
   it('are dropped by a node whose record was overridden, because their subscribers may be ahead', async () => {
     const cluster = {
       nodes: { db1: aNode('db1', { dataStatus: 'LATEST', status: 'PRI', acceptLoss: 'all' }) },
