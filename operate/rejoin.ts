@@ -3,6 +3,7 @@
 import { isSameNode } from '../lib/pacemaker/node-name.ts';
 import { findMaintenanceObjection } from './status/pause-text.ts';
 import type { Argv } from '../lib/host/processes/exec.ts';
+import { createBanArgv, deleteConstraintArgv } from '../lib/pacemaker/cib/temporary-ban.ts';
 import { writeAttributeArgv } from '../lib/pacemaker/attributes.ts';
 import { attributes } from '../meta/attributes.ts';
 import type { RejoinMethod } from '../meta/parameter-types.ts';
@@ -159,7 +160,7 @@ function restartServer(
   if (!done.includes('leave')) return stopServerTemporarily(view, getNodeName(node), until);
   if (node?.role === undefined) return nextStepToAllowStart(view, progress, name);
   return progress.stopping || isStalled(progress)
-    ? { do: 'run', mark: 'cancel', says: 'remove the constraint', argv: removeConstraintArgv }
+    ? { do: 'run', mark: 'cancel', says: 'remove the constraint', argv: deleteConstraintArgv(constraintId) }
     : { do: 'wait', for: `PostgreSQL has stopped on ${name}`, seconds: stallSeconds };
 }
 
@@ -175,7 +176,7 @@ function nextStepToAllowStart(view: View, progress: CommandProgress, name: strin
       do: 'run',
       mark: 'return',
       says,
-      argv: removeConstraintArgv,
+      argv: deleteConstraintArgv(constraintId),
     }
   );
 }
@@ -251,11 +252,6 @@ function deleteConsent(
 }
 
 function stopServerTemporarily({ clone }: View, node: string, until: Date): CommandStep {
-  const last = `${until.toISOString().slice(0, 19).replace('T', ' ')}Z`;
-  const rule = `<rule id="${constraintId}-rule" score="-INFINITY" boolean-op="and"><expression id="${constraintId}-node" attribute="#uname" operation="eq" value="${node}"/><date_expression id="${constraintId}-until" operation="lt" end="${last}"/></rule>`;
-  const xml = `<rsc_location id="${constraintId}" rsc="${clone}">${rule}</rsc_location>`;
-  const argv = ['cibadmin', '--modify', '--allow-create', '--scope=constraints', `--xml-text=${xml}`] as const;
+  const argv = createBanArgv(clone, { id: constraintId, operation: 'eq', node, until });
   return { do: 'run', mark: 'leave', says: `stop PostgreSQL on ${node} temporarily`, argv };
 }
-
-const removeConstraintArgv: Argv = ['cibadmin', '--delete', `--xml-text=<rsc_location id="${constraintId}"/>`];

@@ -28,8 +28,12 @@ import {
 import { quorumRemedy } from '../../meta/status-problems.ts';
 import { findDamagedNodes } from '../observation/job-findings.ts';
 import { isRecordedEligible } from '../status/promotion-loss.ts';
-import { banPromotionArgv, constraintId, deleteConstraintArgv, targetConstraintId } from './promotion-ban.ts';
+import { createBanArgv, deleteConstraintArgv } from '../../lib/pacemaker/cib/temporary-ban.ts';
 
+/** The constraint against the old primary. */
+export const constraintId = 'cfha-switchover';
+/** The constraint against all nodes but the target. Only a region with more than two nodes gets it. */
+export const targetConstraintId = 'cfha-switchover-target';
 const limitSeconds = { target: 30, promotion: 120, cancelled: 90, standby: 60 } as const;
 
 /**
@@ -180,7 +184,13 @@ function nextSwitchoverStep(view: View, progress: CommandProgress, { to, until }
   if (done.includes('begin'))
     return selectTargetBanStep(view, progress, pair) ?? waitForPromotion(view, progress, pair);
   if (stopping) return endCommand(1, 'interrupted; nothing was changed');
-  const argv = banPromotionArgv(before.clone, { id: constraintId, operation: 'eq', node: pair.old, until });
+  const argv = createBanArgv(before.clone, {
+    id: constraintId,
+    operation: 'eq',
+    node: pair.old,
+    role: 'Promoted',
+    until,
+  });
   return buildRunStep('begin', `forbid the promotion of ${pair.old} temporarily`, argv);
 }
 
@@ -202,7 +212,13 @@ function selectTargetBanStep(view: View, progress: CommandProgress, pair: Switch
         )
       : undefined;
   const until = new Date(nowMs + limitSeconds.target * 1000);
-  const argv = banPromotionArgv(before.clone, { id: targetConstraintId, operation: 'ne', node: pair.target, until });
+  const argv = createBanArgv(before.clone, {
+    id: targetConstraintId,
+    operation: 'ne',
+    node: pair.target,
+    role: 'Promoted',
+    until,
+  });
   return buildRunStep('reserve', `permit only the promotion of ${pair.target} for ${limitSeconds.target} s`, argv);
 }
 

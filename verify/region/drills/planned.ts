@@ -1,8 +1,8 @@
 // Drills without a failure of PostgreSQL or of a node: replication, the virtual IP, WAL archiving, and planned changes of the primary.
 import { expandRestoreCommand } from '../../../lib/postgres/wal/restore-command.ts';
 import { formatCommandLine, quoted } from '../../../lib/host/processes/shell.ts';
-import { constraintId, deleteConstraintArgv, targetConstraintId } from '../../../operate/switchover/promotion-ban.ts';
-import { losslessMessage } from '../../../operate/switchover/switchover.ts';
+import { deleteConstraintArgv } from '../../../lib/pacemaker/cib/temporary-ban.ts';
+import { constraintId, losslessMessage, targetConstraintId } from '../../../operate/switchover/switchover.ts';
 import type { RegionDrill, RegionBaseline, RegionStep } from '../drill.ts';
 import { formatPgOptionsAssignment } from '../../../lib/postgres/client/session-settings.ts';
 import { wrapAsServiceUser, buildPsqlCommand, buildFailoverWaitStep, buildWriteWaitStep } from './steps.ts';

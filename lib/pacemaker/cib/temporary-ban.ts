@@ -1,0 +1,25 @@
+// Builds the commands for location constraints that expire by themselves.
+import type { Argv } from '../../host/processes/exec.ts';
+
+type TemporaryBan = {
+  readonly id: string;
+  /** `eq` bans the node, `ne` bans all other nodes. */
+  readonly operation: 'eq' | 'ne';
+  readonly node: string;
+  /** With a role, only the promotion is forbidden. Without one, the resource stops. */
+  readonly role?: 'Promoted';
+  readonly until: Date;
+};
+
+/** Returns the command that adds the constraint. `crm_resource --ban --lifetime` of Pacemaker 2.1.5 would ignore the role. */
+export function createBanArgv(clone: string, { id, operation, node, role, until }: TemporaryBan): Argv {
+  const last = `${until.toISOString().slice(0, 19).replace('T', ' ')}Z`;
+  const roleAttribute = role === undefined ? '' : ` role="${role}"`;
+  const rule = `<rule id="${id}-rule"${roleAttribute} score="-INFINITY" boolean-op="and"><expression id="${id}-node" attribute="#uname" operation="${operation}" value="${node}"/><date_expression id="${id}-until" operation="lt" end="${last}"/></rule>`;
+  const xml = `<rsc_location id="${id}" rsc="${clone}">${rule}</rsc_location>`;
+  return ['cibadmin', '--modify', '--allow-create', '--scope=constraints', `--xml-text=${xml}`];
+}
+
+export function deleteConstraintArgv(id: string): Argv {
+  return ['cibadmin', '--delete', `--xml-text=<rsc_location id="${id}"/>`];
+}
