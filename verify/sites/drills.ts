@@ -1,6 +1,5 @@
 // The drills of a pair of sites, as data. No drill cuts the power or all network links of a site, because cfha could not undo that from a
 // third host. These two failures were measured on the project's testbed instead; docs/sites.md has the results.
-import { findAddressFamily } from '../../lib/host/network/address.ts';
 import { remoteCommand } from '../../sites/paths.ts';
 import type { Drill, DrillStep } from '../drills/drill.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
@@ -46,16 +45,13 @@ const buildStaysWritableStep = ({ primary }: PairBaseline, seconds: number): Pai
 const firewallTable = 'cfha_verify';
 
 /** Returns a command that drops all TCP packets between the sites, except those of ssh. Both sites still reach the witnesses. */
-function buildCutLinkCommand(address: string): string {
-  const family = findAddressFamily(address) === 'ipv6' ? 'ip6' : 'ip';
-  return `nft -f - <<'E'
-table inet ${firewallTable} {
-  chain in { type filter hook input priority -100; ${family} saddr ${address} tcp dport != 22 tcp sport != 22 drop; }
-  chain out { type filter hook output priority -100; ${family} daddr ${address} tcp dport != 22 tcp sport != 22 drop; }
+const buildCutLinkCommand = (address: string): string => `nft -f - <<'E'
+table ip ${firewallTable} {
+  chain in { type filter hook input priority -100; ip saddr ${address} tcp dport != 22 tcp sport != 22 drop; }
+  chain out { type filter hook output priority -100; ip daddr ${address} tcp dport != 22 tcp sport != 22 drop; }
 }
 E`;
-}
-const restoreLinkCommand = `nft delete table inet ${firewallTable} 2>/dev/null || true`;
+const restoreLinkCommand = `nft delete table ip ${firewallTable} 2>/dev/null || true`;
 
 // prettier-ignore
 export const pairDrills: readonly PairDrill[] = [
