@@ -36,7 +36,7 @@ const servers: readonly Provocation[] = [
   { code: 'SERVERS_DIFFER', by: 'PostgreSQL 15.1 beside a newer one', says: 'the nodes have different minor versions of PostgreSQL: db1 15.…, db2 15.1', there: `rm /usr/lib/postgresql/15/bin/postgres; printf '#!/bin/sh\\necho postgres 15.1\\n' >/usr/lib/postgresql/15/bin/postgres; chmod 755 /usr/lib/postgresql/15/bin/postgres` },
   { code: 'LIBRARIES_DIFFER', by: 'another glibc', says: 'the nodes have different versions of glibc, which sorts text: db1 2.36, db2 2.28', there: before('getconf', 'if [ "$1" = GNU_LIBC_VERSION ]; then echo glibc 2.28; else /usr/bin/getconf "$@"; fi') },
   { code: 'UNIT_MASKED', by: 'corosync is masked', says: 'db2: corosync.service is masked and cannot be started', there: 'systemctl mask corosync' },
-  { code: 'CLOCKS_APART', by: 'date is 100 s behind', says: 'the clocks of db1 and db2 differ by at least … s', there: before('date', 'if [ "$1" = +%s.%N ]; then echo $(($(/bin/date +%s) - 100)).0; else /bin/date "$@"; fi') },
+  { code: 'CLOCKS_APART', by: 'date is 150 s behind', says: 'the clocks of db1 and db2 differ by at least 1… s', there: before('date', 'if [ "$1" = +%s.%N ]; then echo $(($(/bin/date +%s) - 150)).0; else /bin/date "$@"; fi') },
   { code: 'CLOCK_NOT_KEPT', by: 'no service keeps the clock', says: 'db1: the clock is not synchronised', file: [['accept: [CLOCK_NOT_KEPT]', 'accept: []']] },
   { code: 'SELINUX_DIFFERS', by: 'SELinux on one node', says: 'the nodes have different modes of SELinux: db1 absent, db2 enforcing', there: before('getenforce', 'echo Enforcing') },
   { code: 'SELINUX_ENFORCES', by: 'SELinux enforces', says: 'db2: SELinux is enforcing' },

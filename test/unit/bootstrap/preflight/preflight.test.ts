@@ -84,8 +84,8 @@ describe('two hosts', () => {
       { ...complete, machineId: 'a2', host: 'db2', ...changes },
     ];
     // The notes about VMware do not depend on the hosts.
-    const told = listNodeDifferenceFindings(wanted, surveys, 15).map(({ code }) => code);
-    return told.filter((code) => code !== 'SUPPORT_MIGRATION' && code !== 'FENCING_UNCHECKED_TLS');
+    const codes = listNodeDifferenceFindings(wanted, surveys, 15).map(({ code }) => code);
+    return codes.filter((code) => code !== 'SUPPORT_MIGRATION' && code !== 'FENCING_UNCHECKED_TLS');
   };
   it.each<[string, Partial<typeof complete>, string[]]>([
     ['that are alike', {}, []],
