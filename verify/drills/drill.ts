@@ -73,7 +73,7 @@ export type ExpectedOutcome<Baseline> = {
   /** Whether acknowledged writes are allowed to be lost. `async`: yes, but only if the replication is asynchronous. */
   readonly loss: 'never' | 'async';
   /** The longest allowed time without an acknowledged write. */
-  readonly gapSeconds: number;
+  readonly gapSeconds: number | ((baseline: Baseline) => number);
 };
 
 export type Drill<Baseline, State> = {

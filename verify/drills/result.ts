@@ -72,6 +72,13 @@ function mayLoseCommits<S extends DrillBaseline>(
 
 const listTextIf = (is: boolean, text: string): readonly string[] => (is ? [text] : []);
 
+function findGapLimit<S>(
+  { expected: { gapSeconds } }: DrillToJudge<S>,
+  { baseline, limits }: BaselineAndLimits<S>,
+): number {
+  return limits.maxGapSeconds ?? (typeof gapSeconds === 'number' ? gapSeconds : gapSeconds(baseline));
+}
+
 /** Returns the violations that affect clients: two writable servers, lost or duplicated writes, or too long a write gap. */
 function findDataProblems<S extends DrillBaseline>(
   drill: DrillToJudge<S>,
@@ -79,7 +86,7 @@ function findDataProblems<S extends DrillBaseline>(
   conditions: BaselineAndLimits<S>,
 ): readonly string[] {
   const { lost, lostNumbers, duplicated, longestGap } = measure;
-  const limit = conditions.limits.maxGapSeconds ?? drill.expected.gapSeconds;
+  const limit = findGapLimit(drill, conditions);
   return [
     ...(overlap === undefined ? [] : [`two servers accepted writes at the same time: ${overlap.nodes.join(' and ')}`]),
     ...listTextIf(lost === undefined, 'the client could not read its writes back'),

@@ -2,6 +2,7 @@
 import type { View } from '../../lib/pacemaker/cib/region-view.ts';
 import type { Drill, DrillObservation, HostStates, DrillStep } from '../drills/drill.ts';
 import type { CibFacts } from '../static/facts.ts';
+import type { GapLimits } from './gap-limits.ts';
 
 /** A healthy region, before a drill starts. */
 export type RegionBaseline = {
@@ -14,6 +15,7 @@ export type RegionBaseline = {
   readonly database: string;
   readonly place: Readonly<Record<'pgdata' | 'bindir' | 'pgdba' | 'port' | 'socket', string>>;
   readonly mode: 'async' | 'sync';
+  readonly gapLimits: GapLimits;
   /** For each node that is a container: the container type, such as `lxc`. */
   readonly containers: Readonly<Record<string, string | undefined>>;
   /** By node, whether the WAL is on the node's root file system. */

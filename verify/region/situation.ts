@@ -1,10 +1,12 @@
 // Builds the baseline of a drill: the region's roles and settings before the drill, from the facts of the static checks.
 import { quoted } from '../../lib/host/processes/shell.ts';
 import { findPrimaryNode } from '../../lib/pacemaker/cib/region-view.ts';
-import { parameters, type ParameterName } from '../../meta/parameters.ts';
+import type { ParameterName } from '../../meta/parameters.ts';
 import { findOwnNetworkDevice } from '../static/checks/nodes.ts';
+import { readParameter } from '../static/cib-queries.ts';
 import type { CibFacts, NodeFacts } from '../static/facts.ts';
 import type { RegionBaseline } from './drill.ts';
+import { calculateGapLimits } from './gap-limits.ts';
 
 type BaselineFacts = {
   readonly cib: CibFacts;
@@ -26,6 +28,7 @@ export function buildRegionBaseline({ cib, nodes, database, onNode }: BaselineFa
     ...{ primary, standbys, standby, nodes: names, cib, database, onNode },
     place: readServerLocation(cib),
     mode: cib.postgres.attributes['rep_mode'] === 'sync' ? 'sync' : 'async',
+    gapLimits: calculateGapLimits(cib, nodes),
     containers: each(({ container }) => container),
     walOnRoot: each(({ walOnRoot }) => walOnRoot),
     macs: each((node) => node.macs[findOwnNetworkDevice(node) ?? ''] ?? ''),
@@ -40,13 +43,13 @@ export function buildRegionBaseline({ cib, nodes, database, onNode }: BaselineFa
 
 /** Returns PostgreSQL's directories, service user, port and socket option, from the resource's parameters. */
 function readServerLocation(cib: CibFacts): RegionBaseline['place'] {
-  const given = (name: ParameterName) => cib.postgres.attributes[name] ?? parameters[name].default;
+  const read = (name: ParameterName) => readParameter(cib.postgres, name);
   const { socketdir } = cib.postgres.attributes;
   return {
-    pgdata: given('pgdata'),
-    bindir: given('pgctl').replace(/\/pg_ctl$/, ''),
-    pgdba: given('pgdba'),
-    port: given('pgport'),
+    pgdata: read('pgdata'),
+    bindir: read('pgctl').replace(/\/pg_ctl$/, ''),
+    pgdba: read('pgdba'),
+    port: read('pgport'),
     socket: socketdir === undefined ? '' : `-h ${quoted(socketdir)}`,
   };
 }

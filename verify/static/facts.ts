@@ -116,6 +116,8 @@ export type NodeFacts = {
   readonly container: string | undefined;
   /** The user that runs cfha-serve.service; undefined if that unit is not enabled. */
   readonly healthUser: string | undefined;
+  /** `report-only`: the watcher neither kills a frozen primary nor fences. Undefined if no watcher runs. */
+  readonly watcher: 'full' | 'report-only' | undefined;
   readonly platform: PlatformFacts;
 };
 

@@ -58,6 +58,7 @@ export function parseNodeFacts(node: string, result: Result, clock: ClockReading
     restored: undefined,
     container: parseContainer(answer),
     healthUser: answer.one('health-user'),
+    watcher: (['full', 'report-only'] as const).find((mode) => mode === answer.one('watcher')),
     platform: parsePlatform(answer),
   };
 }

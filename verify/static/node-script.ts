@@ -6,10 +6,11 @@ import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
 import { formatAssignments, quoted } from '../../lib/host/processes/shell.ts';
 import { quoteConninfoValue } from '../../lib/postgres/client/conninfo.ts';
 import { listSupportedPackagings } from '../../lib/postgres/packagings.ts';
-import { parameters, type ParameterName } from '../../meta/parameters.ts';
+import type { ParameterName } from '../../meta/parameters.ts';
+import { watcherName } from '../../meta/watcher.ts';
 import type { CibFacts } from './facts.ts';
 import { agentSettings, checkedSettings } from './setting-names.ts';
-import { listFenceDevices } from './cib-queries.ts';
+import { listFenceDevices, readParameter } from './cib-queries.ts';
 import { weakPasswordsQuery } from './passwords-query.ts';
 import { collationQuery, collationScript, platformScript, tablespaceStateScript } from './platform-script.ts';
 import { formatPgOptionsAssignment } from '../../lib/postgres/client/session-settings.ts';
@@ -70,6 +71,9 @@ systemctl show -p Id,ActiveState,UnitFileState corosync.service pacemaker.servic
   sed -n 's/^Id=/unit /p; s/^ActiveState=/active /p; s/^UnitFileState=/enabled /p' | paste -d ' ' - - - | grep -v 'enabled *$'
 echo "synchronised $(timedatectl show -p NTPSynchronized --value 2>/dev/null)"
 [ "$(systemctl show -p UnitFileState --value cfha-serve.service 2>/dev/null)" = enabled ] && echo "health-user $(systemctl show -p User --value cfha-serve.service)"
+if systemctl is-active --quiet ${watcherName} 2>/dev/null; then
+  case $(systemctl show -p ExecStart ${watcherName}) in *--report-only*) echo 'watcher report-only' ;; *) echo 'watcher full' ;; esac
+fi
 echo "container $(systemd-detect-virt -c 2>/dev/null)"
 [ -e "$tmpdir/PGSQL.lock" ] && echo 'lock yes'
 ip -o addr show | sed -n 's/^[0-9]*: *\\([^ ]*\\) *inet6\\{0,1\\} \\([0-9a-f.:/]*\\).*/address \\1 \\2/p'
@@ -139,20 +143,20 @@ cd / && rm -rf -- "$place"
 
 /** Returns the shell variables of the node script. A parameter that is not set has the agent's default. */
 export function createScriptVariables(cib: CibFacts): Readonly<Record<string, string>> {
-  const given = (name: ParameterName) => cib.postgres.attributes[name] ?? parameters[name].default;
+  const read = (name: ParameterName) => readParameter(cib.postgres, name);
   const [, provider = '', type = ''] = cib.postgres.agent.split(':');
   const { socketdir } = cib.postgres.attributes;
   return {
     agent: `/usr/lib/ocf/resource.d/${provider}/${type}`,
-    bindir: given('pgctl').replace(/\/pg_ctl$/, ''),
-    user: given('pgdba'),
-    pgdata: given('pgdata'),
-    tmpdir: given('tmpdir'),
-    config: given('config').replace('$pgdata', given('pgdata')),
-    port: given('pgport'),
+    bindir: read('pgctl').replace(/\/pg_ctl$/, ''),
+    user: read('pgdba'),
+    pgdata: read('pgdata'),
+    tmpdir: read('tmpdir'),
+    config: read('config').replace('$pgdata', read('pgdata')),
+    port: read('pgport'),
     socket: socketdir ?? '',
     nodes: cib.view.nodes.map(({ name }) => name).join(' '),
-    conninfo: `user=${quoteConninfoValue(given('repuser'))} port=${given('pgport')} ${given('primary_conninfo_opt')}`,
+    conninfo: `user=${quoteConninfoValue(read('repuser'))} port=${read('pgport')} ${read('primary_conninfo_opt')}`,
     options: formatPgOptionsAssignment({ default_transaction_read_only: undefined }), // not overridden: the query reads this setting
     certificate: certificatePathQuery,
     environment: findEnvironmentFilesScript,

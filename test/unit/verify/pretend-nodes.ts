@@ -80,6 +80,7 @@ export function aNode(node: string, changes: Partial<NodeFacts> = {}): NodeFacts
       restored: undefined,
       container: undefined,
       healthUser: 'cfha_health',
+      watcher: undefined,
     },
     server: node === 'db1' ? aServer() : aServer({ standby: true, streaming: true, behindBytes: 0, slots: [] }),
     ...{ ports: [yes(other)], logins: [yes(other)], fencing: [yes('db1'), yes('db2')] },

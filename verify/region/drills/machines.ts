@@ -147,7 +147,7 @@ export const nodeFailureDrills: readonly RegionDrill[] = [
       { on: s.primary, script: s.nodes.map((node) => `${buildFenceCommand(s, node, 'on') ?? 'true'} >/dev/null 2>&1 || true`).join('; ') },
       ...s.nodes.map((on) => ({ on, script: startPacemakerIfStoppedCommand })),
     ],
-    expected: { primary: 'moves', rebooted: ({ nodes }) => nodes, loss: 'async', gapSeconds: 60 },
+    expected: { primary: 'moves', rebooted: ({ nodes }) => nodes, loss: 'async', gapSeconds: (s) => s.gapLimits.nodeLoss },
   },
   {
     name: 'power',
@@ -170,7 +170,7 @@ export const nodeFailureDrills: readonly RegionDrill[] = [
       { do: 'wait', says: `${s.primary} answers, and clients write`, seconds: rebootTimeoutSeconds, until: ({ states, sinceAcknowledgedMs }) => states[s.primary] !== undefined && sinceAcknowledgedMs < 500 },
     ],
     undo: (s) => [{ on: s.standby, script: `${buildFenceCommand(s, s.primary, 'on') ?? 'true'} >/dev/null 2>&1 || true` }],
-    expected: { primary: 'moves', rebooted: ({ primary }) => [primary], loss: 'async', gapSeconds: 60 },
+    expected: { primary: 'moves', rebooted: ({ primary }) => [primary], loss: 'async', gapSeconds: (s) => s.gapLimits.nodeLoss },
   },
   {
     name: 'panic',
@@ -189,7 +189,7 @@ export const nodeFailureDrills: readonly RegionDrill[] = [
       buildRebootWaitStep(s.primary),
     ],
     undo: () => [],
-    expected: { primary: 'moves', rebooted: ({ primary }) => [primary], loss: 'async', gapSeconds: 60 },
+    expected: { primary: 'moves', rebooted: ({ primary }) => [primary], loss: 'async', gapSeconds: (s) => s.gapLimits.nodeLoss },
   },
   {
     name: 'reboot',

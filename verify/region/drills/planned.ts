@@ -42,7 +42,12 @@ said=$( ${wrapAsServiceUser(baseline, `timeout 25 sh -c ${quoted(program)} resto
 [ "$(printf '%s\\n' "$said" | sed -n 's/^\\([0-9a-f]\\{64\\}\\) .*/\\1/p' | tail -n 1)" = "$hash" ] && echo 'restored unchanged' || printf '%s\\n' "$said"`;
 }
 
-const switchoverOutcome = { primary: 'moves', rebooted: () => [], loss: 'never', gapSeconds: 30 } as const;
+const switchoverOutcome = {
+  primary: 'moves',
+  rebooted: () => [],
+  loss: 'never',
+  gapSeconds: (s: RegionBaseline) => s.gapLimits.switchover,
+} as const;
 const unchangedPrimaryOutcome = { primary: 'stays', rebooted: () => [], loss: 'never', gapSeconds: 5 } as const;
 
 // prettier-ignore
@@ -124,7 +129,7 @@ echo "$wal is not archived after 60 s"`,
       ];
     },
     undo: buildSwitchoverUndoScripts,
-    expected: switchoverOutcome,
+    expected: { ...switchoverOutcome, gapSeconds: 30 },
   },
   {
     name: 'standby',

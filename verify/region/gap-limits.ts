@@ -1,0 +1,36 @@
+// The longest time that clients may wait in a drill. A region with the watcher must be as fast as its profile promises (docs/tuning.md).
+// Other regions, such as those with the pgsql agent, have wider limits.
+import { parseDurationSeconds } from '../../lib/pacemaker/cib/values.ts';
+import type { CibFacts, NodeFacts } from '../static/facts.ts';
+
+/** Seconds without an acknowledged write, for each kind of failure of the primary. */
+export type GapLimits = Readonly<Record<'switchover' | 'crash' | 'freeze' | 'nodeLoss', number>>;
+
+const limitsWithoutWatcher: GapLimits = { switchover: 30, crash: 60, freeze: 300, nodeLoss: 60 };
+
+/** Seconds for demotion, election, promotion and virtual IP. An idle testbed needs two; the rest is for busy machines. */
+const takeoverSeconds = 20;
+/** Seconds that a fence device may need to switch a machine off and on. */
+const fencingSeconds = 15;
+/** Seconds after which the watcher kills a frozen primary. */
+const freezeDetectionSeconds = 10;
+
+/** Returns the limits for a region, from its watchers, Corosync's timeouts and the fencing delay. */
+export function calculateGapLimits(cib: CibFacts, nodes: readonly NodeFacts[]): GapLimits {
+  if (nodes.some(({ watcher }) => watcher === undefined)) return limitsWithoutWatcher;
+  const killsFrozen = nodes.every(({ watcher }) => watcher === 'full');
+  const delaySeconds = parseDurationSeconds(cib.properties['priority-fencing-delay']) ?? 0;
+  const detectionSeconds = Math.max(...nodes.map(calculateLossDetectionSeconds));
+  return {
+    switchover: takeoverSeconds,
+    crash: takeoverSeconds,
+    freeze: killsFrozen ? freezeDetectionSeconds + takeoverSeconds : limitsWithoutWatcher.freeze,
+    nodeLoss: Math.ceil(detectionSeconds + delaySeconds + fencingSeconds + takeoverSeconds),
+  };
+}
+
+/** Returns the seconds until Corosync reports a lost node: the token timeout and the consensus timeout. */
+function calculateLossDetectionSeconds({ corosync }: NodeFacts): number {
+  const tokenMs = Number(corosync['runtime.config.totem.token'] ?? 3000);
+  return (tokenMs + Number(corosync['runtime.config.totem.consensus'] ?? 1.2 * tokenMs)) / 1000;
+}
