@@ -6,6 +6,7 @@ export const recordedRegion = {
     { name: 'db2', address: '10.77.0.12' },
   ],
   vip: { address: '10.77.0.100', prefix: 24 },
+  cluster: { failover: 'safe' },
   fencing: {
     agent: 'fence_vmware_soap',
     options: { ip: '10.77.0.1', username: 'cfha', ssl_insecure: 1 },

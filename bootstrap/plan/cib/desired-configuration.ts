@@ -54,6 +54,7 @@ export function buildDesiredConfiguration(spec: RegionSpec, layout: NodeLayout):
       'stonith-enabled': 'true',
       'stonith-max-attempts': 'INFINITY',
       'priority-fencing-delay': `${String(spec.fencing.delay)}s`,
+      ...listStartProperties(spec),
     },
     defaults: { 'resource-stickiness': String(spec.cluster.stickiness) },
     resources: [
@@ -72,6 +73,15 @@ export function buildDesiredConfiguration(spec: RegionSpec, layout: NodeLayout):
     constraints: listVirtualIps(spec).flatMap(({ id }) => listVirtualIpConstraints(id, clone)),
     levels: listFencingLevels(spec),
   };
+}
+
+/**
+ * Returns the properties that shorten the start of the cluster. By default, Pacemaker waits 20 s for an existing controller (DC) before it
+ * elects one. With three nodes that wait also protects a late node from fencing. Two nodes have no quorum until both are present.
+ */
+function listStartProperties({ nodes, cluster, quorum }: RegionSpec): Values {
+  const hasTwoVotes = nodes.length === 2 && quorum === undefined;
+  return hasTwoVotes && cluster.failover !== 'safe' ? { 'dc-deadtime': '3s' } : {};
 }
 
 /** Returns the constraints that keep a virtual IP on the node of the primary. */

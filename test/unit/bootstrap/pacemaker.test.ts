@@ -49,13 +49,20 @@ describe('the configuration wanted', () => {
     ]); // prettier-ignore
   });
 
+  it('shortens the start only for two nodes that do not ask for safe timeouts', () => {
+    const quorum = { host: 'qnetd', address: '10.77.0.20', password: { file: 'qnetd.password' } };
+    const specs = [{ cluster: {} }, { cluster: { failover: 'safe' } }, { cluster: {}, quorum }].map(aSpec);
+    const found = specs.map((spec) => buildDesiredConfiguration(spec, layout).properties['dc-deadtime']);
+    expect(found).toEqual(['3s', undefined, undefined]);
+  });
+
   it('has the ids of a cluster that was built by hand, and recognises its constraints with a score', () => {
     const text = recorded
       .replaceAll('postgresql-clone', 'postgresql-ms')
       .replaceAll('"pgvip"', '"vip_db"')
       .replaceAll('kind="Mandatory"', 'score="INFINITY"')
       .replaceAll('kind="Optional"', 'score="0"');
-    const cluster = { resources: { clone: 'postgresql-ms', vip: 'vip_db' } };
+    const cluster = { failover: 'safe', resources: { clone: 'postgresql-ms', vip: 'vip_db' } };
     expect(text).toContain('score="0"');
     expect(
       findCibDifferences(buildDesiredConfiguration(aSpec({ cluster }), layout), parseCibConfiguration(text)),
