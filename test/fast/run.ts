@@ -219,8 +219,11 @@ const cases: readonly RegionCase[] = [
   { core: false, name: 'absent: systemd restarts the watcher, and a failover needs none', play: surviveDeadWatcher },
   ...(['normal', 'fast'] as const).map((failover): RegionCase => ({
     ...{ core: false, failover, name: `saturation, ${failover}: only the crashes are answered, and no row is lost` },
-    play: (stage, { flags }) =>
-      saturate(stage, flags.includes('short') ? { minutes: 4, crashes: 1 } : { minutes: 60, crashes: 10 }),
+    play: (stage, { flags, seed = Date.now() % 100_000 }) =>
+      saturate(stage, {
+        seed,
+        ...(flags.includes('short') ? { minutes: 4, crashes: 1 } : { minutes: 60, crashes: 10 }),
+      }),
   })),
 ];
 
