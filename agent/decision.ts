@@ -1,6 +1,6 @@
 // A rule returns a decision: steps to execute, followed by another look or by an exit code.
 import type { ExitCodeName } from '../meta/exit-codes.ts';
-import type { AgentCall } from './invocation.ts';
+import { calculateTimeoutMarginMs, type AgentCall } from './invocation.ts';
 import type { Reason } from './reasons.ts';
 import type { Snapshot } from './snapshot.ts';
 import type { Step } from './steps.ts';
@@ -36,6 +36,11 @@ export function exitAfter(then: ExitCodeName, steps: readonly Step[], because?: 
 /** Decides to carry out the steps and then look again. */
 export function lookAgainAfter(...steps: readonly Step[]): Decision {
   return { steps, then: 'look again' };
+}
+
+/** Returns the ms since the action has started. */
+export function calculateElapsedMs({ snapshot, call }: RuleArguments): number {
+  return call.timeoutMs - calculateTimeoutMarginMs(call) - snapshot.remainingMs;
 }
 
 const pollMs = 200;

@@ -2,7 +2,7 @@
 import { formatLsnDigits } from '../../../lib/postgres/wal/lsn.ts';
 import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import type { AgentCall } from '../../invocation.ts';
-import { exitAfter, lookAgainAfter, type Decision } from '../../decision.ts';
+import { calculateElapsedMs, exitAfter, lookAgainAfter, type Decision } from '../../decision.ts';
 import type { Snapshot } from '../../snapshot.ts';
 import type { Step } from '../../steps.ts';
 import { setOwnAttribute } from '../attributes.ts';
@@ -34,7 +34,7 @@ export function publishHandover(snapshot: Snapshot, call: AgentCall): readonly S
 export function awaitHandover(answer: ServerStatus, snapshot: Snapshot, call: AgentCall): Decision | undefined {
   const end = findMissingHandover(answer, { snapshot, call });
   if (end === undefined) return undefined;
-  const waited = call.timeoutMs - snapshot.remainingMs;
+  const waited = calculateElapsedMs({ snapshot, call });
   if (snapshot.remainingMs > refusalReserveMs && waited < Math.min(maxWalWaitMs, call.timeoutMs / 2))
     return lookAgainAfter({ do: 'wait', ms: pollMs });
   // The old primary has the missing WAL, so it becomes the primary again without an election.

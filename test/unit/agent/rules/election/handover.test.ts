@@ -121,8 +121,8 @@ describe('a promotion that lacks the end', () => {
   };
 
   it('waits for less than 5 s, or half of a shorter time-out, while 3 s remain to refuse', () => {
-    expect([decide(55_001), decide(5001, 10_000), decide(3001, 5500)]).toEqual([wait, wait, wait]);
-    const decided = [decide(55_000), decide(5000, 10_000), decide(3000, 5500)];
+    expect([decide(52_001), decide(4001, 10_000), decide(3001, 5500)]).toEqual([wait, wait, wait]);
+    const decided = [decide(52_000), decide(4000, 10_000), decide(3000, 5500)];
     expect(decided.map((decision) => decision?.then)).toEqual(['generic', 'generic', 'generic']);
   });
 
