@@ -15,6 +15,8 @@ export type Notification = {
   /** Names of nodes, in lower case. */
   readonly promoting: readonly string[];
   readonly demoting: readonly string[];
+  readonly starting: readonly string[];
+  readonly stopping: readonly string[];
   readonly promoted: readonly string[];
 };
 
@@ -123,6 +125,8 @@ function readNotification(env: Environment): Notification | undefined {
     operation,
     promoting: splitNodeNames(readMetaVariable(env, 'notify_promote_uname')),
     demoting: splitNodeNames(readMetaVariable(env, 'notify_demote_uname')),
+    starting: splitNodeNames(readMetaVariable(env, 'notify_start_uname')),
+    stopping: splitNodeNames(readMetaVariable(env, 'notify_stop_uname')),
     promoted: splitNodeNames(
       readMetaVariable(env, 'notify_master_uname') ?? readMetaVariable(env, 'notify_promoted_uname'),
     ),

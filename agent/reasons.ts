@@ -115,6 +115,7 @@ export const reasons = {
   OUT_OF_DATE: (r: { dataStatus: string }) => `not promotable: the last primary recorded this node as ${r.dataStatus}`,
   COUNTING: (r: { round: number; of: number }) =>
     `no primary: the end of WAL of each node is unchanged in round ${r.round} of ${r.of}`,
+  REPLAYING: () => 'no primary: this standby still replays its own WAL, and joins the election afterwards',
   POSITIONS_CHANGED: () => 'no primary: the end of WAL of a node has changed, so the rounds are counted again',
   ELECTED: (r: { position: string }) =>
     `no primary: no node has WAL after ${r.position}. This node is ready for promotion`,

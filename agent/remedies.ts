@@ -17,7 +17,7 @@ const serverFailureRemedy =
   "Read the server's own log (`PGDATA/log`). The usual causes are a full disk and a wrong setting.";
 const pacemakerFailureRemedy =
   'Run `crm_mon -1` and read the log of pacemaker-based: Pacemaker did not answer the agent.';
-const runningElectionRemedy = 'Nothing: an election takes three monitors of the standby.';
+const runningElectionRemedy = 'Nothing: an election takes up to three monitors of the standby.';
 const runningRejoinRemedy =
   'Nothing: `cfha status` shows the progress, and `journalctl -u cfpgsql-rejoin-postgresql` shows the log.';
 const failedStepRemedy = 'Run the step in the message by hand, to see why it fails.';
@@ -117,6 +117,8 @@ export const remedies: Readonly<Record<keyof typeof reasons, string>> = {
   CLUSTER_UNREADABLE: pacemakerFailureRemedy,
   ATTRIBUTE_NOT_WRITTEN: pacemakerFailureRemedy,
   COUNTING: runningElectionRemedy,
+  REPLAYING:
+    'Wait for the replay. If the message stays, read the server’s log: `restore_command` may hang, or the replay may be paused or delayed.',
   POSITIONS_CHANGED: runningElectionRemedy,
   ELECTED: runningElectionRemedy,
   OUTVOTED:

@@ -101,7 +101,8 @@ export type Step =
   | { readonly do: 'end rejoin' }
   /** Bans the resource from this node until an administrator removes the ban. */
   | { readonly do: 'ban this node' }
-  | { readonly do: 'wait'; readonly ms: number };
+  /** `rereadsCib`: the next look reads the CIB again, because the action waits for attributes of other nodes. */
+  | { readonly do: 'wait'; readonly ms: number; readonly rereadsCib?: true };
 
 /** Describes a step in one line, for logs and generated pages. File contents are left out, because they may include a password. */
 export function describeStep(step: Step): string {

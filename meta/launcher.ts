@@ -13,15 +13,17 @@ export const prefetchVariableName = 'CFPGSQL_ASKED';
  * failover, because Pacemaker waits for most of these notifications. A call without the node's name is always passed to the agent.
  */
 const notificationFilter = `has_this_node() { [[ " $* " == *" $OCF_RESKEY_CRM_meta_on_node "* ]]; }
+has_three_nodes() { [[ $OCF_RESKEY_node_list =~ ([^[:space:]]+[[:space:]]+){2}[^[:space:]] ]]; }
 case $1/\${OCF_RESKEY_CRM_meta_on_node:+$OCF_RESKEY_CRM_meta_notify_type-$OCF_RESKEY_CRM_meta_notify_operation} in
   notify/pre-start | notify/pre-stop | notify/pre-demote) exit 0 ;;
   # Only the primary records its standbys.
   notify/post-start | notify/post-stop)
     has_this_node "$OCF_RESKEY_CRM_meta_notify_master_uname" "$OCF_RESKEY_CRM_meta_notify_promoted_uname" || exit 0 ;;
-  # Only the other nodes publish their positions.
-  notify/post-demote) has_this_node "$OCF_RESKEY_CRM_meta_notify_demote_uname" && exit 0 ;;
+  # With election=published, three or more nodes hold an election. Otherwise only the other nodes publish their positions.
+  notify/post-demote)
+    if [[ $OCF_RESKEY_election == published ]]; then has_three_nodes; else ! has_this_node "$OCF_RESKEY_CRM_meta_notify_demote_uname"; fi || exit 0 ;;
   # Only a synchronous region of three or more nodes compares those positions.
-  notify/pre-promote) [[ $OCF_RESKEY_rep_mode == sync && $OCF_RESKEY_node_list =~ ([^[:space:]]+[[:space:]]+){2}[^[:space:]] ]] || exit 0 ;;
+  notify/pre-promote) { [[ $OCF_RESKEY_rep_mode == sync ]] && has_three_nodes; } || exit 0 ;;
 esac`;
 
 /**

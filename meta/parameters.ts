@@ -227,7 +227,7 @@ export const parameters = {
     type: 'election',
     default: 'rounds',
     short: 'End of an election',
-    long: 'Determines when the election of a new primary ends. rounds: after xlog_check_count monitors with the same WAL positions, as with the pgsql agent. published: as soon as every online node that may be elected has published its position.',
+    long: 'Determines when the election of a new primary ends. rounds: after xlog_check_count monitors with the same WAL positions, as with the pgsql agent. published: as soon as every node that may be elected has published its position. One action waits for those positions, and three or more nodes start at the demotion or fencing of the primary.',
   },
   rejoin: {
     type: 'rejoin',

@@ -63,9 +63,14 @@ export async function executeStep(step: Step, context: ActionContext, cache: Act
     case 'ban this node':
       return convertExitToOutcome(step, await context.exec({ argv: banArgv(context), timeoutMs: timeLeftMs(context) }));
     case 'wait':
-      await new Promise((resolve) => setTimeout(resolve, Math.min(step.ms, timeLeftMs(context))));
-      return {};
+      return wait(step, context, cache);
   }
+}
+
+async function wait(step: NamedStep<'wait'>, context: ActionContext, cache: ActionCache): Promise<StepOutcome> {
+  await new Promise((resolve) => setTimeout(resolve, Math.min(step.ms, timeLeftMs(context))));
+  if (step.rereadsCib === true) cache.isClusterRead = false;
+  return {};
 }
 
 function banArgv({ call }: ActionContext): Argv {

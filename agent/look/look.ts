@@ -25,16 +25,16 @@ import { addRejoinFacts, readRejoinFacts } from './rejoin-facts.ts';
 import { addConfiguredSettings } from './settings.ts';
 import { readWalDiskSpace } from './wal-disk-space.ts';
 import { addLocalWalFacts } from './local-wal.ts';
-import { queryPeerDataStatus, updateMembership } from './peer-records.ts';
+import { queryPeerDataStatus, refreshCluster } from './peer-records.ts';
 import { isSlotSyncEnabled } from '../rules/sync/logical-wait.ts';
-import { isProbeWithoutQuorum, needsFreshMembership, needsPeerRecords } from '../rules/sync/record-proof.ts';
+import { needsFreshMembership, needsPeerRecords } from '../rules/sync/record-proof.ts';
 import { timeLeftMs, type ActionContext } from '../context.ts';
 import { buildAgentConnectionTarget } from './local-connection.ts';
 import type { StatusQueryResult, Snapshot } from '../snapshot.ts';
 
 /**
  * The copy of the CIB that the agent caches during one action. The action reads the CIB once, and applies its own attribute writes to this
- * cache. The action reads the cluster membership again if a decision needs it.
+ * cache. The action reads the CIB again if a decision needs that (`refreshCluster`).
  */
 export type ActionCache = {
   cluster: Cluster | undefined;
@@ -229,11 +229,7 @@ async function refreshCachedCib(
   const result = first ? await readPrefetchedOrCurrentCib(context) : await queryCib(context);
   await serverQueryStarted;
   try {
-    const now = parseCluster(result, context.call.resource);
-    // A probe without quorum needs the attributes that the other nodes have written. The whole cached CIB can be replaced, because such a
-    // probe has written no attributes itself.
-    const known = isProbeWithoutQuorum(cache.cluster, context.call) ? undefined : cache.cluster;
-    cache.cluster = known === undefined ? now : updateMembership(known, now);
+    cache.cluster = refreshCluster(cache.cluster, parseCluster(result, context.call.resource), context);
     cache.clusterFailure = undefined;
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;

@@ -3,7 +3,7 @@ import { OperationalError, type Exec, type Result } from '../../lib/host/process
 import { queryNodesArgv, parseNodesAttributes, type Cluster, type ClusterNode } from '../../lib/pacemaker/cib/state.ts';
 import { attributes } from '../../meta/attributes.ts';
 import type { AgentCall } from '../invocation.ts';
-import { listOtherMembers } from '../rules/sync/record-proof.ts';
+import { isProbeWithoutQuorum, listOtherMembers } from '../rules/sync/record-proof.ts';
 import type { Snapshot } from '../snapshot.ts';
 
 /**
@@ -25,6 +25,25 @@ export async function queryPeerDataStatus(
     return [member, parseDataStatus(await exec({ argv: queryNodesArgv(name), timeoutMs }), key)] as const;
   });
   return Object.fromEntries(await Promise.all(answers));
+}
+
+/** Returns the CIB with which an action continues after it has read the CIB again. `known`: the action's cached CIB. */
+export function refreshCluster(
+  known: Cluster | undefined,
+  now: Cluster,
+  { action, call }: { readonly action: string; readonly call: AgentCall },
+): Cluster {
+  // A probe without quorum needs the attributes that the other nodes have written, and has written no attributes itself.
+  if (known === undefined || isProbeWithoutQuorum(known, call)) return now;
+  return action === 'promote' ? updateMembership(known, now) : keepTransientAttributes(call.node, known, now);
+}
+
+/** Returns the current CIB with the cached transient attributes of one node. Such attributes reach the CIB only a moment after a write. */
+function keepTransientAttributes(name: string, known: Cluster, now: Cluster): Cluster {
+  const [cached, current] = [known.nodes[name], now.nodes[name]];
+  if (cached === undefined || current === undefined) return now;
+  const attributes = { ...current.attributes, reboot: cached.attributes.reboot };
+  return { ...now, nodes: { ...now.nodes, [name]: { ...current, attributes } } };
 }
 
 /**

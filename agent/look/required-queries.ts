@@ -34,7 +34,9 @@ function selectNotifyQueries(call: AgentCall): RequiredQueries {
     case 'post-stop':
       return selectAllQueriesIf(promoted[0] === call.node);
     case 'post-demote':
-      return selectAllQueriesIf(!demoting.includes(call.node));
+      return selectAllQueriesIf(
+        call.parameters.election === 'published' ? call.members.length > 2 : !demoting.includes(call.node),
+      );
     case 'post-promote':
       return { session: false, cluster: true };
     case 'pre-promote':

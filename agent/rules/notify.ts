@@ -1,9 +1,13 @@
 // Decides what this node does when Pacemaker reports a change of another node. Pacemaker ignores the exit code of notify.
 import { isReplicated, type AgentCall, type Notification } from '../invocation.ts';
-import { exit, exitAfter, type Decision, type Rule } from '../decision.ts';
-import { getServerStatus, type Snapshot } from '../snapshot.ts';
+import { exit, exitAfter, type Decision, type Rule, type RuleArguments } from '../decision.ts';
+import { getServerStatus, hasPromotedNode, type Snapshot } from '../snapshot.ts';
+import type { Step } from '../steps.ts';
 import { setOwnAttribute, readAttribute } from './attributes.ts';
+import { holdElection } from './election/election.ts';
+import { awaitPositions, isLeaving } from './election/election-wait.ts';
 import { formatWalEnd, deletePublishedPosition } from './election/published-wal-end.ts';
+import { hasCandidateNode } from './promotion-score.ts';
 import { recordStandbys, awaitStandbys } from './sync/standbys.ts';
 
 type NotificationName = `${Notification['type']}-${Notification['operation']}`;
@@ -19,7 +23,7 @@ export const notificationRules = {
   'pre-promote': banDuringOtherPromotion,
   'post-promote': deleteElectionAttributes,
   'pre-demote': doNothing,
-  'post-demote': publishBaseline,
+  'post-demote': publishBaselineAndElect,
 } as const satisfies Record<NotificationName, Rule>;
 
 export function handleNotification(snapshot: Snapshot, call: AgentCall): Decision {
@@ -64,16 +68,37 @@ function deleteElectionAttributes(snapshot: Snapshot, call: AgentCall): Decision
   ]);
 }
 
+/** With election=published, the nodes hold their election as soon as the primary is demoted or fenced, and not in their next monitors. */
+function publishBaselineAndElect(snapshot: Snapshot, call: AgentCall): Decision {
+  const election = needsElection({ snapshot, call }) ? joinElection({ snapshot, call }) : exit('success');
+  return { ...election, steps: [...publishBaseline(snapshot, call), ...election.steps] };
+}
+
+function needsElection({ snapshot, call }: RuleArguments): boolean {
+  const lacksPrimary = snapshot.cluster !== undefined && !hasPromotedNode(snapshot);
+  const takesPart = call.parameters.election === 'published' && !isLeaving(call.node, call);
+  return takesPart && lacksPrimary && !hasCandidateNode({ snapshot, call });
+}
+
+/** A demoted primary takes part too, once its server has started as a standby. */
+function joinElection({ snapshot, call }: RuleArguments): Decision {
+  const answer = getServerStatus(snapshot);
+  if (answer?.inRecovery === true) return holdElection(answer, snapshot, call);
+  const isRestarting = call.notification?.demoting.includes(call.node) === true && snapshot.postmaster !== undefined;
+  return (isRestarting ? awaitPositions({ snapshot, call }) : undefined) ?? exit('success');
+}
+
 /**
- * Publishes the end of WAL of this standby after the demotion of another node. Before the next promotion, all nodes compare these values.
+ * Returns the steps that publish the end of WAL of this standby after the demotion of another node. Before the next promotion, all nodes
+ * compare these values.
  */
-function publishBaseline(snapshot: Snapshot, call: AgentCall): Decision {
+function publishBaseline(snapshot: Snapshot, call: AgentCall): readonly Step[] {
   const involved = [...(call.notification?.demoting ?? []), ...(call.notification?.promoted ?? [])];
   const answer = getServerStatus(snapshot);
   const position = answer === undefined ? undefined : formatWalEnd(answer);
-  if (involved.includes(call.node) || position === undefined) return exit('success');
-  return exitAfter('success', [
+  if (involved.includes(call.node) || position === undefined) return [];
+  return [
     ...setOwnAttribute(snapshot, call, { key: 'baseline', value: position }),
     ...setOwnAttribute(snapshot, call, { key: 'status', value: 'HS:alone' }),
-  ]);
+  ];
 }

@@ -28,6 +28,21 @@ export function isElected(context: RuleArguments): boolean {
   return readOwnScore(context) === electedScore;
 }
 
+/** Returns true if Pacemaker may promote an online node without an election. */
+export function hasCandidateNode(context: RuleArguments): boolean {
+  return listOnlineScores(context).includes(candidateScore);
+}
+
+/** Returns true if an online node is a candidate, or has won an election. */
+export function hasPromotableNode(context: RuleArguments): boolean {
+  return hasCandidateNode(context) || listOnlineScores(context).includes(electedScore);
+}
+
+function listOnlineScores({ snapshot, call }: RuleArguments): readonly (string | undefined)[] {
+  const online = call.members.filter((node) => findNode(snapshot, node)?.online === true);
+  return online.map((node) => readAttribute(snapshot, call, { node, key: 'score' }));
+}
+
 /** Returns the step that bans this node from promotion. */
 export function banThisNode({ snapshot, call }: RuleArguments): readonly Step[] {
   return setOwnAttribute(snapshot, call, { key: 'score', value: bannedScore });

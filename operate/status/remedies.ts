@@ -207,7 +207,7 @@ export function findRemedyWithoutPrimary(view: View): string | undefined {
   if (standbys.length === 0) return undefined;
   const out = standbys.filter((node) => !isRecordedEligible(view, node));
   if (out.length < standbys.length)
-    return `wait: an election takes several monitor intervals. To watch it: cfha explain on ${formatNames(standbys.filter((node) => !out.includes(node)))}`;
+    return `wait: an election may take several monitor intervals. To watch it: cfha explain on ${formatNames(standbys.filter((node) => !out.includes(node)))}`;
   const choices = out.map(({ name }) => `cfha failover --to ${name}`).join(' or ');
   return `no standby is promoted automatically, because their records may be out of date (${out.map((node) => `${node.name}: ${getAttribute(view, node, 'dataStatus') ?? ''}`).join(', ')}). Choose a node: ${choices} shows what would be lost, and changes nothing without --accept-loss`;
 }

@@ -1,7 +1,7 @@
 // The agent on a node: its real course of turns, one after the other, each taking its time; it may be killed after any.
 import type { AgentCall, Notification } from '../../agent/invocation.ts';
 import type { Action } from '../../agent/decide.ts';
-import { updateMembership } from '../../agent/look/peer-records.ts';
+import { refreshCluster } from '../../agent/look/peer-records.ts';
 import { isProbeWithoutQuorum, needsFreshMembership, needsPeerRecords } from '../../agent/rules/sync/record-proof.ts';
 import { selectQueries } from '../../agent/look/required-queries.ts';
 import { generateLoopRequests, type ActionResult, type LoopReply, type LoopRequest } from '../../agent/loop.ts';
@@ -35,7 +35,7 @@ export type Running = {
   readonly done: (outcome: Outcome) => void;
   /** The cluster is read once a call; what the call writes is entered here. */
   cluster: Cluster | undefined;
-  /** Who is a member has to be asked again. */
+  /** The next look reads the CIB again. */
   again: boolean;
   over: boolean;
 };
@@ -122,9 +122,10 @@ function seen(running: Running, found: Snapshot): void {
   advance(running, found);
 }
 
-function clusterNow({ world, node, call, cluster, again }: Running): Cluster {
-  if (cluster === undefined || isProbeWithoutQuorum(cluster, call)) return clusterOf(world, node);
-  return again ? updateMembership(cluster, clusterOf(world, node)) : cluster;
+function clusterNow(running: Running): Cluster {
+  const { world, node, call, cluster, again } = running;
+  const isCached = cluster !== undefined && !again && !isProbeWithoutQuorum(cluster, call);
+  return isCached ? cluster : refreshCluster(cluster, clusterOf(world, node), running);
 }
 
 function confirmed({ world, node }: Running, found: Snapshot): Snapshot {
@@ -143,7 +144,10 @@ function act(running: Running, step: Step): void {
       after(running, 0, () => advance(running, failed));
     },
   };
-  if (step.do === 'wait') return after(running, step.ms, () => advance(running, undefined));
+  if (step.do === 'wait') {
+    running.again ||= step.rereadsCib === true;
+    return after(running, step.ms, () => advance(running, undefined));
+  }
   after(running, span(world, 2, 60), () => {
     if (world.story !== undefined) tell(world, node.name, `${running.action}: ${describeStep(step)}`);
     carryOut(step, carried);

@@ -184,6 +184,8 @@ function notify(world: World, controller: Node, { type, operation, on }: Told, d
     ...{ type, operation },
     promoting: operation === 'promote' ? names(on) : [],
     demoting: operation === 'demote' ? names(on) : [],
+    starting: operation === 'start' ? names(on) : [],
+    stopping: names(members.filter((node) => node.lrm.role !== 'stopped' && mayNotRun(world, node))),
     promoted: names(members.filter((node) => node.lrm.role === 'promoted')),
   };
   const active = members.filter((node) => node.lrm.role !== 'stopped' && node.stack);

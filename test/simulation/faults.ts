@@ -7,6 +7,7 @@ import { inWords, type Fault, type Target } from './schedule.ts';
 import { crash, promoteByHand, restartAfterCrash } from './server.ts';
 import { pick } from './random.ts';
 import { write } from './store.ts';
+import { fenceIfPoweredOff, reportDeadPostmaster } from './watcher.ts';
 import { later, nodeAt, tell, type Node, type World } from './world.ts';
 
 function isPrimary(node: Node): boolean {
@@ -36,14 +37,17 @@ function strike(world: World, fault: Fault): void {
   tell(world, '***', `${inWords(fault)}${'node' in fault ? ` (${node.name})` : ''}`);
   switch (fault.kind) {
     case 'postmaster killed':
-      return crash(world, node);
+      crash(world, node);
+      return reportDeadPostmaster(world, node);
     case 'backend killed':
       return restartAfterCrash(world, node);
     case 'power lost':
       powerOff(world, node);
+      fenceIfPoweredOff(world, node);
       return powerOn(world, node, fault.ms);
     case 'power lost, started by a unit':
       powerOff(world, node);
+      fenceIfPoweredOff(world, node);
       node.startsServer = true;
       return powerOn(world, node, fault.ms);
     case 'promoted by hand':

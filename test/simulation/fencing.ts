@@ -17,7 +17,7 @@ export function fence(world: World, controller: Node, target: Node): void {
   onNode(world, controller, {
     ms: delay(world, controller, target) + late,
     run: () => {
-      if (controller.view === view || late > 0) order(world, controller, target);
+      if (controller.view === view || late > 0) orderFencing(world, controller, target);
     },
   });
 }
@@ -28,8 +28,8 @@ function delay(world: World, controller: Node, target: Node): number {
   return span(world, 100, 1500) + (primary && world.schedule.jitter % 3 !== 0 ? 5000 : 0);
 }
 
-/** Once ordered it comes, whatever becomes of who ordered it. */
-function order(world: World, controller: Node, target: Node): void {
+/** An ordered fencing takes place, even if the ordering node is lost meanwhile. */
+export function orderFencing(world: World, controller: Node, target: Node): void {
   tell(world, controller.name, `fences ${target.name}${world.fencingFails === 'fails' ? ', in vain' : ''}`);
   if (world.fencingFails === 'fails') {
     onNode(world, controller, { ms: span(world, 2000, 6000), run: () => give(world, controller, target) });

@@ -7,6 +7,7 @@ export const variants = {
   'lsn-only': 'the same, and elections compare positions only, whatever the history',
   'running-is-primary': 'a server that runs as a primary is taken for the primary, without a recorded promotion',
   'names-first': 'a standby is recorded as synchronous when it is named, caught up or not',
+  'replay-is-final': 'a restarted standby publishes its position while it still replays its own WAL',
   'sends-at-once': 'subscribers get commits before the standbys have them (logical_slots=keep)',
   'keeps-namesakes': 'a former primary keeps its logical slot, which stops the synchronisation',
   'waits-for-all': 'logical replication waits for a standby for ever',
@@ -25,6 +26,8 @@ export function shown(snapshot: Snapshot, variant: Variant, self: string): Snaps
       return withoutHistory(snapshot);
     case 'names-first':
       return asIfCaughtUp(snapshot);
+    case 'replay-is-final':
+      return asIfReplayed(snapshot);
     case 'keeps-namesakes':
       return withoutNamesakes(snapshot);
     case 'running-is-primary':
@@ -51,6 +54,13 @@ function asIfCaughtUp(snapshot: Snapshot): Snapshot {
   if (session === undefined || !('answer' in session)) return snapshot;
   const senders = session.answer.senders.map((sender) => ({ ...sender, flushed: 0xffffffffffffn }));
   return { ...snapshot, session: { ...session, answer: { ...session.answer, senders, checkpointerIdle: true } } };
+}
+
+function asIfReplayed(snapshot: Snapshot): Snapshot {
+  const { session } = snapshot;
+  if (session === undefined || !('answer' in session)) return snapshot;
+  const received = session.answer.received ?? session.answer.replayed;
+  return { ...snapshot, session: { ...session, answer: { ...session.answer, received } } };
 }
 
 function withoutNamesakes(snapshot: Snapshot): Snapshot {

@@ -52,6 +52,10 @@ const cases: readonly Omit<Case<undefined>, 'core'>[] = [
     play: () => loses('names-first', { mode: 'sync' }),
   },
   {
+    name: 'an election that takes a replay position for final loses commits',
+    play: () => loses('replay-is-final', { mode: 'quorum' }, { but: 'ours', rules: [rules.lost] }),
+  },
+  {
     name: 'a server that runs is taken for the primary loses commits',
     play: () => loses('running-is-primary', {}, { but: 'ours', rules: [rules.lost] }),
   },

@@ -51,6 +51,8 @@ export type Schedule = {
   readonly faults: readonly Fault[];
   /** True if a subscriber outside the region receives what the primary writes. */
   readonly subscriber?: boolean;
+  /** True if the nodes run the watcher. */
+  readonly watcher?: boolean;
 };
 
 export type Wanted = {
@@ -166,7 +168,8 @@ export function scheduleOf(seed: number, wanted: Wanted = {}): Schedule {
   }
   // Drawn last, so that the other faults of a seed stay as they were.
   faults.push(...drawRestart(random, nodes, at));
-  return { seed, jitter: drawn.jitter, mode, nodes, faults, subscriber: hasSubscriber(seed, wanted) };
+  const options = { subscriber: hasSubscriber(seed, wanted), watcher: seed % 3 !== 0 };
+  return { seed, jitter: drawn.jitter, mode, nodes, faults, ...options };
 }
 
 function whom(target: Target): string {

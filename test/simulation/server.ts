@@ -89,9 +89,27 @@ function ready(world: World, node: Node): void {
   server.status = 'ready';
   if (!server.recovery) append(world, node, 'none');
   server.replayed = server.flushed = server.wal.length;
-  if (server.recovery) return follow(world, node);
+  if (server.recovery) return replayLocalWal(world, node);
   showFailed(world, node);
   tell(world, node.name, `is a primary on timeline ${server.timeline} again, end ${server.wal.length}`);
+}
+
+/**
+ * A standby accepts queries before it has replayed all of its WAL, and requests a stream only afterwards. A former primary has replayed
+ * everything in its crash recovery.
+ */
+function replayLocalWal(world: World, node: Node): void {
+  const { server } = node;
+  const finish = (): void => {
+    if (!server.recovery) return;
+    server.replayed = server.flushed;
+    if (!server.isolated) server.received = 0;
+    follow(world, node);
+  };
+  const hasWrittenLast = world.records[server.wal.at(-1) ?? 0]?.by === node.index;
+  if (hasWrittenLast || node.files.lock || !chance(world.random, 0.3)) return finish();
+  server.replayed = Math.max(1, server.flushed - span(world, 1, 20));
+  onServer(world, node, { ms: span(world, 500, 15_000), run: finish });
 }
 
 /** `done` is called once: it is ready, or it has died before. */

@@ -27,7 +27,7 @@ export type Server = {
   wal: number[];
   flushed: number;
   replayed: number;
-  /** What the receiver of this run has on disk; undefined before it streamed. */
+  /** What the receiver of this run has on disk; undefined until the standby has replayed its own WAL. */
   received: number | undefined;
   timeline: number;
   /** The highest timeline it has heard of. */
@@ -180,6 +180,8 @@ export type Counts = {
   /** Commits that a reader saw, never acknowledged, that a later primary lacks. */
   seenLost: number;
   fencings: number;
+  watcherReports: number;
+  watcherFencings: number;
   byAdministrator: number;
   /** Subscribers that found no slot on a new primary. */
   subscribersRepaired: number;
@@ -296,6 +298,8 @@ export function aWorld({ schedule, variant, told }: Frame, nodes: readonly Node[
       lost: 0,
       seenLost: 0,
       fencings: 0,
+      watcherReports: 0,
+      watcherFencings: 0,
       byAdministrator: 0,
       subscribersRepaired: 0,
     },

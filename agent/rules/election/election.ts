@@ -8,12 +8,12 @@ import type { Reason } from '../../reasons.ts';
 import type { Snapshot } from '../../snapshot.ts';
 import type { Step } from '../../steps.ts';
 import { findPossiblePrimary } from '../sync/record-proof.ts';
-import { findNode, setOwnAttribute, readAttribute } from '../attributes.ts';
+import { setOwnAttribute, readAttribute } from '../attributes.ts';
 import { findPromotionLosses, publishHistory } from './wal-completeness.ts';
 import { formatTimelineId, parseTimelineId } from './timeline-record.ts';
 import { findIneligibility, findMissingVoters } from './eligibility.ts';
 import { formatWalEnd, readPublishedPosition, deletePublishedPosition } from './published-wal-end.ts';
-import { isEligibleDataStatus } from '../sync/standby-record.ts';
+import { awaitPositions, findUnsettledPeer, listNodesWithoutPosition } from './election-wait.ts';
 import { electThisNode } from '../promotion-score.ts';
 
 /** Runs one round of the election, on a standby that sees no primary. */
@@ -23,19 +23,37 @@ export function holdElection(answer: ServerStatus, snapshot: Snapshot, call: Age
   const ineligibility = findIneligibility(answer, { snapshot, call });
   if (ineligibility !== undefined)
     return exitAfter('success', compare, findPromotionLossReason({ snapshot, call }) ?? ineligibility);
-  const possiblePrimary = findPossiblePrimary({ snapshot, call });
-  if (possiblePrimary !== undefined)
-    return exitAfter('success', deletePublishedPosition(snapshot, call), { code: 'UNPROVEN', ...possiblePrimary });
+  const postponed = postponeElection(answer, { snapshot, call });
+  if (postponed !== undefined) return postponed;
   if (position === undefined) return exit('generic', { code: 'NO_LSN' });
   const publish = [
     ...setOwnAttribute(snapshot, call, { key: 'xlogLoc', value: position }),
     ...setOwnAttribute(snapshot, call, { key: 'history', value: formatTimelineId(answer) }),
   ];
-  const isFinal =
-    readAttribute(snapshot, call, { node: call.node, key: 'xlogLoc' }) === position || !answer.walReceiver;
-  const candidate = { position, history: formatTimelineId(answer), isFinal };
-  const { steps, because } = countElectionRound(candidate, snapshot, call);
-  return exitAfter('success', [...compare, ...publish, ...steps], because);
+  const published = readAttribute(snapshot, call, { node: call.node, key: 'xlogLoc' });
+  const candidate = { position, history: formatTimelineId(answer), published, isReceiving: answer.walReceiver };
+  const decision =
+    holdShortElection(candidate, { snapshot, call }) ?? countElectionRound(candidate, { snapshot, call });
+  return { ...decision, steps: [...compare, ...publish, ...decision.steps] };
+}
+
+/** Returns the decision to publish no position, because a position may still grow; undefined if this node can publish its position. */
+function postponeElection(answer: ServerStatus, context: RuleArguments): Decision | undefined {
+  const steps = deletePublishedPosition(context.snapshot, context.call);
+  const peer = findPossiblePrimary(context) ?? findUnsettledPeer(context);
+  if (peer !== undefined) return exitAfter('success', steps, { code: 'UNPROVEN', ...peer });
+  if (!isReplayingVoter(answer, context)) return undefined;
+  const mayWait = steps.length === 0 && context.call.parameters.election === 'published';
+  return (mayWait ? awaitPositions(context) : undefined) ?? exitAfter('success', steps, { code: 'REPLAYING' });
+}
+
+/**
+ * Returns true if this voter has not replayed all of its own WAL since its start. The replay position may then be below a commit that only
+ * this voter has confirmed. PostgreSQL reports a received position from its first request for a stream, which follows that replay. A
+ * server with PGSQL.lock makes no such request, and has replayed its WAL in a crash recovery.
+ */
+function isReplayingVoter({ received }: ServerStatus, { snapshot, call }: RuleArguments): boolean {
+  return call.parameters.synchronous_standbys > 0 && received === undefined && !snapshot.lock;
 }
 
 function findPromotionLossReason(context: RuleArguments): Reason | undefined {
@@ -43,74 +61,61 @@ function findPromotionLossReason(context: RuleArguments): Reason | undefined {
   return lost === undefined ? undefined : { code: 'INCOMPLETE', losses: lost.join('; ') };
 }
 
-/** This node as a candidate in the election. `isFinal`: this node receives no more WAL. */
-type Candidate = { readonly position: string; readonly history: string; readonly isFinal: boolean };
+/** This node as a candidate in the election. `published`: its position at an earlier look. `isReceiving`: a WAL receiver runs. */
+type Candidate = {
+  readonly position: string;
+  readonly history: string;
+  readonly published: string | undefined;
+  readonly isReceiving: boolean;
+};
+
+/**
+ * With election=published, decides the election as soon as all nodes have published their positions. Returns undefined if the rounds must
+ * decide: a position is still missing after the wait, or this node still receives WAL.
+ */
+function holdShortElection(candidate: Candidate, context: RuleArguments): Decision | undefined {
+  const { position, published, isReceiving } = candidate;
+  if (context.call.parameters.election !== 'published') return undefined;
+  const isFinal = published === position || !isReceiving;
+  if (isFinal && listNodesWithoutPosition(context).length === 0) return decideElection(candidate, context);
+  const isCounting = context.snapshot.notes.at(-1) === formatNote(position, context);
+  return isCounting || (published ?? position) !== position ? undefined : awaitPositions(context);
+}
 
 /** Counts one more round if no published position has changed, and decides the election after the last round. */
-function countElectionRound(
-  candidate: Candidate,
-  snapshot: Snapshot,
-  call: AgentCall,
-): Pick<Decision, 'steps' | 'because'> {
-  const lines = listPublishedPositions(candidate.position, snapshot, call).map(([node, value]) => `${node} ${value}`);
-  const note = lines.map((line) => `${line}\n`).join('');
-  if (
-    call.parameters.election === 'published' &&
-    candidate.isFinal &&
-    findNodesWithoutPosition(snapshot, call).length === 0
-  )
-    return decideElection(candidate, note, { snapshot, call });
+function countElectionRound(candidate: Candidate, { snapshot, call }: RuleArguments): Decision {
+  const note = formatNote(candidate.position, { snapshot, call });
   const last = snapshot.notes.length - 1;
   if (snapshot.notes[Math.max(last, 0)] !== note) {
     const steps: readonly Step[] = [
       ...deleteElectionFiles(snapshot),
       { do: 'write file', file: 'xlog_note.0', content: note },
     ];
-    return { steps, because: { code: 'POSITIONS_CHANGED' } };
+    return exitAfter('success', steps, { code: 'POSITIONS_CHANGED' });
   }
   const next = last + 1;
   const of = call.parameters.xlog_check_count;
-  if (next < of) {
-    return {
-      steps: [{ do: 'write file', file: `xlog_note.${next}`, content: note }],
-      because: { code: 'COUNTING', round: next, of },
-    };
-  }
-  return decideElection(candidate, note, { snapshot, call });
+  if (next >= of) return decideElection(candidate, { snapshot, call });
+  const step: Step = { do: 'write file', file: `xlog_note.${next}`, content: note };
+  return exitAfter('success', [step], { code: 'COUNTING', round: next, of });
 }
 
-/** Returns the eligible online nodes that have not published their end of WAL. */
-function findNodesWithoutPosition(snapshot: Snapshot, call: AgentCall): readonly string[] {
-  return listPeers(call).filter(
-    (node) =>
-      findNode(snapshot, node)?.online === true &&
-      isEligibleDataStatus(readAttribute(snapshot, call, { node, key: 'dataStatus' }), call) &&
-      readPublishedPosition(node, { snapshot, call }) === undefined,
-  );
-}
-
-function decideElection(
-  candidate: Candidate,
-  note: string,
-  { snapshot, call }: RuleArguments,
-): Pick<Decision, 'steps' | 'because'> {
+function decideElection(candidate: Candidate, { snapshot, call }: RuleArguments): Decision {
   const { position } = candidate;
   const missing = findMissingVoters({ snapshot, call });
-  if (missing !== undefined) return { steps: [], because: missing };
+  if (missing !== undefined) return exit('success', missing);
   const best = findWinningPosition(candidate, { snapshot, call });
   if (best === position) {
     const steps = [...electThisNode({ snapshot, call }), ...deleteElectionFiles(snapshot)];
-    return { steps, because: { code: 'ELECTED', position } };
+    return exitAfter('success', steps, { code: 'ELECTED', position });
   }
   const steps: readonly Step[] = [
     ...setOwnAttribute(snapshot, call, { key: 'dataStatus', value: 'DISCONNECT', must: true }),
     ...deleteElectionFiles(snapshot),
-    { do: 'write file', file: 'xlog_note.0', content: note },
+    { do: 'write file', file: 'xlog_note.0', content: formatNote(position, { snapshot, call }) },
   ];
-  return {
-    steps: call.parameters.synchronous_standbys > 0 ? deleteElectionFiles(snapshot) : steps,
-    because: { code: 'OUTVOTED', position, best },
-  };
+  const isVoter = call.parameters.synchronous_standbys > 0;
+  return exitAfter('success', isVoter ? deleteElectionFiles(snapshot) : steps, { code: 'OUTVOTED', position, best });
 }
 
 /**
@@ -135,16 +140,13 @@ function findWinningPosition(candidate: Candidate, { snapshot, call }: RuleArgum
   return best.position;
 }
 
-/** Returns the name and the end of WAL of every node that has published it, in the order of node_list. */
-function listPublishedPositions(
-  own: string,
-  snapshot: Snapshot,
-  call: AgentCall,
-): readonly (readonly [string, string])[] {
-  return call.members.flatMap((node) => {
-    const value = node === call.node ? own : readPublishedPosition(node, { snapshot, call });
-    return value === undefined ? [] : [[node, value] as const];
+/** Returns the content of xlog_note.N: the name and the end of WAL of every node that has published it, in the order of node_list. */
+function formatNote(own: string, context: RuleArguments): string {
+  const lines = context.call.members.map((node) => {
+    const value = node === context.call.node ? own : readPublishedPosition(node, context);
+    return value === undefined ? '' : `${node} ${value}\n`;
   });
+  return lines.join('');
 }
 
 /** Returns the steps that delete the files xlog_note.N, in which the agent counts the rounds of an election. */

@@ -3,7 +3,7 @@
 import type { AttributeLifetime } from '../../../meta/attributes.ts';
 import { OperationalError, type Argv, type Result } from '../../host/processes/exec.ts';
 import { child, children, readNvpairs, type Element, type Values } from './element.ts';
-import { listOperations, findInstanceRole, type InstanceRole } from './operations.ts';
+import { listOperations, findInstanceRole, findPendingOperation, type InstanceRole } from './operations.ts';
 import { parseXmlDocument } from './xml-parser.ts';
 import { expectCibadminSuccess, parseCibadminOutput, type Cib } from './sections.ts';
 import { isFencingEnabled } from './values.ts';
@@ -22,6 +22,8 @@ export type ClusterNode = {
   readonly attributes: Readonly<Record<AttributeLifetime, Values>>;
   /** The role of the resource’s instance on the node; undefined if it does not run there. */
   readonly role: InstanceRole | undefined;
+  /** True while Pacemaker waits for the start of the instance. */
+  readonly isStarting?: true;
 };
 
 type AttributeChange = {
@@ -103,6 +105,7 @@ function readClusterNode(node: Element, state: Element | undefined, resource: st
     expected: readExpectedState(state?.attributes['expected']),
     attributes: { forever: readNodeAttributes(node), reboot: readNodeAttributes(child(state, 'transient_attributes')) },
     role: online ? findInstanceRole(listOperations(state, resource)) : undefined,
+    ...(online && findPendingOperation(state, resource) === 'start' ? { isStarting: true } : {}),
   };
 }
 

@@ -45,17 +45,19 @@ const situations = [
   { mode: 'sync', nodes: 'db1 db2 db3', promoted: 'db10 ', demoting: 'db10 ' },
   { mode: 'sync', nodes: ' db1  db2 ', promoted: ' ', demoting: 'db2 db1 ' },
   { mode: 'sync', nodes: 'db1\tdb2  db3 db4', promoted: ' ', demoting: 'db1 ' },
-];
+  { mode: 'async', nodes: 'db1 db2', promoted: 'db2 ', demoting: 'db2 ' },
+].flatMap((one) => ['rounds', 'published'].map((election) => ({ ...one, election })));
 
 function describeNotification(
   name: string,
-  { mode, nodes, promoted, demoting }: (typeof situations)[number],
+  { mode, nodes, promoted, demoting, election }: (typeof situations)[number],
   key: string,
 ) {
   const [type, operation] = name.split('-');
   return {
     OCF_RESKEY_rep_mode: mode,
     OCF_RESKEY_node_list: nodes,
+    OCF_RESKEY_election: election,
     OCF_RESKEY_CRM_meta_on_node: 'db1',
     OCF_RESKEY_CRM_meta_notify_type: type,
     OCF_RESKEY_CRM_meta_notify_operation: operation,

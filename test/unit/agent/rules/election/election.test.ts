@@ -21,7 +21,7 @@ type World = {
 
 function hold({ values = {}, peers, notes = [], answer = {}, parameters = {} }: World) {
   const nodes = Object.fromEntries([aNode('db1', values), ...peers].map((node) => [node.name, node]));
-  const snapshot = aSnapshot({ notes, cluster: { nodes, quorate: true, fencing: true } });
+  const snapshot = aSnapshot({ notes, remainingMs: 1000, cluster: { nodes, quorate: true, fencing: true } });
   const call = aCall({ node_list: Object.keys(nodes).join(' '), ...parameters });
   const { steps, then, because } = holdElection(anAnswer({ walReceiver: false, ...answer }), snapshot, call);
   expect(then).toBe('success');
@@ -70,7 +70,7 @@ describe('with election=published a round', () => {
   it.each<[string, World, string]>([
     ['decides when every eligible node has published', { peers: [peer(lower)] }, 'ELECTED'],
     ['decides with a receiver that has brought nothing new', { values: published, peers: [peer(lower)], answer: { walReceiver: true } }, 'ELECTED'],
-    ['decides without a node that is offline', { peers: [aNode('db2', {}, { online: false })] }, 'ELECTED'],
+    ['decides without a node that is offline', { peers: [aNode('db2', {}, { online: false, inMembership: false, expected: 'down' })] }, 'ELECTED'],
     ['decides without a node that is out of date', { peers: [aNode('db2', { dataStatus: 'DISCONNECT' })] }, 'ELECTED'],
     ['counts while an eligible node has not published', { peers: [peer(undefined)] }, 'POSITIONS_CHANGED'],
     ['counts while WAL may still arrive', { peers: [peer(lower)], answer: { walReceiver: true } }, 'POSITIONS_CHANGED'],

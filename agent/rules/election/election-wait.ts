@@ -1,0 +1,81 @@
+// With election=published, one action holds the whole election: it waits for the other nodes' positions instead of leaving the decision to
+// the next monitor. See docs/decisions/0031.
+import { listPeers, type AgentCall } from '../../invocation.ts';
+import { calculateElapsedMs, lookAgainAfter, type Decision, type RuleArguments } from '../../decision.ts';
+import { findNode, readAttribute } from '../attributes.ts';
+import { hasPromotableNode } from '../promotion-score.ts';
+import type { BlockingPeer } from '../sync/record-proof.ts';
+import { isEligibleDataStatus } from '../sync/standby-record.ts';
+import { readPublishedPosition } from './published-wal-end.ts';
+
+/** A monitor waits longer than the default interval of a standby's monitor, so that every running standby publishes meanwhile. */
+const monitorWaitMs = 5000;
+/** Pacemaker notifies all nodes at once. Under high load it notifies them in turn, and a longer wait would only delay the next node. */
+const notificationWaitMs = 2000;
+const pollMs = 100;
+
+/**
+ * Returns the eligible nodes that have not published their end of WAL, and may still do so. That includes a member of Corosync whose
+ * Pacemaker is still starting: after a power loss, that node may have the newest data.
+ */
+export function listNodesWithoutPosition(context: RuleArguments): readonly string[] {
+  const { snapshot, call } = context;
+  return listPeers(call).filter((node) => {
+    const { online = false, inMembership = false } = findNode(snapshot, node) ?? {};
+    return (
+      (online || inMembership) &&
+      isEligibleDataStatus(readAttribute(snapshot, call, { node, key: 'dataStatus' }), call) &&
+      readPublishedPosition(node, context) === undefined &&
+      !isLeaving(node, call)
+    );
+  });
+}
+
+/** Returns true if Pacemaker's notification shows that the node's instance stops, and does not start again. */
+export function isLeaving(node: string, { notification }: AgentCall): boolean {
+  return notification?.stopping.includes(node) === true && !notification.starting.includes(node);
+}
+
+/**
+ * Returns why an election must not start; undefined if it may start. A lost node may be a primary that still sends WAL. A former primary
+ * whose server is starting has every commit, and Pacemaker's timeout limits that start.
+ */
+export function findUnsettledPeer(context: RuleArguments): BlockingPeer | undefined {
+  const { snapshot, call } = context;
+  if (call.parameters.election !== 'published') return undefined;
+  const lost = listPeers(call).find((peer) => awaitsFencing(peer, context));
+  if (lost !== undefined) return { peer: lost, why: `${lost} is lost and not fenced yet` };
+  const starting = listPeers(call).find(
+    (node) =>
+      findNode(snapshot, node)?.isStarting === true &&
+      readAttribute(snapshot, call, { node, key: 'dataStatus' }) === 'LATEST',
+  );
+  return starting === undefined ? undefined : { peer: starting, why: `the last primary, ${starting}, is starting` };
+}
+
+/** Returns true if Pacemaker fences the node before any promotion, so that a wait for that fencing costs no time. */
+function awaitsFencing(peer: string, { snapshot }: RuleArguments): boolean {
+  const node = findNode(snapshot, peer);
+  return snapshot.cluster?.fencing === true && node?.inMembership === false && node.expected === 'member';
+}
+
+function runsServer(node: string, { snapshot, call }: RuleArguments): boolean {
+  const hasInstance = findNode(snapshot, node)?.role !== undefined;
+  return hasInstance && readAttribute(snapshot, call, { node, key: 'status' }) !== 'STOP';
+}
+
+/**
+ * Returns the decision to wait briefly and read the CIB again; undefined if a wait would not help. Pacemaker cannot run another action on
+ * this node meanwhile. So the action never waits if a node can be promoted already, or for a node whose server does not run.
+ */
+export function awaitPositions(context: RuleArguments): Decision | undefined {
+  const { call } = context;
+  const maxWaitMs = call.notification === undefined ? monitorWaitMs : notificationWaitMs;
+  const hasTime = calculateElapsedMs(context) < Math.min(maxWaitMs, call.timeoutMs / 2);
+  const canEnd = listNodesWithoutPosition(context).every((node) => runsServer(node, context));
+  if (call.probe || !hasTime || !canEnd || hasPromotableNode(context)) return undefined;
+  return {
+    ...lookAgainAfter({ do: 'wait', ms: pollMs, rereadsCib: true }),
+    otherwise: { exit: 'success', because: { code: 'POSITIONS_CHANGED' } },
+  };
+}
