@@ -6,17 +6,17 @@ import { enclosed } from '../differential/rig.ts';
 import type { Kind } from '../scenarios/region-file.ts';
 import { begin, ensureExecutable, openStage, stageOn, untilHealthy, type Stage } from '../scenarios/stage.ts';
 import { openTestbed } from '../testbed/testbed.ts';
-import { missed, reportTable, type Report } from './figures.ts';
+import { missed, reportTable, type Figure, type Report } from './figures.ts';
 import { benchBootstrap } from './bootstrap.ts';
-import { benchFailover } from './failover/comparison.ts';
+import { benchFailover, benchThreeNodes, needsThreeNodes, type Extent } from './failover/comparison.ts';
 import { benchMonitor } from './monitor.ts';
 import { benchRejoin } from './rejoin.ts';
 import { benchServe } from './serve.ts';
 
-const usage = `scripts/bench NAME [--json] [--rounds 20] [--name bench] [--running] [--keep] [--case TEXT]... [--sizes 1,5,20] [--diverged 1]
+const usage = `scripts/bench NAME [--json] [--rounds 20] [--minutes N] [--name bench] [--running] [--keep] [--case TEXT]... [--sizes 1,5,20] [--diverged 1]
 
   all          floor, then monitor
-  floor        failovers, cluster start and idle load with our agent, pgsql and an agent that returns at once (10 rounds of 15 minutes)
+  floor        failovers, cluster start and idle load with our agent, pgsql and an agent that returns at once (10 rounds of 6 minutes or more)
   bootstrap    from bare servers to a healthy region: seconds, goal by goal (as many rounds as --rounds, 1 if not given)
   monitor      the steady monitor: wall and CPU time on primary and standby, and processes started
   serve        the endpoint at 1000 requests a second (for as many seconds as --rounds), and while its server hangs
@@ -24,6 +24,7 @@ const usage = `scripts/bench NAME [--json] [--rounds 20] [--name bench] [--runni
 
   --json       one object: {"bench": …, "figures": [{"name", "unit", "ours", "upstream", "ratio", "n", "goal"?, "met"?}]}
   --rounds N   calls of each agent (default 20, not fewer for figures to be kept)
+  --minutes N  floor starts no round that would end after this time
   --case TEXT  only the faults of floor whose names contain the text
   --name NAME  the testbed (default: bench)
   --running    measure the region that the testbed has now, and leave everything as it is
@@ -36,12 +37,8 @@ Exit code: 0 all goals met, 1 a goal missed, 2 could not measure.`;
 type Bench = (options: Options) => Promise<Report>;
 
 const benches: Readonly<Record<string, Bench>> = {
-  all: onOwnStage({ failover: 'normal' }, async (stage, options) => {
-    const { figures } = await benchFloor(stage, options);
-    await begin(stage, 'bootstrapped');
-    return { bench: 'all', figures: [...figures, ...(await benchMonitor(stage, 20)).figures] };
-  }),
-  floor: onOwnStage({ failover: 'normal' }, benchFloor),
+  all: (options) => benchFloor('all', options),
+  floor: (options) => benchFloor('floor', options),
   bootstrap: onOwnStage({}, (stage, { rounds }) => benchBootstrap(stage, Number(rounds || '1'))),
   monitor: onStage(benchMonitor),
   serve: onStage(benchServe),
@@ -60,6 +57,7 @@ function read() {
     options: {
       json: { type: 'boolean', default: false },
       rounds: { type: 'string', default: '' },
+      minutes: { type: 'string', default: '' },
       case: { type: 'string', multiple: true, default: [] },
       name: { type: 'string', default: 'bench' },
       running: { type: 'boolean', default: false },
@@ -107,8 +105,30 @@ function onOwnStage(kind: Kind, bench: (stage: Stage, options: Options) => Promi
   };
 }
 
-function benchFloor(stage: Stage, options: Options): Promise<Report> {
-  return benchFailover(stage, Number(options.rounds || '10'), options.case);
+async function benchFloor(bench: 'all' | 'floor', options: Options): Promise<Report> {
+  const three = await measureThreeNodes(options);
+  return onOwnStage({ failover: 'normal' }, async (stage) => {
+    const figures = [...(await benchFailover(stage, readExtent(options))), ...three];
+    if (bench === 'floor') return { bench, figures };
+    await begin(stage, 'bootstrapped');
+    return { bench, figures: [...figures, ...(await benchMonitor(stage, 20)).figures] };
+  })(options);
+}
+
+function readExtent({ rounds, minutes, case: texts }: Options): Extent {
+  return { rounds: Number(rounds || '10'), minutes: Number(minutes || 'Infinity'), texts };
+}
+
+/** Uses a second testbed, which is down afterwards, so that it does not disturb the other measurements. */
+async function measureThreeNodes(options: Options): Promise<readonly Figure[]> {
+  if (!needsThreeNodes(readExtent(options))) return [];
+  const name = `${options.name}3`;
+  try {
+    await ensureExecutable(say);
+    return await benchThreeNodes(await openStage(name, say, { nodes: 3, failover: 'fast' }), readExtent(options));
+  } finally {
+    await openTestbed(name).down({ wipe: !options.keep });
+  }
 }
 
 async function main(): Promise<number> {

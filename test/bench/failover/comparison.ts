@@ -1,7 +1,15 @@
 // scripts/bench floor: failovers of our agent, of pgsql and of Pacemaker alone, in turn on the same nodes.
-import type { Stage } from '../../scenarios/stage.ts';
-import { median, rounded, type Figure, type Report } from '../figures.ts';
-import { faults, measureIdleLoad, measureOutage, measureUptime, type Fault, type Outage } from './faults.ts';
+import { begin, untilHealthy, type Stage } from '../../scenarios/stage.ts';
+import { median, rounded, type Figure } from '../figures.ts';
+import {
+  faults,
+  measureIdleLoad,
+  measureOutage,
+  measureUptime,
+  threeNodePlug,
+  type Fault,
+  type Outage,
+} from './faults.ts';
 import { bootSubject, prepareSubjects, subjects, type Subject } from './subjects.ts';
 
 type Medians = Readonly<Record<Subject, number>>;
@@ -14,6 +22,7 @@ const idle = ['idle primary', 'idle standby'] as const;
 const rows: readonly Row[] = [
   { name: faults.plug.name,     unit: 's', goal: 'floor + 1.0',               isMet: ({ ours, floor }) => ours <= floor + 1 },
   { name: faults.fastPlug.name, unit: 's', goal: 'floor + 1.0, and 5.0',      isMet: ({ ours, floor }) => ours <= Math.min(floor + 1, 5) },
+  { name: threeNodePlug.name,   unit: 's', goal: '7',                         isMet: ({ ours }) => ours <= 7 },
   { name: faults.killed.name,   unit: 's', goal: 'floor + 0.5, and 0.3 pgsql', isMet: ({ ours, floor, pgsql }) => ours <= Math.min(floor + 0.5, 0.3 * pgsql) },
   { name: faults.cut.name,      unit: 's', goal: 'floor + 1.5',               isMet: ({ ours, floor }) => ours <= floor + 1.5 },
   { name: faults.frozen.name,   unit: 's', goal: '20',                        isMet: ({ ours }) => ours <= 20 },
@@ -25,19 +34,49 @@ const rows: readonly Row[] = [
 
 type Sample = Readonly<{ name: string; subject: Subject; value: number; phases?: Outage['phases'] }>;
 
-/** Measures the faults whose names contain one of the texts; all without a text. Each fault meets freshly booted nodes. */
-export async function benchFailover(stage: Stage, rounds: number, texts: readonly string[]): Promise<Report> {
-  await prepareSubjects(stage);
-  const chosen = Object.values(faults).filter(
-    ({ name }) => texts.length === 0 || texts.some((text) => name.includes(text)),
-  );
+/** `minutes`: no round starts that would end after this time. `texts`: only faults whose names contain one of them; all without a text. */
+export type Extent = Readonly<{ rounds: number; minutes: number; texts: readonly string[] }>;
+
+const isChosen = ({ name }: Fault, { texts }: Extent): boolean =>
+  texts.length === 0 || texts.some((text) => name.includes(text));
+
+/** Measures the faults of two nodes. Each fault meets freshly booted nodes. */
+export async function benchFailover(stage: Stage, extent: Extent): Promise<readonly Figure[]> {
+  const chosen = Object.values<Fault>(faults).filter((fault) => isChosen(fault, extent));
+  if (chosen.length > 0) await prepareSubjects(stage);
+  const endMs = performance.now() + extent.minutes * 60_000;
   const samples: Sample[] = [];
-  for (let round = 0; round < rounds; round++)
+  for (let round = 0, roundMs = 0; round < extent.rounds && performance.now() + roundMs < endMs; round++) {
+    const startMs = performance.now();
     for (const fault of chosen)
-      for (const subject of fault === faults.frozen ? (['ours'] as const) : subjects)
-        samples.push(...(await playFault(stage, subject, fault)));
-  return { bench: 'floor', figures: rows.flatMap((row) => summarise(row, samples) ?? []) };
+      for (const subject of selectSubjects(fault, round)) samples.push(...(await playFault(stage, subject, fault)));
+    roundMs = performance.now() - startMs;
+    stage.say(`round ${round + 1}: ${(roundMs / 1000).toFixed(0)} s`);
+  }
+  return rows.flatMap((row) => summarise(row, samples) ?? []);
 }
+
+/** A failover with pgsql takes a minute, with its boot. So pgsql plays only the first round of a fault whose goal does not depend on it. */
+function selectSubjects(fault: Fault, round: number): readonly Subject[] {
+  if (fault === faults.frozen) return ['ours'];
+  return round === 0 || fault.comparesWithPgsql === true ? subjects : ['ours', 'floor'];
+}
+
+/** Measures the loss of the primary among three nodes, which needs an election. The fenced node rejoins before the next round. */
+export async function benchThreeNodes(stage: Stage, extent: Extent): Promise<readonly Figure[]> {
+  const { name } = threeNodePlug;
+  const samples: Sample[] = [];
+  await begin(stage, 'bootstrapped');
+  for (let round = 0; round < extent.rounds; round++) {
+    const primary = (await untilHealthy(stage, 240)).promoted[0] ?? '';
+    const { seconds, phases } = await measureOutage({ stage, subject: 'ours', primary }, threeNodePlug);
+    stage.say(`${name}: ${seconds.toFixed(1)} s`);
+    samples.push({ name, subject: 'ours', value: seconds, phases });
+  }
+  return rows.flatMap((row) => summarise(row, samples) ?? []);
+}
+
+export const needsThreeNodes = (extent: Extent): boolean => isChosen(threeNodePlug, extent);
 
 async function playFault(stage: Stage, subject: Subject, fault: Fault): Promise<readonly Sample[]> {
   const scene = { stage, subject, primary: await bootSubject(stage, subject) };

@@ -17,6 +17,8 @@ export type Fault = Readonly<{
   cause: (scene: Scene) => Promise<unknown>;
   /** Clients write until the demotion, so the gap begins there. */
   isPlanned?: true;
+  /** The goal is a ratio to pgsql, so pgsql plays every round. */
+  comparesWithPgsql?: true;
 }>;
 
 /** The floor never waits for a machine that is off. */
@@ -34,10 +36,12 @@ export const faults = {
   planned: {
     name: 'planned switchover',
     isPlanned: true,
+    comparesWithPgsql: true,
     cause: byAgent((node) => ({ ours: 'cfha switchover --yes', pgsql: ban(node), floor: ban(node) })),
   },
   killed: {
     name: 'postmaster killed',
+    comparesWithPgsql: true,
     cause: byAgent((node) => ({ ours: kill, pgsql: kill, floor: `crm_resource --fail -r postgresql -N ${node}` })),
   },
   plug: { name: 'plug pulled, normal', prepare: removeDelayOfFloor, cause: pullPlug },
@@ -57,6 +61,9 @@ export const faults = {
   },
 } as const satisfies Record<string, Fault>;
 
+/** The region of three nodes has the profile `fast` already. */
+export const threeNodePlug: Fault = { name: 'plug pulled, fast, three nodes', cause: pullPlug };
+
 /** `phases`: seconds of each phase, from the journals. */
 export type Outage = Readonly<{ seconds: number; phases: Readonly<Record<string, number>> }>;
 
@@ -72,24 +79,27 @@ export async function measureOutage(scene: Scene, fault: Fault): Promise<Outage>
   const client = stage.client(300);
   try {
     await untilMoreRows(stage, primary, 50);
-    const { phases } = await measureInJournals(scene, fault);
-    await untilMoreRows(stage, stage.otherThan(primary), 20);
+    const { phases, successor } = await measureInJournals(scene, fault);
+    await untilMoreRows(stage, successor, 20);
     return { seconds: (await client.stop()).longestGap, phases };
   } finally {
     await client.stop();
   }
 }
 
-async function measureInJournals(scene: Scene, fault: Fault): Promise<Outage> {
+async function measureInJournals(scene: Scene, fault: Fault): Promise<Outage & { successor: string }> {
   const { stage, primary } = scene;
   const brokenMs = Date.now();
   await fault.cause(scene);
-  const lines = await readFailover(stage, stage.otherThan(primary), brokenMs);
+  const standbys = stage.nodes.filter((node) => node !== primary);
+  const successor = await Promise.any(standbys.map((node) => waitForVip(stage, node, brokenMs)));
+  const lines = await readJournal(stage, successor, brokenMs);
   if (fault.isPlanned) lines.push(...(await readJournal(stage, primary, brokenMs)));
   const beganMs = fault.isPlanned ? findDemotionStart(lines) : brokenMs;
   const phases = findFailoverPhases({ lines, brokenMs: beganMs, firstWriteMs: undefined, vip: 'pgvip' });
   const movedMs = phases.find(({ phase }) => phase === 'VIP moved')?.atMs ?? NaN;
   return {
+    successor,
     seconds: (movedMs - beganMs) / 1000,
     phases: Object.fromEntries(phases.map(({ phase, tookMs }) => [phase, tookMs / 1000])),
   };
@@ -106,12 +116,12 @@ async function readJournal(stage: Stage, node: string, sinceMs: number): Promise
   return [...parseJournal(node, text, 0)];
 }
 
-/** Returns the journal of the new primary, once it has the virtual IP. The wait starts no programs, which would slow the failover down. */
-async function readFailover(stage: Stage, node: string, sinceMs: number): Promise<LogLine[]> {
+/** Returns the node, once it has the virtual IP. The wait starts no programs, which would slow the failover down. */
+async function waitForVip(stage: Stage, node: string, sinceMs: number): Promise<string> {
   const follow = `journalctl -f -n all -o cat --since=@${Math.floor(sinceMs / 1000)}`;
   const moved = `Result of start operation for pgvip on ${node}: ok`;
   await stage.must(node, ['bash', '-c', `grep -qm1 '${moved}' <(timeout 200 ${follow} 2>&1) && kill $!`]);
-  return readJournal(stage, node, sinceMs);
+  return node;
 }
 
 /** Both monitors run a whole number of times in this window. */
