@@ -180,6 +180,7 @@ function findFailoverProblems(
   const promoted = view.nodes.filter(({ role }) => role === 'Promoted').map(({ name }) => name);
   const maintenance = findMaintenanceObjection(view);
   const failed = view.devices.filter((device) => device.failed).map(({ id }) => id);
+  const banIds = view.bans.filter(({ avoids }) => avoids).map(({ id }) => id);
   return [
     ...(change === undefined
       ? []
@@ -261,10 +262,10 @@ function findFailoverProblems(
       'if no client will read them again, here: select pg_drop_replication_slot(NAME); or set logical_slots=drop',
     ),
     ...listProblemIf(
-      view.bans.length > 0,
+      banIds.length > 0,
       'CONSTRAINTS_LEFT',
-      `unsure: location constraints ban PostgreSQL from nodes: ${view.bans.map(({ id }) => id).join(', ')}`,
-      `pcs constraint delete ${view.bans.map(({ id }) => id).join(' ')}`,
+      `unsure: location constraints ban PostgreSQL from nodes: ${banIds.join(', ')}`,
+      `pcs constraint delete ${banIds.join(' ')}`,
     ),
   ];
 }

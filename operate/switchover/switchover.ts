@@ -133,6 +133,7 @@ function listSwitchoverRefusals(
 ): (CommandPlan | undefined)[] {
   const maintenance = findMaintenanceObjection(view);
   const name = getNodeName(target);
+  // A preference counts, too: its score could make Pacemaker promote the former primary again when the switchover's constraints end.
   const others = view.bans.filter(({ id }) => id !== constraintId && id !== targetConstraintId);
   const obstacle = target && readPromotionObstacle(view, target);
   return [

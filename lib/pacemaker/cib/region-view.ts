@@ -55,7 +55,9 @@ export type FailoverObjection = { readonly says: string; readonly todo: string }
 export type Constraint = {
   readonly id: string;
   readonly node: string | undefined;
-  /** True if the resource must not run on the node at all; false if only the promotion is forbidden. */
+  /** True if a negative score keeps the resource or its promotion away from a node; false for a preference. */
+  readonly avoids: boolean;
+  /** True if the resource must not run on the node at all; false for a preference, or if only the promotion is forbidden. */
   readonly bans: boolean;
 };
 
@@ -84,7 +86,7 @@ export type View = {
   readonly devices: readonly { readonly id: string; readonly failed: boolean }[];
   /** The virtual IP for clients, and the node that has it. */
   readonly vip: (VirtualIp & { readonly on: string | undefined }) | undefined;
-  /** The location constraints on the resource's clone, for all roles or only for the promoted role. */
+  /** The location constraints on the resource's clone, for all roles or only for the promoted role. Preferences are included. */
   readonly bans: readonly Constraint[];
 };
 
@@ -241,8 +243,12 @@ function listLocationConstraints(constraints: Element | undefined, clone: string
   return locations.map((one) => {
     const named = descendants(one, 'expression').find((test) => test.attributes['attribute'] === '#uname');
     const { id = '', node = named?.attributes['value'] } = one.attributes;
-    return { id, node, bans: isBanForAllRoles(one) };
+    return { id, node, avoids: hasNegativeScore(one), bans: isBanForAllRoles(one) };
   });
+}
+
+function hasNegativeScore(location: Element): boolean {
+  return [location, ...descendants(location, 'rule')].some((one) => (parseScore(one.attributes['score']) ?? 0) < 0);
 }
 
 /** Returns true if the constraint forbids every role. If the constraint or its rule names a role, the other role remains permitted. */

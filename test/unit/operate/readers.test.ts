@@ -97,6 +97,16 @@ describe('the region in a CIB', () => {
     });
   });
 
+  it.each([
+    ['node="db1" score="50"/>', { avoids: false, bans: false }],
+    ['node="db1" score="-INFINITY"/>', { avoids: true, bans: true }],
+    ['node="db1" role="Promoted" score="-INFINITY"/>', { avoids: true, bans: false }],
+    ['><rule id="r" score="50"/><rule id="s" role="Promoted" score="-INFINITY"/></rsc_location>', { avoids: true }],
+  ])('reads the score of the location constraint %s', (rest, expected) => {
+    const cib = recorded.replace('<constraints>', `<constraints><rsc_location id="b" rsc="postgresql-clone" ${rest}`);
+    expect(parseRegionView(answer(cib), 'postgresql').bans).toMatchObject([expected]);
+  });
+
   it('tells failures, constraints, standby and maintenance', () => {
     const changed = recorded
       .replace('<nvpair id="status-2-.feature-set"', '<nvpair id="f" name="fail-count-postgresql#promote_0" value="INFINITY"/><nvpair id="status-2-.feature-set"')

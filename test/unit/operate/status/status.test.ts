@@ -33,6 +33,13 @@ describe('cfha status', () => {
     expect(status({})).toMatchObject({ code: 0, write: 'yes, at 10.77.0.100 (db1)', todo: 'nothing' });
   });
 
+  it('reports only the location constraints that keep PostgreSQL away from a node', () => {
+    const preference = { id: 'mine', node: 'db1', bans: false, avoids: false };
+    const noPromotion = { id: 'no-promotion', node: 'db2', bans: false, avoids: true };
+    expect(status({ bans: [preference] })).toMatchObject({ code: 0, todo: 'nothing' });
+    expect(status({ bans: [preference, noPromotion] }).todo).toMatch(/constraint delete no-promotion$/);
+  });
+
   const notWell: readonly (readonly [string, Partial<View>, number, RegExp])[] = [
     ['a standby that does not stream', { nodes: [primary('db1'), aNodeView('db2', { attributes: { 'pg-data-status': 'DISCONNECT' } })] }, 3, /explain, on db2/],
     ['a standby whose replay is paused', { nodes: [primary('db1'), hindered('REPLAY_PAUSED')] }, 3, /pg_wal_replay_resume/],
@@ -47,8 +54,8 @@ describe('cfha status', () => {
     ['a node that is being started', { nodes: [primary('db1'), stopped('db2', { pendingOperation: 'start', failures: 1 })] }, 3, /wait/],
     ['a resource that is disabled', { meta: { 'target-role': 'stopped' }, nodes: [stopped('db1'), stopped('db2')] }, 4, /^pcs resource enable pg-clone$/],
     ['a resource that is not managed', { meta: { 'is-managed': 'No' }, nodes: [primary('db1'), stopped('db2')] }, 3, /^pcs resource manage pg-clone$/],
-    ['a banned node', { bans: [{ id: 'cli-ban-x', node: 'db2', bans: true }], nodes: [primary('db1'), stopped('db2')] }, 3, /^pcs resource clear pg-clone db2$/],
-    ['a node that a verb keeps away', { bans: [{ id: 'cfha-rejoin', node: 'db2', bans: true }], nodes: [primary('db1'), stopped('db2')] }, 3, /^wait: cfha removes the constraint/],
+    ['a banned node', { bans: [{ id: 'cli-ban-x', node: 'db2', bans: true, avoids: true }], nodes: [primary('db1'), stopped('db2')] }, 3, /^pcs resource clear pg-clone db2$/],
+    ['a node that a verb keeps away', { bans: [{ id: 'cfha-rejoin', node: 'db2', bans: true, avoids: true }], nodes: [primary('db1'), stopped('db2')] }, 3, /^wait: cfha removes the constraint/],
     ['a stopped node', { nodes: [primary('db1'), stopped('db2')] }, 3, /^cfha explain on db2/],
     ['a node behind its lock', { nodes: [primary('db1'), aNodeView('db2', { role: undefined, failures: Infinity, reason: '[LOCKED] it was primary' })] }, 3, /former primary/],
     ['a node behind its lock, of an agent before', { nodes: [primary('db1'), failed('db2', { reason: 'it was primary [LOCKED]' })] }, 3, /former primary/],
@@ -57,7 +64,7 @@ describe('cfha status', () => {
     ['fencing off', { stonith: false }, 3, /stonith-enabled=true/],
     ['no fence device', { devices: [] }, 3, /stonith create/],
     ['a silent fence device', { devices: [{ id: 'f1', failed: true }] }, 3, /cleanup f1/],
-    ['a constraint', { bans: [{ id: 'cli-ban', node: 'db2', bans: true }] }, 3, /constraint delete cli-ban/],
+    ['a constraint', { bans: [{ id: 'cli-ban', node: 'db2', bans: true, avoids: true }] }, 3, /constraint delete cli-ban/],
     ['maintenance mode', { maintenance: true }, 3, /maintenance-mode=false/],
     ['no quorum', { quorate: false }, 3, /other node/],
     ['no primary, and an election', { parameters: { rep_mode: 'async' }, nodes: [standby('db1'), standby('db2')] }, 4, /wait: an election.*db1, db2/],
