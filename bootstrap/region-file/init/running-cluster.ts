@@ -1,6 +1,7 @@
 // Derives a region file from a running cluster, for `cfha init --from-cluster`.
 import { findAddressFamily } from '../../../lib/host/network/address.ts';
 import type { Configuration } from '../../../lib/pacemaker/cib/configuration.ts';
+import { listColocatedWithPrimary } from '../../../lib/pacemaker/cib/region-vip.ts';
 import { parameters } from '../../../meta/parameters.ts';
 import { parseScore, parseDurationSeconds } from '../../../lib/pacemaker/cib/values.ts';
 import { defaultTimeoutSeconds, settableParameterNames, operationsWithTimeoutKey } from '../schema/agent.ts';
@@ -53,13 +54,13 @@ type RegionResources = {
 
 function findVirtualIps(
   resources: readonly NamedResource[],
-  { attributes }: NamedResource,
+  database: NamedResource,
   configuration: Configuration,
 ): Omit<RegionResources, 'database'> {
-  const all = resources.filter(
-    ({ agent, id }) => agent.endsWith(':IPaddr2') && isColocatedWithPrimary(configuration, id),
-  );
-  const isForStandbys = (one: NamedResource) => one.attributes['ip'] === attributes['master_ip'];
+  const databaseIds = [database.id, findCloneId(configuration, database.id) ?? database.id];
+  const withPrimary = configuration.constraints.flatMap((one) => listColocatedWithPrimary(one, databaseIds));
+  const all = resources.filter(({ agent, id }) => agent.endsWith(':IPaddr2') && withPrimary.includes(id));
+  const isForStandbys = (one: NamedResource) => one.attributes['ip'] === database.attributes['master_ip'];
   const vip = all.find((one) => !isForStandbys(one)) ?? all[0];
   return { vip, replicationVip: all.find((one) => one !== vip && isForStandbys(one)) };
 }
@@ -116,7 +117,7 @@ function deriveClusterKeys(
   { configuration, corosync }: RunningCluster,
 ): object {
   const { resourceDefaults: defaults } = configuration;
-  const clone = Object.entries(configuration.clones).find(([, one]) => one?.of === database.id)?.[0];
+  const clone = findCloneId(configuration, database.id);
   const meta = (name: string) => database.meta[name] ?? defaults[name];
   const number = (key: string, value: number | undefined) =>
     value === undefined || value < 0 ? {} : { [key]: Math.min(value, 1_000_000) };
@@ -159,9 +160,8 @@ function deriveReplicationKeys({ database: { attributes }, replicationVip }: Reg
   };
 }
 
-function isColocatedWithPrimary({ constraints }: Configuration, id: string): boolean {
-  const own = constraints.filter((one) => one['constraint'] === 'colocation' && one['rsc'] === id);
-  return own.some((one) => one['with-rsc-role'] === 'Promoted' && one['score']?.startsWith('-') !== true);
+function findCloneId({ clones }: Configuration, resource: string): string | undefined {
+  return Object.entries(clones).find(([, one]) => one?.of === resource)?.[0];
 }
 
 function deriveDataAndPortKeys({ attributes }: NamedResource): object {

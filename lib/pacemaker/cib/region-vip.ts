@@ -1,7 +1,7 @@
 // Finds the virtual IP for clients in a CIB. The primary may have other addresses, such as one for its standbys.
 import { isSameAddress } from '../../host/network/address.ts';
 import { isPromotedRole } from '../dialect.ts';
-import { children, readNvpairs, type Element } from './element.ts';
+import { children, readNvpairs, type Element, type Values } from './element.ts';
 
 export type VirtualIp = { readonly id: string; readonly address: string };
 
@@ -22,7 +22,7 @@ type VipSearchInput = {
 export function findClientVip({ resources, constraints, database, masterIp }: VipSearchInput): VirtualIp | undefined {
   const all = listVirtualIps(resources, []);
   const withPrimary = new Set(
-    children(constraints, 'rsc_colocation').flatMap((one) => listColocatedWithPrimary(one, database)),
+    children(constraints, 'rsc_colocation').flatMap((one) => listColocatedWithPrimary(one.attributes, database)),
   );
   const own = all.find(
     ({ address, names }) => !isSameAddress(address, masterIp) && names.some((name) => withPrimary.has(name)),
@@ -45,7 +45,11 @@ function listVirtualIps(
   });
 }
 
-function listColocatedWithPrimary({ attributes }: Element, database: readonly string[]): readonly string[] {
+/**
+ * Returns the id of the resource that a colocation constraint places with the primary; none for any other constraint. `database`: the ids
+ * of the PostgreSQL resource and of its clone.
+ */
+export function listColocatedWithPrimary(attributes: Values, database: readonly string[]): readonly string[] {
   const { rsc, 'with-rsc': withRsc = '', 'with-rsc-role': role, score = 'INFINITY' } = attributes;
   const follows = database.includes(withRsc) && isPromotedRole(role) && !score.startsWith('-');
   return follows && rsc !== undefined ? [rsc] : [];

@@ -108,6 +108,11 @@ describe('a region file of a running cluster', () => {
     });
   });
 
+  it('does not take an address that follows another promotable resource as the virtual IP', () => {
+    const configuration = parseCibConfiguration(cib.replace('with-rsc="postgresql-ms"', 'with-rsc="drbd-clone"'));
+    expect(deriveRegionFile(running({ configuration }))).toMatchObject({ file: { vip: { address: '' } } });
+  });
+
   it('says what runs, and nothing secret', () => {
     const made = deriveRegionFile(running());
     expect(made).toMatchObject({
