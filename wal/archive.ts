@@ -42,7 +42,9 @@ export function archiveFile(request: ArchiveCommandArguments, disk: FileSystem):
     placeInArchive(request, readAndVerifyHeader(request, named, disk), disk);
     return { code: 0 };
   } catch (error) {
-    return { code: 1, says: `${request.name}: ${formatError(error)}` };
+    // The error of a failed write or fsync has no path, so the message names the archive.
+    const where = getErrorCode(error) === undefined ? '' : `the copy to ${request.directory} failed: `;
+    return { code: 1, says: `${request.name}: ${where}${formatError(error)}` };
   }
 }
 

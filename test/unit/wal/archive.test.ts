@@ -138,6 +138,13 @@ describe.each(callsOfAll)('with the file system’s call %i', (n) => {
   });
 });
 
+it('a full file system is reported with the archive directory, although a failed write has no path', () => {
+  const disk = { ...nodeFileSystem, writeSync: () => { throw Object.assign(fault('ENOSPC'), { syscall: 'write' }); } }; // prettier-ignore
+  expect(archiveFile(request(), disk).says).toBe(
+    `${first}: the copy to ${at.directory} failed: the file system is full (ENOSPC, write)`,
+  );
+});
+
 it.each(['EPERM', 'ENOSYS', 'EOPNOTSUPP', 'ENOTSUP', 'EMLINK'])(
   'a file system without hard links (%s) is refused: without them a file could be overwritten',
   (code) => {
