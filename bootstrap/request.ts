@@ -35,6 +35,8 @@ export type BootstrapRequest = {
 
 export type BootstrapRunContext = {
   readonly request: BootstrapRequest;
+  /** Whether this run has installed packages before its preflight (`packages: install`). */
+  readonly installedPackages: boolean;
   readonly locateKey: RegionFile['locateKey'];
   readonly certificates: RegionFile['certificates'];
   readonly context: RegionContext;

@@ -84,7 +84,7 @@ async function surveyAndBootstrap(
     (found) => classifyFindings(found, accepted).blocking.length > 0,
   );
   if ('ended' in survey) return survey.ended;
-  const { surveys } = survey;
+  const { surveys, installedPackages } = survey;
   const usable = selectUsableHosts(surveys);
   const findings = [
     ...(request.executable === undefined ? [{ code: 'NOT_BUILT' } as const] : []),
@@ -107,7 +107,7 @@ async function surveyAndBootstrap(
   );
   if ('code' in context) {
     const all = [...findings, ...(usable.length === 0 ? [] : [context])];
-    return reportFailedPreflight(request, classifyFindings(all, accepted));
+    return reportFailedPreflight({ request, installedPackages }, classifyFindings(all, accepted));
   }
   const log =
     request.logFile === undefined || request.mode !== 'apply'
@@ -125,7 +125,10 @@ async function surveyAndBootstrap(
     listNodesWithReplacedLast(context).flatMap(({ name }) => (usable.some(({ host }) => host === name) ? name : [])),
   );
   try {
-    return await runPreflightAndGoals({ request, locateKey, certificates, context, hosts, world, log }, findings);
+    return await runPreflightAndGoals(
+      { request, installedPackages, locateKey, certificates, context, hosts, world, log },
+      findings,
+    );
   } finally {
     await log.close();
   }
@@ -136,14 +139,14 @@ async function runPreflightAndGoals(run: BootstrapRunContext, before: readonly M
   const { request, context, hosts, world } = run;
   const accepted = [...request.acceptedCodes, ...context.spec.accept];
   const result = await world.look();
-  if ('lost' in result) return reportFailedPreflight(request, classifyFindings([...before, result.lost], accepted));
+  if ('lost' in result) return reportFailedPreflight(run, classifyFindings([...before, result.lost], accepted));
   const { facts } = result;
   const findings = classifyFindings([...before, ...(await collectFindings(run, facts))], accepted);
   if (request.mode === 'check') {
     request.printer.notes({ accepted: [], notes: findings.notes.filter(isDriftNote) });
     return printDrift(run, facts, findings.blocking);
   }
-  if (findings.blocking.length > 0) return reportFailedPreflight(request, findings);
+  if (findings.blocking.length > 0) return reportFailedPreflight(run, findings);
   request.printer.notes(findings);
   if (request.mode === 'plan') return printPlan(run, facts);
   const lock = await lockNodes(
@@ -151,7 +154,7 @@ async function runPreflightAndGoals(run: BootstrapRunContext, before: readonly M
     request.administrator,
     context.spec.nodes.map(({ name }) => name),
   );
-  if ('code' in lock) return reportFailedPreflight(request, classifyFindings([lock], []));
+  if ('code' in lock) return reportFailedPreflight(run, classifyFindings([lock], []));
   return reachGoalsUnderLock(run, accepted).finally(lock.release);
 }
 
@@ -162,11 +165,11 @@ async function runPreflightAndGoals(run: BootstrapRunContext, before: readonly M
 async function reachGoalsUnderLock(run: BootstrapRunContext, accepted: readonly string[]): Promise<ExitCode> {
   const { request, context, world } = run;
   const result = await world.look();
-  if ('lost' in result) return reportFailedPreflight(request, classifyFindings([result.lost], []));
+  if ('lost' in result) return reportFailedPreflight(run, classifyFindings([result.lost], []));
   const restart = findNeededRestart(run, result.facts);
-  if (restart !== undefined) return reportFailedPreflight(request, classifyFindings([restart], []));
+  if (restart !== undefined) return reportFailedPreflight(run, classifyFindings([restart], []));
   const issued = await issueMissingCertificates(run);
-  if ('refused' in issued) return reportFailedPreflight(request, classifyFindings([issued.refused], []));
+  if ('refused' in issued) return reportFailedPreflight(run, classifyFindings([issued.refused], []));
   run.log.write('begin', { region: context.spec.region, file: request.file.name, accepted });
   return reportOutcome(
     run,
@@ -281,8 +284,13 @@ function classifyFindings(findings: readonly Message[], codes: readonly string[]
   };
 }
 
-function reportFailedPreflight(request: BootstrapRequest, findings: ClassifiedFindings): ExitCode {
+/** Prints the findings, and what the run has changed before the preflight. Returns exit code 2. */
+export function reportFailedPreflight(
+  { request, installedPackages }: Pick<BootstrapRunContext, 'request' | 'installedPackages'>,
+  findings: ClassifiedFindings,
+): ExitCode {
+  const changed = installedPackages ? 'packages were installed, and nothing else was changed' : 'nothing was changed';
   request.printer.notes(findings);
-  request.printer.messages(`${request.file.name}: the preflight failed; nothing was changed`, findings.blocking);
+  request.printer.messages(`${request.file.name}: the preflight failed; ${changed}`, findings.blocking);
   return 2;
 }

@@ -23,7 +23,9 @@ export type PackageInstallationInput = {
 };
 
 /** Each node's survey after the package installation, or the exit code if the run ends before the preflight. */
-export type SurveyOutcome = { readonly surveys: Readonly<Record<string, SurveyResult>> } | { readonly ended: ExitCode };
+export type SurveyOutcome =
+  | { readonly surveys: Readonly<Record<string, SurveyResult>>; readonly installedPackages: boolean }
+  | { readonly ended: ExitCode };
 
 /** Preflight errors that disappear when the missing packages are installed. */
 const codesFixedByPackages: readonly Message['code'][] = ['HOST_PROGRAM_MISSING', 'NO_SERVER', 'NO_POSTGRES_USER'];
@@ -38,7 +40,7 @@ export async function surveyAndInstall(
   const first = selectUsableSurveys(surveys);
   const open = findUnreachedGoals(buildPackagesInstalledGoals(spec), first);
   if (open.length === 0 || request.mode === 'check' || forbids(listFindingsNotFixedByPackages(given, surveys)))
-    return { surveys };
+    return { surveys, installedPackages: false };
   if (request.mode === 'plan') {
     request.printer.plan(
       open.map((one) => ({ ...one, commands: one.goal.commands(first) })),
@@ -95,7 +97,9 @@ async function installPackages(given: PackageInstallationInput, first: SurveysBy
       clusterStatus: () => Promise.resolve(''),
     };
     const outcome = await reachGoals(buildPackagesInstalledGoals(spec), first, world);
-    return outcome.ended === 'done' ? { surveys: seen } : { ended: reportUnfinished(request, spec.region, outcome) };
+    return outcome.ended === 'done'
+      ? { surveys: seen, installedPackages: true }
+      : { ended: reportUnfinished(request, spec.region, outcome) };
   } finally {
     await log.close();
     await lock.release();

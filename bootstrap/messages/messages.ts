@@ -53,7 +53,7 @@ export const preflightErrors = {
   ],
   BUILT_BY_HAND: (r: { region: string; resource: string; agent: string; data: string }): MessageText => [
     `the cluster "${r.region}" already runs and was not built by cfha bootstrap: its PostgreSQL resource is ${r.resource} (${r.agent}), and ${r.data} has no cfha.conf of a region`,
-    'Nothing was changed. To make the running cluster a region without an interruption, run cfha adopt with this file. To change only its agent, run cfha migrate on a node.',
+    'To make the running cluster a region without an interruption, run cfha adopt with this file. To change only its agent, run cfha migrate on a node.',
   ],
   ADOPT_NO_CLUSTER: (r: { resource: string }): MessageText => [
     `no node runs a cluster with the resource ${r.resource}`,

@@ -47,7 +47,7 @@ export function addBootstrapCommand(program: Argv, { terminal, exitWith }: Comma
           formatExitCodes({
             0: 'done',
             1: 'failed',
-            2: 'invalid region file or failed preflight; nothing was changed',
+            2: 'invalid region file or failed preflight; nothing was changed, except by packages: install',
             3: 'the region differs from its file: --check has found drift, or a change waits for --restart',
             130: 'interrupted',
           }),

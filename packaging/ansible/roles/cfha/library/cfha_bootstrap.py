@@ -50,7 +50,7 @@ goals:
   elements: dict
 """
 
-# The exit code of cfha bootstrap if the region file is invalid or the preflight failed. Nothing was changed then.
+# The exit code of cfha bootstrap if the region file is invalid or the preflight failed. At most packages were installed then.
 REFUSED = 2
 
 
