@@ -4,6 +4,8 @@ import type { CorosyncConf } from '../../../lib/pacemaker/corosync-conf.ts';
 
 export type RunningCluster = {
   readonly corosync: CorosyncConf;
+  /** The address of the quorum device's host; undefined without a quorum device, or if the host's name does not resolve. */
+  readonly quorumAddress?: string | undefined;
   readonly configuration: Configuration;
   /** Facts from PostgreSQL on this node; undefined if PostgreSQL does not answer. */
   readonly server:

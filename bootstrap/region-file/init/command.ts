@@ -172,8 +172,10 @@ async function readRunningCluster(exec: Exec): Promise<RunningCluster | { proble
     serverFactsSql,
   ] as const;
   const answer = await exec({ argv: psql, timeoutMs: 20_000 });
+  const corosync = await resolveNodeAddresses(parseCorosyncConf(conf.text));
   return {
-    corosync: await resolveNodeAddresses(parseCorosyncConf(conf.text)),
+    corosync,
+    quorumAddress: corosync.device && (await resolveAddress(corosync.device.host)),
     configuration,
     server: answer.code === 0 ? parseServerRow(answer.stdout) : undefined,
   };
@@ -188,11 +190,18 @@ function listSocketOptions({ resources }: Configuration): string[] {
 
 /** Replaces host names in corosync.conf by their addresses. A name that does not resolve is left unchanged. */
 async function resolveNodeAddresses(conf: CorosyncConf): Promise<CorosyncConf> {
-  const nodes = conf.nodes.map(async (node) => {
-    const found = await lookup(node.address, { all: true }).catch(() => []);
-    return { ...node, address: found.find(({ address }) => !isLoopback(address))?.address ?? node.address };
-  });
+  const nodes = conf.nodes.map(async ({ name, address, second }) => ({
+    name,
+    address: (await resolveAddress(address)) ?? address,
+    ...(second === undefined ? {} : { second: (await resolveAddress(second)) ?? second }),
+  }));
   return { ...conf, nodes: await Promise.all(nodes) };
+}
+
+/** Returns the first address of a host that is not a loopback address; undefined if there is none. */
+async function resolveAddress(host: string): Promise<string | undefined> {
+  const found = await lookup(host, { all: true }).catch(() => []);
+  return found.find(({ address }) => !isLoopback(address))?.address;
 }
 
 function parseServerRow(json: string): RunningCluster['server'] {

@@ -7,6 +7,7 @@ import { parseScore, parseDurationSeconds } from '../../../lib/pacemaker/cib/val
 import { defaultTimeoutSeconds, settableParameterNames, operationsWithTimeoutKey } from '../schema/agent.ts';
 import { deriveFailoverKeys } from '../../inventory/corosync-timeouts.ts';
 import { deriveFencingKeys, listFencingNotes } from './running-fencing.ts';
+import { deriveNodeKeys, deriveQuorumKey, listQuorumNotes } from './running-corosync.ts';
 import { findCibPasswords, replicationPasswordFile, type PasswordFile } from './present-passwords.ts';
 import { selectSettingsToPreserve } from './present-settings.ts';
 import type { NamedResource, RunningCluster } from './cluster-facts.ts';
@@ -32,7 +33,8 @@ export function deriveRegionFile(running: RunningCluster): DerivedFile | { probl
   return {
     file: {
       region: running.corosync.name,
-      nodes: running.corosync.nodes.map(({ name, address }) => ({ name, address })),
+      nodes: deriveNodeKeys(running),
+      ...deriveQuorumKey(running),
       vip: deriveVipKeys(parts.vip),
       cluster: deriveClusterKeys(parts, running),
       fencing: deriveFencingKeys(fences, running),
@@ -68,7 +70,7 @@ function findVirtualIps(
 function listNotes(
   { database, vip, replicationVip, fences }: RegionResources & { fences: readonly NamedResource[] },
   all: readonly NamedResource[],
-  { server }: RunningCluster,
+  running: RunningCluster,
 ): string[] {
   const others = all.filter((one) => ![database, vip, replicationVip, ...fences].includes(one));
   return [
@@ -77,7 +79,8 @@ function listNotes(
     ...(vip === undefined ? ['No IPaddr2 resource follows the primary. Set vip.address.'] : []),
     ...(fences.length === 0 ? ['The cluster has no fence device, so its data are not safe. Set fencing.'] : []),
     ...listFencingNotes(fences),
-    ...listDatabaseNotes(server?.databases ?? []),
+    ...listQuorumNotes(running),
+    ...listDatabaseNotes(running.server?.databases ?? []),
     ...(usesCfhaCa(database)
       ? [
           'The region has TLS. Copy the folder of its CA into the directory of this file, or set nodes[].tls instead of tls.',
@@ -152,8 +155,11 @@ function derivePostgresKeys(resources: RegionResources, { server = noServerFacts
 }
 
 function deriveReplicationKeys({ database: { attributes }, replicationVip }: RegionResources): object {
+  const mode = attributes['rep_mode'] === 'sync' ? 'sync' : 'async';
+  const standbys = Number(attributes['synchronous_standbys']);
   return {
-    mode: attributes['rep_mode'] === 'sync' ? 'sync' : 'async',
+    mode,
+    ...(mode === 'sync' && standbys > 0 ? { synchronous_standbys: standbys } : {}),
     user: attributes['repuser'] ?? parameters.repuser.default,
     password: { file: replicationPasswordFile },
     ...(replicationVip === undefined ? {} : { vip: deriveVipKeys(replicationVip) }),

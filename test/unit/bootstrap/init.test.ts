@@ -168,6 +168,35 @@ describe('a region file of a running cluster', () => {
     expect(text).toContain('resource mail (ocf:heartbeat:MailTo)');
   });
 
+  it('has the second ring, the quorum device and the number of synchronous standbys', () => {
+    const { corosync: plain } = running();
+    const nodes = plain.nodes.map((node) => ({ ...node, second: node.address.replace('10.77', '10.78') }));
+    const corosync = { ...plain, nodes, device: { host: 'arbiter', algorithm: 'lms' } };
+    const text = cib.replace('<nvpair id="9"', '<nvpair id="s" name="synchronous_standbys" value="1"/><nvpair id="9"');
+    const configuration = parseCibConfiguration(text);
+    const made = deriveRegionFile(running({ corosync, configuration, quorumAddress: '10.79.0.1' }));
+    if ('problem' in made) throw new Error(made.problem);
+    for (const name of ['root', 'vc', 'quorum-hacluster'])
+      writeFileSync(join(folder, `${name}.password`), 'x\n', { mode: 0o600 });
+    expect(parseRegionFile(formatCommentedFile(made.file as Record<string, unknown>), folder)).toMatchObject({
+      spec: {
+        nodes: [{ second_address: '10.78.0.11' }, { second_address: '10.78.0.12' }],
+        quorum: { host: 'arbiter', address: '10.79.0.1', algorithm: 'lms' },
+        postgres: { replication: { synchronous_standbys: 1 } },
+      },
+    });
+  });
+
+  it.each([
+    ['a name that does not resolve', 'arbiter', undefined],
+    ['an address instead of a name', '10.79.0.1', '10.79.0.1'],
+  ])('has a note about a quorum device with %s', (_, host, quorumAddress) => {
+    const corosync = { ...running().corosync, device: { host, algorithm: 'ffsplit' } };
+    const made = deriveRegionFile(running({ corosync, quorumAddress }));
+    expect(made).not.toHaveProperty('file.quorum');
+    expect(made).toMatchObject({ notes: expect.arrayContaining([expect.stringContaining(`quorum device ${host}`)]) });
+  });
+
   it('retains the settings that cfha would change, except those that a region needs otherwise', () => {
     const settings = { wal_keep_size: '512MB', max_wal_senders: '2', wal_log_hints: 'off', wal_level: 'replica', work_mem: '8MB' };
     const server = { version: 15, databases: [{ name: 'vmdb', owner: 'root' }, { name: 'more', owner: 'root' }], networks: [], settings };
