@@ -1,4 +1,5 @@
 // Builds the baseline of a drill: the region's roles and settings before the drill, from the facts of the static checks.
+import { isArchiveConfigured } from '../static/archive-settings.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
 import { findPrimaryNode } from '../../lib/pacemaker/cib/region-view.ts';
 import type { ParameterName } from '../../meta/parameters.ts';
@@ -33,9 +34,7 @@ export function buildRegionBaseline({ cib, nodes, database, onNode }: BaselineFa
     walOnRoot: each(({ walOnRoot }) => walOnRoot),
     macs: each((node) => node.macs[findOwnNetworkDevice(node) ?? ''] ?? ''),
     archive: {
-      configured:
-        !['off', undefined].includes(settings(primary)['archive_mode']) &&
-        (settings(primary)['archive_command'] ?? '') !== '',
+      configured: isArchiveConfigured(settings(primary)),
       restoreCommand: settings(standby)['restore_command'] ?? '',
     },
   };

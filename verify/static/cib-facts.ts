@@ -21,6 +21,7 @@ export function parseCibFacts(text: string, resource: string | undefined, now = 
     hasStatus: children(cib.status, 'node_state').length > 0,
     properties: cib.properties,
     defaults: cib.resourceDefaults,
+    operationDefaults: cib.operationDefaults,
     cloneMeta: readCloneMeta(cib.resources?.children.find(({ attributes }) => attributes['id'] === view.clone)),
     constraints: (cib.constraints?.children ?? []).map(readConstraint),
   };

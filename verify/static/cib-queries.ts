@@ -2,7 +2,7 @@
 import { isSameAddress } from '../../lib/host/network/address.ts';
 import { findClusterOption } from '../../lib/pacemaker/cib/values.ts';
 import { parameters, type ParameterName } from '../../meta/parameters.ts';
-import type { CibFacts, Primitive } from './facts.ts';
+import type { CibFacts, Primitive, PrimitiveOperation } from './facts.ts';
 
 /** Returns the cluster property `fencing-NAME`, which was `stonith-NAME` before Pacemaker 3.0.2. */
 export function readFencingProperty({ properties }: CibFacts, name: string): string | undefined {
@@ -41,4 +41,12 @@ export function listConstraintTargetIds({ id, group }: Primitive): readonly stri
 export function readParameter({ attributes }: Primitive, name: ParameterName): string {
   const value = attributes[name] ?? '';
   return value === '' ? parameters[name].default : value;
+}
+
+/** Returns the timeout of an operation: its own, that of the operation defaults, or Pacemaker's default. */
+export function readOperationTimeout(
+  { operationDefaults }: CibFacts,
+  operation: PrimitiveOperation | undefined,
+): string {
+  return operation?.['timeout'] ?? operationDefaults['timeout'] ?? '20s';
 }

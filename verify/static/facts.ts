@@ -20,6 +20,7 @@ export type CibFacts = {
   readonly view: View;
   readonly properties: Values;
   readonly defaults: Values;
+  readonly operationDefaults: Values;
   readonly primitives: readonly Primitive[];
   /** The PostgreSQL resource that is checked. */
   readonly postgres: Primitive;

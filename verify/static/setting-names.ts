@@ -4,7 +4,7 @@
 // prettier-ignore
 export const settingsEqualOnAllNodes = [
   'max_connections', 'max_prepared_transactions', 'max_locks_per_transaction', 'max_wal_senders', 'max_worker_processes', 'wal_level', 'hot_standby', 'wal_log_hints',
-  'port', 'shared_buffers', 'max_replication_slots', 'wal_keep_size', 'max_slot_wal_keep_size', 'archive_mode', 'archive_command', 'synchronous_commit', 'fsync', 'full_page_writes', 'ssl',
+  'port', 'shared_buffers', 'max_replication_slots', 'wal_keep_size', 'max_slot_wal_keep_size', 'archive_mode', 'archive_command', 'archive_library', 'synchronous_commit', 'fsync', 'full_page_writes', 'ssl',
 ] as const;
 
 /** The settings that the checks read from the server. */

@@ -16,6 +16,8 @@ export type Cib = {
   /** The values of the cluster options that have no rule, and so always apply. */
   readonly properties: Values;
   readonly resourceDefaults: Values;
+  /** The values of the operation defaults that have no rule, and so apply to every operation. */
+  readonly operationDefaults: Values;
   /** The state of the nodes; undefined if the document has only the configuration. */
   readonly status: Element | undefined;
 };
@@ -44,6 +46,9 @@ export function parseCib(text: string): Cib {
     options: section('crm_config'),
     properties: readNvpairs(listUnconditionalOptionSets(section('crm_config'))),
     resourceDefaults: readNvpairs(children(section('rsc_defaults'), 'meta_attributes')),
+    operationDefaults: readNvpairs(
+      children(section('op_defaults'), 'meta_attributes').filter((set) => child(set, 'rule') === undefined),
+    ),
     status: child(root, 'status'),
   };
 }

@@ -79,7 +79,7 @@ export const plannedDrills: readonly RegionDrill[] = [
     undone: 'nothing to undo',
     source: 'reference architecture, C.1 and C.4',
     faults: [39, 45],
-    refuse: ({ archive }) => (archive.configured ? (archive.restoreCommand === '' ? 'the standbys have no restore_command' : undefined) : 'no archive is configured: archive_mode is off, or archive_command is empty'),
+    refuse: ({ archive }) => (archive.configured ? (archive.restoreCommand === '' ? 'the standbys have no restore_command' : undefined) : 'no archive is configured: archive_mode is off, or archive_command and archive_library are empty'),
     steps: (s) => [
       {
         do: 'run', on: s.primary, says: 'a WAL segment is completed and archived', seconds: 90, expects: / is archived$/m,

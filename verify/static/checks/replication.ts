@@ -1,4 +1,5 @@
 // Checks of replication, the WAL archive, certificates and disks. These checks need facts from the running nodes.
+import { isArchiveConfigured } from '../archive-settings.ts';
 import { standbyLimitNames } from '../../../lib/postgres/settings/standby-limits.ts';
 import type { NodeFacts, ServerFacts, ConnectionTest } from '../facts.ts';
 import {
@@ -85,10 +86,10 @@ export const replicationChecks: readonly Check[] = [
       const primary = listNodesWithServer(nodes).find(({ server }) => !server.standby);
       if (primary === undefined) return createUnknownVerdict('the primary does not answer');
       const { settings, archiver } = primary.server;
-      if (settings['archive_mode'] === 'off' || (settings['archive_command'] ?? '') === '') return createInapplicableVerdict('no archive is configured');
+      if (!isArchiveConfigured(settings)) return createInapplicableVerdict('no archive is configured');
       return failIfProblems(archiver.failing ? [`${primary.node}: the last attempt to archive WAL failed (${String(archiver.failed)} failures)`] : [], archiver.last === '' ? 'no segment was archived yet' : `last: ${archiver.last}`);
     },
-    remedy: 'read PostgreSQL’s log to find out why archive_command failed',
+    remedy: 'read PostgreSQL’s log to find out why archive_command or archive_library failed',
   },
   {
     code: 'ARCHIVE_READABLE',

@@ -3,6 +3,7 @@ import { isPromotedRole } from '../../../lib/pacemaker/dialect.ts';
 import { isTrue, parseScore, parseDurationSeconds } from '../../../lib/pacemaker/cib/values.ts';
 import type { CibFacts, PrimitiveOperation } from '../facts.ts';
 import { passIf, failIfProblems, type Check } from '../check.ts';
+import { readOperationTimeout } from '../cib-queries.ts';
 import { findRequiredTimeoutSeconds } from '../../../meta/actions.ts';
 import { parameters, type ParameterName } from '../../../meta/parameters.ts';
 import { parameterTypes } from '../../../meta/parameter-types.ts';
@@ -11,15 +12,13 @@ const promotableCloneCitation =
   'Pacemaker Explained, promotable clones; the agents elect a primary in their notifications';
 
 const checkedOperations = ['start', 'stop', 'promote', 'demote', 'notify', 'monitor'];
-/** Pacemaker's default for an operation without a timeout. */
-const defaultOperationTimeout = '20s';
 
-function findTimeoutProblems({ postgres }: CibFacts): readonly string[] {
+function findTimeoutProblems(cib: CibFacts): readonly string[] {
   return checkedOperations.flatMap((name) => {
-    const found = postgres.operations.filter((op) => op.name === name);
+    const found = cib.postgres.operations.filter((op) => op.name === name);
     const judged: readonly PrimitiveOperation[] = found.length > 0 ? found : [{ name }];
     return judged.flatMap((op) => {
-      const given = op['timeout'] ?? defaultOperationTimeout;
+      const given = readOperationTimeout(cib, op);
       const least = findRequiredTimeoutSeconds(name, op['role']);
       const where = [name, op['role'], op['interval'] === undefined ? 'no such operation' : '']
         .filter((word) => word !== undefined && word !== '')
@@ -100,7 +99,7 @@ export const resourceChecks: readonly Check[] = [
     asks: 'configuration',
     says: 'the timeout of every operation is at least 60 s, or the agent’s advertised timeout if that is less',
     source: 'the agent’s metadata; the reference architecture (60 s); Trento',
-    judge: ({ cib }) => failIfProblems(findTimeoutProblems(cib), ...cib.postgres.operations.map((op) => `${op.name} ${op['timeout'] ?? defaultOperationTimeout}`)),
+    judge: ({ cib }) => failIfProblems(findTimeoutProblems(cib), ...cib.postgres.operations.map((op) => `${op.name} ${readOperationTimeout(cib, op)}`)),
     remedy: 'set agent.timeouts in the region file, then run cfha bootstrap; without a region file: pcs resource update RESOURCE op NAME interval=… timeout=60s',
   },
   {

@@ -1,4 +1,5 @@
 // Checks of PostgreSQL's settings: the running values, the files, and differences between the nodes.
+import { readOperationTimeout } from '../cib-queries.ts';
 import type { NodeFacts, ServerFacts } from '../facts.ts';
 import { settingsEqualOnAllNodes } from '../setting-names.ts';
 import {
@@ -187,7 +188,7 @@ export const settingChecks: readonly Check[] = [
     says: 'PostgreSQL can finish crash recovery within the timeout of the start operation',
     source: 'PostgreSQL manual, max_wal_size; assumed: 32 MB of WAL per second',
     judge: ({ nodes, cib }) => {
-      const start = parseDurationSeconds(cib.postgres.operations.find(({ name }) => name === 'start')?.['timeout'] ?? '20s') ?? 0;
+      const start = parseDurationSeconds(readOperationTimeout(cib, cib.postgres.operations.find(({ name }) => name === 'start'))) ?? 0;
       return judgeEachServer(nodes, (server) => {
         const needed = estimateRecoverySeconds(server);
         return needed <= start ? undefined : `recovery can take ${needed.toFixed(0)} s with max_wal_size ${readSetting(server, 'max_wal_size')} MB, but the start timeout is ${String(start)} s`;

@@ -156,6 +156,24 @@ describe('the static checks', () => {
 
   test.each(Object.entries(others))('%s finds a problem', (code, of) => expect(broken(of)).toEqual([code]));
 
+  it('take the timeout of an operation without one from op_defaults, unless these have a rule', () => {
+    const withDefault = (timeout: string, rule = '') =>
+      recorded
+        .replace('name="start" interval="0s" timeout="60s"', 'name="start" interval="0s"')
+        .replace('</configuration>', `<op_defaults><meta_attributes id="d">${rule}<nvpair id="t" name="timeout" value="${timeout}"/></meta_attributes></op_defaults></configuration>`);
+    expect(broken(facts({}, withDefault('2min')))).toEqual([]);
+    expect(broken(facts({}, withDefault('5s')))).toEqual(['OPERATION_TIMEOUTS', 'RECOVERY_TIME']);
+    expect(broken(facts({}, withDefault('2min', '<rule id="r"/>')))).toContain('OPERATION_TIMEOUTS');
+  }); // prettier-ignore
+
+  it('judge an archive that archive_library writes', () => {
+    const settings = { ...aServer().settings, archive_command: '', archive_library: 'basic_archive' };
+    const archiver = { last: '', failed: 3, failing: true };
+    expect(broken(facts({ nodes: both({ settings, archiver }) }))).toEqual(['ARCHIVE_WORKS']);
+    const server = aServer({ settings: { ...aServer().settings, archive_library: 'basic_archive' } });
+    expect(broken(facts({ nodes: two({ server }) }))).toEqual(['SETTINGS_ALIKE']);
+  });
+
   it('require wait_for_all for two nodes, which two_node implies unless it is disabled', () => {
     const corosync = { ...aNode('db1').corosync, 'quorum.wait_for_all': '0' };
     expect(broken(facts({ nodes: two({ corosync }) }))).toEqual(['QUORUM_TWO_NODES']);
