@@ -8,17 +8,24 @@ type PruningReportOptions = { readonly directory: string; readonly dryRun: boole
 
 const sumBytes = (files: PruningPlan['kept']): number => files.reduce((sum, { bytes }) => sum + bytes, 0);
 
+function summarizeFiles(files: PruningPlan['kept']) {
+  return { files: files.length, bytes: sumBytes(files), segments: formatSegmentRange(files) };
+}
+
+function summarizeRemoved(files: PruningPlan['remove']) {
+  return { ...summarizeFiles(files), names: files.map(({ name }) => name) };
+}
+
 export function formatPruningJson(
   { remove, kept, holds, warnings, parts }: PruningPlan,
   { directory, dryRun }: PruningReportOptions,
 ): string {
-  const of = (files: PruningPlan['kept']) => ({
-    files: files.length,
-    bytes: sumBytes(files),
-    segments: formatSegmentRange(files),
-  });
-  const names = remove.map(({ name }) => name);
-  return `${JSON.stringify({ directory, dryRun, removed: { ...of(remove), names }, unfinished: parts, kept: of(kept), holds, warnings })}\n`;
+  return `${JSON.stringify({ directory, dryRun, removed: summarizeRemoved(remove), unfinished: parts, kept: summarizeFiles(kept), holds, warnings })}\n`;
+}
+
+/** Returns the JSON report of a node that does not prune. `says`: the reason. */
+export function formatNothingPrunedJson(says: string): string {
+  return `${JSON.stringify({ removed: summarizeRemoved([]), says })}\n`;
 }
 
 export function formatPruningText(

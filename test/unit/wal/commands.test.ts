@@ -102,7 +102,7 @@ asPostgres('the commands of an administrator', () => {
     const prune = (json: boolean) => run((output) => walPruneCommand({ ...options({ json }), json, keepDays: undefined, dryRun: false }, output));
     const says = `no server runs in ${at.data}: nothing to do`;
     expect(await prune(false)).toEqual({ code: 0, out: `${says}\n`, err: '' });
-    expect(JSON.parse((await prune(true)).out)).toEqual({ removed: 0, says });
+    expect(JSON.parse((await prune(true)).out)).toEqual({ removed: { files: 0, bytes: 0, segments: 'none', names: [] }, says });
   });
 
   describe('prune with a server', () => {
