@@ -55,7 +55,10 @@ export function readAcceptedLoss(snapshot: Snapshot, call: AgentCall): number {
 
 /** Returns what a promotion of this standby may lose, as text for the log. */
 export function describePossibleLoss(answer: ServerStatus, snapshot: Snapshot, call: AgentCall): string {
-  const clean = listPeers(call).some((node) => readAttribute(snapshot, call, { node, key: 'handover' }) !== undefined);
+  // A handover alone proves nothing: a standby without that WAL is promoted if the peer is offline, or with an administrator's consent.
+  const handovers = listPeers(call).flatMap((node) => readAttribute(snapshot, call, { node, key: 'handover' }) ?? []);
+  const own = formatLsnDigits(selectLaterLsn(answer.received, answer.replayed) ?? 0n);
+  const clean = handovers.length > 0 && handovers.every((end) => own > end);
   if (clean) return 'with everything that its primary wrote before it shut down';
   if (needsRecordProof(call) && readAcceptedLoss(snapshot, call) < 0) return 'with every commit that was acknowledged';
   const bytes = calculatePossibleLoss(answer, snapshot, call);

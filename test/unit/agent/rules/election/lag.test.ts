@@ -147,3 +147,8 @@ it('a loss is none if one of several peers has handed over, and is stated with c
   ).toMatch(/^0 bytes/);
   expect(describePossibleLoss(anAnswer(), standby({}).now, three)).toBe('with every commit that was acknowledged');
 });
+
+it('a loss is stated if this standby lacks the WAL that an offline peer has handed over', () => {
+  const { now } = standby({ primaryLsn: '0000000003000002' }, { handover: '0000000004000000' });
+  expect(describePossibleLoss(anAnswer(), now, aCall(limited))).toMatch(/^2 bytes/);
+});
