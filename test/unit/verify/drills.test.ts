@@ -235,6 +235,13 @@ describe('the observation of a region', () => {
     expect(findRegionProblems({ db1: well, db2: other }, names)).toEqual(['the nodes report different primaries']);
   });
 
+  it('is not healthy until the node of the drill standby streams again, so that drill needs no wait after its undo', () => {
+    const away = standby('db1', { standby: true, role: undefined });
+    const state = { boot: 'a', view: aView({ nodes: [away, primary('db2')], vip: undefined }) };
+    expect(findRegionProblems({ db1: state, db2: state }, ['db1', 'db2'])).toEqual(['db1 does not stream']);
+    expect(drill('standby').steps(baseline).at(-1)).toMatchObject({ do: 'undo' });
+  });
+
   it('is healthy in synchronous mode only with a synchronous standby, since no other standby may be promoted', () => {
     const joined = (status: string) =>
       aView({
