@@ -9,8 +9,7 @@ import { formatStatusJson } from '../observation/status-json.ts';
 import type { StatusAnswer, StatusSource } from './command.ts';
 import { parseStatusJson } from '../observation/status-object.ts';
 
-export function createLocalSource(resource: string | undefined): StatusSource {
-  const exec = createSpawnExec();
+export function createLocalSource(resource: string | undefined, exec = createSpawnExec()): StatusSource {
   const read = async () => {
     try {
       const view = await readRegion(exec, resource);
