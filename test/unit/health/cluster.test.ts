@@ -100,3 +100,9 @@ it.each([
 it('without a record of the cluster, how commits wait for a standby is unknown', () => {
   expect(ask('/sync', findingWith(standbyState))).toMatchObject({ status: 503, body: { reason: 'SYNC_UNKNOWN' } });
 });
+
+it('a standby that has reported no position has an unknown lag, not a lag of 0', () => {
+  const standbys = primaryState.standbys.map((standby) => ({ ...standby, missingBytes: null, lagBytes: null }));
+  const { members } = ask('/cluster', findingWith({ ...primaryState, standbys }, inRegion())).body;
+  expect(members.find(({ name }) => name === 'db2')?.lag).toBe('unknown');
+});
