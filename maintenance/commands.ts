@@ -10,7 +10,7 @@ import { maintenanceSchema } from '../lib/jobs/settings.ts';
 import { dropLeftoverIndexes } from './index-records.ts';
 import { createLoadMeter, isBlockingSession } from './look/region-load.ts';
 import { listAgedObjects, measureRelations } from './look/relations.ts';
-import { listAdvice, type Advice } from './rules/advice.ts';
+import { buildMessageKey, listAdvice, type Advice } from './rules/advice.ts';
 import { blockedSessionObstacle, findObstacle } from './rules/governor.ts';
 import { formatTaskName, planTasks, type Task } from './rules/tasks.ts';
 import { runGovernedStatement, runTask, type Governor } from './task-run.ts';
@@ -140,9 +140,7 @@ export async function maintainContinuously(job: Job): Promise<0> {
   const isDue = (name: string): boolean => monotonicMs() >= (nextDueMs.get(name) ?? 0);
   const postpone = (name: string, ms: number): void => void nextDueMs.set(name, monotonicMs() + ms);
   const logHourly = (text: string): void => {
-    // Messages that differ only in their numbers share one key in `nextDueMs`, because sizes and ages change between rounds. Digits inside
-    // a name, as in metrics_01, stay in the key.
-    const name = text.replaceAll(/\b\d[\d.]*/g, '');
+    const name = buildMessageKey(text);
     if (!isDue(name)) return;
     job.progress(text);
     postpone(name, hourMs);

@@ -73,3 +73,11 @@ function createAgeAdvice({ kind, name, database, age }: AgedObject): Advice {
       };
   }
 }
+
+/**
+ * Returns the key by which the log recognises a repeated message. Messages that differ only in their numbers share one key, because sizes
+ * and ages change between rounds. Digits inside a name, as in metrics_01, stay in the key.
+ */
+export function buildMessageKey(text: string): string {
+  return text.replaceAll(/\b\d[\d.]*/g, '');
+}

@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals';
 import { maintenanceSchema } from '../../../lib/jobs/settings.ts';
-import { listAdvice } from '../../../maintenance/rules/advice.ts';
+import { buildMessageKey, listAdvice } from '../../../maintenance/rules/advice.ts';
 import { findObstacle, type RegionLoad } from '../../../maintenance/rules/governor.ts';
 
 const limits = maintenanceSchema.parse({ window: '22:00-05:00' });
@@ -37,4 +37,10 @@ it.each([
 ] as const)('only an old %s gets advice', (kind, age, todo) => {
   const objects = [age, age / 2].map((one) => ({ kind, name: "a'b", database: 'vmdb', age: one }));
   expect(listAdvice(objects, [], []).map((one) => one.todo)).toEqual([expect.stringContaining(todo)]);
+});
+
+it('the log tells numbered tables apart, but not two sizes of one table', () => {
+  const key = (table: string, size: string) => buildMessageKey(`${table} wastes ${size} GB`);
+  expect(key('metrics_01', '2')).not.toBe(key('metrics_02', '2'));
+  expect(key('metrics_01', '2')).toBe(key('metrics_01', '10.5'));
 });
