@@ -87,6 +87,7 @@ describe('two files', () => {
 
   it('are equal, or have a first difference', () => {
     expect(differ('abc', 'abc')).toBeUndefined();
+    expect(differ('abc', 'xbc')).toEqual({ at: 0, sizes: [3, 3] });
     expect(differ('abc', 'abd')).toEqual({ at: 2, sizes: [3, 3] });
     expect(differ('abc', 'ab')).toEqual({ at: 2, sizes: [3, 2] });
     expect(differ('', 'a')).toEqual({ at: 0, sizes: [0, 1] });

@@ -1,4 +1,4 @@
-import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
@@ -138,6 +138,13 @@ describe('cfha wal init', () => {
     const { mark, made } = initArchive(directory, control('one', 7n));
     expect([mark.systemId, made]).toEqual(['7', true]);
     expect(initArchive(directory, join(at.data, 'one'))).toEqual({ mark, made: false });
+  });
+
+  it('does not replace a damaged mark, which may be another system’s', () => {
+    const mark = join(at.directory, 'cfha-archive.json');
+    writeFileSync(mark, '{}');
+    expect(() => initArchive(at.directory, control('one', 7n))).toThrow('is damaged');
+    expect(readFileSync(mark, 'utf8')).toBe('{}');
   });
 
   it('refuses another system’s archive, and data without a control file', () => {

@@ -7,6 +7,7 @@ import {
   startSingleServer,
   startStandby,
 } from '../../../../agent/rules/start.ts';
+import { formatLogicalWaitConf } from '../../../../agent/rules/sync/logical-wait.ts';
 import type { Snapshot } from '../../../../agent/snapshot.ts';
 import type { ClusterNode } from '../../../../lib/pacemaker/cib/state.ts';
 import { describeStep as inWords } from '../../../../agent/steps.ts';
@@ -58,6 +59,16 @@ describe('the start of a standby', () => {
     ]);
     expect(decision.steps.find((step) => step.do === 'write file' && step.file === 'rep_mode.conf')).toMatchObject({
       content: "synchronous_standby_names = ''\n",
+    });
+  });
+
+  it('no longer lets logical replication wait for the standbys that it had as a primary', () => {
+    const asPrimary = { logicalWait: ['ha_db2'] };
+    expect(start({}, asPrimary).steps).toContain('remove logical_wait.conf');
+    expect(startStandby(found('stopped', asPrimary), aCall({ logical_slots: 'synchronised' })).steps).toContainEqual({
+      do: 'write file',
+      file: 'logical_wait.conf',
+      content: formatLogicalWaitConf([]),
     });
   });
 
@@ -124,6 +135,13 @@ describe('a standby that has started', () => {
       code: undefined,
     });
   });
+
+  it('drops no slot if the server was not queried', () =>
+    expect(finish({ session: undefined }, { replication_slot_name: 'ha' })).toEqual({
+      steps: [alone],
+      then: 'success',
+      code: undefined,
+    }));
 
   it('is refused if commits would wait for its own standbys', () => {
     const session = { answer: anAnswer({ synchronousStandbyNames: '*' }) };

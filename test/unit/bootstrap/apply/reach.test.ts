@@ -225,3 +225,9 @@ describe('a region with a database that is brought along', () => {
     await endsTheSame(whole, bare, (hosts) => run(context, hosts));
   });
 });
+
+it('starts the health endpoint in a healthy region, and only if the region file has monitoring', () => {
+  const ids = listGoals(aContext(aSpec({ monitoring: { allow: ['10.77.0.0/24'] } }))).map(({ id }) => id);
+  expect(ids.slice(ids.indexOf('region/healthy'))).toContain('nodes/monitoring');
+  expect(listGoals(aContext()).map(({ id }) => id)).not.toContain('nodes/monitoring');
+});

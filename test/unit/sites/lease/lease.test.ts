@@ -117,6 +117,7 @@ describe('the lease of a site, with five voters of its own', () => {
   it('needs no voter in a pair without witnesses', async () => {
     const alone = aSite('first', { secret: undefined });
     expect([await fetchVoterReports(alone), await renewLease(alone, 1), await acquireLease(alone, 1)]).toEqual([undefined, undefined, true]); // prettier-ignore
+    await expect(releaseLease(alone, 1)).resolves.toBeUndefined();
   });
 
   it('may count on one witness that lies, if the file says so', async () => {

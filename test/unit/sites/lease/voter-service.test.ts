@@ -99,6 +99,16 @@ describe('the service', () => {
     expect(readVoterRecord(file)).toBeUndefined();
   });
 
+  it('counts a site as unreachable if the connection is neither accepted nor refused', async () => {
+    const silent = { host: 'db1', port: 5432, lookup: () => undefined }; // the name is never resolved
+    const options = { file: join(folder, 'silent.json'), address: host, port: 0, secret, log: () => undefined };
+    const server = await serveVoter({ ...options, ports: { first: silent, second: closed } }, emptyVoterRecord);
+    const to = { host, port: (server.address() as AddressInfo).port, key };
+    const answer = await askVoter(to, request('probe', 'first', 0), 4000);
+    await new Promise((ended) => server.close(ended));
+    expect(answer).toMatchObject({ granted: false });
+  });
+
   const run = async (file: string, work: (port: number) => Promise<void>) => {
     const server = await serveVoter({ file, address: '127.0.0.1', port: 0, secret, ports, log: () => undefined }, readVoterRecord(file) ?? emptyVoterRecord); // prettier-ignore
     await work((server.address() as AddressInfo).port).finally(() => new Promise((ended) => server.close(ended)));

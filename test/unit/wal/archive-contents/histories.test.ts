@@ -69,6 +69,14 @@ describe('a standby that starts', () => {
     ]);
   });
 
+  it('gets a foreign one only if a later one fits its data', () => {
+    archived(2, '1\t0/2000000\tx\n');
+    archived(3, '1\t0/2000000\tx\n2\t0/2100000\tx\n');
+    expect(against(2)).toContain('forked from');
+    archived(4, '1\t0/4000000\tx\n');
+    expect([against(2), against(3)]).toEqual([undefined, undefined]);
+  });
+
   it('gets none that its primary did not come through, wherever it left', () => {
     archived(2, '1\t0/5000000\tx\n');
     const words = 'its timeline is not in the history of the primary, which is on timeline 1 at 0/5000000';
