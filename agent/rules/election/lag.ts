@@ -8,6 +8,7 @@ import type { Snapshot } from '../../snapshot.ts';
 import type { Step } from '../../steps.ts';
 import { needsRecordProof } from '../sync/record-proof.ts';
 import { findNode, setAttribute, readAttribute } from '../attributes.ts';
+import { formatTimelineId } from './timeline-record.ts';
 
 function isLagLimited(call: AgentCall): boolean {
   return call.parameters.rep_mode === 'async' && call.parameters.maximum_lag_on_failover > 0;
@@ -53,13 +54,22 @@ export function readAcceptedLoss(snapshot: Snapshot, call: AgentCall): number {
   return /^\d{1,15}$/.test(consent ?? '') ? Number(consent) : -1;
 }
 
+/**
+ * Returns true if the primary of this standby's timeline has shut down cleanly, and the standby has its last record. A standby without that
+ * record may be promoted too: if the former primary is offline, or with an administrator's consent.
+ */
+function hasWalOfLastPrimary(answer: ServerStatus, snapshot: Snapshot, call: AgentCall): boolean {
+  const own = formatLsnDigits(selectLaterLsn(answer.received, answer.replayed) ?? 0n);
+  return listPeers(call).some((node) => {
+    const end = readAttribute(snapshot, call, { node, key: 'handover' });
+    const timeline = readAttribute(snapshot, call, { node, key: 'timeline' });
+    return end !== undefined && own > end && timeline === formatTimelineId(answer);
+  });
+}
+
 /** Returns what a promotion of this standby may lose, as text for the log. */
 export function describePossibleLoss(answer: ServerStatus, snapshot: Snapshot, call: AgentCall): string {
-  // A handover alone proves nothing: a standby without that WAL is promoted if the peer is offline, or with an administrator's consent.
-  const handovers = listPeers(call).flatMap((node) => readAttribute(snapshot, call, { node, key: 'handover' }) ?? []);
-  const own = formatLsnDigits(selectLaterLsn(answer.received, answer.replayed) ?? 0n);
-  const clean = handovers.length > 0 && handovers.every((end) => own > end);
-  if (clean) return 'with everything that its primary wrote before it shut down';
+  if (hasWalOfLastPrimary(answer, snapshot, call)) return 'with everything that its primary wrote before it shut down';
   if (needsRecordProof(call) && readAcceptedLoss(snapshot, call) < 0) return 'with every commit that was acknowledged';
   const bytes = calculatePossibleLoss(answer, snapshot, call);
   return bytes === undefined

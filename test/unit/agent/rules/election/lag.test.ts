@@ -12,6 +12,7 @@ import {
   aSnapshot,
   aSnapshotOfEachState,
   PretendRegion,
+  history,
 } from '../../pretend-region.ts';
 
 const limited = { maximum_lag_on_failover: '4096' };
@@ -94,7 +95,7 @@ describe('what a promotion may lose is said', () => {
     ['as unknown, with a word for it', [sync, { ...current, acceptLoss: 'all' }], 'is not recorded'],
     [
       'as nothing, after a clean shutdown',
-      [{}, {}, { handover: '0000000002FFFF00' }],
+      [{}, {}, { handover: '0000000002FFFF00', timeline: history }],
       'with everything that its primary',
     ],
   ];
@@ -139,9 +140,9 @@ describe('the lag of a standby', () => {
 
 it('a loss is none if one of several peers has handed over, and is stated with consent to none', () => {
   const three = aCall({ rep_mode: 'sync', node_list: 'db1 db2 db3' });
-  expect(describePossibleLoss(anAnswer(), standby({}, { handover: '0000000002FFFF00' }).now, three)).toContain(
-    'with everything',
-  );
+  expect(
+    describePossibleLoss(anAnswer(), standby({}, { handover: '0000000002FFFF00', timeline: history }).now, three),
+  ).toContain('with everything');
   expect(
     describePossibleLoss(anAnswer(), standby({ acceptLoss: '0', primaryLsn: '0000000003000000' }).now, three),
   ).toMatch(/^0 bytes/);
@@ -149,6 +150,12 @@ it('a loss is none if one of several peers has handed over, and is stated with c
 });
 
 it('a loss is stated if this standby lacks the WAL that an offline peer has handed over', () => {
-  const { now } = standby({ primaryLsn: '0000000003000002' }, { handover: '0000000004000000' });
+  const { now } = standby({ primaryLsn: '0000000003000002' }, { handover: '0000000004000000', timeline: history });
   expect(describePossibleLoss(anAnswer(), now, aCall(limited))).toMatch(/^2 bytes/);
+});
+
+it('a loss is stated if the handover is that of an earlier primary', () => {
+  const earlier = { handover: '0000000002000000', timeline: history };
+  const { now } = standby({ primaryLsn: '0000000003000002' }, earlier);
+  expect(describePossibleLoss(anAnswer({ timeline: 2 }), now, aCall(limited))).toMatch(/^2 bytes/);
 });
