@@ -20,11 +20,14 @@ import {
 import { createCibEditor } from '../../../lib/pacemaker/pcs.ts';
 import { parameters } from '../../../meta/parameters.ts';
 import { aContext, aSpec, three } from './pretend-hosts.ts';
+
+/** The recorded CIB has the profile `safe`. */
+const aSafeSpec = (changes: object = {}) => aSpec({ cluster: { failover: 'safe' }, ...changes });
 import { edit } from './pretend-pcs.ts';
 
-const { spec, layout } = aContext();
+const { spec, layout } = aContext(aSafeSpec());
 const wanted = buildDesiredConfiguration(spec, layout);
-const { dialect } = aContext();
+const { dialect } = aContext(aSafeSpec());
 const configureCommands = (all: DesiredConfiguration) =>
   listEditCommands(findCibDifferences(all, emptyConfiguration), createCibEditor('/f', dialect));
 const recorded = readFileSync(join(import.meta.dirname, '../../recordings/cibadmin/2.1.5/region.xml'), 'utf8');
@@ -51,7 +54,7 @@ describe('the configuration wanted', () => {
 
   it('shortens the start only for two nodes that do not ask for safe timeouts', () => {
     const quorum = { host: 'qnetd', address: '10.77.0.20', password: { file: 'qnetd.password' } };
-    const specs = [{ cluster: {} }, { cluster: { failover: 'safe' } }, { cluster: {}, quorum }].map(aSpec);
+    const specs = [{}, { cluster: { failover: 'safe' } }, { quorum }].map(aSpec);
     const found = specs.map((spec) => buildDesiredConfiguration(spec, layout).properties['dc-deadtime']);
     expect(found).toEqual(['3s', undefined, undefined]);
   });
@@ -188,7 +191,7 @@ describe('a difference', () => {
   });
 
   it('is no parameter that the region file sets to nothing and the cluster does not have', () => {
-    const desired = buildDesiredConfiguration(aSpec({ agent: { parameters: { start_opt: '' } } }), layout);
+    const desired = buildDesiredConfiguration(aSafeSpec({ agent: { parameters: { start_opt: '' } } }), layout);
     expect(findCibDifferences(desired, parseCibConfiguration(recorded))).toEqual([]);
   });
 
@@ -206,7 +209,7 @@ describe('a difference', () => {
   });
 
   it('of both intervals removes both monitors first: pcs refuses a second one with the same interval', () => {
-    const desired = buildDesiredConfiguration(aSpec({ agent: { intervals: { primary: 2, standby: 3 } } }), layout);
+    const desired = buildDesiredConfiguration(aSafeSpec({ agent: { intervals: { primary: 2, standby: 3 } } }), layout);
     const all = listEditCommands(
       findCibDifferences(desired, parseCibConfiguration(recorded)),
       createCibEditor('/f', dialect),
@@ -233,7 +236,7 @@ describe('a difference', () => {
       return parseCibConfiguration(xml);
     };
     const commandsFor = (timeouts: object, timeout: string) => {
-      const desired = buildDesiredConfiguration(aSpec({ agent: { timeouts } }), layout);
+      const desired = buildDesiredConfiguration(aSafeSpec({ agent: { timeouts } }), layout);
       const all = listEditCommands(findCibDifferences(desired, inCluster(timeout)), createCibEditor('/f', dialect));
       return all.map((argv) => argv.slice(3).join(' ')).filter((line) => line.includes(' add '));
     };

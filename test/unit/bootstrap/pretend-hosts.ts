@@ -20,7 +20,8 @@ import { parametersUnknownToPgsql } from '../../../meta/parameters.ts';
 import { recordedRegion } from '../../record/region.ts';
 import { edit, nodesOfSetup, withTotem, pairs } from './pretend-pcs.ts';
 
-export const aFile = recordedRegion;
+/** The recorded region, with the default profile. */
+export const aFile = { ...recordedRegion, cluster: {} };
 
 /** The same with a third node, in synchronous mode with a quorum. */
 export const three = {

@@ -33,14 +33,17 @@ describe('Corosync’s timeouts', () => {
     },
   );
 
-  it('are changed while the cluster runs, by one command', async () => {
+  it('are changed while the cluster runs, without a restart', async () => {
     const safe = aContext(specWith({ failover: 'safe' }));
     const hosts = new PretendHosts(safe);
     await reachGoals(listGoals(safe), hosts.facts, hosts);
     hosts.story.length = 0;
     const fast = aContext(specWith({ failover: 'fast' }));
     expect(await reachGoals(listGoals(fast), hosts.facts, hosts)).toMatchObject({ ended: 'done' });
-    expect(hosts.story.filter((line) => !line.includes('cfha-watcher'))).toEqual(['db1: change Corosync’s timeouts']);
+    expect(hosts.story.filter((line) => !/cfha-watcher|CIB|push the changes/.test(line))).toEqual([
+      'db1: change Corosync’s timeouts',
+      'db1: change the copy: property set dc-deadtime=3s',
+    ]);
     expect(fast.jobFiles.map(({ content }) => content).join()).toContain('watcher --resource=postgresql\n');
     expect(safe.jobFiles.map(({ content }) => content).join()).toContain(
       'watcher --resource=postgresql --report-only\n',
