@@ -79,20 +79,20 @@ export function listOwnedFolders(files: readonly PackagedFile[]): readonly strin
 export type Release = Readonly<{ version: string; committed: Date; packager: string }>;
 
 export type ReleaseVersion = Readonly<{
-  /** The version in package.json. */
+  /** The version in package.json: that of the last release. */
   version: string;
-  /** The packaged commit of a build between releases; undefined if the commit has the git tag of the release. */
+  /** The packaged commit of a build between releases; undefined for the commit of the release. */
   since?: Readonly<{ committed: Date; commit: string }> | undefined;
 }>;
 
 /**
- * Returns the package version, such as 0.1.0, or 0.1.0~git20261222093000.COMMIT for a build between releases. Package managers sort the
- * form with `~git` before 0.1.0.
+ * Returns the package version, such as 1.0.0, or 1.0.0+git20261222093000.COMMIT for a later build. Package managers sort such a build
+ * after 1.0.0 and before 1.0.1.
  */
 export function formatVersion({ version, since }: ReleaseVersion): string {
   if (since === undefined) return version;
   const time = since.committed.toISOString().replaceAll(/\D/g, '').slice(0, 14);
-  return `${version}~git${time}.${since.commit}`;
+  return `${version}+git${time}.${since.commit}`;
 }
 
 export const packageSummary = 'PostgreSQL high availability with Pacemaker and Corosync';

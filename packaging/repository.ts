@@ -6,6 +6,9 @@ import { formatVersion, type Release } from './package-contents.ts';
 
 export const repositoryFolder = join(import.meta.dirname, '..');
 
+/** The subject of a release's commit, before the version. Unlike a git tag, the subject is in every clone. */
+export const releaseSubject = 'release: set version';
+
 function runGit(...args: string[]): string {
   return execFileSync('git', ['-C', repositoryFolder, ...args], { encoding: 'utf8' }).trim();
 }
@@ -14,7 +17,7 @@ function runGit(...args: string[]): string {
 export function readRelease(packager = runGit('log', '-1', '--format=%an <%ae>')): Release {
   const { version } = JSON.parse(readFileSync(join(repositoryFolder, 'package.json'), 'utf8')) as { version: string };
   const committed = new Date(Number(runGit('log', '-1', '--format=%ct')) * 1000);
-  const released = runGit('tag', '--points-at', 'HEAD').split('\n').includes(`v${version}`);
+  const released = runGit('log', '-1', '--format=%s') === `${releaseSubject} ${version}`;
   const since = released ? undefined : { committed, commit: runGit('rev-parse', '--short=8', 'HEAD') };
   return { version: formatVersion({ version, since }), committed, packager };
 }

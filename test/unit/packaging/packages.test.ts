@@ -22,12 +22,12 @@ describe('a package', () => {
     expect(files.map(({ path }) => path)).toContain('/usr/share/doc/cfha/docs/wal.md');
   });
 
-  it('of a commit is older than the release that it leads to, and newer than those of earlier commits', () => {
+  it('of a commit is newer than the last release and than earlier commits, and older than the next release', () => {
     const since = { committed: new Date('2026-11-26T11:27:51Z'), commit: '07d3323e' };
     const later = { committed: new Date('2026-11-27T00:00:00Z'), commit: '00000000' };
     const of = (one?: typeof since) => formatVersion({ version: '0.2.0', since: one });
-    expect(of(since)).toBe('0.2.0~git20261126112751.07d3323e');
-    expect([older(of(since), of()), older(of(since), of(later)), older('0.1.9', of(since))]).toEqual([
+    expect(of(since)).toBe('0.2.0+git20261126112751.07d3323e');
+    expect([older(of(), of(since)), older(of(since), of(later)), older(of(since), '0.2.1')]).toEqual([
       true,
       true,
       true,
