@@ -41,7 +41,7 @@ import { checkInstalledExecutables } from './look/installed-executable.ts';
 import { classifyFindings, reportFailedPreflight } from './preflight/classified-findings.ts';
 import { upgradeRegion } from './upgrade/rolling.ts';
 
-/** Builds a region of two or three nodes, corrects its drift, or continues an interrupted run. Returns the exit code. */
+/** Builds a region, corrects its drift, or continues an interrupted run. Returns the exit code. */
 export async function bootstrapRegion(request: BootstrapRequest): Promise<ExitCode> {
   const read = parseRegionFile(request.file.text, request.file.folder);
   if ('problems' in read) {

@@ -1,7 +1,7 @@
 // Parts of the help that several commands share.
 import type { Argv } from 'yargs';
 
-export const programSummary = 'PostgreSQL high availability on two or three servers, with Pacemaker and Corosync';
+export const programSummary = 'PostgreSQL high availability on two to five servers, with Pacemaker and Corosync';
 
 /** Returns the table of exit codes at the end of a command's help. */
 export function formatExitCodes(meanings: Readonly<Record<number, string>>): string {

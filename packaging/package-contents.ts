@@ -98,7 +98,7 @@ export function formatVersion({ version, since }: ReleaseVersion): string {
 export const packageSummary = 'PostgreSQL high availability with Pacemaker and Corosync';
 
 export const packageDescription: readonly string[] = [
-  'The command cfha builds fenced PostgreSQL clusters of two or three servers,',
+  'The command cfha builds fenced PostgreSQL clusters of two to five servers,',
   'tests them by drills and operates them. The resource agent ocf:custom:cfpgsql',
   'runs PostgreSQL with streaming replication. Both are one executable, which',
   'contains its own Node.js.',

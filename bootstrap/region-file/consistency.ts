@@ -51,7 +51,7 @@ export function findConsistencyProblems(file: unknown): Problem[] {
     ...findAgentProblems(top),
     ...findSlotSyncVersionProblems(toMapping(top['postgres'])),
     ...findSlotNameProblems(top, nodes),
-    ...findSettingProblems(toMapping(top['postgres']), hasTls(top)),
+    ...findSettingProblems(toMapping(top['postgres']), hasTls(top), nodes.length),
     ...findSynchronousStandbyProblems(toMapping(toMapping(top['postgres'])['replication']), nodes.length),
   ];
 }

@@ -56,7 +56,7 @@ export const regionFileSchema = mapping({
     'name of the region and of the Corosync cluster',
   ),
   nodes: key(
-    valueList(nodeSchema, 'two or three nodes, a primary and one standby or two, each { name, address }', [2, 3]),
+    valueList(nodeSchema, 'two to five nodes, a primary and its standbys, each { name, address }', [2, 5]),
     'the nodes; cfha creates the instance on the first node, and clones the other nodes from it',
   ),
   ssh: key(
@@ -109,7 +109,7 @@ export const regionFileSchema = mapping({
       password: key(password, 'password of the user hacluster on that host'),
     }).optional(),
     'a quorum device',
-    'none: one of two nodes continues alone (`two_node`), three nodes need a majority',
+    'none: one of two nodes continues alone (`two_node`), more nodes need a majority',
   ),
   tls: key(
     tlsSchema.optional(),
@@ -120,7 +120,7 @@ export const regionFileSchema = mapping({
     mapping({
       failover: key(
         oneOf(['safe', 'normal', 'fast']).default('normal'),
-        'how long a node may be unresponsive before it is fenced ([profiles](tuning.md#profiles)): with two nodes 6.6 s (safe), 3.6 s (normal) or 1.6 s (fast); three nodes need longer',
+        'how long a node may be unresponsive before it is fenced ([profiles](tuning.md#profiles)): with two nodes 6.6 s (safe), 3.6 s (normal) or 1.6 s (fast); more nodes need longer',
         'normal',
       ),
       token: key(

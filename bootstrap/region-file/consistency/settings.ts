@@ -24,13 +24,23 @@ const walSizeRule: SettingRule = {
 
 const generalRules: Readonly<Record<string, SettingRule>> = {
   wal_level: { fits: (value) => /^(replica|logical)$/i.test(value), expected: 'replica or logical: standbys need it' },
-  max_wal_senders: { fits: isAtLeast(5), expected: 'at least 5: standbys and base backups need them' },
-  max_replication_slots: { fits: isAtLeast(3), expected: 'at least 3: standbys need them' },
   min_wal_size: walSizeRule,
   max_wal_size: walSizeRule,
   fsync: { fits: isTrueSetting, expected: 'on: without it a crash damages the data' },
   full_page_writes: { fits: isTrueSetting, expected: 'on: without it a crash damages the data' },
 };
+
+/** Each standby needs a WAL sender and a slot. A base backup needs two more senders and a temporary slot. */
+function buildStandbyRules(nodes: number): Readonly<Record<string, SettingRule>> {
+  const slots = Math.max(3, nodes);
+  return {
+    max_wal_senders: {
+      fits: isAtLeast(slots + 2),
+      expected: `at least ${slots + 2}: standbys and base backups need them`,
+    },
+    max_replication_slots: { fits: isAtLeast(slots), expected: `at least ${slots}: standbys need them` },
+  };
+}
 
 const slotSyncRules: Readonly<Record<string, SettingRule>> = {
   wal_level: {
@@ -71,10 +81,11 @@ function toScalarText(value: unknown): string | undefined {
   return typeof value === 'number' || typeof value === 'boolean' ? String(value) : undefined;
 }
 
-export function findSettingProblems(postgres: UntypedMapping, isEncrypted: boolean): Problem[] {
+export function findSettingProblems(postgres: UntypedMapping, isEncrypted: boolean, nodes: number): Problem[] {
   const settings = toMapping(postgres['settings']);
   const applied = {
     ...generalRules,
+    ...buildStandbyRules(nodes),
     ...(toMapping(postgres['replication'])['logical_slots'] === 'synchronised' ? slotSyncRules : {}),
     ...(toMapping(postgres['log'])['rotate'] === 'logrotate' ? logrotateRules : {}),
     ...(isEncrypted ? rulesWithTls : settings['ssl_cert_file'] === undefined ? rulesWithoutTls : {}),

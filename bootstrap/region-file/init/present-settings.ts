@@ -35,5 +35,5 @@ export function selectSettingsToPreserve(present: Settings): Settings {
 
 function isAllowedInRegionFile(name: string, value: string): boolean {
   const settings = { [name]: value };
-  return settingsSchema.safeParse(settings).success && findSettingProblems({ settings }, false).length === 0;
+  return settingsSchema.safeParse(settings).success && findSettingProblems({ settings }, false, 2).length === 0;
 }

@@ -25,7 +25,7 @@ const replicationSchema = mapping({
     'async',
   ),
   synchronous_standbys: key(
-    integer(1, 2).optional(),
+    integer(1, 4).optional(),
     'with `sync`: how many standbys, no matter which, must confirm a commit before it is acknowledged',
     'one standby, the same one while it streams',
   ),

@@ -57,7 +57,7 @@ describe('a bad region file', () => {
     ['nodes', undefined, 'nodes'],
     ['nodes', 'db1', 'nodes'],
     ['nodes', [aFile.nodes[0]], 'nodes'],
-    ['nodes', ['11', '12', '13', '14'].map((n) => ({ name: `db${n}`, address: `10.77.0.${n}` })), 'nodes'],
+    ['nodes', ['11', '12', '13', '14', '15', '16'].map((n) => ({ name: `db${n}`, address: `10.77.0.${n}` })), 'nodes'],
     ['nodes.0.name', 'DB_1', 'nodes[0].name'],
     ['nodes.0.address', '10.77.0.300', 'nodes[0].address'],
     ['nodes.0.address', '010.77.0.11', 'nodes[0].address'],
@@ -140,6 +140,15 @@ describe('a bad region file', () => {
     ['postgres.parameters', { stop_escalate: 'soon' }, 'postgres.parameters.stop_escalate'],
   ])('with %s = %j is reported by its path', (path, value, told) => {
     expect(paths(having(path, value))).toContain(told);
+  });
+
+  it('with five nodes needs a slot and a WAL sender for each standby', () => {
+    const nodes = [1, 2, 3, 4, 5].map((n) => ({ name: `db${n}`, address: `10.77.0.1${n}` }));
+    const fencing = { ...aFile.fencing, hosts: Object.fromEntries(nodes.map(({ name }) => [name, `${name}-vm`])) };
+    const findPaths = (settings: object) =>
+      paths(stringify({ ...aFile, nodes, fencing, postgres: { ...aFile.postgres, settings } }));
+    expect(findPaths({ max_wal_senders: 7, max_replication_slots: 5 })).toEqual([]);
+    expect(findPaths({ max_wal_senders: 6, max_replication_slots: 4 })).toHaveLength(2);
   });
 
   it('with settings that contradict another key is refused', () => {
