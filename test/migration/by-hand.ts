@@ -1,18 +1,17 @@
 // A region built by hand with pcs and ocf:heartbeat:pgsql, as the reference architecture writes it, on a testbed.
+import { dirname } from 'node:path';
 import { addressOf, prefixLength, switchAddress, vipAddress } from '../testbed/layout.ts';
 import { vmName } from '../testbed/definition.ts';
 import { untilHealthy, type Stage } from '../scenarios/stage.ts';
 
-export const data = '/var/lib/postgresql/15/main';
 export const tmpdir = '/var/lib/postgresql/pgsql-tmp';
 const archive = '/var/lib/postgresql/wal-archive';
-const bin = '/usr/lib/postgresql/15/bin';
 
 /** Databases of another application, which the region file does not describe. */
 export const otherDatabases = ['reports', 'billing', 'audit', 'wiki', 'tickets'];
 export const reportingPassword = 'of-reporting';
 
-const asPostgres = (command: string): string => `runuser -u postgres -- env -C /var/lib/postgresql ${command}`;
+const asPostgres = (command: string): string => `runuser -u postgres -- env -C / ${command}`;
 
 /** Runs a shell script on a node; its output. */
 export function shell(stage: Stage, node: string, script: string): Promise<string> {
@@ -24,20 +23,20 @@ export const mendShellfuncs = `sed -i 's|{HA_SBIN_DIR}/crm_attribute -p \\$@|{HA
   /usr/lib/ocf/lib/heartbeat/ocf-shellfuncs
 grep -q 'crm_attribute -p -l reboot' /usr/lib/ocf/lib/heartbeat/ocf-shellfuncs`;
 
-function prepare({ nodes }: Stage): string {
+function prepare({ nodes, paths, testbed }: Stage): string {
   const hosts = nodes.map((node) => `'${addressOf(node)} ${node}'`).join(' ');
-  return `${mendShellfuncs}
+  return `${testbed.definition()?.suite === 'bookworm' ? mendShellfuncs : ''}
     printf '%s\\n' '127.0.0.1 localhost' ${hosts} >/etc/hosts
     pcs cluster destroy >/dev/null 2>&1 || true
     echo hacluster:by-hand | chpasswd
-    install -d -o postgres -g postgres -m 700 ${tmpdir} ${archive} /var/lib/postgresql/15`;
+    install -d -o postgres -g postgres -m 700 ${tmpdir} ${archive} ${dirname(paths.data)}`;
 }
 
 /**
  * Section 3.2: the database on the first node. The settings for replication are the reference’s, in today’s names, but for
  * wal_keep_size: it stands in for the reference’s archive, an NFS directory that both nodes see, and here each has its own.
  */
-function makeDatabase({ region: { passwords } }: Stage): string {
+function makeDatabase({ region: { passwords }, paths: { programs, data } }: Stage): string {
   const network = `${switchAddress.replace(/\.\d+$/, '.0')}/${prefixLength}`;
   const sql = `create role replicator login replication password '${passwords.replicator.secret}';
     create role cloudforms login password '${passwords.cloudforms.secret}';
@@ -47,7 +46,7 @@ function makeDatabase({ region: { passwords } }: Stage): string {
     \\connect vmdb_production
     create table metrics as select generate_series(1, 50000)`;
   return `
-    ${asPostgres(`${bin}/initdb -D ${data} -E UTF8 --locale=C.UTF-8 -A peer >/dev/null`)}
+    ${asPostgres(`${programs}/initdb -D ${data} -E UTF8 --locale=C.UTF-8 -A peer >/dev/null`)}
     cat >>${data}/postgresql.conf <<'END'
 listen_addresses = '*'
 wal_level = replica
@@ -65,29 +64,31 @@ host replication replicator ${network} md5
 host vmdb_production cloudforms ${network} md5
 host ${otherDatabases.join(',')} reporting 10.0.0.0/8 md5
 END
-    ${asPostgres(`${bin}/pg_ctl -D ${data} -w -t 60 -l /dev/null start >/dev/null`)}
+    ${asPostgres(`${programs}/pg_ctl -D ${data} -w -t 60 -l /dev/null start >/dev/null`)}
     ${asPostgres('psql -XAtq')} <<'END'
 ${sql.replaceAll(/;\s+/g, ';\n')}
 END`;
 }
 
 /** Returns the script of an administrator that clones the second node over the network. `from`: a node's name or the virtual IP. */
-export function copyDatabase({ region: { passwords } }: Stage, from: string): string {
+export function copyDatabase({ region: { passwords }, paths: { programs, data } }: Stage, from: string): string {
   return `rm -rf ${data}
-    ${asPostgres(`env PGPASSWORD=${passwords.replicator.secret} ${bin}/pg_basebackup -h ${from} -U replicator -D ${data} -X fetch -c fast`)}`;
+    ${asPostgres(`env PGPASSWORD=${passwords.replicator.secret} ${programs}/pg_basebackup -h ${from} -U replicator -D ${data} -X fetch -c fast`)}`;
 }
 
-function makeCluster({ nodes }: Stage): string {
-  return `${asPostgres(`${bin}/pg_ctl -D ${data} -w -m fast stop >/dev/null`)}
+function makeCluster({ nodes, paths: { programs, data } }: Stage): string {
+  return `${asPostgres(`${programs}/pg_ctl -D ${data} -w -m fast stop >/dev/null`)}
     echo by-hand | pcs host auth -u hacluster ${nodes.join(' ')}
     pcs cluster setup dc1 ${nodes.join(' ')}
     pcs cluster start --all --wait=90
     pcs cluster enable --all`;
 }
 
-/** Section 4: the resources as the reference has them, in the words of pcs 0.11. */
-function makeResources({ nodes, region: { passwords }, testbed }: Stage, mode: 'async' | 'sync'): string {
+/** Section 4: the resources as the reference has them, in the words of pcs 0.10 to 0.12. */
+function makeResources({ nodes, region: { passwords }, testbed, paths }: Stage, mode: 'async' | 'sync'): string {
+  const { programs, data } = paths;
   const definition = testbed.definition();
+  const promoted = definition?.suite === 'bullseye' ? 'Master' : 'Promoted';
   const machines = nodes.map((node) => `${node}:${definition ? vmName(definition, node) : node}`).join(';');
   return `cd /root; rm -f cib before; pcs cluster cib cib; cp cib before
     p() { pcs -f cib "$@"; }
@@ -97,17 +98,17 @@ function makeResources({ nodes, region: { passwords }, testbed }: Stage, mode: '
       op monitor interval=60s timeout=60s
     p resource create pgvip ocf:heartbeat:IPaddr2 ip=${vipAddress} cidr_netmask=${prefixLength} iflabel=pgvip \
       meta target-role=Started
-    p resource create postgresql ocf:heartbeat:pgsql pgctl=${bin}/pg_ctl pgdata=${data} psql=/usr/bin/psql \
+    p resource create postgresql ocf:heartbeat:pgsql pgctl=${programs}/pg_ctl pgdata=${data} psql=/usr/bin/psql \
       config=${data}/postgresql.conf rep_mode=${mode} repuser=replicator \
       primary_conninfo_opt="password=${passwords.replicator.secret}" node_list="${nodes.join(' ')}" \
       restore_command='cp ${archive}/%f "%p"' master_ip=${vipAddress} tmpdir=${tmpdir} \
       check_wal_receiver=false restart_on_promote=true \
       op start timeout=60s interval=0s on-fail=restart op monitor timeout=60s interval=4s on-fail=restart \
-      op monitor timeout=60s interval=3s on-fail=restart role=Promoted op promote timeout=60s interval=0s on-fail=restart \
+      op monitor timeout=60s interval=3s on-fail=restart role=${promoted} op promote timeout=60s interval=0s on-fail=restart \
       op demote timeout=60s interval=0s on-fail=stop op stop timeout=60s interval=0s op notify timeout=60s interval=0s
     p resource promotable postgresql postgresql-ms \
       meta promoted-max=1 promoted-node-max=1 clone-max=2 clone-node-max=1 notify=true
-    p constraint colocation add pgvip with Promoted postgresql-ms INFINITY
+    p constraint colocation add pgvip with ${promoted} postgresql-ms score=INFINITY
     p constraint order promote postgresql-ms then start pgvip symmetrical=false score=INFINITY
     p constraint order demote postgresql-ms then stop pgvip symmetrical=false score=0
     pcs cluster cib-push cib diff-against=before`;

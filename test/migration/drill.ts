@@ -72,7 +72,7 @@ const lacksIt: Step = {
   },
 };
 
-const forth: Step = {
+export const forth: Step = {
   name: 'to cfpgsql: no gap over 1 s, no row missing, the same servers, the same attributes',
   play: (stage) => undisturbed(stage, ours, (primary) => migrated(stage, { on: primary })),
 };
@@ -97,7 +97,7 @@ const plugPulled: Step = {
   },
 };
 
-const back: Step = {
+export const back: Step = {
   name: 'back to pgsql: no gap over 1 s, no row missing, the same servers, the same attributes',
   play: (stage) => undisturbed(stage, upstreams, (primary) => migrated(stage, { on: primary, back: true })),
 };

@@ -5,7 +5,7 @@ import { passSignal } from '../testbed/processes.ts';
 import { primaryOf, unhealthy, type Seen } from '../scenarios/seen.ts';
 import { untilHealthy, type Stage } from '../scenarios/stage.ts';
 import { expect, waitUntil } from '../scenarios/waiting.ts';
-import { copyDatabase, data, shell, tmpdir } from './by-hand.ts';
+import { copyDatabase, shell, tmpdir } from './by-hand.ts';
 
 export type AgentName = 'ocf:heartbeat:pgsql' | 'ocf:custom:cfpgsql';
 
@@ -19,7 +19,7 @@ export async function install(stage: Stage, node: string): Promise<void> {
 
 /** The postmaster of each node, told from a later one with the same number by its time of start. */
 export async function postmasters(stage: Stage): Promise<string> {
-  const script = `pid=$(head -n1 ${data}/postmaster.pid); echo "$pid since tick $(cut -d' ' -f22 /proc/$pid/stat)"`;
+  const script = `pid=$(head -n1 ${stage.paths.data}/postmaster.pid); echo "$pid since tick $(cut -d' ' -f22 /proc/$pid/stat)"`;
   const found = await Promise.all(stage.nodes.map((node) => shell(stage, node, script)));
   return stage.nodes.map((node, i) => `${node}: ${found[i]?.trim() ?? ''}`).join(', ');
 }

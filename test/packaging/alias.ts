@@ -4,8 +4,9 @@ import { untilPrimary } from '../jobs/stage.ts';
 import { agentOf } from '../migration/words.ts';
 import { begin, expectBootstrap, type Stage } from '../scenarios/stage.ts';
 import { expect, waitUntil } from '../scenarios/waiting.ts';
+import { copyTo } from './package-tool.ts';
 import type { Packages } from './packages.ts';
-import { copyTo, whileUndisturbed, whileWriting } from './upgrade.ts';
+import { whileUndisturbed, whileWriting } from '../scenarios/writing.ts';
 
 /** Throws unless the metadata have the name by which Pacemaker has called the agent. */
 export async function expectAgentNames(stage: Stage, node: string): Promise<void> {
@@ -58,7 +59,7 @@ export async function runUnderAlias(stage: Stage, { deb }: Packages): Promise<vo
   // The check compares the executables, which the alias itself does not name.
   await shell(stage, first, 'cp /usr/sbin/cfha /root/other && echo >>/root/other && mv /root/other /usr/sbin/cfha');
   await expectOutput(stage, 'admin', [`${stage.cfha} verify ${stage.region.path} --static`, 'AGENT_ALIKE (warning)']);
-  await copyTo(stage, first, deb);
+  copyTo(stage, first, deb);
   await expectOutput(stage, first, ['dpkg -i /root/cfha.deb && dpkg --remove cfha', 'or ocf:cfha:pgsql. First run']);
   expect((await agentOf(stage)) === 'ocf:cfha:pgsql', 'a command has changed the agent');
 }

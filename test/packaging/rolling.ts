@@ -7,8 +7,10 @@ import { untilPrimary } from '../jobs/stage.ts';
 import type { ofUpgrade } from '../scenarios/provocations.ts';
 import { begin, expectBootstrap, untilHealthy, type Stage } from '../scenarios/stage.ts';
 import { expect, waitUntil } from '../scenarios/waiting.ts';
+import { copyTo } from './package-tool.ts';
 import { cloneRepository, root, type Packages } from './packages.ts';
-import { copyTo, expectMixedVersionsWarning, expectUpgrade, whileUndisturbed } from './upgrade.ts';
+import { whileUndisturbed } from '../scenarios/writing.ts';
+import { expectMixedVersionsWarning, expectUpgrade } from './upgrade.ts';
 
 /** Builds the two other versions. Returns stages on which the administrator has these versions. */
 function buildOtherVersions(stage: Stage): Readonly<{ later: Stage; incompatible: Stage }> {
@@ -104,7 +106,7 @@ export async function rollWhileWriting(stage: Stage, { deb }: Packages): Promise
     await expectBootstrap(stage, 0, '--check');
   });
   await whileUndisturbed(stage, 'a package, and another state format', async () => {
-    await copyTo(stage, primary, deb);
+    copyTo(stage, primary, deb);
     await shell(stage, primary, 'dpkg -i /root/cfha.deb');
     await expectRefusal(incompatible, 'EXECUTABLE_PACKAGED');
     await expectUpgrade(incompatible, 0, '--accept', 'EXECUTABLE_PACKAGED');

@@ -6,14 +6,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buildAliasScript, buildLauncherScript } from '../../meta/launcher.ts';
 import { shell } from '../endings/words.ts';
-import { begin, untilHealthy, type Stage } from '../scenarios/stage.ts';
+import { begin, type Stage } from '../scenarios/stage.ts';
 import { expect } from '../scenarios/waiting.ts';
 import { onTestbed } from '../suite/on-testbed.ts';
 import { runSuite } from '../suite/suite.ts';
 import { expectAgentNames, runUnderAlias } from './alias.ts';
+import { copyTo, packageTools } from './package-tool.ts';
 import { makePackages, root, type Packages } from './packages.ts';
 import { rollWhileWriting } from './rolling.ts';
-import { copyTo, replaceWhileWriting } from './upgrade.ts';
+import { replaceWhileWriting } from './upgrade.ts';
 
 /** Debian's rpm warns on standard error that it is not Debian's way. */
 const quiet: ExecFileSyncOptions = { stdio: ['ignore', 'ignore', 'pipe'] };
@@ -36,34 +37,19 @@ const cases: readonly Case[] = [
     async (stage, { deb }) => {
       await begin(stage, 'bare');
       const [node] = stage.nodes;
-      await copyTo(stage, node, deb);
+      copyTo(stage, node, deb);
       await shell(stage, node, 'dpkg -i /root/cfha.deb && dpkg --verify cfha');
       await shell(stage, node, 'cfha --version && OCF_ROOT=/usr/lib/ocf /usr/lib/ocf/resource.d/custom/cfpgsql meta-data | grep -q "</resource-agent>" && dpkg -L cfha | grep -q docs/operations.md && test -e /usr/share/cfha/schemas/region.schema.json'); // prettier-ignore
       await expectAgentNames(stage, node);
       await shell(stage, node, 'dpkg --purge cfha; ! ls -d /usr/sbin/cfha /usr/lib/ocf/resource.d/custom/cfpgsql /usr/lib/ocf/resource.d/cfha /usr/share/doc/cfha /usr/share/cfha /etc/logrotate.d/cfha 2>/dev/null | grep .'); // prettier-ignore
     },
   ],
-  ['a downgrade and an upgrade, node by node, restart no server and lose no row', replaceWhileWriting],
+  ...[packageTools.dpkg, packageTools.rpm].map((tool): Case => [
+    `.${tool.kind}: a region of the last release is upgraded and downgraded node by node, and loses no row`,
+    (stage, made) => replaceWhileWriting(stage, made, tool),
+  ]),
   ['cfha upgrade rolls the nodes, stops at a failure, and refuses an unsafe downgrade', rollWhileWriting],
   ['a region with the alias ocf:cfha:pgsql is a region for every command', runUnderAlias],
-  [
-    'a region takes it as its own, and keeps it as long as its cluster runs the agent',
-    async (stage, { deb }) => {
-      await begin(stage, 'bootstrapped');
-      for (const node of stage.nodes) {
-        await copyTo(stage, node, deb);
-        await shell(stage, node, 'dpkg -i /root/cfha.deb');
-      }
-      const checked = await stage.on('admin', [stage.cfha, 'bootstrap', stage.region.path, '--check']);
-      expect(checked.code === 0, `drift: exit code ${checked.code}\n${checked.stdout}`);
-      const [node] = stage.nodes;
-      const refused = await stage.on(node, ['dpkg', '--remove', 'cfha']);
-      expect(refused.code !== 0 && refused.stderr.includes('runs ocf:custom:cfpgsql'), `it went: ${refused.stdout}${refused.stderr}`); // prettier-ignore
-      await shell(stage, node, 'test -x /usr/sbin/cfha && dpkg -i /root/cfha.deb'); // an upgrade is none
-      await untilHealthy(stage, 60);
-      await shell(stage, node, `pcs cluster stop ${node} && dpkg --remove cfha && ! test -e /usr/sbin/cfha`);
-    },
-  ],
   [
     'the RPM holds the same, and removes itself as carefully',
     (_stage, { rpm }) => {

@@ -1,63 +1,33 @@
-// A region changes between two builds of the Debian package as docs/upgrade.md describes it, while a client writes.
+// A region of the release before this one changes its version by packages, as docs/upgrade.md describes it, while a client writes.
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { shell, sql } from '../endings/words.ts';
+import { releaseSubject } from '../../packaging/repository.ts';
+import { shell } from '../endings/words.ts';
 import { untilPrimary } from '../jobs/stage.ts';
-import { begin, expectBootstrap, untilHealthy, type Stage } from '../scenarios/stage.ts';
-import { untilMoreRows } from '../scenarios/survived.ts';
+import { offered } from '../scenarios/packaged.ts';
+import { begin, expectBootstrap, withRegionFile, type Stage } from '../scenarios/stage.ts';
 import { expect } from '../scenarios/waiting.ts';
-import { addressOf } from '../testbed/layout.ts';
+import { whileUndisturbed, whileWriting } from '../scenarios/writing.ts';
+import { installPackage, type PackageTool } from './package-tool.ts';
 import { cloneRepository, makePackages, root, type Packages } from './packages.ts';
 
-/** Copies a Debian package to /root/cfha.deb on a node, by ssh as an administrator would. */
-export async function copyTo(stage: Stage, node: string, deb: string): Promise<void> {
-  await stage.must('admin', ['sh', '-euc', 'ssh -o BatchMode=yes "root@$1" "cat >/root/cfha.deb" <"$2"', 'sh', addressOf(node), deb]); // prettier-ignore
-}
+type Release = Readonly<{ packages: Packages; cfha: string }>;
 
-/** Builds the .deb of the last release before the present commit; as long as there is no release, that of the commit before. */
-function makeEarlierDeb(checkout: string): string {
+let earlierRelease: Release | undefined;
+
+/** Builds the last release whose version is not the one in package.json. Its files exist until this process ends. */
+function buildEarlierRelease(): Release {
+  const checkout = mkdtempSync(join(root, 'dist/.earlier-'));
+  process.on('exit', () => rmSync(checkout, { recursive: true }));
   cloneRepository(checkout);
   const git = (...args: string[]) => execFileSync('git', ['-C', checkout, ...args], { encoding: 'utf8' }).trim();
-  const [release = ''] = git('tag', '--list', 'v*', '--merged', 'HEAD~', '--sort=-version:refname').split('\n');
-  git('checkout', '--quiet', release === '' ? 'HEAD~' : release);
-  return makePackages(checkout, 'deb').deb;
-}
-
-async function install(stage: Stage, node: string, deb: string): Promise<void> {
-  await copyTo(stage, node, deb);
-  await shell(stage, node, 'dpkg -i /root/cfha.deb');
-  stage.say(`     ${node}: ${(await shell(stage, node, 'cfha --version')).trim()}`);
-}
-
-/** Does the work while a client writes. Throws if an acknowledged row is lost, or if Pacemaker has recorded a failure. */
-export async function whileWriting(stage: Stage, what: string, work: () => Promise<unknown>): Promise<void> {
-  const client = stage.client(3000);
-  try {
-    await untilMoreRows(stage, await untilPrimary(stage), 50);
-    await work();
-    await untilMoreRows(stage, await untilPrimary(stage), 50);
-  } catch (error) {
-    await client.stop().catch(() => undefined);
-    throw error;
-  }
-  const { missing, acknowledged, longestGap } = await client.stop();
-  stage.say(`     ${what}: ${missing} of ${acknowledged} rows lost; longest gap ${longestGap.toFixed(2)} s`);
-  expect(missing === 0, 'acknowledged rows are lost');
-  await untilHealthy(stage, 120);
-}
-
-/** Like `whileWriting`, and throws if a server has restarted or changed its role. Unlike a limit for the gap, that holds on a slow machine. */
-export async function whileUndisturbed(stage: Stage, what: string, work: () => Promise<unknown>): Promise<void> {
-  const describeServers = async () =>
-    (
-      await Promise.all(
-        stage.nodes.map((node) => sql(stage, node, 'select pg_postmaster_start_time(), pg_is_in_recovery()')),
-      )
-    ).join('');
-  const before = await describeServers();
-  await whileWriting(stage, what, work);
-  expect((await describeServers()) === before, `a server was restarted or promoted: ${what}`);
+  const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { version: string };
+  const releases = git('log', `--grep=^${releaseSubject} `, '--format=%H %s').split('\n');
+  const [commit = ''] = releases.find((line) => !line.endsWith(` ${version}`))?.split(' ') ?? [];
+  expect(commit !== '', `the history has no release before ${version}; in a shallow clone, run git fetch --unshallow`);
+  git('checkout', '--quiet', commit);
+  return { packages: makePackages(checkout), cfha: join(checkout, 'dist/cfha') };
 }
 
 /** Runs `cfha upgrade` with these options, and returns its output. Throws for another exit code. */
@@ -77,25 +47,49 @@ export async function expectMixedVersionsWarning(stage: Stage): Promise<void> {
   expect(stdout.includes('AGENT_ALIKE (warning)'), stdout);
 }
 
-export async function replaceWhileWriting(stage: Stage, { deb }: Packages): Promise<void> {
-  const checkout = mkdtempSync(join(root, 'dist/.earlier-'));
-  try {
-    const earlier = makeEarlierDeb(checkout);
-    await begin(stage, 'bootstrapped');
-    const first = await untilPrimary(stage);
-    const second = stage.otherThan(first);
-    await whileUndisturbed(stage, 'downgrade of the standby', async () => {
-      await install(stage, second, earlier);
-      await expectMixedVersionsWarning(stage);
-    });
-    await whileWriting(stage, 'switchover between the versions', () => shell(stage, first, 'cfha switchover --yes'));
-    await whileUndisturbed(stage, 'downgrade of the other node, and upgrade of both', async () => {
-      await install(stage, first, earlier);
-      for (const node of [first, second]) await install(stage, node, deb);
-      expect((await expectUpgrade(stage, 0)).includes('restart cfha-watcher'), 'the watcher runs a deleted file');
-      await expectBootstrap(stage, 0, '--check');
-    });
-  } finally {
-    rmSync(checkout, { recursive: true });
-  }
+async function installRpmProgram(stage: Stage, node: string): Promise<void> {
+  await offered(stage, node, ['rpm']);
+  await shell(stage, node, 'apt-get -qq update; apt-get -qq -y --no-install-recommends install rpm');
+}
+
+/** The removal is refused until the node has left the cluster. */
+async function removeFromStandby(stage: Stage, standby: string, { remove }: PackageTool): Promise<void> {
+  const { code, stdout, stderr } = await stage.on(standby, ['sh', '-c', remove]);
+  expect(code !== 0 && stderr.includes('runs ocf:custom:cfpgsql'), `the package was removed: ${stdout}${stderr}`);
+  await shell(stage, standby, `test -x /usr/sbin/cfha; pcs cluster stop ${standby}; ${remove}`);
+  await shell(stage, standby, 'test ! -e /usr/sbin/cfha; test ! -e /usr/lib/ocf/resource.d/custom/cfpgsql');
+}
+
+/** Each version is the primary once, while the standby has the other version. */
+export async function replaceWhileWriting(stage: Stage, packages: Packages, tool: PackageTool): Promise<void> {
+  const release = (earlierRelease ??= buildEarlierRelease());
+  const earlier = withRegionFile({ ...stage, cfha: release.cfha }, 'region.yaml', stage.region.text);
+  const installEarlier = (node: string) => installPackage(stage, node, { tool, packages: release.packages });
+  const installPresent = (node: string) => installPackage(stage, node, { tool, packages });
+  await begin(earlier, 'bootstrapped');
+  if (tool.kind === 'rpm') for (const node of stage.nodes) await installRpmProgram(stage, node);
+  const first = await untilPrimary(stage);
+  const second = stage.otherThan(first);
+  await whileUndisturbed(stage, 'installation, and upgrade of the standby', async () => {
+    for (const node of stage.nodes) await installEarlier(node);
+    await installPresent(second);
+    await expectMixedVersionsWarning(stage);
+  });
+  await whileWriting(stage, 'switchover to the new version', () => shell(stage, first, 'cfha switchover --yes'));
+  await whileWriting(stage, 'switchover to the old version', () => shell(stage, second, 'cfha switchover --yes'));
+  await whileUndisturbed(stage, 'upgrade of the primary', async () => {
+    await installPresent(first);
+    expect((await expectUpgrade(stage, 0)).includes('restart cfha-watcher'), 'the watcher runs a deleted file');
+    await expectBootstrap(stage, 0, '--check');
+  });
+  await whileUndisturbed(stage, 'downgrade', async () => {
+    for (const node of [second, first]) await installEarlier(node);
+    await expectUpgrade(earlier, 0, '--accept', 'DOWNGRADE');
+    await expectBootstrap(earlier, 0, '--check');
+  });
+  await whileWriting(stage, 'removal from the standby, and installation', async () => {
+    await removeFromStandby(stage, second, tool);
+    await installEarlier(second);
+    await shell(stage, second, `pcs cluster start ${second}`);
+  });
 }

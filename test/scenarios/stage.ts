@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import type { ClientOptions } from '../testbed/client-process.ts';
 import type { Outcome, RunOptions, RunningClient, Testbed } from '../testbed/testbed.ts';
 import { must } from '../testbed/processes.ts';
+import { postgresVersions } from '../testbed/rootfs.ts';
 import { openTestbed } from '../testbed/testbed.ts';
 import { writeRegionFile, type Kind, type RegionFile } from './region-file.ts';
 import { readCrmMon, unhealthy, type Seen } from './seen.ts';
@@ -18,8 +19,12 @@ export type Say = (line: string) => void;
 /** The states that scenarios begin from. */
 export type State = 'bare' | 'bootstrapped';
 
+/** The directories of PostgreSQL on the nodes: its programs, its data, and the home of its user. */
+export type Paths = Readonly<{ programs: string; data: string; home: string }>;
+
 export type Stage = Readonly<{
   testbed: Testbed;
+  paths: Paths;
   region: RegionFile;
   /** The administrator's cfha: a copy, so that a build meanwhile changes nothing. */
   cfha: string;
@@ -66,6 +71,7 @@ export function stageOn(testbed: Testbed, say: Say, kind: Kind = {}): Stage {
   };
   return {
     ...{ testbed, region, cfha, say, on, must: mustOn },
+    paths: findDebianPaths(postgresVersions[testbed.definition()?.suite ?? 'bookworm']),
     nodes: [first, second, ...more],
     look: () => look(testbed),
     bootstrap: (...more) => on('admin', [cfha, 'bootstrap', region.path, ...more]),
@@ -73,6 +79,11 @@ export function stageOn(testbed: Testbed, say: Say, kind: Kind = {}): Stage {
       testbed.startClient({ seconds, passwordFile: region.passwords.cloudforms.file, ...more }),
     otherThan: (node) => testbed.nodes().find((other) => other !== node) ?? node,
   };
+}
+
+function findDebianPaths(major: number): Paths {
+  const home = '/var/lib/postgresql';
+  return { programs: `/usr/lib/postgresql/${major}/bin`, data: `${home}/${major}/main`, home };
 }
 
 /** Writes another region file beside the first one. The returned stage has it as its region file. */

@@ -10,6 +10,9 @@ import { Refusal, badUsage } from './refusal.ts';
 export const suites = ['bullseye', 'bookworm', 'trixie'] as const;
 export type Suite = (typeof suites)[number];
 
+/** The major version of PostgreSQL in each suite. */
+export const postgresVersions = { bullseye: 13, bookworm: 15, trixie: 17 } as const satisfies Record<Suite, number>;
+
 export function asSuite(text: string): Suite {
   const suite = suites.find((s) => s === text);
   if (!suite) throw badUsage(`--suite ${text}: expected ${suites.join(', ')}`);
