@@ -1,29 +1,27 @@
-// Regions on nodes in the shape of EL 9, through sudo: from dnf to a former primary that returns. docs/support.md names what this leaves open.
+// Regions on nodes in the shape of EL 8, 9 and 10, through sudo: from dnf to a former primary that returns. docs/support.md names what this leaves open.
 import { changeOwnerArgv } from '../../bootstrap/files/storage.ts';
 import { waitForPrimary } from '../endings/until.ts';
 import { shell } from '../endings/words.ts';
-import { expectBootstrap, untilHealthy, withRegionFile, type Stage } from '../scenarios/stage.ts';
+import { expectBootstrap, untilHealthy, type Stage } from '../scenarios/stage.ts';
 import { expectKept, survive, untilFollows } from '../scenarios/survived.ts';
 import { expect } from '../scenarios/waiting.ts';
 import { say } from '../suite/case.ts';
 import { onTestbed, type RegionCase } from '../suite/on-testbed.ts';
 import { runSuite } from '../suite/suite.ts';
-import { reshapeNode, shapes, type Shape } from './shape.ts';
+import { beginShaped, linkClient, withPackageInstallation, withShape } from './region.ts';
+import { shapes, type Shape } from './shape.ts';
 
-async function installFromDnf(plain: Stage, { prefix, programs, data }: Shape): Promise<Stage> {
-  const [first] = plain.nodes;
-  const text = plain.region.text.replace('user: root', 'user: anna').replace('postgres:\n', '$&  version: 15\n');
-  await shell(plain, first, `dnf -qy install ${prefix}-server`);
-  const refusal = await expectBootstrap(withRegionFile(plain, 'el.yaml', text), 2);
+async function installFromDnf(shaped: Stage, { prefix, programs, data }: Shape): Promise<Stage> {
+  await shell(shaped, shaped.nodes[0], `dnf -qy install ${prefix}-server`);
+  const refusal = await expectBootstrap(shaped, 2);
   expect(
     refusal.includes(`${programs}/pg_waldump`) && refusal.includes(`${prefix}-contrib`),
     'pg_waldump is not named',
   );
-  const stage = withRegionFile(plain, 'el.yaml', `${text}packages: install\n`);
+  const stage = withPackageInstallation(shaped);
   await expectBootstrap(stage, 0);
-  // PGDG's packages make this link by alternatives(8).
-  for (const node of stage.nodes)
-    await shell(stage, node, `[ -e /usr/bin/psql ] || ln -s ${programs}/psql /usr/bin; test -d ${data}/base`);
+  await linkClient(stage);
+  for (const node of stage.nodes) await shell(stage, node, `test -d ${data}/base`);
   await expectBootstrap(stage, 0, '--check');
   return stage;
 }
@@ -71,11 +69,12 @@ async function prepareSquashedArchive(stage: Stage): Promise<void> {
 }
 
 const buildCase = (shape: Shape): RegionCase => ({
-  name: `EL 9 with ${shape.name}: dnf, sudo, verify, a power loss, a switchover, import`,
+  name: `${shape.name}: dnf, sudo, verify, a power loss, a switchover, import`,
   core: false,
+  suite: shape.release.suite === 'bookworm' ? undefined : shape.release.suite,
   play: async (plain) => {
-    for (const node of plain.nodes) await reshapeNode(plain, node, shape);
-    const stage = await installFromDnf(plain, shape);
+    await beginShaped(plain, shape);
+    const stage = await installFromDnf(withShape(plain, shape), shape);
     for (const step of [verifyUnits, changeRoles, importPaths]) {
       await step(stage, shape);
       say(`| ${shape.name} | ${step.name} | ok |`);
@@ -86,7 +85,12 @@ const buildCase = (shape: Shape): RegionCase => ({
 await runSuite({
   cases: [
     ...Object.values(shapes).map(buildCase),
-    { core: false, name: 'root_squash: an archive that postgres owns needs no chown', play: prepareSquashedArchive },
+    {
+      core: false,
+      from: 'bare',
+      name: 'root_squash: an archive that postgres owns needs no chown',
+      play: prepareSquashedArchive,
+    },
   ],
-  play: onTestbed({ name: 'el', from: 'bare', mode: 'sync' }),
+  play: onTestbed({ name: 'el', mode: 'sync' }),
 });
