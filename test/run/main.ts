@@ -6,12 +6,13 @@ import { countsLine, sum, type Counts } from './counts.ts';
 import { buildExecutable, cleanUp, formerNames, parts, usesTestbed, type Part } from './parts.ts';
 import { perform, root, runQuietly, type Outcome } from './perform.ts';
 
-const usage = `scripts/test [--fast | --only NAME | --full | --list]
+const usage = `scripts/test [--fast | --only NAME | --matrix | --full | --list]
 scripts/test SUITE [--case TEXT] [--core] [--keep] [--seed N]...
 
   (nothing)    every fast part, and the core of every other part that has one: about an hour on two cores
   --fast       the parts that need no testbed: three to eight minutes
   --only NAME  one part, whole, with the parts NAME-…; may be given more than once
+  --matrix     every platform of docs/support.md; the same as --only matrix
   --full       every part, whole, however long
   --list       the names of the parts
   SUITE        a part that is a suite, with options of its own: scripts/test SUITE --help
@@ -26,14 +27,15 @@ function read(argv: readonly string[]): Choice | string {
     options: {
       fast: { type: 'boolean' },
       full: { type: 'boolean' },
-      only: { type: 'string', multiple: true },
+      matrix: { type: 'boolean' },
+      only: { type: 'string', multiple: true, default: [] },
       list: { type: 'boolean' },
       help: { type: 'boolean', short: 'h' },
     },
   });
   if (values.help) return usage;
   if (values.list) return parts.map((part) => `${part.name.padEnd(14)}${part.title}`).join('\n');
-  const names = (values.only ?? []).map((name) => formerNames[name] ?? name);
+  const names = [...values.only, ...(values.matrix ? ['matrix'] : [])].map((name) => formerNames[name] ?? name);
   const unknown = names.find((name) => !parts.some((part) => part.name === name));
   if (unknown !== undefined) throw new Error(`no part ${unknown}; scripts/test --list`);
   if (names.length > 0)

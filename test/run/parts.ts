@@ -123,7 +123,7 @@ export const parts: readonly Part[] = [
     core: ['node', 'test/run/smoke.ts'],
   },
   suite('packages', 'the Debian package and the RPM, made, installed, upgraded and removed', {
-    minutes: [0, 30],
+    minutes: [0, 60],
     program: ['test/packaging/run.ts'],
     shared: true,
   }),
@@ -191,7 +191,14 @@ export const parts: readonly Part[] = [
     nodes: true,
     program: ['test/scenarios/run.ts', 'releases'],
   }),
-  suite('el', 'nodes in the shape of EL 9, with AppStream’s and PGDG’s paths', { minutes: [0, 60], shared: true }),
+  suite('el', 'nodes in the shape of EL 8, 9 and 10, with AppStream’s and PGDG’s paths', {
+    minutes: [0, 60],
+    shared: true,
+  }),
+  suite('matrix', 'Debian 11 to 13, the shapes of EL 8 to 10, four and five nodes: from bootstrap to migration', {
+    minutes: [0, 240],
+    nodes: true,
+  }),
   suite('saturation', 'a saturated server is not a dead one', { minutes: [0, 30], shared: true }),
   suite('fast', 'the watcher and the short timeouts: failures are answered early, and nothing else is', {
     minutes: [15, 240],

@@ -7,7 +7,7 @@ export const usage = `scripts/test SUITE [OPTION]...
   --case TEXT  the tests whose names contain the text; may be given more than once
   --core       the tests that scripts/test plays by default
   --seed N     the seed of tests that choose by chance
-  --jobs N     the number of tests at a time; always 1 on a testbed
+  --jobs N     the number of tests at a time; always 1 on each testbed
   --postgres N the major version of PostgreSQL, 13 to 18, of suites without a testbed; otherwise Debian's newest
   --name NAME  the testbed's name
   --keep       keep the testbed, or the files of the servers

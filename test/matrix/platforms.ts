@@ -1,0 +1,50 @@
+// The rows of the matrix: the nodes, how they begin, and their package tool.
+import { beginShaped, linkClient, withPackageInstallation, withShape } from '../el/region.ts';
+import { shapes, type Shape } from '../el/shape.ts';
+import { shell } from '../endings/words.ts';
+import { packageTools, type PackageTool } from '../packaging/package-tool.ts';
+import type { Stage } from '../scenarios/stage.ts';
+import type { Suite } from '../testbed/rootfs.ts';
+
+export type Platform = Readonly<{
+  name: string;
+  suite: Suite;
+  nodes: number;
+  tool: PackageTool;
+  /** Returns the stage with the paths and the region file of the platform. */
+  adapt: (stage: Stage) => Stage;
+  /** Gives the nodes their state before `cfha bootstrap`. */
+  beginBare: (stage: Stage) => Promise<void>;
+  /** Installs PostgreSQL as an administrator does without cfha. */
+  installServer: (stage: Stage) => Promise<void>;
+  /** Does what the vendor's packages do, and the test's packages omit. */
+  completeInstallation: (stage: Stage) => Promise<void>;
+}>;
+
+const defineDebian = (name: string, suite: Suite, nodes = 2): Platform => ({
+  ...{ name, suite, nodes, tool: packageTools.dpkg },
+  adapt: (stage) => stage,
+  beginBare: ({ testbed }) => testbed.load('bare'),
+  installServer: () => Promise.resolve(),
+  completeInstallation: () => Promise.resolve(),
+});
+
+const defineEl = (shape: Shape): Platform => ({
+  ...{ name: shape.name, suite: shape.release.suite, nodes: 2, tool: packageTools.dnf },
+  adapt: (stage) => withPackageInstallation(withShape(stage, shape)),
+  beginBare: (stage) => beginShaped(stage, shape),
+  installServer: async (stage) => {
+    for (const node of stage.nodes)
+      await shell(stage, node, `dnf -qy install ${shape.prefix}-server ${shape.prefix}-contrib`);
+  },
+  completeInstallation: linkClient,
+});
+
+export const platforms: readonly Platform[] = [
+  defineDebian('Debian 11', 'bullseye'),
+  defineDebian('Debian 12', 'bookworm'),
+  defineDebian('Debian 13', 'trixie'),
+  ...[shapes.el8, shapes.el9Pgdg, shapes.el10].map(defineEl),
+  defineDebian('four nodes', 'bookworm', 4),
+  defineDebian('five nodes', 'bookworm', 5),
+];
