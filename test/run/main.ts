@@ -5,8 +5,9 @@ import { parseArgs } from 'node:util';
 import { countsLine, sum, type Counts } from './counts.ts';
 import { buildExecutable, cleanUp, formerNames, parts, usesTestbed, type Part } from './parts.ts';
 import { perform, root, runQuietly, type Outcome } from './perform.ts';
+import { recordRun } from './report.ts';
 
-const usage = `scripts/test [--fast | --only NAME | --matrix | --full | --list]
+const usage = `scripts/test [--fast | --only NAME | --matrix | --full | --list] [--record]
 scripts/test SUITE [--case TEXT] [--core] [--keep] [--seed N]...
 
   (nothing)    every fast part, and the core of every other part that has one: about an hour on two cores
@@ -14,6 +15,7 @@ scripts/test SUITE [--case TEXT] [--core] [--keep] [--seed N]...
   --only NAME  one part, whole, with the parts NAME-…; may be given more than once
   --matrix     every platform of docs/support.md; the same as --only matrix
   --full       every part, whole, however long
+  --record     write the counts, the commit, the machine and the duration to docs/test-report.md
   --list       the names of the parts
   SUITE        a part that is a suite, with options of its own: scripts/test SUITE --help
 
@@ -29,6 +31,7 @@ function read(argv: readonly string[]): Choice | string {
       full: { type: 'boolean' },
       matrix: { type: 'boolean' },
       only: { type: 'string', multiple: true, default: [] },
+      record: { type: 'boolean' },
       list: { type: 'boolean' },
       help: { type: 'boolean', short: 'h' },
     },
@@ -148,6 +151,7 @@ async function runAll({ chosen, whole }: Choice): Promise<Counts> {
   ];
   if (chosen.some(usesTestbed) && process.getuid?.() === 0) await runQuietly(cleanUp);
   process.stdout.write(`== all parts\n${results.map(judgement).join('')}${failureText(results)}`);
+  if (process.argv.includes('--record')) recordRun(results);
   return sum(results.map(({ counts }) => counts));
 }
 
