@@ -5,6 +5,7 @@ import { defectReportAdvice } from '../meta/defect-report.ts';
 import { formatVersionLine } from '../meta/program-version.ts';
 import { findJobByScriptName } from '../sites/paths.ts';
 import { commands } from './command-list.ts';
+import type { CommandContext } from './context.ts';
 import { programSummary } from './help.ts';
 import { cleanLines } from '../lib/host/foreign-text.ts';
 import { openTerminal, standardOutput } from '../lib/host/terminal.ts';
@@ -14,15 +15,8 @@ export async function main(): Promise<number> {
   let end = 0;
   const exitWith = (code: number): void => void (end = code);
   const args = resolveArguments(process.argv0, process.argv.slice(2));
-  const program = yargs(args).scriptName('cfha').usage(`$0 COMMAND\n\n${programSummary}.`);
   const context = { terminal: openTerminal, exitWith, output: standardOutput, environment: process.env };
-  await commands
-    .reduce((all: Argv, add) => add(all, context), program)
-    .version(formatVersionLine(process.version))
-    .demandCommand(1, 'a command is missing')
-    .strict()
-    .recommendCommands()
-    .help()
+  await declareCommandLine(yargs(args), context)
     .fail((message: string | null, error: Error | undefined) => {
       if (message === null) throw error ?? new Error('no reason given');
       process.stderr.write(cleanLines(formatUsageError(message, args)));
@@ -35,6 +29,18 @@ export async function main(): Promise<number> {
       exitWith(1);
     });
   return end;
+}
+
+/** Adds all commands to the parser, which then refuses any other command or option. */
+export function declareCommandLine(parser: Argv, context: CommandContext): Argv {
+  const program = parser.scriptName('cfha').usage(`$0 COMMAND\n\n${programSummary}.`);
+  return commands
+    .reduce((all: Argv, add) => add(all, context), program)
+    .version(formatVersionLine(process.version))
+    .demandCommand(1, 'a command is missing')
+    .strict()
+    .recommendCommands()
+    .help();
 }
 
 /**

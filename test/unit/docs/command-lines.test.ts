@@ -1,0 +1,71 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from '@jest/globals';
+import yargs, { type Argv } from 'yargs';
+import type { CommandContext } from '../../../cli/context.ts';
+import { declareCommandLine } from '../../../cli/main.ts';
+
+const root = join(import.meta.dirname, '../../..');
+const pages = ['README.md', ...readdirSync(join(root, 'docs')).map((name) => `docs/${name}`)].filter((name) =>
+  name.endsWith('.md'),
+);
+
+/** Returns the objections of cfha's parser to the arguments. The commands are declared without their handlers, so none runs. */
+function listObjections(args: readonly string[]): readonly string[] {
+  const objections: string[] = [];
+  const parser = yargs().locale('en').exitProcess(false);
+  const declare = parser.command.bind(parser);
+  parser.command = ((words: string, summary: string, build: () => Argv) => declare(words, summary, build)) as never;
+  void declareCommandLine(parser, {} as CommandContext)
+    .fail((message) => objections.push(message))
+    .parse(args, {}, () => undefined);
+  return objections;
+}
+
+/** Returns the arguments of each call of cfha in a shell line or a synopsis. Of the alternatives `A\|B`, the first is taken. */
+function listCalls(code: string): readonly (readonly string[])[] {
+  const plain = code.replaceAll(/\\\|[\w-]+|[[\]]| …/g, '').replaceAll(/ #.*/g, '');
+  const calls = [...plain.matchAll(/(?:^ *|[$|&;] |sudo |['"]\/usr\/sbin\/|@\S+ )cfha ([^|&;>]+)/g)];
+  return calls.map(([, call = '']) =>
+    [...call.matchAll(/"([^"]*)"|'([^']*)'|([^\s']+)/g)].map(([, a, b, word = '']) => a ?? b ?? word),
+  );
+}
+
+const fencedBlock = /^ *```\w*\n([^]*?)^ *```/gm;
+
+/** A sentence may name a command without the arguments that a call needs. */
+const omission =
+  /^(Not enough (non-option )?arguments|Missing required argument|a command is missing|the destination|add --to)/;
+
+/** Returns the calls in a page that the parser refuses, each with the reason. */
+function findRefusedCalls(text: string): readonly string[] {
+  const prose = text.replaceAll(fencedBlock, '');
+  const blocks = [...text.matchAll(fencedBlock)].flatMap(([, block = '']) => block.split('\n'));
+  const indented = prose.split('\n').filter((line) => line.startsWith('    '));
+  const spans = [...prose.matchAll(/`([^`]+)`/g)].map(([, span = '']) => span.replaceAll(/\s+/g, ' '));
+  const describe = (code: string, isRefusal: (objection: string) => boolean) =>
+    listCalls(code).flatMap((args) =>
+      listObjections(args)
+        .filter(isRefusal)
+        .map((objection) => `cfha ${args.join(' ')}: ${objection}`),
+    );
+  return [
+    ...[...blocks, ...indented].flatMap((line) => describe(line, () => true)),
+    ...[...new Set(spans)].flatMap((span) => describe(span, (objection) => !omission.test(objection))),
+  ];
+}
+
+test.each(pages)('the parser of cfha accepts every command line in %s', (page) => {
+  expect(findRefusedCalls(readFileSync(join(root, page), 'utf8'))).toEqual([]);
+});
+
+test.each([
+  ['an unknown command', 'Run `cfha repair`.'],
+  ['an unknown subcommand', 'Run `cfha backup remove`.'],
+  ['an unknown option beside an omitted argument', 'Run `cfha rejoin\n--copy`.'],
+  ['an argument too many', '| `cfha status --json \\| jq` | `cfha resume db1` |'],
+  ['a missing argument in a block', '```\ncfha bootstrap --plan  # prints\n```'],
+  ['a wrong value in an indented block', '    ssh root@db1 cfha backup restore --to yesterday-ish! --temporary'],
+])('%s is found', (_, text) => {
+  expect(findRefusedCalls(text)).not.toEqual([]);
+});
