@@ -61,6 +61,26 @@ test('docs/README.md leads to every page of its folder', () => {
   expect(pages.filter((page) => dirname(page) === 'docs' && !linked.includes(page))).toEqual([]);
 });
 
+/** Returns the cells of each table row of a page. */
+function listRows(page: string): readonly (readonly string[])[] {
+  return [...read(page).matchAll(/^\| (.+) \|$/gm)].map(([, row = '']) => row.split(' | ').map((cell) => cell.trim()));
+}
+
+test('the times in comparison.md are those of performance.md', () => {
+  const compared = listRows('docs/comparison.md').filter(([, own = '']) => /^[\d.]+ s$/.test(own));
+  const measured = listRows('docs/performance.md').map(([work, own, , pgsql]) => [work, own, pgsql]);
+  expect(compared.length).toBeGreaterThan(0);
+  for (const row of compared) expect(measured).toContainEqual(row);
+});
+
+test('every alert links to the remedy of a message', () => {
+  const codes = documentedMessages.map(({ code }) => code);
+  const alerts = listRows('docs/metrics.md').filter(([name = '']) => name.includes('`Cfha'));
+  expect(alerts.length).toBeGreaterThan(10);
+  for (const [, , meaning = ''] of alerts)
+    expect(codes).toContain(/\[runbook\]\(messages\.md#(\w+)\)/.exec(meaning)?.[1]);
+});
+
 /** Returns the paths that a page names: code spans that start with a folder of the project, without a placeholder. */
 function pathsIn(page: string): readonly string[] {
   const folders = readdirSync(root, { withFileTypes: true }).flatMap((one) => (one.isDirectory() ? [one.name] : []));
