@@ -56,6 +56,7 @@ export async function bootstrapRegion(request: BootstrapRequest): Promise<ExitCo
     request.printer.problems(request.file.name, problems);
     return 2;
   }
+  request.printer.hint(`region ${read.spec.region}: inspecting the nodes`);
   const hosts = connectHosts(read.spec, request.file.folder);
   try {
     return await surveyAndBootstrap(request, read, hosts);

@@ -13,6 +13,8 @@ export type PrinterOutput = {
 };
 
 export type Printer = {
+  /** Prints a line for an administrator who watches the run. JSON output omits the line. */
+  readonly hint: (text: string) => void;
   readonly goal: (progress: GoalProgress, state: GoalState, lacks: readonly string[]) => void;
   readonly command: (command: Command, seconds: number, failed: string | undefined) => void;
   readonly problems: (file: string, problems: readonly Problem[]) => void;
@@ -41,6 +43,7 @@ export function createPrinter(output: PrinterOutput): Printer {
 function createTextPrinter({ out, err }: PrinterOutput): Printer {
   const line = (text: string) => err(`${text}\n`);
   return {
+    hint: line,
     goal: ({ goal, n, of, effects = [] }, state, lacks) => {
       if (state === 'reached') return;
       line(`${String(n).padStart(2)}/${String(of)} ${goal.title}${goalStateText[state]}`);
@@ -113,6 +116,7 @@ const toJsonMessage = (message: Message) => ({
 function createJsonPrinter({ out }: PrinterOutput): Printer {
   const line = (event: string, rest: object) => out(`${JSON.stringify({ event, ...rest })}\n`);
   return {
+    hint: () => undefined,
     goal: ({ goal, n, of, effects }, state, lacks) =>
       line('goal', { n, of, id: goal.id, says: goal.title, state: printedStateNames[state], lacks, effects }),
     command: ({ on, summary, run }, seconds, failed) => line('command', { on, says: summary, run, seconds, failed }),

@@ -123,5 +123,12 @@ function reportSuccess(
     standby: standbys[0] ?? '',
     waiting,
   });
-  return waiting.length === 0 ? 0 : 3;
+  if (waiting.length > 0) return 3;
+  if (outcome.executed > 0) suggestVerification(request, context);
+  return 0;
+}
+
+/** Names the command that checks a changed region. A released cluster is no longer a region. */
+function suggestVerification({ printer, file }: BootstrapRequest, { adoption }: RegionContext): void {
+  if (adoption !== 'release') printer.hint(`Next, check that a failover would work: cfha verify ${file.name} --static`);
 }

@@ -1,7 +1,10 @@
 import { describe, expect, it } from '@jest/globals';
 import { disableStatementLoggingSql } from '../../../../lib/postgres/sql/secret-statements.ts';
 import { hashText } from '../../../../lib/host/files/transfer.ts';
+import { discardingLog } from '../../../../lib/host/log.ts';
 import { createPrinter } from '../../../../bootstrap/apply/printer.ts';
+import { reportOutcome } from '../../../../bootstrap/apply/run-result.ts';
+import type { BootstrapRunContext } from '../../../../bootstrap/request.ts';
 import { messageTexts, formatMessage, type Message } from '../../../../bootstrap/messages/messages.ts';
 import { createVerifier, matchesVerifier } from '../../../../lib/postgres/sql/password-verifier.ts';
 import { formatNewAccessFile } from '../../../../bootstrap/access/region-rules.ts';
@@ -130,6 +133,25 @@ describe('the printer', () => {
     const { lines, printer } = printed(false);
     printer.messages('region.yaml: no', [{ code: 'CLOCK_NOT_KEPT', host: 'db1' }, vipUsed]);
     expect(lines.err.match(/--accept [A-Z_]+/g)).toEqual(['--accept CLOCK_NOT_KEPT']);
+  });
+
+  it.each([
+    [false, 'wait\n'],
+    [true, ''],
+  ])('prints a hint on standard error, and only as text (json %s)', (json, err) => {
+    const { lines, printer } = printed(json);
+    printer.hint('wait');
+    expect(lines).toEqual({ out: '', err });
+  });
+
+  it.each([
+    [1, 'Next, check that a failover would work: cfha verify dc1.yaml --static\n'],
+    [0, ''],
+  ])('names the next command only after a change (%d executed)', (executed, err) => {
+    const { lines, printer } = printed(false);
+    const run = { request: { printer, file: { name: 'dc1.yaml' } }, context, log: discardingLog };
+    expect(reportOutcome(run as BootstrapRunContext, { ended: 'done', facts, executed, waiting: [] })).toBe(0);
+    expect(lines.err).toBe(err);
   });
 
   it('prints problems by path', () => {
