@@ -114,7 +114,7 @@ async function readSettingsAndSwitchUser({ directory, data }: DirectoryOptions):
   const settings = { ...file, ...(data === undefined ? {} : { data }), directory: directory ?? file.directory };
   if (settings.directory === undefined)
     throw new ExpectedError(
-      `no archive directory is configured: set directory = … in ${settingsFile}, or use --directory`,
+      `no archive directory is configured: add postgres.archive to the region file; without a region, set directory = … in ${settingsFile}, or use --directory`,
     );
   const user = await findUser(settings.user, createSpawnExec());
   if (user === undefined)

@@ -155,7 +155,7 @@ asPostgres('the commands of an administrator', () => {
 
   it('name what is not configured', async () => {
     const without = await run((output) => walStatusCommand(options({ directory: undefined }), output));
-    expect(without).toEqual({ code: 1, out: '', err: expect.stringMatching(/^cfha wal status: no archive directory is configured/) });
+    expect(without).toEqual({ code: 1, out: '', err: expect.stringMatching(/^cfha wal status: no archive directory is configured: add postgres\.archive/) });
     const noData = await run((output) => walInitCommand({ directory: at.directory, data: undefined }, output));
     expect(noData).toMatchObject({ code: 1, err: expect.stringContaining('no data directory is configured') });
   });
