@@ -49,7 +49,7 @@ async function repairs(stage: Stage, playbook: Playbook): Promise<void> {
   expect((await comparePlans(stage, playbook)) === '', '--plan has goals after the repair');
   const before = readFileSync(playbook.file, 'utf8');
   const refused = await playbook.run('--extra-vars', '{"cfha_region": {"region": "dc1"}}');
-  expect(refused.code !== 0 && refused.text.includes('expected two or three nodes'), 'no message about an invalid region file'); // prettier-ignore
+  expect(refused.code !== 0 && refused.text.includes('expected two to five nodes'), 'no message about an invalid region file'); // prettier-ignore
   expect(readFileSync(playbook.file, 'utf8') === before, 'an invalid region file has replaced the former one');
 }
 

@@ -30,14 +30,14 @@ const generalRules: Readonly<Record<string, SettingRule>> = {
   full_page_writes: { fits: isTrueSetting, expected: 'on: without it a crash damages the data' },
 };
 
-/** Each standby needs a WAL sender and a slot. A base backup needs two more senders and a temporary slot. */
+/**
+ * All standbys may be cloned at once. Each base backup needs two WAL senders, and a temporary slot beside the standby's own slot.
+ * Three nodes have the limits of two, which release 0.9.0 accepts.
+ */
 function buildStandbyRules(nodes: number): Readonly<Record<string, SettingRule>> {
-  const slots = Math.max(3, nodes);
+  const [senders, slots] = [Math.max(5, 2 * (nodes - 1)), nodes > 3 ? 2 * (nodes - 1) : 3];
   return {
-    max_wal_senders: {
-      fits: isAtLeast(slots + 2),
-      expected: `at least ${slots + 2}: standbys and base backups need them`,
-    },
+    max_wal_senders: { fits: isAtLeast(senders), expected: `at least ${senders}: standbys and base backups need them` },
     max_replication_slots: { fits: isAtLeast(slots), expected: `at least ${slots}: standbys need them` },
   };
 }

@@ -22,18 +22,18 @@ const exampleAnswers: Answers = {
  * Returns each setting for which cfha.conf has a default and the running server has another value. Settings that `postgres.settings`
  * refuses are left out. `present`: the server's settings from its configuration files.
  */
-export function selectSettingsToPreserve(present: Settings): Settings {
+export function selectSettingsToPreserve(present: Settings, nodes: number): Settings {
   const written = parseConfigText(
     formatServerSettings(regionFileSchema.parse(buildRegionFile(exampleAnswers)), { home: '' }),
   );
   const kept = written.flatMap(({ name, value }) => {
     const now = present[name];
-    return now === undefined || now === value || !isAllowedInRegionFile(name, now) ? [] : [[name, now] as const];
+    return now === undefined || now === value || !isAllowedInRegionFile(name, now, nodes) ? [] : [[name, now] as const];
   });
   return Object.fromEntries(kept);
 }
 
-function isAllowedInRegionFile(name: string, value: string): boolean {
+function isAllowedInRegionFile(name: string, value: string, nodes: number): boolean {
   const settings = { [name]: value };
-  return settingsSchema.safeParse(settings).success && findSettingProblems({ settings }, false, 2).length === 0;
+  return settingsSchema.safeParse(settings).success && findSettingProblems({ settings }, false, nodes).length === 0;
 }

@@ -139,10 +139,10 @@ function deriveClusterKeys(
 
 const noServerFacts = { databases: [], networks: [] };
 
-function derivePostgresKeys(resources: RegionResources, { server = noServerFacts }: RunningCluster): object {
+function derivePostgresKeys(resources: RegionResources, { server = noServerFacts, corosync }: RunningCluster): object {
   const { version, databases, networks, settings: present = {} }: NonNullable<RunningCluster['server']> = server;
   const { name, owner } = databases[0] ?? { name: '', owner: '' };
-  const settings = selectSettingsToPreserve(present);
+  const settings = selectSettingsToPreserve(present, corosync.nodes.length);
   return {
     ...(version === undefined ? {} : { version }),
     ...deriveDataAndPortKeys(resources.database),

@@ -65,7 +65,7 @@ describe('a region file made of answers', () => {
   it('is not made of wrong answers', () => {
     expect(findInvalidAnswers(buildRegionFile({ ...answers, nodes: 'db1', vip: '10.77.0.100' }))).toEqual([
       expect.stringMatching(/^nodes.0.address: expected an IPv4/),
-      expect.stringMatching(/^nodes: expected two or three/),
+      expect.stringMatching(/^nodes: expected two to five/),
       expect.stringMatching(/^vip.prefix: expected a whole number/),
     ]);
   });
@@ -204,7 +204,8 @@ describe('a region file of a running cluster', () => {
       file: { postgres: { version: 15, settings: { wal_keep_size: '512MB' } } },
       notes: expect.arrayContaining(['Other databases stay as they are: more.']),
     });
-    expect(selectSettingsToPreserve(settings)).toEqual({ wal_keep_size: '512MB' });
+    expect(selectSettingsToPreserve(settings, 2)).toEqual({ wal_keep_size: '512MB' });
+    expect([2, 5].map((nodes) => selectSettingsToPreserve({ max_wal_senders: '6' }, nodes))).toEqual([{ max_wal_senders: '6' }, {}]);
   }); // prettier-ignore
 
   it('tells what is to be filled in', () => {

@@ -142,13 +142,13 @@ describe('a bad region file', () => {
     expect(paths(having(path, value))).toContain(told);
   });
 
-  it('with five nodes needs a slot and a WAL sender for each standby', () => {
+  it('with five nodes needs two slots and two WAL senders for each standby', () => {
     const nodes = [1, 2, 3, 4, 5].map((n) => ({ name: `db${n}`, address: `10.77.0.1${n}` }));
     const fencing = { ...aFile.fencing, hosts: Object.fromEntries(nodes.map(({ name }) => [name, `${name}-vm`])) };
     const findPaths = (settings: object) =>
       paths(stringify({ ...aFile, nodes, fencing, postgres: { ...aFile.postgres, settings } }));
-    expect(findPaths({ max_wal_senders: 7, max_replication_slots: 5 })).toEqual([]);
-    expect(findPaths({ max_wal_senders: 6, max_replication_slots: 4 })).toHaveLength(2);
+    expect(findPaths({ max_wal_senders: 8, max_replication_slots: 8 })).toEqual([]);
+    expect(findPaths({ max_wal_senders: 7, max_replication_slots: 7 })).toHaveLength(2);
   });
 
   it('with settings that contradict another key is refused', () => {
