@@ -117,7 +117,7 @@ export const networkDrills: readonly RegionDrill[] = [
       { do: 'load', turn: 'on' },
       buildSwitchoverStep(s.standby), buildFailoverWaitStep(s), buildWriteWaitStep(), { do: 'healthy' },
       { ...buildKillPostmasterStep({ ...s, primary: s.standby }), says: `the postmaster of ${s.standby} is killed (SIGKILL)` },
-      { do: 'wait', says: `${s.primary} is the primary again`, seconds: 120, until: (observation) => isPrimaryInAnyCib(observation, s.primary) && !isPrimaryInAnyCib(observation, s.standby) },
+      buildFailoverWaitStep({ ...s, primary: s.standby }),
       buildWriteWaitStep(),
       { do: 'load', turn: 'off' },
     ],
