@@ -208,6 +208,9 @@ function measureSynchronousStandbys({ view }: ServiceFacts): Measurement {
     .filter((node) => node.online && isSynchronousStatus(getAttribute(view, node, 'dataStatus')))
     .map(({ name }) => name);
   const count = createFigure('synchronous', names.length);
+  const wanted = Number(view.parameters['synchronous_standbys'] ?? 0);
+  if (names.length > 0 && names.length < wanted)
+    return createMeasurement('warning', `synchronous: ${names.join(', ')}; synchronous_standbys is ${wanted}`, count);
   return names.length === 0
     ? createMeasurement(
         'critical',

@@ -130,11 +130,11 @@ function listStreamingStandbys(view: View): readonly NodeView[] {
 
 function describePossibleLoss(view: View, facts: FactsOutsideCib): string {
   if (findPrimaryNode(view) === undefined) return 'unknown: there is no primary';
-  const sync = listStreamingStandbys(view).find((node) =>
-    /\|(SYNC|QUORUM)$/.test(getAttribute(view, node, 'dataStatus') ?? ''),
-  );
-  if (sync !== undefined)
-    return `nothing acknowledged: ${sync.name} has each commit on disk before the client gets its answer`;
+  const names = listStreamingStandbys(view)
+    .filter((node) => /\|(SYNC|QUORUM)$/.test(getAttribute(view, node, 'dataStatus') ?? ''))
+    .map(({ name }) => name);
+  if (names.length > 0)
+    return `nothing acknowledged: ${names.join(' or ')} has each commit on disk before the client gets its answer`;
   if (listStreamingStandbys(view).length === 0) return 'everything written since a standby last streamed';
   const measured = describeMeasuredLag(facts);
   return measured === undefined

@@ -65,6 +65,7 @@ describe('a service', () => {
     ['lag of three nodes, one of which does not answer', check('lag', three), /^LAG UNKNOWN - lag unknown for db3; db2 is 32 MB behind/],
     ['lag without a node in standby', check('lag', { nodes: [primary('db1'), standby('db2'), standby('db3', { standby: true })] }, { local }), /^LAG WARNING - db2/],
     ['sync', check('sync', { parameters: { rep_mode: 'sync' } }), /^SYNC CRITICAL/],
+    ['sync with too few standbys', check('sync', { parameters: { rep_mode: 'sync', synchronous_standbys: '2' }, nodes: [primary('db1'), standby('db2', { attributes: { 'pg-data-status': 'STREAMING|QUORUM' } }), standby('db3')] }), /^SYNC WARNING - synchronous: db2; synchronous_standbys is 2/],
     ['sync in asynchronous mode', check('sync'), /^SYNC OK/],
     ['fencing', check('fencing'), /^FENCING OK/],
     ['fencing that is off', check('fencing', { stonith: false }), /^FENCING CRITICAL/],

@@ -29,6 +29,12 @@ const hindered = (code: string) =>
   standby('db2', { attributes: { 'pg-data-status': 'STREAMING|ASYNC', 'pg-obstacle': `${code}: it is so` } });
 
 describe('cfha status', () => {
+  it('names no particular standby for a commit that any of them may confirm', () => {
+    const attributes = { 'pg-status': 'HS:sync', 'pg-data-status': 'STREAMING|QUORUM' };
+    const nodes = [primary('db1'), standby('db2', { attributes }), standby('db3', { attributes })];
+    expect(status({ nodes }).loss).toContain('db2 or db3 has each commit');
+  });
+
   it('is green when all is well, and says where to write', () => {
     expect(status({})).toMatchObject({ code: 0, write: 'yes, at 10.77.0.100 (db1)', todo: 'nothing' });
   });
@@ -66,7 +72,7 @@ describe('cfha status', () => {
     ['a silent fence device', { devices: [{ id: 'f1', failed: true }] }, 3, /cleanup f1/],
     ['a constraint', { bans: [{ id: 'cli-ban', node: 'db2', bans: true, avoids: true }] }, 3, /constraint delete cli-ban/],
     ['maintenance mode', { maintenance: true }, 3, /maintenance-mode=false/],
-    ['no quorum', { quorate: false }, 3, /other node/],
+    ['no quorum', { quorate: false }, 3, /all of them are off/],
     ['no primary, and an election', { parameters: { rep_mode: 'async' }, nodes: [standby('db1'), standby('db2')] }, 4, /wait: an election.*db1, db2/],
     ['no primary, and all are out', { nodes: [out('db1'), out('db2')] }, 4, /failover --to db1 or cfha failover --to db2/],
     ['no primary, and nothing runs', { nodes: [failed('db1'), failed('db2')] }, 4, /repair on db1: the disk is full.*then cfha cleanup db1/],
