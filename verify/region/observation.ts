@@ -37,7 +37,8 @@ export function findRegionProblems(states: RegionStates, names: readonly string[
   ];
 }
 
-function findViewProblems(view: View): readonly string[] {
+/** Returns why one copy of the CIB does not show a healthy region. */
+export function findViewProblems(view: View): readonly string[] {
   const primary = findPrimaryNode(view);
   if (primary === undefined) return ['there is no primary'];
   const others = view.nodes.filter((node) => node !== primary && !isStreaming(view, node));

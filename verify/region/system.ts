@@ -7,7 +7,7 @@ import { clusterLogPatterns } from '../measure/phases.ts';
 import { collectFacts } from '../static/facts-collection.ts';
 import type { CibFacts } from '../static/facts.ts';
 import type { NodeState, RegionBaseline } from './drill.ts';
-import { findAgreedPrimary, describeRegion, hasRebooted, findRegionProblems } from './observation.ts';
+import { findAgreedPrimary, describeRegion, hasRebooted, findRegionProblems, findViewProblems } from './observation.ts';
 import { observeRegion } from './node-states.ts';
 import { buildRegionBaseline } from './situation.ts';
 
@@ -66,7 +66,8 @@ async function readDrillBaseline({
   const { view } = facts.cib;
   const states = await observeRegion(context.hosts, view.resource);
   const names = view.nodes.map(({ name }) => name);
-  const problems = findRegionProblems(states, names);
+  // The baseline is older than the states, and must itself show a healthy region.
+  const problems = [...new Set([...findRegionProblems(states, names), ...findViewProblems(view)])];
   const baseline = buildRegionBaseline({ ...facts, database, onNode });
   return baseline === undefined || problems.length > 0 ? `the region is not healthy: ${problems.join(', ')}` : baseline;
 }
