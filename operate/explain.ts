@@ -125,6 +125,9 @@ function buildAgentEnvironment(
   return { environment: { ...parameters, ...meta, OCF_RESOURCE_INSTANCE: name } };
 }
 
+const primaryNote =
+  '\nNo action was executed. A healthy primary has PGSQL.lock and refuses start. For its health, run cfha status.\n';
+
 function formatExplanation(
   { resource, node, state, found, cells, promotable }: Explanation,
   failure: string | undefined,
@@ -136,7 +139,7 @@ ${found.map((line) => `  - ${line}\n`).join('')}
 Promotable: ${promotable.yes ? 'yes' : 'no'}
 ${because}
 Result of each action now:
-${next.join('')}${failure === undefined ? '' : `\nLast failure in Pacemaker's log on this node:\n  ${failure}\n`}`;
+${next.join('')}${state === 'primary' ? primaryNote : ''}${failure === undefined ? '' : `\nLast failure in Pacemaker's log on this node:\n  ${failure}\n`}`;
 }
 
 /** Returns the state of this node, including the checks of the data directory that the action `start` performs. */
