@@ -74,15 +74,18 @@ export function formatVerificationResult(outcome: VerificationResult): string {
 }
 
 export function formatDrillList(
-  drills: readonly Pick<Drill<never, never>, 'name' | 'says' | 'breaks' | 'clients' | 'undone' | 'source'>[],
+  drills: readonly (Pick<Drill<never, never>, 'name' | 'says' | 'breaks' | 'clients' | 'undone' | 'source'> & {
+    readonly losesNode?: boolean;
+  })[],
 ): string {
   return drills
-    .map(({ name, says, breaks, clients, undone, source }) =>
+    .map(({ name, says, breaks, clients, undone, source, losesNode }) =>
       [
         `${name}: ${says}`,
         `  breaks:        ${breaks}`,
         `  clients wait:  ${clients}`,
         `  undone:        ${undone}`,
+        ...(losesNode === true ? ['  runs:          only from a host that is not a node'] : []),
         `  source:        ${source}`,
         '',
       ].join('\n'),
