@@ -58,11 +58,7 @@ function createTextPrinter({ out, err }: PrinterOutput): Printer {
     },
     messages: (heading, messages) => {
       line(heading);
-      for (const message of messages) {
-        const { says, todo } = formatMessage(message);
-        line(`  ${message.code}: ${says}\n    ${todo}`);
-        if (isPreflightWarningCode(message.code)) line(`    To accept this warning: --accept ${message.code}`);
-      }
+      for (const text of formatFindings(messages)) line(text);
     },
     notes: ({ accepted, notes }) => {
       for (const message of accepted) line(`accepted: ${message.code}: ${formatMessage(message).says}`);
@@ -76,6 +72,17 @@ function createTextPrinter({ out, err }: PrinterOutput): Printer {
     },
     end: (_, sentence) => out(`${sentence}\n`),
   };
+}
+
+/** Returns the lines of the messages. Messages with the same code and the same remedy share one copy of the remedy. */
+function formatFindings(messages: readonly Message[]): readonly string[] {
+  const formatRemedy = (message: Message): string =>
+    `    ${formatMessage(message).todo}${isPreflightWarningCode(message.code) ? `\n    To accept this warning: --accept ${message.code}` : ''}`;
+  const groups = Map.groupBy(messages, (message) => message.code + formatRemedy(message));
+  return [...groups.values()].flatMap((group) => [
+    ...group.map((message) => `  ${message.code}: ${formatMessage(message).says}`),
+    ...group.slice(0, 1).map(formatRemedy),
+  ]);
 }
 
 const goalStateText: Readonly<Record<GoalState, string>> = {

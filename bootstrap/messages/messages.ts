@@ -129,7 +129,7 @@ export const preflightErrors = {
   ],
   FENCING_FAILED: (r: HostDetails & { device: string; because: string }): MessageText => [
     `the fence device ${r.device} does not answer this host: ${r.because}`,
-    'Check the options and the password of the device, and whether this host reaches it.',
+    'Check the options and the password of the device, and whether this host reaches it. For details, run the fence agent there with the same options and --action=list --verbose.',
   ],
   FENCING_UNKNOWN: (r: HostDetails & { device: string; machine: string; node: string; found: string }): MessageText => [
     `the fence device ${r.device} has no machine "${r.machine}" for ${r.node}; the device lists ${r.found}`,

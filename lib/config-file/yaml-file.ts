@@ -34,7 +34,7 @@ export function parseYaml(
   };
   const document = parseDocument(text, { lineCounter: lines, prettyErrors: false });
   const problems = document.errors.map(({ message, pos }) => {
-    return { path: 'the file', given: message.trim(), expected: 'YAML', at: place(pos[0]) };
+    return { path: 'the file', given: `a syntax error (${message.trim()})`, expected: 'YAML', at: place(pos[0]) };
   });
   if (problems.length > 0) return { problems };
   try {

@@ -129,6 +129,13 @@ describe('the printer', () => {
     expect(JSON.parse(json.lines.out)).toMatchObject({ event: 'report', code: 'VIP_USED', host: 'db1' });
   });
 
+  it('prints the remedy once for the same finding on several hosts', () => {
+    const { lines, printer } = printed(false);
+    printer.messages('no', [{ code: 'CLOCK_NOT_KEPT', host: 'db1' }, vipUsed, { code: 'CLOCK_NOT_KEPT', host: 'db2' }]);
+    expect(lines.err).toMatch(/CLOCK_NOT_KEPT: db1.*\n {2}CLOCK_NOT_KEPT: db2/);
+    expect(lines.err.match(/--accept/g)).toHaveLength(1);
+  });
+
   it('says with which flag a finding may be accepted, and only then', () => {
     const { lines, printer } = printed(false);
     printer.messages('region.yaml: no', [{ code: 'CLOCK_NOT_KEPT', host: 'db1' }, vipUsed]);
