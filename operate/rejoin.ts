@@ -251,7 +251,7 @@ function deleteConsent(
     : last;
 }
 
-function stopServerTemporarily({ clone }: View, node: string, until: Date): CommandStep {
-  const argv = createBanArgv(clone, { id: constraintId, operation: 'eq', node, until });
+function stopServerTemporarily(view: View, node: string, until: Date): CommandStep {
+  const argv = createBanArgv(view, { id: constraintId, operation: 'eq', node, until });
   return { do: 'run', mark: 'leave', says: `stop PostgreSQL on ${node} temporarily`, argv };
 }

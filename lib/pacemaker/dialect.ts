@@ -3,6 +3,7 @@
 //   pcs 0.10 (Debian 11, EL 8): the roles are Master and Slave. 0.10.1 to 0.10.6 have `resource defaults` without `update`.
 //                                  `stonith level remove LEVEL NODE` has no word `target` before the node.
 //   pcs 0.11 (Debian 12, EL 9), 0.12 (Debian 13, EL 10): the roles are Promoted and Unpromoted.
+//   Pacemaker 2.0 (Debian 11, EL 8 before 8.5): a rule with the role Promoted is accepted, and then ignored.
 //   Pacemaker 3.0.2: the properties stonith-… are called fencing-…; both names are accepted.
 import type { Values } from './cib/element.ts';
 import { findClusterOption, parseRole, renamedOptions } from './cib/values.ts';
@@ -34,6 +35,11 @@ export function selectDialect({ pcs = '0.11', pacemaker = '2.1' }: ProgramVersio
 }
 
 const formerRoles: Values = { Promoted: 'Master', Unpromoted: 'Slave' };
+
+/** Returns the promoted role's name for a rule in a CIB with this `crm_feature_set`. Pacemaker 2.1.0 has 3.10.2, and accepts both names. */
+export function selectPromotedRoleName(featureSet = '3.10'): 'Master' | 'Promoted' {
+  return isEarlierVersion(featureSet, [3, 10]) ? 'Master' : 'Promoted';
+}
 
 /** Replaces the role names Master and Slave by Promoted and Unpromoted, in the attributes of a constraint or an operation. */
 export function normalizeRoleNames(attributes: Values): Values {

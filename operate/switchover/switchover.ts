@@ -185,7 +185,7 @@ function nextSwitchoverStep(view: View, progress: CommandProgress, { to, until }
   if (done.includes('begin'))
     return selectTargetBanStep(view, progress, pair) ?? waitForPromotion(view, progress, pair);
   if (stopping) return endCommand(1, 'interrupted; nothing was changed');
-  const argv = createBanArgv(before.clone, {
+  const argv = createBanArgv(before, {
     id: constraintId,
     operation: 'eq',
     node: pair.old,
@@ -213,7 +213,7 @@ function selectTargetBanStep(view: View, progress: CommandProgress, pair: Switch
         )
       : undefined;
   const until = new Date(nowMs + limitSeconds.target * 1000);
-  const argv = createBanArgv(before.clone, {
+  const argv = createBanArgv(before, {
     id: targetConstraintId,
     operation: 'ne',
     node: pair.target,

@@ -71,6 +71,8 @@ export type View = {
   /** The effective meta attributes. The resource's values override the clone's values, and these override the resource defaults. */
   readonly meta: Values;
   readonly nodes: readonly NodeView[];
+  /** The CIB's `crm_feature_set`, which shows the release of Pacemaker that schedules the resources. */
+  readonly featureSet?: string | undefined;
   readonly quorate: boolean;
   readonly maintenance: boolean;
   readonly pause?: Pause;
@@ -123,6 +125,7 @@ export function buildRegionView(cib: Cib, wanted: string | undefined, now = 0): 
     ...{ resource, clone: cloneId, parameters },
     meta: { ...resourceDefaults, ...readNvpairs(children(clone, 'meta_attributes')), ...own.meta },
     nodes,
+    featureSet: cib.attributes['crm_feature_set'],
     quorate: cluster.quorate,
     ...readEffectiveMaintenance(options, nodes, now),
     unprobedAgent: findUnprobedAgent(states, own),

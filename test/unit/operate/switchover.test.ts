@@ -111,6 +111,12 @@ describe('cfha switchover', () => {
     expect(xml).toContain('role="Promoted"');
     expect(xml).toContain('operation="lt" end="2026-11-25 06:18:27Z"');
   });
+
+  it('calls the role Master for Pacemaker 2.0, which ignores a rule with the role Promoted', () => {
+    const before = aView({ featureSet: '3.6.1' });
+    const move = verb.next(before, { before, done: [], sinceMs: 0, quietMs: 0, nowMs: 0, stopping: false });
+    expect(move.do === 'run' && move.argv.join(' ')).toContain('role="Master"');
+  });
 });
 
 describe('cfha switchover with three nodes', () => {
