@@ -93,7 +93,12 @@ export const parts: readonly Part[] = [
     core: tool('dependency-cruiser/bin/dependency-cruiser.mjs', ...directed()),
   },
   { ...quick, name: 'dead', title: 'dead code (knip)', core: tool('knip/bin/knip.js') },
-  { ...quick, name: 'docs', title: 'generated pages are up to date', core: ['node', 'scripts/docs.ts', '--check'] },
+  {
+    ...quick,
+    name: 'docs-generated',
+    title: 'generated pages are up to date',
+    core: ['node', 'scripts/docs.ts', '--check'],
+  },
   {
     ...quick,
     name: 'shell',
@@ -129,6 +134,14 @@ export const parts: readonly Part[] = [
   }),
   suite('release', 'manual pages, completion, examples of fence agents; lintian, rpmlint, arm64, the signed archive', {
     minutes: [15, 60],
+  }),
+  suite('docs', 'the commands of docs/getting-started.md, as printed, on bare servers', {
+    minutes: [0, 45],
+    nodes: true,
+  }),
+  suite('newcomer', 'the README’s commands on bare Debian 12 and 13; first steps that fail', {
+    minutes: [0, 180],
+    nodes: true,
   }),
   suite('executable', 'the executable on real servers, killed at every step', { minutes: [30, 30] }),
   suite(

@@ -44,6 +44,17 @@ export function onTestbed({ name = 'test', ...common }: Needs & { name?: string 
 /** Tests that need other nodes than the rest of their suite are played on a testbed of their own. */
 const suffixOf = ({ nodes, suite }: Needs): string => [nodes, suite].map((part) => (part ? `-${part}` : '')).join('');
 
+/** Gives each test a testbed that is not up yet. `name`: the testbed's, by default. */
+export function onNewTestbeds(name: string) {
+  return (cases: readonly Case<Testbed>[], options: Options): Promise<Counts> =>
+    playAll(cases, 1, (one) =>
+      withTestbed({ name: options.name ?? name, keep: options.keep }, async (testbed) => {
+        await testbed.down({ wipe: true });
+        return playCase(one, testbed, options);
+      }),
+    );
+}
+
 type Place = Readonly<{ name: string; keep: boolean }>;
 
 /** Removes the testbed at the end unless it is to be kept, after a signal as well. */

@@ -40,7 +40,10 @@ chroot "$1" systemctl mask console-getty.service getty@.service systemd-udevd.se
   apt-daily.timer apt-daily-upgrade.timer dpkg-db-backup.timer fstrim.timer e2scrub_all.timer e2scrub_reap.service man-db.timer
 `;
 
-function recipe(suite: Suite): readonly string[] {
+/** Returns the arguments of mmdebstrap, up to the suite. */
+type Recipe = (suite: Suite) => readonly string[];
+
+function nodeRecipe(suite: Suite): readonly string[] {
   const leaveOut = ['man', 'doc', 'locale', 'info'].map((dir) => `--dpkgopt=path-exclude=/usr/share/${dir}/*`);
   return [
     ...['--mode=root', '--variant=minbase', '--format=directory', '--aptopt=Apt::Install-Recommends "false"'],
@@ -50,7 +53,11 @@ function recipe(suite: Suite): readonly string[] {
 }
 
 /** The directory with the suite's root filesystem; builds it if it is not there. */
-export async function ensureRootfs(suite: Suite, say: (line: string) => void): Promise<string> {
+export async function ensureRootfs(
+  suite: Suite,
+  say: (line: string) => void,
+  recipe: Recipe = nodeRecipe,
+): Promise<string> {
   const name = `${suite}-${createHash('sha256').update(recipe(suite).join('\n')).digest('hex').slice(0, 12)}`;
   const dir = `${cacheRoot}/${name}`;
   if (existsSync(dir)) return dir;
@@ -58,7 +65,7 @@ export async function ensureRootfs(suite: Suite, say: (line: string) => void): P
   return whileLocked(`${cacheRoot}/.lock`, async () => {
     if (existsSync(dir)) return dir; // another run built it while we waited
     say(`building the root filesystem of Debian ${suite}: 1 to 5 minutes, once (${dir}.log)`);
-    await build(suite, dir);
+    await build(suite, dir, recipe);
     return dir;
   });
 }
@@ -68,7 +75,7 @@ export function sourcesOf(suite: Suite, pockets: readonly string[]): string {
   return sourcesFor({ suite, own: ownSuite(), pockets }, sourcesFiles());
 }
 
-async function build(suite: Suite, dir: string): Promise<void> {
+async function build(suite: Suite, dir: string, recipe: Recipe): Promise<void> {
   const [unfinished, sources] = [`${dir}.unfinished`, `${dir}.sources`];
   const own = ownSuite();
   // the security archive of a suite past its support may list packages that it has no more: then without it

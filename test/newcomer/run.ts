@@ -1,0 +1,11 @@
+// scripts/newcomer: a newcomer's first steps, on machines that have nothing installed.
+import { onNewTestbeds } from '../suite/on-testbed.ts';
+import { runSuite } from '../suite/suite.ts';
+import { firstSteps } from './first-steps.ts';
+import { readmeCommands } from './readme.ts';
+
+await runSuite({
+  cases: [...firstSteps, ...readmeCommands],
+  flags: { whole: 'on each bare Debian, run scripts/test instead of scripts/test --fast: an hour more' },
+  play: onNewTestbeds('newcomer'),
+});
