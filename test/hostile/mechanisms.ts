@@ -246,8 +246,8 @@ const settings: readonly Mechanism[] = [
   },
   {
     name: 'the first example verifies the vCenter’s certificate',
-    reversals: [{ file: 'README.md', text: 'username: cfha, ssl: 1 }', without: 'username: cfha, ssl_insecure: 1 }' }],
-    cases: ['the first example of the README has the certificate of the vCenter verified'],
+    reversals: [{ file: 'docs/getting-started.md', text: 'username: cfha, ssl: 1 }', without: 'username: cfha, ssl_insecure: 1 }' }],
+    cases: ['the first example has the certificate of the vCenter verified'],
   },
   {
     name: 'cfha serve connects as a role without rights',

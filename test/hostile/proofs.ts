@@ -155,9 +155,9 @@ export const proofs: readonly Proof[] = [
     says: ['applies the known_hosts of global.yaml'],
   },
   {
-    name: 'the first example of the README has the certificate of the vCenter verified',
+    name: 'the first example has the certificate of the vCenter verified',
     file: 'test/unit/docs/pages.test.ts',
-    says: ['the region files of README.md have the certificate of the vCenter verified'],
+    says: ['the region files of docs/getting-started.md have the certificate of the vCenter verified'],
   },
 ];
 

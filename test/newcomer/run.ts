@@ -1,11 +1,12 @@
 // scripts/newcomer: a newcomer's first steps, on machines that have nothing installed.
+import { gettingStarted } from '../docs/getting-started.ts';
 import { onNewTestbeds } from '../suite/on-testbed.ts';
 import { runSuite } from '../suite/suite.ts';
 import { firstSteps } from './first-steps.ts';
 import { readmeCommands } from './readme.ts';
 
 await runSuite({
-  cases: [...firstSteps, ...readmeCommands],
+  cases: [...firstSteps, gettingStarted, ...readmeCommands],
   flags: { whole: 'on each bare Debian, run scripts/test instead of scripts/test --fast: an hour more' },
   play: onNewTestbeds('newcomer'),
 });

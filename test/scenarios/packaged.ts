@@ -14,7 +14,7 @@ const names = [
 ];
 
 /** As a server is that was just installed. */
-const strip = `export DEBIAN_FRONTEND=noninteractive
+export const strip = `export DEBIAN_FRONTEND=noninteractive
 apt-get -q -y --purge autoremove pcs 'corosync*' 'pacemaker*' resource-agents 'fence-agents*' 'postgresql*'
 rm -rf /etc/corosync /etc/postgresql-common /var/lib/pcsd /var/lib/pacemaker /var/lib/postgresql
 ! command -v pcs && ! command -v pacemakerd && ! command -v pg_lsclusters`;

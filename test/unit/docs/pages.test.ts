@@ -113,7 +113,7 @@ test('the picture in architecture.md has the imports that dependency-cruiser all
   }
 });
 
-test.each(['README.md', 'docs/bootstrap.md'])('the region files of %s have the certificate of the vCenter verified', (page) => {
+test.each(['docs/getting-started.md', 'docs/bootstrap.md'])('the region files of %s have the certificate of the vCenter verified', (page) => {
   const options = [...read(page).matchAll(/^ +options: \{ ip: vc([^}]*)\}/gm)].map(([, list = '']) => list);
   expect(options.length).toBeGreaterThan(0);
   for (const list of options) {
