@@ -53,12 +53,16 @@ export async function powerOff(layout: Layout, node: string): Promise<void> {
   await killGroup(layout, node);
   await unplug(layout, node); // the node may have been plugging in at that moment
   await removeGroups(layout, node);
-  removeTraces(layout, node);
+  await removeTraces(layout, node);
 }
 
 /** What systemd-nspawn leaves in /run when it is killed. */
-function removeTraces(layout: Layout, node: string): void {
+async function removeTraces(layout: Layout, node: string): Promise<void> {
   const { root } = nodeFiles(layout, node);
+  // The systemd-nspawn of Debian 13 refuses to start while this mount exists.
+  const sockets = `/run/systemd/nspawn/unix-export/${layout.netns(node)}`;
+  if (existsSync(sockets)) await run({ file: 'umount', args: [sockets] });
+  rmSync(sockets, { recursive: true, force: true });
   rmSync(`/run/systemd/nspawn/propagate/${layout.netns(node)}`, { recursive: true, force: true });
   if (!existsSync(root)) return;
   const { dev, ino } = statSync(root);
