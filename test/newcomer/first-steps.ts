@@ -80,7 +80,8 @@ const listFiles = async ({ root }: Machine): Promise<readonly string[]> =>
 
 async function expectRefusal(machine: Machine, script: string, sentence: RegExp): Promise<void> {
   const before = new Set(await listFiles(machine));
-  const { code, stdout, stderr } = await run(machine.command(script));
+  // The time limit ends a script that was not refused.
+  const { code, stdout, stderr } = await run(machine.command(script), { timeoutMs: 120_000 });
   const output = stdout + stderr;
   say(`     ${output.trim()}`);
   expect(code === 2, `${script}: exit code ${code}`);
