@@ -95,7 +95,7 @@ export const parts: readonly Part[] = [
   { ...quick, name: 'dead', title: 'dead code (knip)', core: tool('knip/bin/knip.js') },
   {
     ...quick,
-    name: 'docs-generated',
+    name: 'docs-current',
     title: 'generated pages are up to date',
     core: ['node', 'scripts/docs.ts', '--check'],
   },
