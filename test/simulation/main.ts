@@ -8,7 +8,7 @@ import { runAll } from './threads.ts';
 import type { Tally } from './tally.ts';
 
 const usage = `scripts/simulate (--seed N | --schedules N) [--from SEED] [--jobs N] [--rules NAME]
-                 [--nodes 2..5] [--mode sync|async|quorum] [--subscriber] [--shrink] [--json]
+                 [--nodes 2..5] [--mode sync|async|quorum|any2] [--subscriber] [--shrink] [--json]
 
 Plays the agent's own rules in simulated regions, with faults, and checks after every step that nothing is lost.
 
@@ -20,7 +20,7 @@ Plays the agent's own rules in simulated regions, with faults, and checks after 
   --rules NAME   ${Object.entries(variants)
     .map(([name, what]) => `${name.padEnd(20)}${what}`)
     .join('\n                 ')}
-  --nodes, --mode  instead of what the seed draws; quorum is sync with synchronous_standbys=1
+  --nodes, --mode  instead of what the seed draws; quorum and any2 are sync with synchronous_standbys=1 and 2
   --subscriber   all regions have a subscriber outside, not only every fourth
   --json         the result as JSON
 
@@ -64,8 +64,8 @@ function number(name: string, text: string, [low, high]: readonly [number, numbe
 }
 
 function modeOf(text: string): Mode {
-  if (text === 'sync' || text === 'async' || text === 'quorum') return text;
-  throw new UsageError(`--mode "${text}" is none of sync, async, quorum`);
+  if (text === 'sync' || text === 'async' || text === 'quorum' || text === 'any2') return text;
+  throw new UsageError(`--mode "${text}" is none of sync, async, quorum, any2`);
 }
 
 type WantedText = { nodes?: string | undefined; mode?: string | undefined; subscriber: boolean };

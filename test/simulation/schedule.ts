@@ -1,7 +1,10 @@
 // A schedule: how large the region is, and which faults come when. Everything else follows from its jitter.
 import { between, chance, pick, seeded, type Random } from './random.ts';
 
-export type Mode = 'sync' | 'async' | 'quorum';
+/** `quorum` and `any2`: sync with synchronous_standbys 1 and 2. No seed draws `any2`. */
+export type Mode = 'sync' | 'async' | 'quorum' | 'any2';
+
+export const synchronousStandbys = { sync: 0, async: 0, quorum: 1, any2: 2 } as const satisfies Record<Mode, number>;
 
 /** A node by its number, or by what it is when the fault comes. */
 export type Target = number | 'the primary' | 'a standby';
@@ -158,7 +161,7 @@ export function scheduleOf(seed: number, wanted: Wanted = {}): Schedule {
     jitter: between(random, 0, 0x7fffffff),
   };
   const mode = wanted.mode ?? drawn.mode;
-  const nodes = Math.max(mode === 'quorum' && wanted.nodes === undefined ? 3 : 2, wanted.nodes ?? drawn.nodes);
+  const nodes = Math.max(synchronousStandbys[mode] > 0 && wanted.nodes === undefined ? 3 : 2, wanted.nodes ?? drawn.nodes);
   const count = between(random, 1, 5);
   const faults: Fault[] = [];
   let at = calmMs;

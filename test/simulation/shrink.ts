@@ -1,6 +1,6 @@
 // A schedule that breaks a rule, made smaller as long as it breaks the same one. What is left is read by people.
 import type { Variant } from './rules.ts';
-import type { Fault, Schedule } from './schedule.ts';
+import { synchronousStandbys, type Fault, type Schedule } from './schedule.ts';
 import { simulate, type Result } from './simulate.ts';
 
 /** A fault less changes everything that chance decides after it: other chances are tried as well. */
@@ -35,7 +35,7 @@ function broken(schedule: Schedule, like: Result, variant: Variant): Result | un
 function* smaller(schedule: Schedule): Generator<Schedule> {
   const { faults, nodes, mode } = schedule;
   for (let n = 0; n < faults.length; n++) yield { ...schedule, faults: faults.filter((_, other) => other !== n) };
-  const fewest = mode === 'quorum' ? 3 : 2;
+  const fewest = synchronousStandbys[mode] > 0 ? 3 : 2;
   if (nodes > fewest) yield { ...schedule, nodes: nodes - 1, faults: faults.map((fault) => within(fault, nodes - 1)) };
 }
 

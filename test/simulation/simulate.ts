@@ -9,7 +9,7 @@ import { lookAfter, primaryOf } from './administrator.ts';
 import { powerOn, startStack, thaw } from './power.ts';
 import { take } from './queue.ts';
 import type { Variant } from './rules.ts';
-import type { Schedule } from './schedule.ts';
+import { synchronousStandbys, type Schedule } from './schedule.ts';
 import { firstCopy } from './store.ts';
 import { hasReadySlot, subscribeAlways, synchroniseAlways } from './subscriber.ts';
 import {
@@ -80,7 +80,7 @@ function callFor({ name, names }: Place, { mode, subscriber = false }: Schedule,
     node_list: names.join(' '),
     demote_to: 'standby',
     election: 'published',
-    synchronous_standbys: mode === 'quorum' ? '1' : '0',
+    synchronous_standbys: String(synchronousStandbys[mode]),
     ...(subscriber ? slotParameters(variant) : {}),
     go_alone: variant === 'pgsql-alone' || variant === 'lsn-only' ? 'unproven' : 'proven',
   });

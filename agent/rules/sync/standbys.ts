@@ -46,7 +46,7 @@ import { applyAttributeChange, readAttribute } from '../attributes.ts';
 import { setStandbyScore } from '../promotion-score.ts';
 import { admitToLogicalWait, releaseLogicalWait } from './logical-standbys.ts';
 import { isSlotSyncEnabled } from './logical-wait.ts';
-import { checkSyncPoint, deleteSyncPoint } from './sync-point.ts';
+import { checkSyncPoint, deleteSyncPoint, type CatchUpPositions } from './sync-point.ts';
 import { isSynchronousNode, recordStandby, countSynchronousAfterChange } from './standby-record.ts';
 import {
   hasExternalStandbys,
@@ -250,7 +250,7 @@ function recordCaughtUpStandby(
   const { snapshot, call, flushed } = seen;
   const known = readAttribute(snapshot, call, { node: peer, key: 'dataStatus' });
   if (isSynchronousStatus(known)) return { steps: recordStandby(peer, dataStatus, seen) };
-  const caughtUp = checkCatchUp(peer, [flushed], seen);
+  const caughtUp = checkCatchUp(peer, { flushed: [flushed], needed: 1 }, seen);
   if (caughtUp !== true) return { steps: caughtUp, again: 'settling' };
   const syncPointDeletion = deleteSyncPoint(peer, { snapshot, call });
   return canProveRecord(peer, seen)
@@ -264,12 +264,11 @@ function recordCaughtUpStandby(
  */
 function checkCatchUp(
   peer: string,
-  flushed: readonly StandbySender['flushed'][],
+  positions: CatchUpPositions,
   { snapshot, call, answer }: PrimaryContext,
 ): true | readonly Step[] {
   if (!hasSyncNamesInForce(answer, { snapshot, call })) return [];
-  const needed = Math.max(1, countNeededConfirmations(getSyncNames(snapshot).length, call));
-  return checkSyncPoint(peer, { flushed, needed }, { snapshot, call, answer });
+  return checkSyncPoint(peer, positions, { snapshot, call, answer });
 }
 
 /** Returns the steps for a standby that does not stream, in synchronous mode. */
@@ -290,7 +289,7 @@ function recordStandbyOutOfDate(peer: string, dataStatus: string, seen: PrimaryC
   const counts = isSynchronousStatus(known) && others.length > 0 && call.parameters.synchronous_standbys > 0;
   if (!counts) return { steps: recordStandby(peer, dataStatus, seen) };
   const flushed = answer.senders.filter((row) => others.includes(row.applicationName)).map((row) => row.flushed);
-  const caughtUp = checkCatchUp(peer, flushed, seen);
+  const caughtUp = checkCatchUp(peer, { flushed, needed: countNeededConfirmations(others.length, call) }, seen);
   if (caughtUp !== true) return { steps: caughtUp, again: 'settling' };
   return canProveRecord(peer, seen) ? { steps: recordStandby(peer, dataStatus, seen) } : { steps: [] };
 }

@@ -7,7 +7,7 @@ import type { Step } from '../../steps.ts';
 import { readAttribute, setAttribute } from '../attributes.ts';
 
 /** The ends of WAL that standbys have flushed, and how many of them must be past the sync-point. */
-type CatchUpPositions = { readonly flushed: readonly (Lsn | undefined)[]; readonly needed: number };
+export type CatchUpPositions = { readonly flushed: readonly (Lsn | undefined)[]; readonly needed: number };
 
 /**
  * Returns true if enough standbys have flushed the WAL up to the sync-point of `peer`. Otherwise returns the step that sets the sync-point,
