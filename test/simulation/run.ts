@@ -7,10 +7,8 @@ import type { Variant } from './rules.ts';
 import { simulate } from './simulate.ts';
 import { runAll } from './threads.ts';
 
-const schedules = 20_000;
-
-async function holds(): Promise<readonly string[]> {
-  const { found } = await runAll({ from: 1, schedules, jobs: 2, variant: 'ours', wanted: {} });
+async function holds(schedules: number, wanted: Wanted): Promise<readonly string[]> {
+  const { found } = await runAll({ from: 1, schedules, jobs: 2, variant: 'ours', wanted });
   return found.map(({ seed, rule, text }) => `seed ${seed}: ${rule}: ${text}`);
 }
 
@@ -45,7 +43,8 @@ function repeats(): Promise<readonly string[]> {
 
 const cases: readonly Omit<Case<undefined>, 'core'>[] = [
   { name: 'a seed tells the same story again', play: repeats },
-  { name: `the agent’s rules hold in ${schedules} schedules`, play: holds },
+  { name: 'the agent’s rules hold in 20000 schedules', play: () => holds(20_000, {}) },
+  { name: 'the rules hold in 2000 schedules with ANY 2', play: () => holds(2000, { mode: 'any2' }) },
   { name: 'going alone without proof loses commits', play: () => loses('pgsql-alone', { mode: 'sync' }) },
   {
     name: 'a record before the standby has caught up loses commits',

@@ -65,6 +65,13 @@ const current = (name: string, more = {}) => aNode(name, { dataStatus: 'STREAMIN
 const voter = (name: string, more = {}) => aNode(name, { dataStatus: 'STREAMING|QUORUM', status: 'HS:sync', ...more });
 
 describe('a standby that joins', () => {
+  it('is recorded when it has flushed its own sync-point, also if commits wait for two standbys', () => {
+    const nodes = ['db2', 'db3'].map((name) => follower(name, { syncPoint: point }));
+    const senders = [sender('db2', 'QUORUM'), sender('db3', 'QUORUM', { flushed: end - 1n })];
+    const { steps } = look({ nodes, senders, names: ['db2', 'db3'], parameters: two });
+    expect(steps.filter((step) => step.includes('dataStatus'))).toEqual(['set dataStatus of db2 to STREAMING|QUORUM']);
+  });
+
   it('is named first if more confirmations are needed with it, and its old sync-point goes', () => {
     const db2 = follower('db2', { syncPoint: point });
     expect(look({ nodes: [db2], senders: [sender('db2', 'ASYNC')] })).toEqual({
