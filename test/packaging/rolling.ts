@@ -10,7 +10,7 @@ import { expect, waitUntil } from '../scenarios/waiting.ts';
 import { copyTo } from './package-tool.ts';
 import { cloneRepository, root, type Packages } from './packages.ts';
 import { whileUndisturbed } from '../scenarios/writing.ts';
-import { expectMixedVersionsWarning, expectUpgrade } from './upgrade.ts';
+import { expectCurrentService, expectMixedVersionsWarning, expectUpgrade } from './upgrade.ts';
 
 /** Builds the two other versions. Returns stages on which the administrator has these versions. */
 function buildOtherVersions(stage: Stage): Readonly<{ later: Stage; incompatible: Stage }> {
@@ -78,11 +78,6 @@ async function expectStopAtFailure(later: Stage, primary: string): Promise<void>
   await expectMixedVersionsWarning(later);
 }
 
-async function expectCurrentServices(stage: Stage, node: string): Promise<void> {
-  for (const unit of ['cfha-watcher', 'cfha-serve', 'cfha-status'])
-    await shell(stage, node, `test /proc/"$(systemctl show -p MainPID --value ${unit})"/exe -ef /usr/sbin/cfha`);
-}
-
 export async function rollWhileWriting(stage: Stage, { deb }: Packages): Promise<void> {
   const { later, incompatible } = buildOtherVersions(stage);
   await begin(stage, 'bootstrapped');
@@ -98,7 +93,7 @@ export async function rollWhileWriting(stage: Stage, { deb }: Packages): Promise
   await whileUndisturbed(stage, 'upgrade and downgrade', async () => {
     await expectUpgrade(later, 0);
     for (const node of stage.nodes) expect(await hasLaterVersion(stage, node), `${node} has the former version`);
-    await expectCurrentServices(stage, primary);
+    for (const unit of ['cfha-watcher', 'cfha-serve', 'cfha-status']) await expectCurrentService(stage, primary, unit);
     expect((await expectUpgrade(later, 0)).includes('nothing was executed'), 'the second run has done something');
     await expectRefusal(stage, 'DOWNGRADE');
     expect((await expectBootstrap(stage, 2)).includes('  DOWNGRADE: '), 'bootstrap has no DOWNGRADE');

@@ -47,6 +47,11 @@ export async function expectMixedVersionsWarning(stage: Stage): Promise<void> {
   expect(stdout.includes('AGENT_ALIKE (warning)'), stdout);
 }
 
+/** Throws if the service runs an executable that was replaced. */
+export async function expectCurrentService(stage: Stage, node: string, unit: string): Promise<void> {
+  await shell(stage, node, `test /proc/"$(systemctl show -p MainPID --value ${unit})"/exe -ef /usr/sbin/cfha`);
+}
+
 async function installRpmProgram(stage: Stage, node: string): Promise<void> {
   await offered(stage, node, ['rpm']);
   await shell(stage, node, 'apt-get -qq update; apt-get -qq -y --no-install-recommends install rpm');
@@ -79,7 +84,8 @@ export async function replaceWhileWriting(stage: Stage, packages: Packages, tool
   await whileWriting(stage, 'switchover to the old version', () => shell(stage, second, 'cfha switchover --yes'));
   await whileUndisturbed(stage, 'upgrade of the primary', async () => {
     await installPresent(first);
-    expect((await expectUpgrade(stage, 0)).includes('restart cfha-watcher'), 'the watcher runs a deleted file');
+    await expectUpgrade(stage, 0);
+    for (const node of stage.nodes) await expectCurrentService(stage, node, 'cfha-watcher');
     await expectBootstrap(stage, 0, '--check');
   });
   await whileUndisturbed(stage, 'downgrade', async () => {
