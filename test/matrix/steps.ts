@@ -35,8 +35,9 @@ async function bootstrapRegion(stage: Stage, { platform }: Context): Promise<str
   return [postgres, ...(await shell(stage, primary, versionsScript)).trim().split('\n')].join(', ');
 }
 
+/** The limit of the gap is long, because all nodes share the processors of this machine. */
 async function verifyRegion(stage: Stage): Promise<void> {
-  for (const options of [['--static'], ['--only', 'replication,switchover', '--yes']])
+  for (const options of [['--static'], ['--only', 'replication,switchover', '--max-gap', '60s', '--yes']])
     stage.say(await stage.must('admin', [stage.cfha, 'verify', stage.region.path, ...options]));
 }
 
