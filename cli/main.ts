@@ -1,12 +1,9 @@
 // cfha: the command line of the administrator. The code of a command is loaded only when that command runs.
 import { basename } from 'node:path';
-import yargs, { type Argv } from 'yargs';
+import yargs from 'yargs';
 import { defectReportAdvice } from '../meta/defect-report.ts';
-import { formatVersionLine } from '../meta/program-version.ts';
 import { findJobByScriptName } from '../sites/paths.ts';
-import { commands } from './command-list.ts';
-import type { CommandContext } from './context.ts';
-import { programSummary } from './help.ts';
+import { declareCommandLine } from './command-line.ts';
 import { cleanLines } from '../lib/host/foreign-text.ts';
 import { openTerminal, standardOutput } from '../lib/host/terminal.ts';
 
@@ -29,18 +26,6 @@ export async function main(): Promise<number> {
       exitWith(1);
     });
   return end;
-}
-
-/** Adds all commands to the parser, which then refuses any other command or option. */
-export function declareCommandLine(parser: Argv, context: CommandContext): Argv {
-  const program = parser.scriptName('cfha').usage(`$0 COMMAND\n\n${programSummary}.`);
-  return commands
-    .reduce((all: Argv, add) => add(all, context), program)
-    .version(formatVersionLine(process.version))
-    .demandCommand(1, 'a command is missing')
-    .strict()
-    .recommendCommands()
-    .help();
 }
 
 /**

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import yargs, { type Argv } from 'yargs';
 import type { CommandContext } from '../../../cli/context.ts';
-import { declareCommandLine } from '../../../cli/main.ts';
+import { declareCommandLine } from '../../../cli/command-line.ts';
 
 const root = join(import.meta.dirname, '../../..');
 const pages = ['README.md', ...readdirSync(join(root, 'docs')).map((name) => `docs/${name}`)].filter((name) =>
