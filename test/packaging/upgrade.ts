@@ -1,6 +1,6 @@
 // A region of the release before this one changes its version by packages, as docs/upgrade.md describes it, while a client writes.
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { releaseSubject } from '../../packaging/repository.ts';
 import { shell } from '../endings/words.ts';
@@ -16,16 +16,14 @@ type Release = Readonly<{ packages: Packages; cfha: string }>;
 
 let earlierRelease: Release | undefined;
 
-/** Builds the last release whose version is not the one in package.json. Its files exist until this process ends. */
+/** Builds the last release before the present commit. The files exist until this process ends. */
 function buildEarlierRelease(): Release {
   const checkout = mkdtempSync(join(root, 'dist/.earlier-'));
   process.on('exit', () => rmSync(checkout, { recursive: true }));
   cloneRepository(checkout);
   const git = (...args: string[]) => execFileSync('git', ['-C', checkout, ...args], { encoding: 'utf8' }).trim();
-  const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { version: string };
-  const releases = git('log', `--grep=^${releaseSubject} `, '--format=%H %s').split('\n');
-  const [commit = ''] = releases.find((line) => !line.endsWith(` ${version}`))?.split(' ') ?? [];
-  expect(commit !== '', `the history has no release before ${version}; in a shallow clone, run git fetch --unshallow`);
+  const commit = git('log', '-1', `--grep=^${releaseSubject} `, '--format=%H', 'HEAD~');
+  expect(commit !== '', 'the history has no earlier release; in a shallow clone, run git fetch --unshallow');
   git('checkout', '--quiet', commit);
   return { packages: makePackages(checkout), cfha: join(checkout, 'dist/cfha') };
 }
