@@ -1,6 +1,5 @@
-// The command line of cfha: its commands, its version and its help.
+// The command line of cfha: its commands and its help.
 import type { Argv } from 'yargs';
-import { formatVersionLine } from '../meta/program-version.ts';
 import { commands } from './command-list.ts';
 import type { CommandContext } from './context.ts';
 import { programSummary } from './help.ts';
@@ -10,7 +9,6 @@ export function declareCommandLine(parser: Argv, context: CommandContext): Argv 
   const program = parser.scriptName('cfha').usage(`$0 COMMAND\n\n${programSummary}.`);
   return commands
     .reduce((all: Argv, add) => add(all, context), program)
-    .version(formatVersionLine(process.version))
     .demandCommand(1, 'a command is missing')
     .strict()
     .recommendCommands()

@@ -2,6 +2,7 @@
 import { basename } from 'node:path';
 import yargs from 'yargs';
 import { defectReportAdvice } from '../meta/defect-report.ts';
+import { formatVersionLine } from '../meta/program-version.ts';
 import { findJobByScriptName } from '../sites/paths.ts';
 import { declareCommandLine } from './command-line.ts';
 import { cleanLines } from '../lib/host/foreign-text.ts';
@@ -13,7 +14,7 @@ export async function main(): Promise<number> {
   const exitWith = (code: number): void => void (end = code);
   const args = resolveArguments(process.argv0, process.argv.slice(2));
   const context = { terminal: openTerminal, exitWith, output: standardOutput, environment: process.env };
-  await declareCommandLine(yargs(args), context)
+  await declareCommandLine(yargs(args).version(formatVersionLine(process.version)), context)
     .fail((message: string | null, error: Error | undefined) => {
       if (message === null) throw error ?? new Error('no reason given');
       process.stderr.write(cleanLines(formatUsageError(message, args)));
