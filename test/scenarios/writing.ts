@@ -6,8 +6,8 @@ import { untilHealthy, type Stage } from './stage.ts';
 import { untilMoreRows } from './survived.ts';
 import { expect } from './waiting.ts';
 
-/** Does the work while a client writes. Throws if an acknowledged row is lost, or if Pacemaker has recorded a failure. */
-export async function whileWriting(stage: Stage, what: string, work: () => Promise<unknown>): Promise<Report> {
+/** Does the work while a client writes. Throws if an acknowledged row is lost. */
+export async function expectNoLoss(stage: Stage, what: string, work: () => Promise<unknown>): Promise<Report> {
   const client = stage.client(3000);
   try {
     await untilMoreRows(stage, await untilPrimary(stage), 50);
@@ -21,6 +21,12 @@ export async function whileWriting(stage: Stage, what: string, work: () => Promi
   const { missing, acknowledged, longestGap } = report;
   stage.say(`     ${what}: ${missing} of ${acknowledged} rows lost; longest gap ${longestGap.toFixed(2)} s`);
   expect(missing === 0, 'acknowledged rows are lost');
+  return report;
+}
+
+/** Like `expectNoLoss`, and throws if the region is not healthy afterwards, or if Pacemaker has recorded a failure. */
+export async function whileWriting(stage: Stage, what: string, work: () => Promise<unknown>): Promise<Report> {
+  const report = await expectNoLoss(stage, what, work);
   await untilHealthy(stage, 120);
   return report;
 }

@@ -5,27 +5,11 @@ import { applyRegionFile, runKilledAtEveryStep, runUntil, untilPrimary, withArch
 import { ensureInstallation, type MajorVersion } from '../postgres/installations.ts';
 import { sqlOn } from '../scenarios/several.ts';
 import { withRegionFile, type Stage } from '../scenarios/stage.ts';
-import { untilMoreRows } from '../scenarios/survived.ts';
 import { expect } from '../scenarios/waiting.ts';
+import { expectNoLoss } from '../scenarios/writing.ts';
 import { onTestbed, type RegionCase } from '../suite/on-testbed.ts';
 import { runSuite } from '../suite/suite.ts';
 import { addressOf } from '../testbed/layout.ts';
-
-async function whileWriting(stage: Stage, work: () => Promise<unknown>): Promise<void> {
-  const client = stage.client(3000);
-  try {
-    await untilMoreRows(stage, await untilPrimary(stage), 50);
-    await work();
-    await untilMoreRows(stage, await untilPrimary(stage), 50);
-  } catch (error) {
-    await client.stop().catch(() => undefined);
-    throw error;
-  }
-  const { missing, acknowledged, gaps } = await client.stop();
-  const longest = Math.max(0, ...gaps.map(({ seconds }) => seconds));
-  stage.say(`     ${missing} of ${acknowledged} rows lost; the longest gap is ${longest.toFixed(1)} s`);
-  expect(missing === 0, 'acknowledged rows are lost');
-}
 
 async function updateNodes(stage: Stage): Promise<void> {
   const primary = await untilPrimary(stage);
@@ -33,7 +17,7 @@ async function updateNodes(stage: Stage): Promise<void> {
   await stage.must(primary, ['tee', '/root/region.yaml'], { input: stage.region.text.replace(/^ssh:.*$/m, '') });
   const onNode = await stage.on(primary, ['cfha', 'update', '/root/region.yaml', '--reboot', '--yes']);
   expect(onNode.code === 2 && onNode.stderr.includes(`this host is the node ${primary}`), onNode.stderr);
-  await whileWriting(stage, async () => {
+  await expectNoLoss(stage, 'update', async () => {
     const failed = await stage.on('admin', [stage.cfha, ...words, 'echo no repository >&2; false']);
     expect(failed.code === 1 && failed.stderr.includes('no repository'), failed.stdout + failed.stderr);
     stage.say(await stage.must('admin', [stage.cfha, ...words, 'pgrep -c -x postgres >/root/updated || true']));
@@ -91,7 +75,9 @@ async function upgradeMajor(old: Stage): Promise<void> {
   await sql('insert into rows values (2)');
   await runKilledAtEveryStep(stage, [...update, '--back']);
   await expectState('15|1');
-  await whileWriting(stage, async () => stage.say(await stage.must('admin', [stage.cfha, ...update, '--yes'])));
+  await expectNoLoss(stage, 'update', async () =>
+    stage.say(await stage.must('admin', [stage.cfha, ...update, '--yes'])),
+  );
   await applyRegionFile(stage, stage.region.text);
   await stage.must('admin', [stage.cfha, ...update, '--accept', '--yes']);
   await shell(stage, await untilPrimary(stage), 'cfha backup take; cfha backup prove; cfha switchover --yes');
@@ -115,7 +101,7 @@ async function upgradeTwice(plain: Stage): Promise<void> {
   await sql(largeTableSql);
   for (const major of [15, 17] as const) {
     const { cfha, region } = withRegionFile(plain, 'new.yaml', pinVersion(plain.region.text, major));
-    await whileWriting(plain, async () => {
+    await expectNoLoss(plain, 'update', async () => {
       const { code, output } = await runUntil(plain, ['update', region.path, '--yes'], () => false);
       expect(code === 0, output);
     });
