@@ -1,4 +1,5 @@
 // The report of `cfha status`: whether clients can write, what a failure would lose, whether a failover works, what to do.
+import { isSynchronousStatus } from '../../meta/attributes.ts';
 import type { FenceEvent } from '../../lib/pacemaker/fence-history.ts';
 import { quorumRemedy, type Problem, type ProblemCode, type Warning } from '../../meta/status-problems.ts';
 import type { LocalReplication, StandbyLag } from './local-server.ts';
@@ -131,7 +132,7 @@ function listStreamingStandbys(view: View): readonly NodeView[] {
 function describePossibleLoss(view: View, facts: FactsOutsideCib): string {
   if (findPrimaryNode(view) === undefined) return 'unknown: there is no primary';
   const names = listStreamingStandbys(view)
-    .filter((node) => /\|(SYNC|QUORUM)$/.test(getAttribute(view, node, 'dataStatus') ?? ''))
+    .filter((node) => isSynchronousStatus(getAttribute(view, node, 'dataStatus')))
     .map(({ name }) => name);
   if (names.length > 0)
     return `nothing acknowledged: ${names.join(' or ')} has each commit on disk before the client gets its answer`;
