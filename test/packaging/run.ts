@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buildAliasScript, buildLauncherScript } from '../../meta/launcher.ts';
 import { shell } from '../endings/words.ts';
-import { begin, type Stage } from '../scenarios/stage.ts';
+import { begin, untilHealthy, type Stage } from '../scenarios/stage.ts';
 import { expect } from '../scenarios/waiting.ts';
 import { onTestbed } from '../suite/on-testbed.ts';
 import { runSuite } from '../suite/suite.ts';
@@ -50,6 +50,24 @@ const cases: readonly Case[] = [
   ]),
   ['cfha upgrade rolls the nodes, stops at a failure, and refuses an unsafe downgrade', rollWhileWriting],
   ['a region with the alias ocf:cfha:pgsql is a region for every command', runUnderAlias],
+  [
+    'a region takes it as its own, and keeps it as long as its cluster runs the agent',
+    async (stage, { deb }) => {
+      await begin(stage, 'bootstrapped');
+      for (const node of stage.nodes) {
+        copyTo(stage, node, deb);
+        await shell(stage, node, 'dpkg -i /root/cfha.deb');
+      }
+      const checked = await stage.on('admin', [stage.cfha, 'bootstrap', stage.region.path, '--check']);
+      expect(checked.code === 0, `drift: exit code ${checked.code}\n${checked.stdout}`);
+      const [node] = stage.nodes;
+      const refused = await stage.on(node, ['dpkg', '--remove', 'cfha']);
+      expect(refused.code !== 0 && refused.stderr.includes('runs ocf:custom:cfpgsql'), `it went: ${refused.stdout}${refused.stderr}`); // prettier-ignore
+      await shell(stage, node, 'test -x /usr/sbin/cfha && dpkg -i /root/cfha.deb'); // an upgrade is none
+      await untilHealthy(stage, 60);
+      await shell(stage, node, `pcs cluster stop ${node} && dpkg --remove cfha && ! test -e /usr/sbin/cfha`);
+    },
+  ],
   [
     'the RPM holds the same, and removes itself as carefully',
     (_stage, { rpm }) => {
