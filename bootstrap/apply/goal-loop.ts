@@ -2,7 +2,7 @@
 // the goal's commands and then checks the goal again.
 import type { Facts } from '../look/facts.ts';
 import type { Command, Goal } from '../plan/goal.ts';
-import type { Message } from '../messages/messages.ts';
+import { formatMessage, type Message } from '../messages/messages.ts';
 
 export type GoalProgress = {
   readonly goal: Pick<Goal, 'id' | 'title'>;
@@ -32,7 +32,8 @@ export interface SideEffects<F = Facts> {
   look(): Promise<LookResult<F>>;
   /** Runs a command on its node. Returns the error text if the command failed; undefined if it succeeded. */
   act(command: Command): Promise<{ readonly failed: string } | undefined>;
-  wait(seconds: number): Promise<void>;
+  /** Pauses between two looks. `condition`: the present state that the loop waits on, which is printed when it changes. */
+  wait(seconds: number, condition: string): Promise<void>;
   /** Returns the time of a monotonic clock, in seconds. */
   seconds(): number;
   /** Whether the administrator has interrupted the run. The loop then stops after the current command. */
@@ -105,7 +106,7 @@ async function pollUntilReached<F>(goal: Goal<F>, world: SideEffects<F>): Promis
     if ('facts' in seen && goal.lacks(seen.facts).length === 0) return seen;
     if (world.seconds() >= deadline)
       return { ended: 'failed', report: await buildNotReachedMessage(goal, seen, world) };
-    await world.wait(2);
+    await world.wait(2, 'lost' in seen ? formatMessage(seen.lost).says : goal.lacks(seen.facts).join('; '));
   }
 }
 

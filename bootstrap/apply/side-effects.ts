@@ -10,6 +10,7 @@ import type { Command } from '../plan/goal.ts';
 import { findConnectionError, type Hosts } from '../hosts/connections.ts';
 import { formatLookScript } from '../look/look-script.ts';
 import type { Printer } from './printer.ts';
+import { reportWhileRunning } from './progress.ts';
 import { printedStateNames, type SideEffects } from './goal-loop.ts';
 import { parseHostFacts } from '../look/facts-reader.ts';
 import type { Message } from '../messages/messages.ts';
@@ -74,10 +75,13 @@ export function createCommandSideEffects({
   stopping,
   mayRestart,
 }: CommandSideEffectOptions): Omit<SideEffects, 'look' | 'clusterStatus'> {
+  let printedCondition: string | undefined;
   return {
     act: async (command) => {
       const startedMs = performance.now();
-      const result = await runCommand(hosts, command);
+      const result = await reportWhileRunning(runCommand(hosts, command), (seconds) =>
+        printer.hint(`      ${command.on}: ${command.summary}: running for ${String(seconds)} s`),
+      );
       const seconds = (performance.now() - startedMs) / 1000;
       const failed = result.code === 0 ? undefined : maskSecrets(summarizeError(result), secrets);
       log.write('command', {
@@ -96,7 +100,11 @@ export function createCommandSideEffects({
       }
       return failed === undefined ? undefined : { failed: failed };
     },
-    wait: (seconds) => new Promise((resolve) => setTimeout(resolve, seconds * 1000)),
+    wait: (seconds, condition) => {
+      if (condition !== printedCondition) printer.hint(`      waiting: ${maskSecrets(condition, secrets)}`);
+      printedCondition = condition;
+      return new Promise((resolve) => setTimeout(resolve, seconds * 1000));
+    },
     seconds: () => performance.now() / 1000,
     shouldStop: stopping,
     mayRestart,

@@ -100,7 +100,7 @@ async function observeRegion(
     const because = listUpgradeObstacles(context, seen.facts).join('; ');
     if (because !== '') return { ended: 'failed', report: { code: 'UPGRADE_STOPPED', host, because } };
     if (isLastLook) return seen;
-    await world.wait(2);
+    await world.wait(2, `the monitors of ${host} must succeed with the new executable`);
   }
 }
 
