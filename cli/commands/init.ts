@@ -15,6 +15,12 @@ export function addInitCommand(program: Argv, { terminal, exitWith }: CommandCon
             all.option(flag, { type: 'string', requiresArg: true, describe: `${asks}, such as "${example}"` }),
           command,
         )
+        .option('ssh-user', {
+          type: 'string',
+          requiresArg: true,
+          describe: 'Login on the nodes, if not root; needs sudo',
+        })
+        .option('ssh-identity', { type: 'string', requiresArg: true, describe: 'Private key file for the nodes' })
         .option('from-cluster', { type: 'boolean', default: false, describe: 'Describe the cluster of this node' })
         .option('preset', {
           choices: ['manageiq'] as const,
@@ -41,7 +47,14 @@ export function addInitCommand(program: Argv, { terminal, exitWith }: CommandCon
       const { initCommand } = await import('../../bootstrap/region-file/init/command.ts');
       const given = Object.entries(questions).map(([name, { flag }]) => [name, options[flag]] as const);
       const answers = Object.fromEntries(given) as Record<keyof Answers, string | undefined>;
-      const wanted = { answers, fromCluster: options['from-cluster'], preset: options.preset, output: options.output };
+      const ssh = { user: options['ssh-user'], identity: options['ssh-identity'] };
+      const wanted = {
+        answers,
+        ssh,
+        fromCluster: options['from-cluster'],
+        preset: options.preset,
+        output: options.output,
+      };
       exitWith(await initCommand(wanted, terminal()));
     },
   );

@@ -36,6 +36,8 @@ export type InitOptions = {
   readonly answers: CommandLineAnswers;
   readonly fromCluster: boolean;
   readonly preset?: 'manageiq' | undefined;
+  /** The keys of `ssh` in the region file. */
+  readonly ssh?: Readonly<Record<'user' | 'identity', string | undefined>>;
   readonly output: string | undefined;
 };
 
@@ -54,7 +56,7 @@ export async function initCommand(options: InitOptions, terminal: InitTerminal):
     terminal.err(`cfha: required options are missing:\n${flags.join('')}`);
     return 2;
   }
-  const plain = buildRegionFile(answers);
+  const plain = { ...buildRegionFile(answers), ...selectSshKeys(options) };
   const file = options.preset === undefined ? plain : { ...plain, postgres: addManageiqKeys(plain.postgres) };
   const wrong = findInvalidAnswers(file);
   for (const what of wrong) terminal.err(`cfha: ${what}\n`);
@@ -64,6 +66,12 @@ export async function initCommand(options: InitOptions, terminal: InitTerminal):
     options,
     terminal,
   );
+}
+
+/** Returns the key `ssh` with the values that flags have set. Without such a flag, the file leaves the key out. */
+function selectSshKeys({ ssh }: InitOptions): { ssh?: object } {
+  const entries = Object.entries(ssh ?? {}).filter(([, value]) => value !== undefined);
+  return entries.length === 0 ? {} : { ssh: Object.fromEntries(entries) };
 }
 
 async function readAnswers(given: CommandLineAnswers, terminal: InitTerminal): Promise<Answers> {
@@ -111,7 +119,7 @@ async function initFromCluster(options: InitOptions, terminal: InitTerminal): Pr
     return 2;
   }
   const code = writeRegionFile(
-    formatCommentedFile(made.file as Record<string, unknown>, made.notes),
+    formatCommentedFile({ ...(made.file as Record<string, unknown>), ...selectSshKeys(options) }, made.notes),
     options,
     terminal,
   );

@@ -274,6 +274,15 @@ describe('cfha init', () => {
     expect(said.err).toMatch(/--vip '10.77.0.100\/24'/);
   });
 
+  it('writes the ssh flags into the file, and refuses an invalid one', async () => {
+    const { said, terminal } = aTerminal();
+    const init = (user: string | undefined) =>
+      initCommand({ answers, ssh: { user, identity: '/root/key' }, fromCluster: false, output: undefined }, terminal);
+    expect([await init('no name'), await init(undefined)]).toEqual([2, 0]);
+    expect(said.err).toMatch(/^cfha: ssh\.user: expected/);
+    expect(parse(said.out)).toHaveProperty('ssh', { identity: '/root/key' });
+  });
+
   it('never writes over a file', async () => {
     const output = join(folder, 'made.yaml');
     const wanted = { answers, fromCluster: false, output };
