@@ -3,7 +3,9 @@ import { beginShaped, linkClient, withPackageInstallation, withShape } from '../
 import { shapes, type Shape } from '../el/shape.ts';
 import { shell } from '../endings/words.ts';
 import { packageTools, type PackageTool } from '../packaging/package-tool.ts';
-import type { Stage } from '../scenarios/stage.ts';
+import type { MajorVersion } from '../postgres/installations.ts';
+import { installVersion } from '../postgres/node-installation.ts';
+import { findDebianPaths, type Stage } from '../scenarios/stage.ts';
 import type { Suite } from '../testbed/rootfs.ts';
 
 export type Platform = Readonly<{
@@ -29,6 +31,16 @@ const defineDebian = (name: string, suite: Suite, nodes = 2): Platform => ({
   completeInstallation: () => Promise.resolve(),
 });
 
+/** `major` must be later than the version of the release, because bootstrap selects the latest version of the nodes. */
+const defineLaterVersion = (name: string, suite: Suite, major: MajorVersion): Platform => ({
+  ...defineDebian(`${name}, PostgreSQL ${major}`, suite),
+  adapt: (stage) => ({ ...stage, paths: findDebianPaths(major) }),
+  beginBare: async (stage) => {
+    await stage.testbed.load('bare');
+    await installVersion(stage, major);
+  },
+});
+
 const defineEl = (shape: Shape): Platform => ({
   ...{ name: shape.name, suite: shape.release.suite, nodes: 2, tool: packageTools.dnf },
   adapt: (stage) => withPackageInstallation(withShape(stage, shape)),
@@ -44,6 +56,8 @@ export const platforms: readonly Platform[] = [
   defineDebian('Debian 11', 'bullseye'),
   defineDebian('Debian 12', 'bookworm'),
   defineDebian('Debian 13', 'trixie'),
+  defineLaterVersion('Debian 12', 'bookworm', 16),
+  defineLaterVersion('Debian 13', 'trixie', 18),
   ...[shapes.el8, shapes.el9Pgdg, shapes.el10].map(defineEl),
   defineDebian('four nodes', 'bookworm', 4),
   defineDebian('five nodes', 'bookworm', 5),

@@ -81,7 +81,7 @@ export function stageOn(testbed: Testbed, say: Say, kind: Kind = {}): Stage {
   };
 }
 
-function findDebianPaths(major: number): Paths {
+export function findDebianPaths(major: number): Paths {
   const home = '/var/lib/postgresql';
   return { programs: `/usr/lib/postgresql/${major}/bin`, data: `${home}/${major}/main`, home };
 }

@@ -1,15 +1,14 @@
 // cfha update on the testbed, while a client writes. The nodes get the programs of PostgreSQL from this machine.
-import { dirname } from 'node:path';
 import { shell } from '../endings/words.ts';
 import { applyRegionFile, runKilledAtEveryStep, runUntil, untilPrimary, withArchive } from '../jobs/stage.ts';
-import { ensureInstallation, type MajorVersion } from '../postgres/installations.ts';
+import type { MajorVersion } from '../postgres/installations.ts';
+import { installVersion } from '../postgres/node-installation.ts';
 import { sqlOn } from '../scenarios/several.ts';
 import { withRegionFile, type Stage } from '../scenarios/stage.ts';
 import { expect } from '../scenarios/waiting.ts';
 import { expectNoLoss } from '../scenarios/writing.ts';
 import { onTestbed, type RegionCase } from '../suite/on-testbed.ts';
 import { runSuite } from '../suite/suite.ts';
-import { addressOf } from '../testbed/layout.ts';
 
 async function updateNodes(stage: Stage): Promise<void> {
   const primary = await untilPrimary(stage);
@@ -30,23 +29,8 @@ async function updateNodes(stage: Stage): Promise<void> {
   expect((await untilPrimary(stage)) !== primary, 'the roles are not exchanged');
 }
 
-/**
- * All versions of an upgrade are those of conda-forge. A later minor version of Debian may write catalogs that an earlier release of the
- * next major version refuses. conda-forge has the socket in /tmp, so initdb gets Debian's directory, and Debian's psql stays.
- */
-async function installVersion(stage: Stage, major: MajorVersion): Promise<void> {
-  const prefix = dirname(await ensureInstallation(major, stage.say, { debian: '/nonexistent' }));
-  const unpack = `set -e; tar -xP; cd /usr/lib/postgresql; [ ! -L /usr/bin/psql ] || cp --remove-destination 15/bin/psql /usr/bin/psql
-rm -rf ${major}; ln -s ${prefix} ${major}
-printf "unix_socket_directories = \\047/var/run/postgresql\\047\\n" >>${major}/share/postgresql.conf.sample`;
-  for (const node of stage.nodes)
-    await shell(
-      stage,
-      'admin',
-      `tar -cP ${prefix} | ssh -i ${stage.testbed.layout.key} root@${addressOf(node)} '${unpack}'`,
-    );
-}
-
+// All versions of an upgrade are those of conda-forge. A later minor version of Debian may write catalogs that an earlier release of the
+// next major version refuses.
 async function upgradeMajor(old: Stage): Promise<void> {
   const stage = withRegionFile(old, 'new.yaml', old.region.text.replace('version: 15', 'version: 17'));
   const update = ['update', stage.region.path];
