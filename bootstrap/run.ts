@@ -33,7 +33,7 @@ import { listGoals } from './plan/plan.ts';
 import { isRegionBuilt, listRegionFindings, type PreflightInput } from './preflight/preflight.ts';
 import { reachGoals } from './apply/goal-loop.ts';
 import { parseRegionFile, type RegionFile } from './region-file/region-file.ts';
-import { isDriftNote, isPreflightWarningCode, type Message } from './messages/messages.ts';
+import { acceptableCodes, isDriftNote, type Message } from './messages/messages.ts';
 import { createSideEffects, listSecrets } from './apply/side-effects.ts';
 import { timeOfDayMs } from '../lib/host/clock.ts';
 import { openLogFile, discardingLog } from '../lib/host/log.ts';
@@ -68,8 +68,8 @@ export async function bootstrapRegion(request: BootstrapRequest): Promise<ExitCo
 function findOptionProblems({ acceptedCodes, replaced }: BootstrapRequest, nodes: readonly string[]) {
   return [
     ...acceptedCodes
-      .filter((code) => !isPreflightWarningCode(code))
-      .map((given) => ({ path: '--accept', given, expected: 'the code of a warning (docs/messages.md)' })),
+      .filter((code) => !acceptableCodes.includes(code))
+      .map((given) => ({ path: '--accept', given, expected: 'the code of a warning or a note (docs/messages.md)' })),
     ...(replaced === undefined || nodes.includes(replaced)
       ? []
       : [{ path: '--replace', given: replaced, expected: `one of ${nodes.join(', ')}` }]),
@@ -146,6 +146,7 @@ async function runPreflightAndGoals(run: BootstrapRunContext, before: readonly M
   const result = await world.look();
   if ('lost' in result) return reportFailedPreflight(run, classifyFindings([...before, result.lost], accepted));
   const { facts } = result;
+  request.printer.hint(`region ${context.spec.region}: running the preflight`);
   const findings = classifyFindings([...before, ...(await collectFindings(run, facts))], accepted);
   if (request.mode === 'check') {
     request.printer.notes({ accepted: [], notes: findings.notes.filter(isDriftNote) });

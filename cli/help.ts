@@ -12,7 +12,13 @@ export function formatExitCodes(meanings: Readonly<Record<number, string>>): str
 /** The options that `cfha bootstrap`, `cfha adopt` and `cfha upgrade` share, because these commands perform the steps of a plan. */
 export const planOptions = {
   plan: { type: 'boolean', default: false, describe: 'Print the steps and change nothing' },
-  accept: { type: 'array', string: true, requiresArg: true, default: [], describe: 'Codes of the warnings to accept' },
+  accept: {
+    type: 'array',
+    string: true,
+    requiresArg: true,
+    default: [],
+    describe: 'Warnings to accept, notes to hide',
+  },
   json: { type: 'boolean', default: false, describe: 'Print JSON lines' },
 } as const;
 

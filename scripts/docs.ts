@@ -166,7 +166,7 @@ cfha bootstrap changes nothing until they are corrected or accepted: for one run
 ${formatMessageTable(preflightWarnings)}
 ## Notes of the preflight
 
-cfha bootstrap prints them and continues.
+cfha bootstrap prints them and continues. \`--accept CODE\` or \`accept: [CODE]\` hides a note.
 
 ${formatMessageTable(preflightNotes)}
 ## Failures of a run

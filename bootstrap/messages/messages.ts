@@ -539,7 +539,10 @@ export function formatMessage(message: Message): { says: string; todo: string } 
   return { says: 'host' in message ? `${message.host}: ${text}` : text, todo: remedy };
 }
 
-/** Whether the code is that of a preflight warning. An administrator can accept only such messages (--accept). */
+/** The codes that `--accept` takes. An accepted warning no longer blocks the run, and an accepted note is no longer printed. */
+export const acceptableCodes = Object.keys({ ...preflightWarnings, ...preflightNotes });
+
+/** Whether the code is that of a preflight warning, which blocks a run until an administrator accepts it. */
 export function isPreflightWarningCode(code: string): boolean {
   return code in preflightWarnings;
 }

@@ -16,7 +16,7 @@ export function classifyFindings(findings: readonly Message[], codes: readonly s
   return {
     blocking: problems.filter((message) => !isAccepted(message)),
     accepted: problems.filter(isAccepted),
-    notes: findings.filter(isNote),
+    notes: findings.filter((message) => isNote(message) && !codes.includes(message.code)),
   };
 }
 

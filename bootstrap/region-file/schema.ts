@@ -1,7 +1,7 @@
 // Declares the keys of the region file: description, type and default. docs/region-file.md and the JSON Schema are generated from these
 // declarations.
 import type * as z from 'zod';
-import { preflightWarnings } from '../messages/messages.ts';
+import { acceptableCodes } from '../messages/messages.ts';
 import { isHostNameOrDomain } from './schema/access.ts';
 import { agentSchema } from './schema/agent.ts';
 import { fencingSchema } from './schema/fencing.ts';
@@ -25,7 +25,7 @@ import { monitoringSchema } from './schema/monitoring.ts';
 import { poolersSchema } from './schema/poolers.ts';
 import { backupSchema, maintenanceSchema, scanSchema } from '../../lib/jobs/settings.ts';
 
-const [firstCode = '', ...moreCodes] = Object.keys(preflightWarnings);
+const [firstCode = '', ...moreCodes] = acceptableCodes;
 
 const nodeSchema = mapping({
   name: key(nodeName, 'the node’s name in Pacemaker: the host’s name, as `uname -n` prints it'),
@@ -224,7 +224,7 @@ export const regionFileSchema = mapping({
   ),
   accept: key(
     valueList(oneOf([firstCode, ...moreCodes]), 'a list of codes', [0, 100]).default([]),
-    'warnings of the preflight that are accepted ([codes](messages.md#warnings-of-the-preflight))',
+    'warnings of the preflight that are accepted, and notes that are hidden ([codes](messages.md#warnings-of-the-preflight))',
     'none',
   ),
 });
