@@ -13,7 +13,8 @@ export async function installVersion(stage: Stage, major: MajorVersion): Promise
 rm -rf ${major}; ln -s ${prefix} ${major}
 echo "unix_socket_directories = '/var/run/postgresql'" >>${major}/share/postgresql.conf.sample`;
   for (const node of stage.nodes) {
-    await must('cp', ['--archive', '--parents', prefix, nodeFiles(stage.testbed.layout, node).root]);
+    await stage.must(node, ['mkdir', '--parents', dirname(prefix)]);
+    await must('cp', ['--archive', prefix, nodeFiles(stage.testbed.layout, node).root + dirname(prefix)]);
     await shell(stage, node, link);
   }
 }
