@@ -168,8 +168,9 @@ export function reload(world: World, node: Node): void {
   const { server } = node;
   if (!server.up) return;
   const configured = (): string => (node.files.included ? settingIn(node.files.repMode) : '');
+  const postmaster = span(world, 1, 60);
   onServer(world, node, {
-    ms: span(world, 1, 60),
+    ms: postmaster,
     run: () => {
       server.names = configured();
       server.awaited = (node.files.logicalWait ?? []).join(', ');
@@ -177,7 +178,11 @@ export function reload(world: World, node: Node): void {
     },
   });
   const checkpointer = node.slowCheckpointer ? span(world, 3000, 20_000) : span(world, 1, 200);
-  onServer(world, node, { ms: checkpointer, run: () => takeNames(world, node, configured()) });
+  // The postmaster reads the files first, and then signals its children (postmaster.c, process_pm_reload_request).
+  onServer(world, node, {
+    ms: Math.max(checkpointer, postmaster + 1),
+    run: () => takeNames(world, node, configured()),
+  });
 }
 
 function takeNames(world: World, node: Node, names: string): void {
