@@ -3,7 +3,7 @@
 
 /**
  * `reboot`: Pacemaker deletes the attribute when the node leaves the cluster. `forever`: the attribute is stored in the cluster
- * configuration.
+ * configuration. A synchronous standby writes no `forever` attribute before its promotion: see "Going alone" in docs/safety.md.
  */
 export type AttributeLifetime = 'reboot' | 'forever';
 
@@ -110,7 +110,13 @@ export const attributes = {
     name: (r) => `${r}-logical-slots`,
     lifetime: 'forever',
     means:
-      'with logical_slots=synchronised: logical slots with which subscribers can continue on this node, separated by spaces',
+      'with logical_slots=synchronised: logical slots of the primary that must survive a failover, separated by spaces',
+  },
+  synchronisedSlots: {
+    name: (r) => `${r}-synchronised-slots`,
+    lifetime: 'reboot',
+    means:
+      'with logical_slots=synchronised: logical slots with which subscribers can continue on this standby, separated by spaces',
   },
   obstacle: {
     name: (r) => `${r}-obstacle`,

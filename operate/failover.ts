@@ -54,8 +54,8 @@ function refuseIfPrimaryExists(primary: NodeView | undefined, to: string): Comma
     : buildRefusal(`${primary.name} is the primary`, `cfha switchover --to ${to}`);
 }
 
-function describeDroppedSlots(view: View, node: NodeView | undefined, loss: string | undefined): readonly string[] {
-  const slots = listLogicalSlots(view, node);
+function describeDroppedSlots(view: View, loss: string | undefined): readonly string[] {
+  const slots = listLogicalSlots(view);
   return loss !== 'all' || slots.length === 0
     ? []
     : [`logical slots are dropped, because their subscribers may be ahead: ${slots.join(' ')}`];
@@ -78,7 +78,7 @@ function buildFailoverPlan(view: View, node: NodeView | undefined, loss: string 
     plan: [
       ...losses.map((line) => `may be lost: ${line}`),
       ...(loss === undefined ? [] : [`accepted loss: ${loss === 'all' ? 'any' : `${loss} bytes`}`]),
-      ...describeDroppedSlots(view, node, loss),
+      ...describeDroppedSlots(view, loss),
       `${name} is promoted`,
     ],
     wait: 'until the promotion (clients cannot write now)',

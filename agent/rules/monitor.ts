@@ -30,7 +30,7 @@ import {
   findPromotedPeer,
   findRogueReason,
 } from './election/rogue-primary.ts';
-import { deleteOfflineLogicalSlotRecords, dropLeftoverSlots, recordLogicalSlots, repairSlots } from './sync/slots.ts';
+import { dropLeftoverSlots, recordLogicalSlots, recordSynchronisedSlots, repairSlots } from './sync/slots.ts';
 import { hasUnreadableStandbys, recordStandbys, awaitStandbys, type StandbyRecording } from './sync/standbys.ts';
 import { hasUnloadedSyncNames, formatRepModeConf } from './sync/sync-names.ts';
 
@@ -103,7 +103,6 @@ function monitorRecordedPrimary(answer: ServerStatus, { snapshot, call }: RuleAr
     ...recordPrimaryPosition(answer, snapshot, call),
     ...repairSlots(answer, snapshot, call),
     ...recordLogicalSlots(answer, { snapshot, call }),
-    ...deleteOfflineLogicalSlotRecords({ snapshot, call }),
     ...recordRestartEnd({ snapshot, call }),
   ];
   return lookAgainOrFinish({ ...recorded, steps }, answer, { snapshot, call });
@@ -227,7 +226,7 @@ function finishStandbyMonitor(
       ...deletePublishedPosition(snapshot, call),
       ...(isDisconnected ? recordStandbyAlone(snapshot, call) : []),
       ...dropping.steps,
-      ...recordLogicalSlots(answer, context),
+      ...recordSynchronisedSlots(answer, context),
       ...(answer.walReceiver ? recordRestartEnd(context) : []),
     ],
     because ?? findStandbyObstacle(context) ?? dropping.because,

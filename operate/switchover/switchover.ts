@@ -21,6 +21,7 @@ import {
   findPrimaryNode,
   isStreaming,
   listLogicalSlots,
+  listSynchronisedSlots,
   getAttribute,
   type NodeView,
   type View,
@@ -86,8 +87,8 @@ function refuseIfShutdownBlocked(plan: CommandPlan, blockers: readonly string[])
  */
 function refuseIfLogicalSlotsMissing(plan: CommandPlan, view: View, to: string | undefined): CommandPlan {
   const target = findSwitchoverTarget(view, to);
-  const there = listLogicalSlots(view, target);
-  const missing = listLogicalSlots(view, findPrimaryNode(view)).filter((name) => !there.includes(name));
+  const there = listSynchronisedSlots(view, target);
+  const missing = listLogicalSlots(view).filter((name) => !there.includes(name));
   return 'plan' in plan && missing.length > 0
     ? buildRefusal(
         `subscribers would stop: ${getNodeName(target)} has not synchronised their logical slots: ${missing.join(', ')}`,

@@ -1,4 +1,6 @@
 // What must never be, checked where it could become so. A violation ends the schedule.
+import type { Step } from '../../agent/steps.ts';
+import { attributes, isSynchronousStatus, type AttributeKey } from '../../meta/attributes.ts';
 import { broken, isLive, nodeAt, tell, type Node, type World } from './world.ts';
 
 export const rules = {
@@ -10,6 +12,7 @@ export const rules = {
   ahead: 'a subscriber has what the next primary lacks',
   skipped: 'a subscriber misses records without an error',
   waits: 'a subscriber waits for a standby that is fenced',
+  outranks: 'a synchronous standby changes the configuration',
   endless: 'the schedule does not end',
   stuck: 'the faults have stopped, and it does not recover',
 } as const;
@@ -91,3 +94,21 @@ export function checkFollows(world: World, standby: Node, primary: Node): void {
     broken(world, rules.lock, `${standby.name} streams from ${primary.name} although their histories differ`);
   else tell(world, standby.name, `streams from ${primary.name} at ${a.length}`);
 }
+
+/**
+ * A synchronous standby writes no permanent attribute, except to start its promotion or to record itself as out of date. Such a write
+ * raises the version of its CIB. After a cut that CIB could replace the one that records the standby as out of date.
+ */
+export function checkAttributeWrite(world: World, node: Node, step: AttributeStep): void {
+  if (attributes[step.key].lifetime !== 'forever' || step.key === 'promoting' || isWithdrawal(node, step)) return;
+  const own = (name: AttributeKey) => node.copy.nodes[node.name]?.attributes.forever[attributes[name].name('pg')];
+  if (isSynchronousStatus(own('dataStatus')) && own('promoting') === undefined && isPlainStandby(node))
+    broken(world, rules.outranks, `${node.name} writes ${step.key}`);
+}
+
+type AttributeStep = Extract<Step, { do: 'set attribute' }>;
+
+const isWithdrawal = ({ name }: Node, { node, key, value }: AttributeStep): boolean =>
+  node === name && key === 'dataStatus' && value === 'DISCONNECT';
+
+const isPlainStandby = ({ files }: Node): boolean => files.standbySignal && !files.lock;

@@ -6,6 +6,7 @@ import { parseRepModeConf } from '../../agent/rules/sync/sync-names.ts';
 import type { Step } from '../../agent/steps.ts';
 import { changeNodeAttribute, type Cluster } from '../../lib/pacemaker/cib/state.ts';
 import { attributes } from '../../meta/attributes.ts';
+import { checkAttributeWrite } from './invariants.ts';
 import { chance } from './random.ts';
 import type { Variant } from './rules.ts';
 import { promote, reload, start, stop } from './server.ts';
@@ -118,6 +119,7 @@ function takeRepMode(files: Node['files'], content: string | undefined): void {
 function setAttribute(step: NamedStep<'set attribute'>, { world, node, enter, done }: Carried): void {
   const { name, lifetime } = attributes[step.key];
   const attribute = name('pg');
+  checkAttributeWrite(world, node, step);
   const failed = node.attributesLost && chance(world.random, 0.6);
   // A write that failed may still have taken effect.
   if (!failed || chance(world.random, 0.5))

@@ -125,27 +125,30 @@ function readRecordedLogicalSlots(node: string, { snapshot, call }: RuleArgument
   return (readAttribute(snapshot, call, { node, key: 'logicalSlots' }) ?? '').split(' ').filter(Boolean);
 }
 
+/** Returns the step that records the primary's logical failover slots. Standbys, the next primary and `cfha switchover` read this record. */
+export function recordLogicalSlots(answer: ServerStatus, context: RuleArguments): readonly Step[] {
+  return recordFailoverSlots('logicalSlots', answer, context);
+}
+
 /**
- * Returns the step that records the logical slots with which subscribers can continue on this node. Standbys, the next primary and
- * `cfha switchover` read this record.
+ * Returns the step that records the logical slots with which subscribers can continue on this standby. The attribute is transient, because
+ * a standby must not raise the version of its CIB (docs/safety.md, "Going alone").
  */
-export function recordLogicalSlots({ logicalSlots }: ServerStatus, { snapshot, call }: RuleArguments): readonly Step[] {
+export function recordSynchronisedSlots(answer: ServerStatus, context: RuleArguments): readonly Step[] {
+  return recordFailoverSlots('synchronisedSlots', answer, context);
+}
+
+function recordFailoverSlots(
+  key: 'logicalSlots' | 'synchronisedSlots',
+  { logicalSlots }: ServerStatus,
+  { snapshot, call }: RuleArguments,
+): readonly Step[] {
   if (logicalSlots === undefined) return [];
   const value = logicalSlots.failover
     .filter((name) => slotNamePattern.test(name))
     .toSorted()
     .join(' ');
-  return setOwnAttribute(snapshot, call, { key: 'logicalSlots', value: value === '' ? undefined : value });
-}
-
-/**
- * Returns the steps that delete the attribute `logicalSlots` of offline nodes, because slots may be created and dropped while a node is
- * offline.
- */
-export function deleteOfflineLogicalSlotRecords({ snapshot, call }: RuleArguments): readonly Step[] {
-  return listPeers(call)
-    .filter((node) => findNode(snapshot, node)?.online === false)
-    .flatMap((node) => setAttribute(snapshot, call, { node, key: 'logicalSlots', value: undefined }));
+  return setOwnAttribute(snapshot, call, { key, value: value === '' ? undefined : value });
 }
 
 /**
@@ -165,6 +168,7 @@ export function takeOverLogicalSlots(answer: ServerStatus | undefined, { snapsho
     ...dropped.map((name): Step => ({ do: 'drop slot', name, evenActive: true })),
     ...recordLogicalSlots({ ...answer, logicalSlots: { ...answer.logicalSlots, failover } }, { snapshot, call }),
     ...listPeers(call).flatMap((node) => setAttribute(snapshot, call, { node, key: 'logicalSlots', value: undefined })),
+    ...setOwnAttribute(snapshot, call, { key: 'synchronisedSlots', value: undefined }),
   ];
   return names === '' ? { steps } : { steps, because: { code: 'LOGICAL_SLOTS_LOST', names } };
 }

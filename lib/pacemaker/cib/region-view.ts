@@ -202,11 +202,16 @@ export function getAttribute(view: View, node: NodeView | undefined, key: Attrib
   return node?.attributes[attributes[key].name(view.resource)];
 }
 
-/**
- * Returns the logical slots that would survive a failover to this node. For the primary, returns the slots that should survive a failover.
- */
-export function listLogicalSlots(view: View, node: NodeView | undefined): readonly string[] {
-  return (getAttribute(view, node, 'logicalSlots') ?? '').split(' ').filter(Boolean);
+/** Returns the logical slots that must survive a failover, as the present or the last primary has recorded them. */
+export function listLogicalSlots(view: View): readonly string[] {
+  const primary = findPrimaryNode(view);
+  const recorded = (primary ? [primary] : view.nodes).map((node) => getAttribute(view, node, 'logicalSlots') ?? '');
+  return [...new Set(recorded.flatMap((names) => names.split(' ')))].filter(Boolean);
+}
+
+/** Returns the logical slots with which subscribers could continue on this standby. */
+export function listSynchronisedSlots(view: View, node: NodeView | undefined): readonly string[] {
+  return (getAttribute(view, node, 'synchronisedSlots') ?? '').split(' ').filter(Boolean);
 }
 
 /** Returns the name of a node; empty without a node. */

@@ -48,7 +48,7 @@ describe('cfha switchover, before', () => {
   it('refuses if a subscriber would find no slot, unless that is accepted', () => {
     const nodes = (there: string) => [
       primary('db1', { attributes: { 'pg-logical-slots': 'feed other' } }),
-      standby('db2', { attributes: { 'pg-data-status': 'STREAMING|ASYNC', 'pg-logical-slots': there } }),
+      standby('db2', { attributes: { 'pg-data-status': 'STREAMING|ASYNC', 'pg-synchronised-slots': there } }),
     ];
     const careful = createSwitchoverCommand(undefined, until, []);
     expect(careful.plan(aView({ nodes: nodes('other') }))).toMatchObject({

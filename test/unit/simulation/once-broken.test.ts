@@ -24,6 +24,11 @@ it.each([
   expect(simulate(scheduleOf(seed, { subscriber: false })).violation).toBeUndefined(),
 );
 
+it.each([
+  ['the CIB of a cut-off standby does not replace the CIB that records it as out of date', 1_202_480],
+  ['a notify that is killed between rep_mode.conf and the reload is completed', 1_755_845],
+])('sync: %s (seed %i)', (_, seed) => expect(simulate(scheduleOf(seed, {})).violation).toBeUndefined());
+
 it('sync: a standby that is promoted by hand while Pacemaker promotes it is compared before it follows another primary', () => {
   const faults = [
     { at: 14_350, kind: 'cluster network cut', node: 0, with: 2, ms: 40_400 },

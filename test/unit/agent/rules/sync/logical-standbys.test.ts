@@ -156,12 +156,6 @@ describe('the names of the slots', () => {
     expect(story).toEqual(['set logicalSlots of db1 to feed new']);
   });
 
-  it('of an offline node are deleted, because they may be outdated when it returns', async () => {
-    const gone = aNode('db2', { dataStatus: 'DISCONNECT', logicalSlots: 'feed' }, { online: false, expected: 'down' });
-    const { story } = await watch({ db2: gone, answer: { senders: [], logicalSlots: { ...slots, active: [] } } });
-    expect(story).toEqual(['delete logicalSlots of db2']);
-  });
-
   it('pass to the next primary, which reports those that it lacks', async () => {
     const former = aNode('db2', { dataStatus: 'DISCONNECT', logicalSlots: 'feed other' });
     const cluster = { nodes: { db1, db2: former }, quorate: true, fencing: true };
@@ -203,6 +197,14 @@ describe('a slot that a former primary has left', () => {
 
   it('is dropped if the primary has one of that name, even if a subscriber still reads it', async () =>
     expect(await dropped('monitor', promoted)).toEqual(['drop slot feed']));
+
+  it('is recorded in a transient attribute once it is synchronised, so that the standby’s CIB keeps its version', async () => {
+    const cluster = { nodes: { db1: aNode('db1'), db2: promoted }, quorate: true, fencing: true };
+    const answer = anAnswer({ logicalSlots: { ...own, own: [] } });
+    const region = new PretendRegion(aSnapshot({ postmaster, standbySignal: true, session: { answer }, cluster }));
+    await runAction('monitor', aCall(wanted), region);
+    expect(region.story).toEqual(['set synchronisedSlots of db1 to feed']);
+  });
 
   it('stays while no primary has one: it is the only record of its subscriber’s position', async () => {
     expect(await dropped('monitor', aNode('db2', {}, { role: 'Promoted' }))).toEqual([]);
