@@ -123,7 +123,7 @@ export const constraintChecks: readonly Check[] = [
     says: 'a mandatory colocation keeps the virtual IP on the primary’s node',
     source: clusterSetupCitation,
     judge: ({ cib }) => judgeVip(cib, (names) => judgeColocation(cib, names)),
-    remedy: 'pcs constraint colocation add pgvip with Promoted CLONE INFINITY, and remove the wrong colocation, if there is one',
+    remedy: 'pcs constraint colocation add pgvip with Promoted CLONE INFINITY (with pcs 0.10: with Master), and remove the wrong colocation, if there is one',
   },
   {
     code: 'VIP_AFTER_PROMOTE',

@@ -109,7 +109,7 @@ export const resourceChecks: readonly Check[] = [
     says: 'primary and standby have monitors with different intervals',
     source: 'Pacemaker Explained, monitoring promotable resources',
     judge: ({ cib }) => failIfProblems(findMonitorProblems(cib), ...Object.values(findMonitors(cib)).flat().map((op) => `every ${op['interval'] ?? ''}`)),
-    remedy: 'pcs resource update RESOURCE op monitor interval=4s op monitor interval=3s role=Promoted',
+    remedy: 'pcs resource update RESOURCE op monitor interval=4s op monitor interval=3s role=Promoted (with pcs 0.10: role=Master)',
   },
   {
     code: 'OPERATION_STOP',
