@@ -16,13 +16,15 @@ type Release = Readonly<{ packages: Packages; cfha: string }>;
 
 let earlierRelease: Release | undefined;
 
-/** Builds the last release before the present commit. The files exist until this process ends. */
+/** Builds the last release whose version is not that of the present commit. The files exist until this process ends. */
 function buildEarlierRelease(): Release {
   const checkout = mkdtempSync(join(root, 'dist/.earlier-'));
   process.on('exit', () => rmSync(checkout, { recursive: true }));
   cloneRepository(checkout);
   const git = (...args: string[]) => execFileSync('git', ['-C', checkout, ...args], { encoding: 'utf8' }).trim();
-  const commit = git('log', '-1', `--grep=^${releaseSubject} `, '--format=%H', 'HEAD~');
+  const present = git('log', '-1', '--format=%s');
+  const releases = git('log', `--grep=^${releaseSubject} `, '--format=%H %s').split('\n');
+  const [commit = ''] = releases.find((line) => !line.endsWith(` ${present}`))?.split(' ') ?? [];
   expect(commit !== '', 'the history has no earlier release; in a shallow clone, run git fetch --unshallow');
   git('checkout', '--quiet', commit);
   return { packages: makePackages(checkout), cfha: join(checkout, 'dist/cfha') };
