@@ -7,7 +7,7 @@ import { asUserArgv } from '../../lib/host/identity.ts';
 import { localExec } from '../../lib/host/processes/local.ts';
 import { openRegularFile, hashOpenFile } from '../../lib/host/files/open-file.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
-import { remoteArgv, sshArgv, buildSshTarget } from '../../lib/host/processes/ssh.ts';
+import { remoteProgramArgv, sshArgv, buildSshTarget } from '../../lib/host/processes/ssh.ts';
 import { buildDataPaths } from '../../lib/postgres/data/data-directory.ts';
 import { runProgram } from '../site/steps.ts';
 import { findTarProblem, listTarMembersArgv } from './failback-tar-check.ts';
@@ -25,7 +25,7 @@ const daySeconds = 86_400;
 /** Runs `cfha sites receive-backup` on the first site, over ssh. `inputHandle`: the file descriptor of the backup to send. */
 async function runReceiveBackup(site: Site, words: readonly string[], inputHandle?: number): Promise<void> {
   const target = buildSshTarget(site.spec.first.address, site.spec.ssh);
-  const remote = remoteArgv(target.user, { argv: [...remoteCommand, 'receive-backup', ...words] });
+  const remote = remoteProgramArgv(target.user, [...remoteCommand, 'receive-backup', ...words]);
   const argv = sshArgv(target, 'none', remote);
   expectSuccess(
     `ssh ${target.user}@${site.spec.first.host}`,

@@ -3,7 +3,7 @@
 import { OperationalError, type Result } from '../../lib/host/processes/exec.ts';
 import { execAs } from '../../lib/host/identity.ts';
 import { localExec } from '../../lib/host/processes/local.ts';
-import { remoteArgv, sshArgv, buildSshTarget } from '../../lib/host/processes/ssh.ts';
+import { remoteProgramArgv, sshArgv, buildSshTarget } from '../../lib/host/processes/ssh.ts';
 import { findShutdownCheckpoint } from '../../lib/postgres/data/controldata.ts';
 import { controlDataArgv } from '../../lib/postgres/data/controldata.ts';
 import { formatLsn, parseLsn, type Lsn } from '../../lib/postgres/wal/lsn.ts';
@@ -23,7 +23,7 @@ import { getOtherHost, type Site } from '../config/site.ts';
 /** Runs a `cfha sites` command on the other site, over ssh. */
 export function runOnOtherSite(site: Site, command: readonly string[], seconds: number): Promise<Result> {
   const { ssh } = site.spec;
-  const remote = remoteArgv(ssh.user, { argv: [...remoteCommand, ...command] });
+  const remote = remoteProgramArgv(ssh.user, [...remoteCommand, ...command]);
   const target = buildSshTarget(getOtherHost(site).address, ssh);
   return localExec({ argv: sshArgv(target, 'none', remote), timeoutMs: seconds * 1000 });
 }

@@ -208,6 +208,10 @@ export const parts: readonly Part[] = [
     minutes: [0, 60],
     shared: true,
   }),
+  suite('cron', 'a pair of sites with the reference’s cron job, and with an ssh user who may only run sudo cfha', {
+    minutes: [0, 40],
+    nodes: true,
+  }),
   suite('matrix', 'Debian 11 to 13, the shapes of EL 8 to 10, four and five nodes: from bootstrap to migration', {
     minutes: [0, 240],
     nodes: true,

@@ -118,6 +118,14 @@ export function remoteArgv(user: string, command: CommandWithInputFile): readonl
   return [...(user === 'root' ? [] : ['sudo', '-n']), ...buildEnvArgv(command)];
 }
 
+// The program is looked up before sudo, because the secure_path of sudo may lack its directory.
+const sudoProgramScript = 'exec sudo -n "$(command -v "$0" || echo "$0")" "$@"';
+
+/** Like `remoteArgv`, but sudo starts the program itself instead of env. So sudoers can limit the user to this one program. */
+export function remoteProgramArgv(user: string, argv: Argv): readonly string[] {
+  return buildEnvArgv({ argv: user === 'root' ? argv : ['sh', '-c', sudoProgramScript, ...argv] });
+}
+
 export type SshConnection = {
   readonly exec: ExecWithInputFile;
   /** Returns the local command line that runs a program on the host. */
