@@ -3,7 +3,12 @@ import type { BootstrapRequest, BootstrapRunContext } from './request.ts';
 import { selectUsableHosts, buildContextFromSurveys, listNodesWithReplacedLast } from './preflight/usable-hosts.ts';
 import { issueCertificates } from './certificates/authority.ts';
 import { listCertificateFiles, type RegionContext } from './context.ts';
-import { measureSchedulingDelays, testSettings, measureClockOffsets } from './look/preflight-scripts.ts';
+import {
+  measureCapacities,
+  measureSchedulingDelays,
+  testSettings,
+  measureClockOffsets,
+} from './look/preflight-scripts.ts';
 import { printDrift, reportOutcome, findUnreachedGoals, printPlan, type ExitCode } from './apply/run-result.ts';
 import type { Facts } from './look/facts.ts';
 import {
@@ -19,6 +24,7 @@ import { listHostFindings } from './preflight/findings/hosts.ts';
 import { listSettingLineFindings } from './preflight/findings/settings/setting-lines.ts';
 import { listSettingTooLowFindings } from './preflight/findings/settings/setting-use.ts';
 import { listSettingFindings } from './preflight/findings/settings/settings.ts';
+import { listSizingFindings } from './preflight/findings/sizing.ts';
 import { connectHosts, type Hosts } from './hosts/connections.ts';
 import { surveyAndInstall } from './apply/package-installation.ts';
 import { lockNodes } from './hosts/nodes-lock.ts';
@@ -226,6 +232,7 @@ async function collectFindings(
   return [
     ...(await checkInstalledExecutables(context, hosts, facts)),
     ...listClockFindings(offsets),
+    ...listSizingFindings(context.spec, await measureCapacities(context.spec, hosts, names), facts),
     ...listSchedulingFindings(context.spec, delays),
     ...listCertificateFindings(context, { certificates, at: new Date(timeOfDayMs()), locateKey }),
     ...listMissingCaFindings(context, certificates, facts),

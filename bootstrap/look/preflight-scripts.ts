@@ -1,8 +1,9 @@
-// Runs the read-only tests of the preflight on all nodes at the same time: survey, probe, clocks, settings and ports.
+// Runs the read-only tests of the preflight on all nodes at the same time: survey, probe, clocks, sizes, settings and ports.
 import { randomBytes } from 'node:crypto';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { calculateClockOffset, type ClockOffset } from './clocks.ts';
+import { formatCapacityScript, parseCapacity, type Capacity } from '../inventory/capacity.ts';
 import { listSecondRingAddresses } from '../inventory/virtual-ips.ts';
 import type { RegionContext } from '../context.ts';
 import { listFenceAgents } from '../inventory/fence-devices.ts';
@@ -82,6 +83,11 @@ export async function inspectSource(context: RegionContext, hosts: Hosts, names:
     offers: await onEachNode(names, async (name) => parseNodeOffer(await runScript(hosts, name, script))),
     checks: await testSettings({ ...context, spec: { ...spec, postgres } }, hosts, names),
   };
+}
+
+export function measureCapacities(spec: RegionSpec, hosts: Hosts, names: HostNames): Promise<Record<string, Capacity>> {
+  const script = formatCapacityScript(spec);
+  return onEachNode(names, async (name) => parseCapacity(await runScript(hosts, name, script)));
 }
 
 /** Returns how far each node's clock is ahead of this host's clock. */

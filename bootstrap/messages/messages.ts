@@ -327,7 +327,7 @@ export const preflightWarnings = {
   ],
   CLOCK_NOT_KEPT: (_: HostDetails): MessageText => [
     'the clock is not synchronised',
-    'Synchronise it with chrony or systemd-timesyncd (timedatectl shows the state).',
+    'Run timedatectl set-ntp true, which starts chrony or systemd-timesyncd. If the host has neither, first run apt-get install chrony or dnf install chrony. If the service runs, check its servers: chronyc sources, or timedatectl timesync-status.',
   ],
   NAME_DIFFERS: (r: HostDetails & { found: string }): MessageText => [
     `the host at this address has the name "${r.found}"`,
@@ -356,6 +356,14 @@ export const preflightWarnings = {
   SPACE_SHORT: (r: HostDetails & { at: string; free: string; wanted: string }): MessageText => [
     `${r.at} has ${r.free} free, but the data need ${r.wanted}`,
     'Enlarge the volume, or correct postgres.space.',
+  ],
+  ARCHIVE_SPACE_SHORT: (r: HostDetails & { at: string; room: string; wanted: string }): MessageText => [
+    `the WAL archive ${r.at} can grow to ${r.room}, but needs ${r.wanted}: if the archive is full, WAL fills the disk of the primary`,
+    'Enlarge the volume, or correct postgres.archive.space.',
+  ],
+  MEMORY_SHORT: (r: HostDetails & { wanted: string; found: string; kind: string }): MessageText => [
+    `shared_buffers is ${r.wanted}, but this host has ${r.found} of ${r.kind}: PostgreSQL would not start`,
+    'Lower shared_buffers in postgres.settings, or add memory. With huge_pages: on, raise the sysctl vm.nr_hugepages.',
   ],
   DATA_IN_MEMORY: (r: HostDetails & { at: string }): MessageText => [
     `${r.at}, the location of the data, is in memory (tmpfs)`,
@@ -440,6 +448,22 @@ export const preflightNotes = {
   WATCHDOG_NONE: (_: HostDetails): MessageText => [
     'this host has no watchdog',
     'A fence device that cuts the power needs no watchdog. A second fencing level with sbd would need one.',
+  ],
+  PROCESSORS_FEW: (_: HostDetails): MessageText => [
+    'this host has one processor: under load the cluster’s monitors wait for it, and can time out',
+    'Give the machine at least two processors.',
+  ],
+  MEMORY_TIGHT: (r: HostDetails & { peak: string; found: string }): MessageText => [
+    `with all connections busy PostgreSQL can use ${r.peak}, but this host has ${r.found} of memory: the kernel may kill a server process`,
+    'Lower shared_buffers, max_connections, work_mem or maintenance_work_mem in postgres.settings, or add memory.',
+  ],
+  SIZES_DIFFER: (r: { found: string }): MessageText => [
+    `the nodes have different sizes (processors and memory): ${r.found}`,
+    'Give all nodes the same size: after a failover the smallest node may carry the whole load.',
+  ],
+  SYSTEM_SPACE_SHORT: (r: HostDetails & { at: string; free: string }): MessageText => [
+    `${r.at} has only ${r.free} free: on a full disk Pacemaker cannot write its configuration or its log`,
+    'Enlarge the volume, or remove files, until 1 GB is free.',
   ],
   ACCESS_FOREIGN: (r: { file: string; rule: string; places: string; without: string }): MessageText => [
     `${r.file} has a line that is not from the region file, and cfha keeps it: "${r.rule}" (${r.places}${r.without === '' ? '' : `; ${r.without} lacks it`})`,

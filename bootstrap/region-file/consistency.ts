@@ -87,19 +87,19 @@ function findPackageProblems(top: UntypedMapping): Problem[] {
 function findArchiveProblems(postgres: UntypedMapping): Problem[] {
   if (postgres['archive'] === undefined) return [];
   const archive = toMapping(postgres['archive']);
-  const given = ['directory', 'mount', 'keep_days', 'keepDays', 'archive_command', 'restore_command'].filter(
+  const given = ['directory', 'mount', 'space', 'keep_days', 'keepDays', 'archive_command', 'restore_command'].filter(
     (key) => archive[key] !== undefined,
   );
-  const mountless = given.filter((key) => key !== 'mount');
+  const essential = given.filter((key) => key !== 'mount' && key !== 'space');
   const forms = ['directory', 'directory,keep_days', 'directory,keepDays', 'archive_command,restore_command'];
   return [
-    ...(forms.includes(mountless.join()) && (!given.includes('mount') || given[0] === 'directory')
+    ...(forms.includes(essential.join()) && (essential.length === given.length || given[0] === 'directory')
       ? []
       : [
           {
             path: 'postgres.archive',
             given: given.join(' and ') || 'none of its keys',
-            expected: 'directory, with or without mount and keep_days; or archive_command and restore_command',
+            expected: 'directory, with or without mount, space and keep_days; or archive_command and restore_command',
           },
         ]),
   ];

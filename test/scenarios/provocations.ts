@@ -89,6 +89,16 @@ const mounts: readonly Provocation[] = [
   { code: 'DATA_ON_NETWORK', by: 'df says nfs4', says: 'db2: /var/lib/postgresql…, the location of the data, is on a network file system (nfs4)', there: before('df', 'echo 99999999999 nfs4') },
 ];
 
+// prettier-ignore
+const sizes: readonly Provocation[] = [
+  { code: 'PROCESSORS_FEW', by: 'nproc says 1', says: 'db2: this host has one processor: under load the cluster’s monitors wait for it, and can time out', there: before('nproc', 'echo 1') },
+  { code: 'MEMORY_SHORT', by: '512 MB in /proc/meminfo', says: 'db2: shared_buffers is 1 GB, but this host has 512 MB of memory and swap: PostgreSQL would not start', there: 'echo "MemTotal: 524288 kB" >/run/meminfo; mount --bind /run/meminfo /proc/meminfo', file: [['postgres:\n', 'postgres:\n  settings: { shared_buffers: 1GB, work_mem: 1TB }\n']] },
+  { code: 'MEMORY_TIGHT', by: 'work_mem of 1 TB', says: 'db1: with all connections busy PostgreSQL can use 100 TB, but this host has … of memory: the kernel may kill a server process' },
+  { code: 'SIZES_DIFFER', by: 'a small second node', says: 'the nodes have different sizes (processors and memory): db1 … and …, db2 1 and 512 MB' },
+  { code: 'SYSTEM_SPACE_SHORT', by: '16 MB for the logs', says: 'db2: /var/log has only 16 MB free: on a full disk Pacemaker cannot write its configuration or its log', there: 'mount -t tmpfs -o size=16m none /var/log' },
+  { code: 'ARCHIVE_SPACE_SHORT', by: 'a half-full archive of 16 MB', says: 'db2: the WAL archive /srv/wal can grow to 16 MB, but needs 25 GB: if the archive is full, WAL fills the disk of the primary', there: 'mkdir /srv/wal; mount -t tmpfs -o size=16m none /srv/wal; fallocate -l 8M /srv/wal/segment', file: [['postgres:\n', 'postgres:\n  archive: { directory: /srv/wal, space: 25GB }\n']] },
+];
+
 const ours = `mkdir -p ${data}; echo 15 >${data}/PG_VERSION; echo`;
 // prettier-ignore
 const marked: readonly Provocation[] = [
@@ -186,7 +196,7 @@ type Together = Readonly<{ from: State; all: readonly Provocation[] }>;
 
 /** Provoked together; the nodes have their state before each of them. */
 export const provocations: readonly Together[] = [
-  ...[servers, networks, disks, mounts, marked, users, versions, plain, places, busy].map((all): Together => ({ from: 'bare', all })),
+  ...[servers, networks, disks, mounts, sizes, marked, users, versions, plain, places, busy].map((all): Together => ({ from: 'bare', all })),
   ...[changed, restarted, lines, byHand, renamed].map((all): Together => ({ from: 'bootstrapped', all })),
 ]; // prettier-ignore
 

@@ -5,6 +5,7 @@ import { holdLockScript } from '../../bootstrap/hosts/nodes-lock.ts';
 import { formatLookScript } from '../../bootstrap/look/look-script.ts';
 import { serviceUserPrograms, formatSettingTest } from '../../bootstrap/look/setting-test.ts';
 import { formatRequirementsScript, formatSourceScript, sourcePrograms } from '../../bootstrap/look/source-script.ts';
+import { archiveRoomProgram, formatCapacityScript } from '../../bootstrap/inventory/capacity.ts';
 import { installScripts } from '../../bootstrap/inventory/packages.ts';
 import { authorityPrograms } from '../../bootstrap/certificates/authority.ts';
 import { listGoals } from '../../bootstrap/plan/plan.ts';
@@ -57,6 +58,7 @@ function scriptsOf(spec: (typeof specs)[number], index: number): Programs {
     [`look-${index}`]: formatLookScript(spec, context.layout, { name: 'db1' }),
     [`probe-${index}`]: formatProbeScript(context),
     [`settings-${index}`]: formatSettingTest(context),
+    capacity: formatCapacityScript(spec),
     source: formatSourceScript(context),
     requirements: formatRequirementsScript(context, ['pg_trgm']),
     ...(storage === undefined ? {} : { storage: formatStorageScript(storage) }),
@@ -123,6 +125,7 @@ export async function shellPrograms(): Promise<Programs> {
     Object.fromEntries(fire) as Programs,
     {
       survey: formatSurveyScript(['sh', 'pcs'], ['fence_vmware_soap']),
+      room: archiveRoomProgram,
       lock: holdLockScript,
       installed: installedExecutableScript,
       trial: trialScript,

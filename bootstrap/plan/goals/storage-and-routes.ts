@@ -4,6 +4,8 @@ import type { RegionContext } from '../../context.ts';
 import { getHostFacts, type Facts, type HostFacts } from '../../look/facts.ts';
 import type { Command, Goal } from '../goal.ts';
 import { labelDirectoryArgv, postgresLabelType } from '../../files/selinux.ts';
+import { formatCapacityScript, parseCapacity } from '../../inventory/capacity.ts';
+import { listArchiveRoomFindings } from '../../preflight/findings/sizing.ts';
 import { routesUnit } from '../../inventory/paths.ts';
 import { findArchiveMount, type Mount } from '../../inventory/mounts.ts';
 import { mountArgv, changeOwnerArgv, deriveNodeStorage, formatStorageScript } from '../../files/storage.ts';
@@ -45,7 +47,23 @@ export function buildStorageMountedGoals(context: RegionContext): Goal[] {
 
 export function buildArchiveMountedGoals(context: RegionContext): Goal[] {
   const mount = findArchiveMount(context.spec);
-  return mount === undefined ? [] : [buildFileSystemMountedGoal(context, 'archive/mounted', () => mount)];
+  if (mount === undefined) return [];
+  const goal = buildFileSystemMountedGoal(context, 'archive/mounted', () => mount);
+  return [{ ...goal, commands: (facts) => [...goal.commands(facts), ...listArchiveRoomCommands(context)] }];
+}
+
+/** The preflight cannot measure an archive that is not mounted yet, so bootstrap measures the archive after the mount. */
+function listArchiveRoomCommands({ spec, layout: { first } }: RegionContext): Command[] {
+  if (spec.postgres.archive?.space === undefined) return [];
+  return [
+    {
+      on: first.name,
+      summary: 'compare the room in the WAL archive with postgres.archive.space',
+      run: ['sh', '-s'],
+      input: formatCapacityScript(spec),
+      readNotes: (result) => listArchiveRoomFindings(spec, first.name, parseCapacity(result)),
+    },
+  ];
 }
 
 function buildFileSystemMountedGoal(context: RegionContext, id: string, of: (name: string) => Mount | undefined): Goal {

@@ -1,5 +1,5 @@
 // Declares the region-file key `postgres.archive`: a directory that all nodes share, or an administrator's own archive commands.
-import { mountSchema } from './storage.ts';
+import { mountSchema, sizeSchema } from './storage.ts';
 import { absolutePath, key, mapping, text, integer } from '../../../lib/config-file/values.ts';
 
 const buildCommandSchema = (has: string, pattern: RegExp) =>
@@ -15,6 +15,11 @@ export const archiveSchema = mapping({
     mountSchema.optional(),
     'file system that cfha mounts at the directory; its parent directories must be writable only by root',
     'cfha mounts nothing',
+  ),
+  space: key(
+    sizeSchema.optional(),
+    'size to which the archive must be able to grow; the preflight warns if its files and the free space add up to less',
+    'the preflight does not measure the archive',
   ),
   keep_days: key(integer(1, 3650).optional(), 'minimum number of days for which WAL is retained', '3'),
   keepDays: key(integer(1, 3650).optional(), 'alias of `keep_days`, as in `wal.conf`', '`keep_days`'),

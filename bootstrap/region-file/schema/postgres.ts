@@ -5,6 +5,7 @@ import { archiveSchema } from './archive.ts';
 import { anyRoleName, databaseName, roleName } from './names.ts';
 import { databasesSchema, extensionsKey, rolesSchema } from './roles.ts';
 import { settingsSchema } from './settings.ts';
+import { sizeSchema } from './storage.ts';
 import { address, network, virtualIp } from '../../../lib/config-file/network-values.ts';
 import {
   absolutePath,
@@ -110,11 +111,7 @@ export const postgresSchema = mapping({
     'data directory; it must not be a mount point itself',
     'the distribution’s: `/var/lib/postgresql/VERSION/main`, `/var/lib/pgsql/[VERSION/]data`',
   ),
-  space: key(
-    text('a size: a whole number with MB, GB or TB, such as 100GB', /^[1-9][0-9]{0,8}(MB|GB|TB)$/).optional(),
-    'disk space that the data need; the preflight warns if there is less',
-    '2 GB',
-  ),
+  space: key(sizeSchema.optional(), 'disk space that the data need; the preflight warns if there is less', '2 GB'),
   port: key(integer(1024, 65535).default(5432), 'port', '5432'),
   locale: key(
     text('the name of a locale, such as C.UTF-8', /^[A-Za-z0-9_.@-]+$/).default('C.UTF-8'),

@@ -8,6 +8,11 @@ import { absolutePath, key, mapping, oneOf, text } from '../../../lib/config-fil
 const buildNameSchema = (must: string) => text(must, /^[A-Za-z0-9_][A-Za-z0-9_.-]{0,62}$/);
 const buildFstabFieldSchema = (must: string) => text(must, /^[^\s#'"\\]{1,200}$/);
 
+export const sizeSchema = text(
+  'a size: a whole number with MB, GB or TB, such as 100GB',
+  /^[1-9][0-9]{0,8}(MB|GB|TB)$/,
+);
+
 export const storageSchema = mapping({
   device: key(
     text('a block device, such as /dev/sdb', /^\/dev\/[A-Za-z0-9_./-]{1,80}$/),

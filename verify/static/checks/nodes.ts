@@ -111,7 +111,7 @@ export const nodeChecks: readonly Check[] = [
         ? createUnknownVerdict('timedatectl does not report whether the clock is synchronised')
         : failIfProblems(known.filter(({ synchronised }) => synchronised === false).map(({ node }) => `${node}: not synchronised`), 'all are synchronised');
     },
-    remedy: 'apt-get install chrony',
+    remedy: 'timedatectl set-ntp true; without chrony or systemd-timesyncd, first apt-get install chrony or dnf install chrony',
   },
   {
     code: 'NAMES',

@@ -1,0 +1,30 @@
+// Gives a log shipper access to PostgreSQL's log: through syslog, or in a directory that a group can read.
+import { groupLogDirectory } from '../inventory/paths.ts';
+import type { RegionSpec } from '../region-file/schema.ts';
+import { serviceUser } from './data-directory.ts';
+
+/** Returns the lines of cfha.conf for `postgres.log.group` and `postgres.log.syslog`. */
+export function formatLogShippingSettings({ postgres: { log } }: RegionSpec): string {
+  const forGroup = `# No other user can enter the data directory, so the log is outside.
+log_directory = '${groupLogDirectory}'
+log_file_mode = 0640
+`;
+  const forSyslog = `# The files stay, because cfha reads the reason of a failed start there.
+log_destination = 'stderr,syslog'
+syslog_facility = '${log.syslog ?? ''}'
+`;
+  return (log.group === undefined ? '' : forGroup) + (log.syslog === undefined ? '' : forSyslog);
+}
+
+/** With the setgid bit, new files get the group of the directory. So the service user need not be a member of that group. */
+const directoryMode = '2750';
+
+/** Returns the owner, group and mode that the log directory must have, in the form that `logDirectoryScript` prints. */
+export const formatLogDirectoryRights = (group: string): string => `${serviceUser}:${group} ${directoryMode}`;
+
+/** The part of the look script that prints the owner, group and mode of the log directory. */
+export const logDirectoryScript = `[ -e ${groupLogDirectory} ] && echo "log-directory $(stat -c '%U:%G %a' ${groupLogDirectory})"\n`;
+
+/** Returns the input with which systemd-tmpfiles creates or corrects the log directory. That program follows no symbolic link. */
+export const formatLogDirectoryRule = (group: string): string =>
+  `d ${groupLogDirectory} ${directoryMode} ${serviceUser} ${group}\n`;

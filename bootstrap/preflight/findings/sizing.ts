@@ -1,0 +1,70 @@
+// Findings about the size of the nodes. A finding is a warning only if a node cannot meet what the region file states; all others are notes.
+import { estimateMemoryDemand } from '../../../lib/postgres/settings/memory.ts';
+import type { Capacity } from '../../inventory/capacity.ts';
+import type { Facts } from '../../look/facts.ts';
+import type { Message } from '../../messages/messages.ts';
+import { formatSize, parseSize, type RegionSpec } from '../../region-file/schema.ts';
+
+type CapacitiesByHost = Readonly<Record<string, Capacity>>;
+
+/** The free space that the logs and Pacemaker's records should have, in bytes. */
+const advisedSystemSpace = 2 ** 30;
+
+/** Machines of one size report slightly different memory, so only a node below this fraction of the largest counts as smaller. */
+const sameMemoryFraction = 0.9;
+
+/** Returns the findings about the processors, memory and disks of all nodes. */
+export function listSizingFindings(spec: RegionSpec, capacities: CapacitiesByHost, { hosts }: Facts): Message[] {
+  return [
+    ...Object.entries(capacities).flatMap(([host, capacity]) => [
+      ...(capacity.processors === 1 ? [{ code: 'PROCESSORS_FEW', host } as const] : []),
+      ...listMemoryFindings(spec, host, capacity),
+      ...listSystemSpaceNotes(host, capacity),
+      ...(hosts[host]?.storage?.state === 'blank' ? listDeviceSizeFindings(spec, host, capacity) : []),
+      ...listArchiveRoomFindings(spec, host, capacity),
+    ]),
+    ...listSizeDifferenceNotes(capacities),
+  ];
+}
+
+function listMemoryFindings({ postgres }: RegionSpec, host: string, { memory, swap, hugePages }: Capacity): Message[] {
+  if (memory === undefined) return [];
+  const { shared, needsHugePages, peak } = estimateMemoryDemand(postgres.settings);
+  const [kind, limit] = needsHugePages ? ['huge pages', hugePages] : ['memory and swap', memory + swap];
+  if (shared >= limit)
+    return [{ code: 'MEMORY_SHORT', host, wanted: formatSize(shared), found: formatSize(limit), kind }];
+  return peak > memory ? [{ code: 'MEMORY_TIGHT', host, peak: formatSize(peak), found: formatSize(memory) }] : [];
+}
+
+function listSystemSpaceNotes(host: string, { systemSpace }: Capacity): Message[] {
+  return Object.entries(systemSpace)
+    .filter(([, free]) => free < advisedSystemSpace)
+    .map(([at, free]) => ({ code: 'SYSTEM_SPACE_SHORT', host, at, free: formatSize(free) }));
+}
+
+/** Compares `postgres.space` with a blank `storage.device`, which has no file system whose free space the probe could measure. */
+function listDeviceSizeFindings({ storage, postgres }: RegionSpec, host: string, { device }: Capacity): Message[] {
+  if (storage === undefined || postgres.space === undefined || device === undefined) return [];
+  const wanted = parseSize(postgres.space);
+  if (device >= wanted) return [];
+  return [{ code: 'SPACE_SHORT', host, at: storage.device, free: formatSize(device), wanted: formatSize(wanted) }];
+}
+
+export function listArchiveRoomFindings({ postgres }: RegionSpec, host: string, { archiveRoom }: Capacity): Message[] {
+  const { directory: at, space } = postgres.archive ?? {};
+  if (at === undefined || space === undefined || archiveRoom === undefined) return [];
+  const wanted = parseSize(space);
+  if (archiveRoom >= wanted) return [];
+  return [{ code: 'ARCHIVE_SPACE_SHORT', host, at, room: formatSize(archiveRoom), wanted: formatSize(wanted) }];
+}
+
+function listSizeDifferenceNotes(capacities: CapacitiesByHost): Message[] {
+  const nodes = Object.entries(capacities).flatMap(([host, { processors, memory }]) =>
+    processors === undefined || memory === undefined ? [] : [{ host, processors, memory }],
+  );
+  const hasSmallerNode = nodes.some((one) =>
+    nodes.some((other) => one.processors < other.processors || one.memory < other.memory * sameMemoryFraction),
+  );
+  const sizes = nodes.map(({ host, processors, memory }) => `${host} ${String(processors)} and ${formatSize(memory)}`);
+  return hasSmallerNode ? [{ code: 'SIZES_DIFFER', found: sizes.join(', ') }] : [];
+}

@@ -1,0 +1,32 @@
+// Estimates from its settings how much memory a server needs. https://www.postgresql.org/docs/current/runtime-config-resource.html
+import { parseIntegerSetting, standbyLimitDefaults } from './standby-limits.ts';
+
+export type MemoryDemand = {
+  /** The bytes of shared_buffers, which the server allocates at its start. */
+  readonly shared: number;
+  /** Whether the server starts only if huge pages can hold its shared memory. */
+  readonly needsHugePages: boolean;
+  /** The bytes in use if every connection sorts once and every autovacuum worker runs. A query with several sorts needs more. */
+  readonly peak: number;
+};
+
+const [kB, MB] = [2 ** 10, 2 ** 20];
+const bytesPerUnit: Readonly<Record<string, number>> = { B: 1, kB, MB, GB: 2 ** 30, TB: 2 ** 40 };
+
+/** Returns the bytes of a value such as `1.5GB`; undefined for other text, such as -1. `plainUnit`: the unit of a plain number. */
+function parseMemorySetting(value: string | undefined, plainUnit: number): number | undefined {
+  const [, amount, unit = ''] = /^\s*(\d+(?:\.\d+)?)\s*([kMGT]?B)?\s*$/.exec(value ?? '') ?? [];
+  return amount === undefined ? undefined : Number(amount) * (bytesPerUnit[unit] ?? plainUnit);
+}
+
+/** A setting that is missing or invalid counts with PostgreSQL's default. */
+export function estimateMemoryDemand(settings: Readonly<Record<string, string>>): MemoryDemand {
+  const size = (name: string, otherwise: number, unit = kB) => parseMemorySetting(settings[name], unit) ?? otherwise;
+  const count = (name: string, otherwise: number) => parseIntegerSetting(settings[name] ?? '') ?? otherwise;
+  const shared = size('shared_buffers', 128 * MB, 8 * kB);
+  const sessions = count('max_connections', standbyLimitDefaults.max_connections) * size('work_mem', 4 * MB);
+  const vacuum =
+    count('autovacuum_max_workers', 3) * size('autovacuum_work_mem', size('maintenance_work_mem', 64 * MB));
+  const needsHugePages = /^(on|true|yes|1)$/i.test(settings['huge_pages'] ?? '');
+  return { shared, needsHugePages, peak: shared + sessions + vacuum };
+}
