@@ -35,9 +35,12 @@ async function replaceRootLogin(pair: Pair): Promise<void> {
   expect(stderr.includes('sudo: '), `sudo does not refuse another program than cfha: ${stderr}`);
 }
 
-async function installWithCron(pair: Pair): Promise<void> {
+async function installCronDaemon(pair: Pair): Promise<void> {
   await offerPackages(pair.testbed.layout, 'db2', { suite: 'bookworm', names: ['cron'] });
   await pair.sh('db2', 'apt-get -qq update; apt-get -qq -y install cron', { timeoutMs: 600_000 });
+}
+
+async function installWithCron(pair: Pair): Promise<void> {
   await cfha(pair, 'db1', 'install');
   await cfha(pair, 'db2', 'install --cron');
   await pair.sh('db2', 'test ! -e /etc/systemd/system/cfha-global-watch.service; systemctl start cron');
@@ -61,6 +64,8 @@ async function play(testbed: Testbed): Promise<void> {
   // `layOut` expects a third node for the traffic manager.
   await testbed.up({ nodes: 3, say });
   const pair = pairOn(testbed, { guarded: false, interval: 1 }, say);
+  // Before `layOut`, which removes packages by force, so that apt refuses to work.
+  await installCronDaemon(pair);
   await layOut(pair);
   await replaceRootLogin(pair);
   await installWithCron(pair);
