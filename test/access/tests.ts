@@ -90,6 +90,20 @@ async function manageiq(server: Server): Promise<void> {
   expectEqual(await drift(context), [], 'after the set-up');
 }
 
+/** An appliance's database belongs to the role root. The user root of the operating system must not become that role without a password. */
+async function rootAsOwner(server: Server): Promise<void> {
+  const database = { name: 'vmdb_production', owner: 'root', password: { file: 'root.password' } };
+  const context = await create(server, { application: 'manageiq', database });
+  const owner = { role: 'root', password: 'owner-secret' };
+  for (const [name, sql] of setUp) await asClient(server, { ...owner, database: name }, sql);
+  expectEqual([await drift(context), await reach(context)], [[], []], 'after the set-up');
+  const rights = await asClient(server, { ...owner, database: database.name }, 'SHOW is_superuser');
+  expectEqual(rights, 'off\n', 'root is a superuser');
+  const psql = [`${server.bindir}/psql`, '-Xw', '-h', server.root, '-p', String(server.port)] as const;
+  const { stderr } = await localExec({ argv: [...psql, '-U', 'root', '-d', database.name, '-c', 'SELECT 1'] });
+  expectEqual(/pg_hba.conf|password/.test(stderr), true, `a local login without a password is refused: ${stderr}`);
+}
+
 async function givenVerifier(server: Server): Promise<void> {
   await create(server);
   const plain = contextOf(server, {
@@ -118,4 +132,5 @@ export const tests: readonly Case<Server>[] = [
   { name: 'lines of others in pg_hba.conf stay in force, unless they contradict the region file', core: true, play: linesOfOthers },
   { name: 'roles, databases and access rules are created, compared and repaired', core: true, play: rolesAndDatabases },
   { name: 'the owner drops, creates and migrates the database as ManageIQ’s set-up does', core: true, play: manageiq },
+  { name: 'the role root owns the database, as on an appliance', core: false, play: rootAsOwner },
 ]; // prettier-ignore
