@@ -6,6 +6,7 @@ import { findWalArchive } from './wal-archive.ts';
 import { serviceUser } from './data-directory.ts';
 import type { NodeLayout } from '../inventory/node-layout.ts';
 import { findArchiveMount } from '../inventory/mounts.ts';
+import { groupLogDirectory } from '../inventory/paths.ts';
 import { deriveNodeStorage } from './storage.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
 
@@ -21,7 +22,8 @@ export function listLabelledFolders(spec: RegionSpec, layout: NodeLayout, node: 
   const archive = findWalArchive(spec);
   const ownArchive =
     archive?.by === 'cfha' && !findArchiveMount(spec)?.type.startsWith('nfs') ? [archive.directory] : [];
-  return [...new Set([...(storage === undefined ? [] : [storage.mount.at]), layout.data, ...ownArchive])];
+  const log = spec.postgres.log.group === undefined ? [] : [groupLogDirectory];
+  return [...new Set([...(storage === undefined ? [] : [storage.mount.at]), layout.data, ...ownArchive, ...log])];
 }
 
 /** Returns the part of the look script that prints the SELinux type of each directory, in the policy and on the disk. */

@@ -2,8 +2,9 @@
 import { formatArchiveSettings } from './wal-archive.ts';
 import { quoteConfigValue } from '../../lib/postgres/settings/config-text.ts';
 import type { NodeLayout } from '../inventory/node-layout.ts';
-import { logrotatePath } from '../inventory/paths.ts';
+import { groupLogDirectory, logrotatePath } from '../inventory/paths.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
+import { formatLogShippingSettings } from './server-log.ts';
 import { formatTlsSettings } from './tls.ts';
 
 /** Returns the first line of cfha.conf. Bootstrap recognises the data directory of a region by this line. */
@@ -47,7 +48,7 @@ wal_retrieve_retry_interval = '1s'
 # In synchronous mode commits wait until a standby that does not answer is disconnected.
 wal_sender_timeout = '15s'
 
-${formatSlotSettings(spec)}${logSettings[spec.postgres.log.rotate]}${formatArchiveSettings(spec)}${formatBackupSettings(spec)}${formatTlsSettings(spec, layout)}`;
+${formatSlotSettings(spec)}${logSettings[spec.postgres.log.rotate]}${formatLogShippingSettings(spec)}${formatArchiveSettings(spec)}${formatBackupSettings(spec)}${formatTlsSettings(spec, layout)}`;
 }
 
 /** Whether standbys synchronise the primary's logical replication slots (PostgreSQL 17). */
@@ -91,16 +92,18 @@ log_rotation_size = 0
 /** Returns the logrotate configuration; none if PostgreSQL rotates its log. copytruncate is not used, because it can lose lines. */
 export function listLogrotateFiles({ postgres: { log } }: RegionSpec, { data, bindir }: NodeLayout) {
   if (log.rotate !== 'logrotate') return [];
+  const [directory, mode, group] =
+    log.group === undefined ? [`${data}/log`, '0600', 'postgres'] : [groupLogDirectory, '0640', log.group];
   const content = `# Written by cfha bootstrap: change the region file, not this one.
-${data}/log/postgresql.log {
+${directory}/postgresql.log {
   daily
   rotate ${log.keep}
   missingok
   notifempty
   compress
   delaycompress
-  su postgres postgres
-  create 0600 postgres postgres
+  su postgres ${group}
+  create ${mode} postgres ${group}
   postrotate
     ! [ -e ${data}/postmaster.pid ] || runuser -u postgres -- ${bindir}/pg_ctl logrotate -s -D ${data} || true
   endscript

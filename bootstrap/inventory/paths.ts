@@ -20,6 +20,8 @@ export const routesUnit = 'cfha-routes.service';
 export const routesUnitPath = `/etc/systemd/system/${routesUnit}`;
 /** The logrotate configuration for PostgreSQL's log. */
 export const logrotatePath = '/etc/logrotate.d/cfha-postgresql';
+/** The directory of PostgreSQL's log with `postgres.log.group`. */
+export const groupLogDirectory = '/var/log/cfha-postgresql';
 /**
  * The directory in which the first node keeps Pacemaker's configuration from before and after `cfha adopt`. The directory contains
  * passwords.

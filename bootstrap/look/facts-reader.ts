@@ -60,6 +60,7 @@ export function parseHostFacts(result: Result, resource: string): { host: HostFa
     firewall: answer.one('firewall') === 'yes',
     ...parseStorageAndRouteFacts(answer),
     ...parseLabelFacts(answer),
+    logDirectory: answer.one('log-directory'),
     vipAnswers: answer.one('vip') === 'answers',
     archive: parseArchiveIdentity(decodeBase64(answer.one('archive'))),
     runnablePrograms: answer.all('runs'),

@@ -136,6 +136,8 @@ export type HostFacts = {
   /** The state of `storage.device`; undefined without `storage` in the region file. */
   readonly storage?: StorageFacts | undefined;
   readonly routes?: readonly { readonly to: string; readonly via: string }[];
+  /** The owner, group and mode of the directory for `postgres.log.group`, such as `postgres:adm 2750`; undefined if it is missing. */
+  readonly logDirectory?: string | undefined;
   readonly vipAnswers: boolean;
   /** The content of cfha-archive.json, which identifies the WAL archive; undefined if the service user cannot read that file. */
   readonly archive?: { readonly systemId: string; readonly id: string } | undefined;

@@ -5,6 +5,7 @@ import { formatAssignments } from '../../lib/host/processes/shell.ts';
 import { findWalArchive, listArchiveConfigFiles, listArchivePrograms, pruneTimerUnit } from '../files/wal-archive.ts';
 import { serviceUser } from '../files/data-directory.ts';
 import { listLabelledFolders, formatLabelsScript } from '../files/selinux.ts';
+import { logDirectoryScript } from '../files/server-log.ts';
 import { listDatabases, listRoles } from '../files/roles.ts';
 import type { NodeLayout } from '../inventory/node-layout.ts';
 import { dataAndServerFactsScript, fileFactsScript, serviceUserLookPrograms } from './owner-files-script.ts';
@@ -56,7 +57,7 @@ if [ -e /var/lib/pcsd/known-hosts ]; then
   tr -d '\\n' </var/lib/pcsd/known-hosts | grep -o '"[A-Za-z0-9_.-]*": *{' | sed 's/"\\(.*\\)".*/authenticated \\1/'
 fi
 
-${dataAndServerFactsScript}[ -n "$archive" ] && echo "archive $(as_user "$user" timeout 20 head -c 65536 "$archive/cfha-archive.json" 2>/dev/null | base64 -w0)"
+${logDirectoryScript}${dataAndServerFactsScript}[ -n "$archive" ] && echo "archive $(as_user "$user" timeout 20 head -c 65536 "$archive/cfha-archive.json" 2>/dev/null | base64 -w0)"
 for program in $programs; do
   as_user "$user" test -x "$program" && echo "runs $program"
 done

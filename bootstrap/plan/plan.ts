@@ -34,6 +34,7 @@ export function listGoals(context: RegionContext): Goal[] {
     provision.buildStorageMountedGoals,
     nodes.buildPasswordFilesInstalledGoal,
     nodes.buildCertificatesInstalledGoals,
+    server.buildLogDirectoryGoals,
     buildRolesAdoptedGoals,
     buildDataAdoptedGoals,
     buildFirewallConfiguredGoal,

@@ -1,5 +1,6 @@
 // The script that prints a node's status, configuration and logs for `cfha report`. The script changes nothing. The script also prints the
 // node's secrets, but only so that cfha can mask them in the collected files.
+import { groupLogDirectory } from '../../bootstrap/inventory/paths.ts';
 import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
 import { formatAssignments } from '../../lib/host/processes/shell.ts';
 import { parameters } from '../../meta/parameters.ts';
@@ -25,7 +26,7 @@ const selectLogLinesAwk = `{
 }`;
 
 /** Prints the last 1 MB of PostgreSQL's newest log file. The script runs as the service user, who owns these files. */
-const tailServerLogScript = `for file in "$1" "$2"/log/* /var/log/postgresql/*.log; do [ -f "$file" ] && echo "$file"; done |
+const tailServerLogScript = `for file in "$1" "$2"/log/* /var/log/postgresql/*.log ${groupLogDirectory}/*.log; do [ -f "$file" ] && echo "$file"; done |
   xargs -r -d '\\n' ls -t | head -n 1 | xargs -r -d '\\n' tail -c 1000000`;
 
 const bundleScript = `

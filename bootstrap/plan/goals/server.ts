@@ -1,9 +1,10 @@
 // Goals for a PostgreSQL instance: cfha.conf matches the region file, the log is rotated, no setting waits for a restart.
 import type { RegionContext } from '../../context.ts';
 import type { NodeLayout } from '../../inventory/node-layout.ts';
-import { executablePath } from '../../inventory/paths.ts';
+import { executablePath, groupLogDirectory } from '../../inventory/paths.ts';
 import { getHostFacts, type Facts, type HostFacts, type PendingSetting, type ServerFacts } from '../../look/facts.ts';
 import type { Command, Goal } from '../goal.ts';
+import { formatLogDirectoryRights, formatLogDirectoryRule } from '../../files/server-log.ts';
 import { formatRegionMarkerLine } from '../../files/server-settings.ts';
 import { isFileUpToDate, listMissingOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
 import { asServiceUserArgv, isManagedByPacemaker } from './data/standby-data.ts';
@@ -62,6 +63,32 @@ function listSettingRemovalCommands(context: RegionContext, on: string, host: Ho
     const summary = `remove ${lines.map(({ name }) => name).join(', ')} from ${file}, and keep a copy: ${file}.before-cfha`;
     return { on, summary, run: commentOutSettingsArgv(context.layout.data, file, lines) };
   });
+}
+
+/** The goal that the directory for `postgres.log.group` exists. Without that directory, no server with the region's settings starts. */
+export function buildLogDirectoryGoals(context: RegionContext): Goal[] {
+  const { group } = context.spec.postgres.log;
+  if (group === undefined) return [];
+  const all = listNodeNames(context);
+  const wanted = formatLogDirectoryRights(group);
+  const listProblems = ({ logDirectory = 'missing' }: HostFacts) =>
+    logDirectory === wanted ? [] : [`${groupLogDirectory} is ${logDirectory}, and must be ${wanted}`];
+  return [
+    {
+      id: 'postgres/log-directory',
+      title: `the group ${group} can read ${groupLogDirectory}`,
+      lacks: (facts) => listMissingOnNodes(all, facts, listProblems),
+      commands: (facts) =>
+        all
+          .filter((name) => listProblems(getHostFacts(facts, name)).length > 0)
+          .map((name) => ({
+            on: name,
+            summary: `create ${groupLogDirectory} for the group ${group}`,
+            run: ['systemd-tmpfiles', '--create', '-'],
+            input: formatLogDirectoryRule(group),
+          })),
+    },
+  ];
 }
 
 /** The goal that logrotate rotates PostgreSQL's log. The goal exists only with `postgres.log.rotate: logrotate`. */

@@ -64,6 +64,19 @@ const logrotateRules: Readonly<Record<string, SettingRule>> = {
   log_truncate_on_rotation: logrotateSettingRule,
 };
 
+/** Returns the rules that refuse the settings which the keys of `postgres.log` determine. */
+function buildLogRules(log: UntypedMapping): Readonly<Record<string, SettingRule>> {
+  const refuse = (key: string, names: readonly string[]) => {
+    const rule: SettingRule = { fits: () => false, expected: `nothing: postgres.log.${key} determines this setting` };
+    return log[key] === undefined ? {} : Object.fromEntries(names.map((name) => [name, rule]));
+  };
+  return {
+    ...(log['rotate'] === 'logrotate' ? logrotateRules : {}),
+    ...refuse('group', ['logging_collector', 'log_directory', 'log_file_mode']),
+    ...refuse('syslog', ['log_destination', 'syslog_facility']),
+  };
+}
+
 const tlsSettingRule: SettingRule = { fits: () => false, expected: 'nothing: tls determines this setting' };
 const rulesWithTls: Readonly<Record<string, SettingRule>> = {
   ssl: tlsSettingRule,
@@ -87,7 +100,7 @@ export function findSettingProblems(postgres: UntypedMapping, isEncrypted: boole
     ...generalRules,
     ...buildStandbyRules(nodes),
     ...(toMapping(postgres['replication'])['logical_slots'] === 'synchronised' ? slotSyncRules : {}),
-    ...(toMapping(postgres['log'])['rotate'] === 'logrotate' ? logrotateRules : {}),
+    ...buildLogRules(toMapping(postgres['log'])),
     ...(isEncrypted ? rulesWithTls : settings['ssl_cert_file'] === undefined ? rulesWithoutTls : {}),
   };
   const wrong = Object.entries(settings).flatMap(([name, value]): Problem[] => {

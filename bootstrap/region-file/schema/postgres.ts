@@ -154,6 +154,16 @@ export const postgresSchema = mapping({
         'postgresql',
       ),
       keep: key(integer(1, 3650).default(7), 'with logrotate: number of days that are retained', '7'),
+      group: key(
+        text('the name of a group', /^[a-z_][a-z0-9_-]{0,31}$/).optional(),
+        'existing group of the operating system that may read the log, which is then in `/var/log/cfha-postgresql` ([log shipping](bootstrap.md#log-shipping))',
+        'the log is in the data directory, and only postgres can read it',
+      ),
+      syslog: key(
+        oneOf(['local0', 'local1', 'local2', 'local3', 'local4', 'local5', 'local6', 'local7']).optional(),
+        'facility with which the server also writes its log to syslog, and so to the journal',
+        'only files',
+      ),
     }).prefault({}),
     'the server’s log',
     'one file for each weekday',

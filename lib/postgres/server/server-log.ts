@@ -1,10 +1,10 @@
 // Finds the reason of a failed start in the server's log. Call these functions as the service user, not as root, because that user can put
 // symbolic links into the log's directory.
 import { readdirSync, statSync } from 'node:fs';
-import { readTail } from '../../host/files/bounded-read.ts';
+import { readFirstLine, readTail } from '../../host/files/bounded-read.ts';
 import { cleanLine } from '../../host/foreign-text.ts';
 
-/** Returns the newest log file: the file in the agent's parameter `logfile`, or a file of the logging collector (default log_directory). */
+/** Returns the newest log file: the file in the agent's parameter `logfile`, or a file of the logging collector. */
 function findNewestLog(logfile: string, data: string): string | undefined {
   const age = (file: string) => {
     try {
@@ -14,11 +14,16 @@ function findNewestLog(logfile: string, data: string): string | undefined {
       return undefined;
     }
   };
-  const dated = [logfile, ...listLogs(`${data}/log`)].flatMap((file) => {
+  const dated = [logfile, ...listLogs(`${data}/log`), ...listCurrentLogOutside(data)].flatMap((file) => {
     const time = age(file);
     return time === undefined ? [] : [{ file, time }];
   });
   return dated.sort((a, b) => b.time - a.time)[0]?.file;
+}
+
+/** Returns the collector's latest file if log_directory is an absolute path. The server records that file in current_logfiles. */
+function listCurrentLogOutside(data: string): readonly string[] {
+  return /^stderr (\/.+)$/.exec(readFirstLine(`${data}/current_logfiles`, 4096) ?? '')?.slice(1) ?? [];
 }
 
 function listLogs(directory: string): readonly string[] {

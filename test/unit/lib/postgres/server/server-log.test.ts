@@ -34,3 +34,10 @@ test('the last errors of a server start with the error, not with the time', () =
   writeFileSync(log, '2026-12-01 06:00:48 GMT [9282] FATAL:  could not access file "x"\n2026-12-01 LOG:  shut down\n');
   expect(readLastErrors(log, join(folder, 'data'))).toBe('FATAL:  could not access file "x"');
 });
+
+test('the last errors are found in a log outside the data directory', () => {
+  const log = join(folder, 'elsewhere.log');
+  writeFileSync(log, 'FATAL:  could not load pg_hba.conf\n');
+  writeFileSync(join(folder, 'current_logfiles'), `stderr ${log}\ncsvlog ${log}.csv\n`);
+  expect(readLastErrors('/dev/null', folder)).toBe('FATAL:  could not load pg_hba.conf');
+});
