@@ -1,56 +1,14 @@
-// Regions on nodes in the shape of EL 8, 9 and 10, through sudo: from dnf to a former primary that returns. docs/support.md names what this leaves open.
+// Regions on nodes in the shape of EL 8, 9 and 10, through sudo: from dnf to the removal of cfha. docs/support.md names what this leaves open.
 import { changeOwnerArgv } from '../../bootstrap/files/storage.ts';
-import { waitForPrimary } from '../endings/until.ts';
 import { shell } from '../endings/words.ts';
-import { expectBootstrap, untilHealthy, type Stage } from '../scenarios/stage.ts';
-import { expectKept, survive, untilFollows } from '../scenarios/survived.ts';
+import { makePackages, root, type Packages } from '../packaging/packages.ts';
+import type { Stage } from '../scenarios/stage.ts';
 import { expect } from '../scenarios/waiting.ts';
 import { say } from '../suite/case.ts';
 import { onTestbed, type RegionCase } from '../suite/on-testbed.ts';
 import { runSuite } from '../suite/suite.ts';
-import { beginShaped, linkClient, withPackageInstallation, withShape } from './region.ts';
 import { shapes, type Shape } from './shape.ts';
-
-async function installFromDnf(shaped: Stage, { prefix, programs, data }: Shape): Promise<Stage> {
-  await shell(shaped, shaped.nodes[0], `dnf -qy install ${prefix}-server`);
-  const refusal = await expectBootstrap(shaped, 2);
-  expect(
-    refusal.includes(`${programs}/pg_waldump`) && refusal.includes(`${prefix}-contrib`),
-    'pg_waldump is not named',
-  );
-  const stage = withPackageInstallation(shaped);
-  await expectBootstrap(stage, 0);
-  await linkClient(stage);
-  for (const node of stage.nodes) await shell(stage, node, `test -d ${data}/base`);
-  await expectBootstrap(stage, 0, '--check');
-  return stage;
-}
-
-async function verifyUnits(stage: Stage, { service }: Shape): Promise<void> {
-  const verify = () => stage.on('admin', [stage.cfha, 'verify', stage.region.path, '--static']);
-  const healthy = await verify();
-  expect(healthy.code === 0 && !healthy.stdout.includes('.service is enabled'), healthy.stdout + healthy.stderr);
-  await shell(stage, stage.nodes[1], `systemctl --quiet enable ${service}`);
-  const { stdout } = await verify();
-  expect(stdout.includes(`${service}.service is enabled`), stdout);
-  await shell(stage, stage.nodes[1], `systemctl --quiet disable ${service}`);
-}
-
-async function changeRoles(stage: Stage): Promise<void> {
-  const lost = await survive(stage, (node) => stage.testbed.power('off', node));
-  expectKept(lost);
-  await untilFollows(stage, lost.before);
-  await shell(stage, lost.after, 'cfha switchover --yes');
-  await waitForPrimary(stage, lost.before);
-  await untilHealthy(stage, 120);
-}
-
-async function importPaths(stage: Stage, { programs, data, service }: Shape): Promise<void> {
-  const sysconfig = `printf 'PRIMARY_HOST=db1\\nSTANDBY_HOST=db2\\nPGSQL_SQL_USER=root\\n' >/run/sysconfig`;
-  const file = await shell(stage, stage.nodes[0], `${sysconfig}; cfha sites import /run/sysconfig`);
-  for (const line of [`programs: ${programs}`, `data: ${data}`, `service: ${service}`])
-    expect(file.includes(`${line}\n`), file);
-}
+import { adaptStage, steps } from './steps.ts';
 
 /** Without these capabilities root is any other user, as on an export with root_squash. */
 async function prepareSquashedArchive(stage: Stage): Promise<void> {
@@ -68,21 +26,37 @@ async function prepareSquashedArchive(stage: Stage): Promise<void> {
   expect(code === 1 && stderr.includes('root_squash') && stderr.includes('uid'), stderr);
 }
 
+/** The cells of each shape that was played. A row ends at its first failure. */
+const rows = new Map<string, string[]>();
+
+let builtPackages: Packages | undefined;
+const buildPackagesOnce = (): Packages => (builtPackages ??= makePackages(root));
+
+async function playSteps(plain: Stage, shape: Shape): Promise<void> {
+  const stage = adaptStage(plain, shape);
+  const cells: string[] = [];
+  rows.set(shape.name, cells);
+  for (const [index, step] of steps.entries()) {
+    say(`-- ${shape.name}: ${step.name}`);
+    cells[index] = 'FAIL';
+    cells[index] = (await step.play(stage, { shape, packages: buildPackagesOnce() })) ?? 'ok';
+  }
+}
+
 const buildCase = (shape: Shape): RegionCase => ({
-  name: `${shape.name}: dnf, sudo, verify, a power loss, a switchover, import`,
+  name: `${shape.name}: ${steps.map(({ name }) => name).join(', ')}`,
   core: false,
   suite: shape.release.suite === 'bookworm' ? undefined : shape.release.suite,
-  play: async (plain) => {
-    await beginShaped(plain, shape);
-    const stage = await installFromDnf(withShape(plain, shape), shape);
-    for (const step of [verifyUnits, changeRoles, importPaths]) {
-      await step(stage, shape);
-      say(`| ${shape.name} | ${step.name} | ok |`);
-    }
-  },
+  play: (stage) => playSteps(stage, shape),
 });
 
-await runSuite({
+function formatTable(): string {
+  const head = ['shape', ...steps.map(({ name }) => name)];
+  const body = [...rows].map(([name, cells]) => [name, ...steps.map((_, index) => cells[index] ?? '')]);
+  return [head, head.map(() => '---'), ...body].map((row) => `| ${row.join(' | ')} |`).join('\n');
+}
+
+await runSuite<RegionCase>({
   cases: [
     ...Object.values(shapes).map(buildCase),
     {
@@ -92,5 +66,10 @@ await runSuite({
       play: prepareSquashedArchive,
     },
   ],
-  play: onTestbed({ name: 'el', mode: 'sync' }),
+  play: (cases, options) => {
+    // Before a stage takes the executable, because the build of the packages may replace it.
+    buildPackagesOnce();
+    return onTestbed({ name: 'el', mode: 'sync' })(cases, options);
+  },
+  summary: formatTable,
 });

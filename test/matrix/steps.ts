@@ -15,9 +15,9 @@ import type { Platform } from './platforms.ts';
 export type Context = Readonly<{ platform: Platform; packages: Packages }>;
 
 /** `play` returns the text of its cell; nothing stands for "ok". */
-export type Step = Readonly<{
+export type Step<C = Context> = Readonly<{
   name: string;
-  play: (stage: Stage, context: Context) => Promise<string> | Promise<void>;
+  play: (stage: Stage, context: C) => Promise<string> | Promise<void>;
 }>;
 
 const versionsScript = `pacemakerd --version | sed -n '1s/.* //p'; pcs --version`;
@@ -85,14 +85,16 @@ async function migrateRegion(stage: Stage, { platform, packages }: Context): Pro
 const killPostmaster = (stage: Stage, node: string) =>
   shell(stage, node, `kill -KILL $(head -n1 ${stage.paths.data}/postmaster.pid)`);
 
-const regionSteps: readonly Step[] = [
-  { name: 'bootstrap', play: bootstrapRegion },
+/** The steps for a running region. These steps need no context. */
+export const operationSteps: readonly Step<unknown>[] = [
   { name: 'verify', play: verifyRegion },
   { name: 'plug', play: (stage) => replacePrimary(stage, (primary) => cutPower(stage, primary)) },
   { name: 'kill', play: (stage) => replacePrimary(stage, (primary) => killPostmaster(stage, primary)) },
   { name: 'switchover', play: (stage) => replacePrimary(stage, (primary) => switchOver(stage, primary)) },
   { name: 'rejoin', play: cloneStandby },
 ];
+
+const regionSteps: readonly Step[] = [{ name: 'bootstrap', play: bootstrapRegion }, ...operationSteps];
 
 /** Returns the chains of steps for a number of nodes. Feeds and migrations are played with two nodes only. */
 export function listChains(nodes: number): readonly (readonly Step[])[] {

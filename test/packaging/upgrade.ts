@@ -30,6 +30,8 @@ function buildEarlierRelease(): Release {
   return { packages: makePackages(checkout), cfha: join(checkout, 'dist/cfha') };
 }
 
+export const buildEarlierReleaseOnce = (): Release => (earlierRelease ??= buildEarlierRelease());
+
 /** Runs `cfha upgrade` with these options, and returns its output. Throws for another exit code. */
 export async function expectUpgrade(stage: Stage, code: number, ...options: readonly string[]): Promise<string> {
   const {
@@ -58,7 +60,7 @@ async function installRpmProgram(stage: Stage, node: string): Promise<void> {
 }
 
 /** The removal is refused until the node has left the cluster. */
-async function removeFromStandby(stage: Stage, standby: string, { remove }: PackageTool): Promise<void> {
+export async function removeFromStandby(stage: Stage, standby: string, { remove }: PackageTool): Promise<void> {
   const { code, stdout, stderr } = await stage.on(standby, ['sh', '-c', remove]);
   expect(code !== 0 && stderr.includes('runs ocf:custom:cfpgsql'), `the package was removed: ${stdout}${stderr}`);
   await shell(stage, standby, `test -x /usr/sbin/cfha; pcs cluster stop ${standby}; ${remove}`);
@@ -67,7 +69,7 @@ async function removeFromStandby(stage: Stage, standby: string, { remove }: Pack
 
 /** Each version is the primary once, while the standby has the other version. */
 export async function replaceWhileWriting(stage: Stage, packages: Packages, tool: PackageTool): Promise<void> {
-  const release = (earlierRelease ??= buildEarlierRelease());
+  const release = buildEarlierReleaseOnce();
   const earlier = withRegionFile({ ...stage, cfha: release.cfha }, 'region.yaml', stage.region.text);
   const installEarlier = (node: string) => installPackage(stage, node, { tool, packages: release.packages });
   const installPresent = (node: string) => installPackage(stage, node, { tool, packages });
