@@ -76,7 +76,7 @@ rpmbuild -bb --quiet --define "_topdir $work" --define "_rpmdir $1/srv/rpms" --d
 createrepo_c --quiet "$1/srv/rpms"`;
 
 const reshape = `export DEBIAN_FRONTEND=noninteractive; version=$2; major=$3; release=$3.$4
-apt-get -qq update; apt-get -qq -y --no-install-recommends install dnf >/dev/null
+apt-get -qq update; apt-get -qq -y --no-install-recommends install dnf rpm >/dev/null
 # PostgreSQL looks for its libraries beside the directory of its programs.
 mkdir -p "$1/lib"; ln -s /usr/lib/postgresql/$version/lib/* "$1/lib"
 rm -r /usr/lib/postgresql/$version/bin /etc/postgresql-common /etc/debian_version /etc/os-release
@@ -99,7 +99,7 @@ export async function reshapeNode(stage: Stage, node: string, shape: Shape): Pro
   installPackages({ rpm: '/usr/bin/rpmbuild', 'createrepo-c': '/usr/bin/createrepo_c' });
   const { root } = nodeFiles(stage.testbed.layout, node);
   await must('sh', ['-euc', buildRepository, 'repository', root, String(shape.version)], { input: formatSpec(shape) });
-  await offered(stage, node, ['dnf']);
+  await offered(stage, node, ['dnf', 'rpm']);
   const values = [dirname(shape.programs), shape.version, shape.release.major, shape.release.minor].map(String);
   await stage.must(node, ['sh', '-euc', reshape, 'reshape', ...values], { timeoutMs: 600_000 });
 }
