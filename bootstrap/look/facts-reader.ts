@@ -4,6 +4,7 @@ import { OperationalError, type Result } from '../../lib/host/processes/exec.ts'
 import { parseCluster } from '../../lib/pacemaker/cib/state.ts';
 import { children, type Element } from '../../lib/pacemaker/cib/element.ts';
 import {
+  findLastExitReason,
   findLastOperationTime,
   isMonitored,
   listOperations,
@@ -209,6 +210,10 @@ function parseClusterFacts(xml: string | undefined, resource: string): HostFacts
     configuration: parseCibConfiguration(xml),
     times: listOperationTimes(states, resource),
     unmonitored: unmonitored.map(({ attributes }) => attributes['uname'] ?? ''),
+    exitReasons: states.flatMap((state) => {
+      const reason = findLastExitReason(state, resource);
+      return reason === undefined ? [] : [{ node: state.attributes['uname'] ?? '', reason }];
+    }),
   };
 }
 

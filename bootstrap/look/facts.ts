@@ -151,6 +151,8 @@ export type HostFacts = {
         readonly times?: Readonly<Record<string, OperationTime>>;
         /** The nodes on which no recurring monitor of PostgreSQL runs. */
         readonly unmonitored?: readonly string[];
+        /** The agent's reason for the last failed operation on each node that has one. */
+        readonly exitReasons?: readonly { readonly node: string; readonly reason: string }[];
       }
     | undefined;
 };

@@ -34,7 +34,7 @@ export function buildRegionHealthyGoal(context: RegionContext): Goal {
       const primary = findPrimary(context, facts);
       return [
         ...(primary === undefined
-          ? [`no node has ${buildAttributeNames(context.spec).status} = PRI`]
+          ? describeMissingPrimary(context, facts)
           : findPrimaryProblems(context, facts, primary)),
         ...findStandbyProblems(
           context,
@@ -45,6 +45,15 @@ export function buildRegionHealthyGoal(context: RegionContext): Goal {
     },
     commands: () => [],
   };
+}
+
+/** The agent's reasons come first, because `pcs status` may not show a failed probe. */
+function describeMissingPrimary({ spec }: RegionContext, facts: Facts): string[] {
+  const reasons = findClusterFacts(facts)?.exitReasons ?? [];
+  return [
+    ...reasons.map(({ node, reason }) => `${node}: the agent has failed: ${reason}`),
+    `no node has ${buildAttributeNames(spec).status} = PRI`,
+  ];
 }
 
 function findPrimaryProblems({ spec }: RegionContext, facts: Facts, name: string): string[] {

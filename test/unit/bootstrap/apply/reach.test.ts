@@ -1,6 +1,7 @@
 import { beforeAll, describe, expect, it } from '@jest/globals';
 import type { Facts } from '../../../../bootstrap/look/facts.ts';
 import type { RegionContext } from '../../../../bootstrap/context.ts';
+import { buildRegionHealthyGoal } from '../../../../bootstrap/plan/goals/region.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
 import { listSecrets } from '../../../../bootstrap/apply/side-effects.ts';
@@ -18,6 +19,16 @@ describe('a region', () => {
 
   it('is made of bare hosts: afterwards every goal holds', () => {
     expect(listGoals(context).flatMap((goal) => goal.lacks(whole.facts))).toEqual([]);
+  });
+
+  it('without a primary names the failure of the agent first', () => {
+    const exitReasons = [{ node: 'db1', reason: '[SOCKETDIR_REQUIRED] socketdir must be set' }];
+    const hosts = Object.entries(whole.facts.hosts).map(([name, { cluster, ...host }]) => {
+      const stopped = cluster && { ...cluster, status: { ...cluster.status, nodes: {} }, exitReasons };
+      return [name, { ...host, cluster: stopped }] as const;
+    });
+    const lacks = buildRegionHealthyGoal(context).lacks({ hosts: Object.fromEntries(hosts) });
+    expect(lacks[0]).toBe('db1: the agent has failed: [SOCKETDIR_REQUIRED] socketdir must be set');
   });
 
   it('needs no command when it is made again', async () => {
