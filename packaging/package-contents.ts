@@ -51,7 +51,12 @@ export function listPackagedFiles(
     ...placeNames('.', documentsFolder, ['README.md', 'CHANGELOG.md', 'CONTRIBUTING.md', 'SECURITY.md']),
     ...placeNames('docs', `${documentsFolder}/docs`),
   ];
-  if (kind === 'rpm') return [...common, place('LICENSE', '/usr/share/licenses/cfha/LICENSE')];
+  if (kind === 'rpm')
+    return [
+      ...common,
+      place('LICENSE', '/usr/share/licenses/cfha/LICENSE'),
+      place('packaging/dnf-protected.conf', '/etc/dnf/protected.d/cfha.conf'),
+    ];
   return [
     // Debian's zsh reads site-functions only below /usr/local.
     ...common.map((file) => ({ ...file, path: file.path.replace('/zsh/site-functions/', '/zsh/vendor-completions/') })),

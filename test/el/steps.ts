@@ -80,7 +80,10 @@ async function upgradePackage(stage: Stage, { packages: present }: Context): Pro
 
 async function removePackage(stage: Stage, { packages }: Context): Promise<void> {
   const standby = stage.otherThan(await untilPrimary(stage));
-  await whileWriting(stage, 'removal with dnf, and installation', async () => {
+  await whileWriting(stage, 'removal, and installation', async () => {
+    const { code, stdout, stderr } = await stage.on(standby, ['dnf', '-qy', 'remove', 'cfha']);
+    expect(code !== 0 && stderr.includes('protected packages: cfha'), stdout + stderr);
+    await shell(stage, standby, 'rpm --query cfha system-libraries');
     await removeFromStandby(stage, standby, tool);
     await installPackage(stage, standby, { tool, packages });
     await shell(stage, standby, `pcs cluster start ${standby}`);

@@ -13,7 +13,7 @@ export const packageTools = {
   dpkg: { kind: 'deb', install: 'dpkg -i /root/cfha.deb', remove: 'dpkg --remove cfha' },
   // Debian's libraries are not in rpm's database.
   rpm: { kind: 'rpm', install: 'rpm -U --oldpackage --nodeps /root/cfha.rpm', remove: 'rpm -e cfha' },
-  dnf: { kind: 'rpm', install: 'dnf -qy install /root/cfha.rpm', remove: 'dnf -qy remove cfha' },
+  dnf: { kind: 'rpm', install: 'dnf -qy install /root/cfha.rpm', remove: 'rpm -e cfha' },
 } as const satisfies Record<string, PackageTool>;
 
 /** Copies a package to a node, as /root/cfha.deb or /root/cfha.rpm. */
