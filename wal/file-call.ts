@@ -22,7 +22,7 @@ function transferWalFile(
   { action, arguments: [first, second], directory: given }: WalFileCommand,
   disk: FileSystem,
 ): WalOutcome {
-  const standby = disk.existsSync('standby.signal');
+  const standby = isCalledByStandby(disk);
   try {
     if (process.geteuid?.() === 0)
       throw new ExpectedError(
@@ -39,6 +39,16 @@ function transferWalFile(
   } catch (error) {
     return { code: action === 'archive' || standby ? 1 : 255, says: formatError(error) };
   }
+}
+
+/**
+ * Returns true if the current directory is the data directory of a standby. A promotion removes standby.signal, and then requests one more
+ * history file. An unreadable archive must not abort the promotion at that point.
+ */
+function isCalledByStandby(disk: FileSystem): boolean {
+  return (
+    disk.existsSync('standby.signal') || (disk.existsSync('postmaster.pid') && !disk.existsSync('recovery.signal'))
+  );
 }
 
 /**

@@ -47,6 +47,12 @@ describe('the commands of PostgreSQL', () => {
     expect(readFileSync(join(at.data, 'copy')).equals(readFileSync(join(at.data, first)))).toBe(true);
   });
 
+  it('do not abort a promotion, which removes standby.signal before its last call', () => {
+    const withFiles = (...names: readonly unknown[]): FileSystem => ({ ...configured(), existsSync: (path) => names.includes(path) });
+    expect(runWalFileCommand(restore('/nowhere'), withFiles('postmaster.pid'))).toBe(1);
+    expect(runWalFileCommand(restore('/nowhere'), withFiles('postmaster.pid', 'recovery.signal'))).toBe(255);
+  });
+
   it('fail without one: a recovery stops, and a standby asks again', () => {
     expect([runWalFileCommand(archive(), configured()), runWalFileCommand(restore(), configured())]).toEqual([1, 255]);
     expect([runWalFileCommand(archive(), standby(configured())), runWalFileCommand(restore(), standby(configured()))]).toEqual([1, 1]);
