@@ -90,7 +90,7 @@ export function walStatusCommand(options: ReportOptions, output: Output): Promis
   });
 }
 
-function findSegmentBytes(directory: string, { files }: ArchiveListing): number {
+export function findSegmentBytes(directory: string, { files }: ArchiveListing): number {
   const first = files.find(isSegmentFile);
   const header = first && parseWalHeader(readFirstBytes(nodeFileSystem, `${directory}/${first.name}`, walHeaderBytes));
   return header?.segmentBytes ?? 16 * 1024 * 1024;

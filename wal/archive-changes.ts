@@ -4,16 +4,9 @@ import { mkdirSync, statSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { timeOfDayMs } from '../lib/host/clock.ts';
-import {
-  readFirstBytes,
-  ignoreErrors,
-  nodeFileSystem,
-  syncDirectory,
-  unfinishedSuffix,
-  replaceTextFile,
-} from './disk.ts';
+import { ignoreErrors, nodeFileSystem, syncDirectory, unfinishedSuffix, replaceTextFile } from './disk.ts';
 import { listArchive, type WalFile } from './archive-contents/listing.ts';
-import { readArchiveMark, writeArchiveMark, type ArchiveMark } from './archive-contents/mark.ts';
+import { readArchiveMark, readSystemIdentifier, writeArchiveMark, type ArchiveMark } from './archive-contents/mark.ts';
 import type { ServerWalState } from './required-wal.ts';
 import { readStandbyNotes, removeNoteFile, writeNoteFile } from './archive-contents/standby-notes.ts';
 import { getErrorCode, ExpectedError } from './outcome.ts';
@@ -92,7 +85,7 @@ function removeIfPresent(path: string): void {
  * checked against that cluster's system identifier.
  */
 export function initArchive(directory: string, data: string): { mark: ArchiveMark; made: boolean } {
-  const systemId = readSystemIdentifier(data);
+  const systemId = readSystemIdentifier(nodeFileSystem, data);
   mkdirSync(directory, { recursive: true, mode: 0o700 });
   const found = findExistingMark(directory);
   if (found !== undefined) {
@@ -112,13 +105,4 @@ function findExistingMark(directory: string): ArchiveMark | undefined {
     if (error instanceof ExpectedError && error.message.includes('is no archive')) return undefined;
     throw error;
   }
-}
-
-/** Returns the system identifier, which is at the beginning of pg_control. Source: PostgreSQL src/include/catalog/pg_control.h */
-function readSystemIdentifier(data: string): string {
-  const file = join(data, 'global/pg_control');
-  const bytes = readFirstBytes(nodeFileSystem, file, 8);
-  const id = bytes.length === 8 ? bytes.readBigUInt64LE(0) : 0n;
-  if (id === 0n) throw new ExpectedError(`${file} is not a control file`);
-  return String(id);
 }

@@ -6,25 +6,31 @@ export type WalFileCommand = {
   readonly action: 'archive' | 'restore';
   readonly arguments: readonly [string, string];
   readonly directory: string | undefined;
+  /** For `restore` on a site of a pair: the mirror of the other site's archive. */
+  readonly mirror?: string | undefined;
 };
 
 /**
- * Returns the command, its arguments and the option --directory. Returns undefined for another command or invalid arguments; the main
+ * Returns the command, its arguments and its options. Returns undefined for another command or invalid arguments; the main
  * parser of cfha then handles the command line.
  */
 export function parseWalFileCommand([command, action, ...args]: readonly string[]): WalFileCommand | undefined {
   if (command !== 'wal' || (action !== 'archive' && action !== 'restore')) return undefined;
-  const { words, directory } = parseArguments(args);
+  const { words, ...options } = parseArguments(args, action);
   const [first, second] = words;
   if (first === undefined || second === undefined || words.length > 2) return undefined;
-  return { action, arguments: [first, second], directory };
+  return { action, arguments: [first, second], ...options };
 }
 
-function parseArguments(args: readonly string[]): { words: readonly string[]; directory: string | undefined } {
+function parseArguments(
+  args: readonly string[],
+  action: WalFileCommand['action'],
+): Pick<WalFileCommand, 'directory' | 'mirror'> & { words: readonly string[] } {
   try {
-    const options = { directory: { type: 'string' } } as const;
+    const options = { directory: { type: 'string' }, mirror: { type: 'string' } } as const;
     const { positionals, values } = parseArgs({ args: [...args], options, allowPositionals: true });
-    return { words: positionals, directory: values.directory };
+    const isValid = action === 'restore' || values.mirror === undefined;
+    return { words: isValid ? positionals : [], directory: values.directory, mirror: values.mirror };
   } catch {
     return { words: [], directory: undefined };
   }

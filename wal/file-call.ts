@@ -8,7 +8,8 @@ import { primaryHistoryVariable } from '../lib/postgres/wal/timeline-fit.ts';
 import { nodeFileSystem, type FileSystem } from './disk.ts';
 import { getErrorCode, ExpectedError, formatError, type WalOutcome } from './outcome.ts';
 import { readRequestingServer, type RequestingServer } from './archive-contents/histories.ts';
-import { restoreFile } from './restore.ts';
+import { restoreFromEitherArchive } from './mirror.ts';
+import { restoreFile, type RestoreRequest } from './restore.ts';
 import { parseWalSettings, settingsFile } from './settings.ts';
 
 /** Runs the command and returns its exit code. Prints at most one line, which appears in PostgreSQL's log. */
@@ -19,7 +20,7 @@ export function runWalFileCommand(call: WalFileCommand, disk: FileSystem = nodeF
 }
 
 function transferWalFile(
-  { action, arguments: [first, second], directory: given }: WalFileCommand,
+  { action, arguments: [first, second], directory: given, mirror }: WalFileCommand,
   disk: FileSystem,
 ): WalOutcome {
   const standby = isCalledByStandby(disk);
@@ -30,12 +31,8 @@ function transferWalFile(
       );
     const directory = given ?? readArchiveDirectory(disk);
     const writer = `${hostname()}.${process.pid}`;
-    return action === 'archive'
-      ? archiveFile({ path: first, name: second, directory, writer }, disk)
-      : restoreFile(
-          { name: first, path: second, directory, standby, requester: findRequestingServer(standby, disk) },
-          disk,
-        );
+    if (action === 'archive') return archiveFile({ path: first, name: second, directory, writer }, disk);
+    return restoreRequestedFile({ name: first, path: second, directory, standby }, mirror, disk);
   } catch (error) {
     return { code: action === 'archive' || standby ? 1 : 255, says: formatError(error) };
   }
@@ -49,6 +46,14 @@ function isCalledByStandby(disk: FileSystem): boolean {
   return (
     disk.existsSync('standby.signal') || (disk.existsSync('postmaster.pid') && !disk.existsSync('recovery.signal'))
   );
+}
+
+function restoreRequestedFile(request: RestoreRequest, mirror: string | undefined, disk: FileSystem): WalOutcome {
+  const { standby } = request;
+  if (mirror === undefined) return restoreFile({ ...request, requester: findRequestingServer(standby, disk) }, disk);
+  // PostgreSQL runs restore_command in its data directory.
+  const data = standby || disk.existsSync('recovery.signal') ? '.' : undefined;
+  return restoreFromEitherArchive({ ...request, mirror, data }, disk);
 }
 
 /**

@@ -18,6 +18,8 @@ export type RestoreRequest = {
   readonly standby: boolean;
   /** The standby that requests the file; undefined for a point-in-time recovery, whose timeline an administrator chooses. */
   readonly requester?: RequestingServer | undefined;
+  /** The system identifier that the file must have. By default the archive's mark names it, and an archive without a mark is unreadable. */
+  readonly systemId?: string | undefined;
 };
 
 /**
@@ -25,7 +27,7 @@ export type RestoreRequest = {
  * the server. A standby must not stop: it can stream the WAL from its primary, and calls restore_command again within seconds. A
  * point-in-time recovery must stop: otherwise it would end at the unreadable file and become a primary without the remaining WAL.
  */
-const selectErrorExitCode = (standby: boolean): number => (standby ? 1 : 255);
+export const selectErrorExitCode = (standby: boolean): number => (standby ? 1 : 255);
 
 /** Copies a file from the archive. Returns exit code 0 if the copy is complete, and 1 without a message if the archive lacks the file. */
 export function restoreFile(request: RestoreRequest, disk: FileSystem): WalOutcome {
@@ -36,11 +38,12 @@ export function restoreFile(request: RestoreRequest, disk: FileSystem): WalOutco
   }
 }
 
-function copyAndVerifyFile({ name, path, directory, requester }: RestoreRequest, disk: FileSystem): boolean {
+function copyAndVerifyFile(request: RestoreRequest, disk: FileSystem): boolean {
+  const { name, path, directory, requester } = request;
   const named = parseWalName(name);
   if (named === undefined) throw new ExpectedError(`${name} is not the name of a WAL file`);
   const source = join(directory, name);
-  const mark = readArchiveMark(disk, directory);
+  const { systemId = readArchiveMark(disk, directory).systemId } = request;
   const part = `${path}${unfinishedSuffix}`;
   try {
     // The copy needs no fsync, because PostgreSQL syncs each restored file that it keeps in pg_wal (durable_rename).
@@ -52,7 +55,7 @@ function copyAndVerifyFile({ name, path, directory, requester }: RestoreRequest,
       throw new ExpectedError(
         `the file in ${directory} is withheld from this standby: ${reason}. Another server with the same system identifier has archived the file. Move it out of the archive`,
       );
-    verifyRestoredCopy(disk, { file: part, source, bytes, named, systemId: mark.systemId });
+    verifyRestoredCopy(disk, { file: part, source, bytes, named, systemId });
     disk.renameSync(part, path);
     return true;
   } catch (error) {

@@ -114,7 +114,7 @@ function getFileSegmentNumber({ wal }: WalFile, segmentBytes: number): bigint {
 
 type ArchiveProblems = Pick<WalStatus, 'gaps' | 'daysUntilFull' | 'foreign'> & Pick<StatusFacts, 'server'>;
 
-function listRemedies({ gaps, daysUntilFull, foreign, server }: ArchiveProblems): string[] {
+export function listRemedies({ gaps, daysUntilFull, foreign, server }: ArchiveProblems): string[] {
   const archiver = 'silent' in server ? undefined : server.archiver;
   return [
     ...(gaps.length > 0 ? ['take a new base backup: older ones cannot be recovered beyond the first gap'] : []),

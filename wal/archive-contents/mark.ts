@@ -1,7 +1,7 @@
 // Reads and writes the mark of a WAL archive: the file cfha-archive.json, which has the system identifier of the archived WAL. Without the
 // mark, no file is archived or restored, because the mount point of an unmounted archive would look like an empty archive.
 import { join } from 'node:path';
-import { replaceTextFile, type FileSystem } from '../disk.ts';
+import { readFirstBytes, replaceTextFile, type FileSystem } from '../disk.ts';
 import { getErrorCode, ExpectedError } from '../outcome.ts';
 
 export type ArchiveMark = {
@@ -50,4 +50,13 @@ function parseJsonObject(source: string): object {
 
 export function writeArchiveMark(disk: FileSystem, directory: string, mark: ArchiveMark): void {
   replaceTextFile(disk, join(directory, markFileName), `${JSON.stringify(mark)}\n`);
+}
+
+/** Returns the system identifier, which is at the beginning of pg_control. Source: PostgreSQL src/include/catalog/pg_control.h */
+export function readSystemIdentifier(disk: FileSystem, data: string): string {
+  const file = join(data, 'global/pg_control');
+  const bytes = readFirstBytes(disk, file, 8);
+  const id = bytes.length === 8 ? bytes.readBigUInt64LE(0) : 0n;
+  if (id === 0n) throw new ExpectedError(`${file} is not a control file`);
+  return String(id);
 }

@@ -13,6 +13,11 @@ export function addRestoreCommand(wal: Argv, { exitWith }: CommandContext): Argv
         .positional('name', { type: 'string', demandOption: true, describe: 'Name of the file: %f' })
         .positional('path', { type: 'string', demandOption: true, describe: 'Path of the copy: %p' })
         .option('directory', directoryOption)
+        .option('mirror', {
+          type: 'string',
+          requiresArg: true,
+          describe: 'On a site of a pair: the mirror of the other site’s archive, which is read second',
+        })
         .example("restore_command = 'cfha wal restore %f %p'", 'in postgresql.conf')
         .epilogue(
           formatExitCodes({
@@ -21,9 +26,9 @@ export function addRestoreCommand(wal: Argv, { exitWith }: CommandContext): Argv
             255: 'the file cannot be read; the recovery must stop',
           }),
         ),
-    async ({ name, path, directory }) => {
+    async ({ name, path, directory, mirror }) => {
       const { runWalFileCommand: runFileCall } = await import('../../../wal/file-call.ts');
-      exitWith(runFileCall({ action: 'restore', arguments: [name, path], directory }));
+      exitWith(runFileCall({ action: 'restore', arguments: [name, path], directory, mirror }));
     },
   );
 }

@@ -1,0 +1,47 @@
+// Tells the WAL of a server's own timeline history from WAL that a failover has abandoned.
+import { join } from 'node:path';
+import type { HistoryFile } from '../../lib/postgres/wal/timeline-fit.ts';
+import { buildHistoryFileName, buildSegmentName, parseHistoryFile } from '../../lib/postgres/wal/timeline-history.ts';
+import { parseWalName } from '../../lib/postgres/wal/wal-names.ts';
+import type { FileSystem } from '../disk.ts';
+
+/** Returns the timeline history that a server follows: the newest one in its pg_wal. */
+export function readServerHistory(disk: FileSystem, data: string): HistoryFile {
+  const wal = join(data, 'pg_wal');
+  const timeline = Math.max(1, ...listHistoryTimelines(disk, wal));
+  return readHistory(disk, wal, timeline) ?? { timeline, ancestors: [] };
+}
+
+/** Returns the timelines of the history files in a directory. */
+function listHistoryTimelines(disk: FileSystem, directory: string): readonly number[] {
+  return disk.readdirSync(directory).flatMap((name) => {
+    const wal = parseWalName(name);
+    return wal?.kind === 'history' ? wal.timeline : [];
+  });
+}
+
+/** Returns the history of a timeline; undefined if the directory has no such file. */
+export function readHistory(disk: FileSystem, directory: string, timeline: number): HistoryFile | undefined {
+  const file = join(directory, buildHistoryFileName(timeline));
+  return disk.existsSync(file) ? { timeline, ancestors: parseHistoryFile(disk.readFileSync(file, 'utf8')) } : undefined;
+}
+
+/** Returns true if `other` is the server's timeline or an ancestor. Two promotions can choose the same number, so the forks must agree. */
+export function isOwnTimeline(own: HistoryFile, { timeline, ancestors }: HistoryFile): boolean {
+  return (
+    (own.ancestors[ancestors.length] ?? own).timeline === timeline &&
+    ancestors.every((one, n) => one.timeline === own.ancestors[n]?.timeline && one.until === own.ancestors[n].until)
+  );
+}
+
+/**
+ * Returns true if a recovery along this history reads the segment. The segment in which a promotion happened counts only under the new
+ * timeline's name: the former primary may have continued to write its own copy.
+ */
+export function isOwnSegment(own: HistoryFile, name: string, segmentBytes: number): boolean {
+  const timeline = parseWalName(name)?.timeline;
+  const ancestor = own.ancestors.find((one) => one.timeline === timeline);
+  return ancestor === undefined
+    ? timeline === own.timeline
+    : name < buildSegmentName(ancestor.timeline, ancestor.until, segmentBytes);
+}

@@ -1,0 +1,67 @@
+// Implements restore_command for a site of a pair, which has two archives: its own, and a mirror of the other site's archive. Either may be
+// missing, late, or hold WAL that a failover has abandoned. docs/decisions/0035.
+import { join } from 'node:path';
+import { parseWalHeader, walHeaderBytes, type WalHeader } from '../lib/postgres/wal/wal-header.ts';
+import { parseWalName } from '../lib/postgres/wal/wal-names.ts';
+import { isOwnSegment, isOwnTimeline, readHistory, readServerHistory } from './archive-contents/lineage.ts';
+import { readSystemIdentifier } from './archive-contents/mark.ts';
+import { readFirstBytes, type FileSystem } from './disk.ts';
+import { ExpectedError, formatError, type WalOutcome } from './outcome.ts';
+import { restoreFile, selectErrorExitCode, type RestoreRequest } from './restore.ts';
+
+export type MirrorRequest = Omit<RestoreRequest, 'requester' | 'systemId'> & {
+  readonly mirror: string;
+  /** The data directory of the server that requests the file; undefined if the caller is no server. */
+  readonly data: string | undefined;
+};
+
+/** Copies a file from the first archive that has a usable copy. If neither has one, returns the errors of both. */
+export function restoreFromEitherArchive(request: MirrorRequest, disk: FileSystem): WalOutcome {
+  // A standby gets the primary's history files over its replication connection. An archived one may come from a rogue, and would prevent
+  // the standby's next start.
+  if (request.standby && parseWalName(request.name)?.kind === 'history') return { code: 1 };
+  const failures: WalOutcome[] = [];
+  for (const directory of new Set([request.directory, request.mirror])) {
+    const outcome = restoreUnlessAbandoned({ ...request, directory }, disk);
+    if (outcome.code === 0) return outcome;
+    failures.push(outcome);
+  }
+  const code = Math.max(...failures.map((one) => one.code));
+  const messages = failures.flatMap(({ says }) => says ?? []);
+  return messages.length === 0 ? { code } : { code, says: messages.join('; ') };
+}
+
+function restoreUnlessAbandoned(request: MirrorRequest, disk: FileSystem): WalOutcome {
+  const { name, directory, standby, data } = request;
+  try {
+    // For a standby, a missing archive is no error: a mirror may appear late, and the first site may have none.
+    if (standby && !disk.existsSync(join(directory, name))) return { code: 1 };
+    if (isAbandonedSegment(request, disk)) return { code: 1 };
+    // A standby needs no mark, which is missing in an archive of cfha 1.0.0 or of the reference.
+    const systemId = standby && data !== undefined ? readSystemIdentifier(disk, data) : undefined;
+    return restoreFile({ ...request, systemId }, disk);
+  } catch (error) {
+    return { code: selectErrorExitCode(standby), says: `${name}: ${formatError(error)}` };
+  }
+}
+
+/**
+ * Returns true for a segment outside the history of the requesting server. If PostgreSQL misses a segment of a new timeline, it requests
+ * the same segment of the previous timeline, and would replay the abandoned commits in it. Throws for WAL of another database cluster.
+ */
+function isAbandonedSegment({ name, directory, data }: MirrorRequest, disk: FileSystem): boolean {
+  const [wal, file] = [parseWalName(name), join(directory, name)];
+  if (data === undefined || wal?.kind !== 'segment' || !disk.existsSync(file)) return false;
+  const { segmentBytes } = readOwnHeader(disk, file, readSystemIdentifier(disk, data));
+  const [own, archived] = [readServerHistory(disk, data), readHistory(disk, directory, wal.timeline)];
+  return !isOwnSegment(own, name, segmentBytes) || !isOwnTimeline(own, archived ?? own);
+}
+
+/** Returns the header of a segment. Throws unless the file is WAL of the system `systemId`. */
+function readOwnHeader(disk: FileSystem, file: string, systemId: string): WalHeader {
+  const header = parseWalHeader(readFirstBytes(disk, file, walHeaderBytes));
+  if (header === undefined) throw new ExpectedError(`${file} is not a WAL segment`);
+  if (header.systemId !== systemId)
+    throw new ExpectedError(`${file} is WAL of system ${header.systemId}, which is not the system of this server`);
+  return header;
+}
