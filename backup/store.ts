@@ -10,6 +10,7 @@ import { buildHistoryFileName, parseHistoryFile } from '../lib/postgres/wal/time
 import type { Backup } from '../wal/archive-contents/backups.ts';
 import type { Lineage } from './rules/target.ts';
 import { openBarman } from './tools/barman.ts';
+import { openMirroredArchive } from './tools/mirror.ts';
 import { openPgBasebackup } from './tools/pg-basebackup.ts';
 import { openPgbackrest } from './tools/pgbackrest.ts';
 import type { BackupTool } from './tools/tool.ts';
@@ -36,7 +37,18 @@ export async function openBackupStore(job: Job, timeline?: number): Promise<Back
   const history = wanted === 1 ? '' : await fetchTimelineHistory(job, tool, wanted);
   if (history === undefined)
     throw new OperationalError(`the archive has no history file for timeline ${wanted}. See cfha backup list`);
+  requireServerHistory(job, wanted, history);
   return { tool, backups, lineage: { timeline: wanted, ancestors: parseHistoryFile(history) } };
+}
+
+/** Throws on a site whose archives have another timeline with the number of the server's timeline: a late mirror may still have a rogue's. */
+function requireServerHistory({ settings: { archive, data } }: Job, timeline: number, archived: string): void {
+  if (archive?.mirror === undefined) return;
+  const name = buildHistoryFileName(timeline);
+  if ((readText(join(data, 'pg_wal', name)) ?? archived) !== archived)
+    throw new OperationalError(
+      `the archived ${name} differs from this server’s, so a restore would have another server’s rows. Run cfha sites prune on the standby, then update or unmount ${archive.mirror}`,
+    );
 }
 
 function openTool(job: Job): BackupTool {
@@ -45,7 +57,8 @@ function openTool(job: Job): BackupTool {
   if (barman !== undefined) return openBarman(job, barman);
   if (job.settings.archive === undefined)
     throw new OperationalError('backups need postgres.archive.directory in the region file');
-  return openPgBasebackup(job, job.settings.archive);
+  const { mirror, ...archive } = job.settings.archive;
+  return mirror === undefined ? openPgBasebackup(job, archive) : openMirroredArchive(job, { ...archive, mirror });
 }
 
 async function findPrimaryTimeline({ settings }: Job): Promise<number | undefined> {

@@ -22,19 +22,18 @@ type WalSinceBackup = { readonly backup: Backup; readonly lineage: Lineage };
 
 /**
  * Reports missing or damaged segments in the WAL from the end of a backup to the last archived segment of a timeline. Damage is found by
- * reading that WAL with pg_waldump.
+ * reading that WAL with pg_waldump. `label`: the name of the archive in messages.
  */
 export async function checkArchivedWal(
   job: Job,
-  { directory, ...range }: WalSinceBackup & { readonly directory: string },
+  { directory, label = directory, ...range }: WalSinceBackup & { readonly directory: string; readonly label?: string },
 ): Promise<readonly Damage[]> {
   const names = listArchive(directory).files.flatMap(({ name, wal }) => (wal.kind === 'segment' ? name : []));
   const last = findLastSegment(names, range.lineage) ?? names.at(-1);
   if (last === undefined) return [];
   const segmentBytes = readSegmentBytes(join(directory, last));
-  if (segmentBytes === undefined)
-    return [{ code: 'BACKUP_DAMAGED', says: `${last} in ${directory} is not a WAL segment` }];
-  const archive = { directory, segmentBytes, present: new Set(names) };
+  if (segmentBytes === undefined) return [{ code: 'BACKUP_DAMAGED', says: `${last} in ${label} is not a WAL segment` }];
+  const archive = { directory, label, segmentBytes, present: new Set(names) };
   const damage: Damage[] = [];
   for (const run of listNeededSegmentRuns(names, range, segmentBytes))
     damage.push(...(await checkSegmentRun(job, run, archive)));
@@ -109,6 +108,7 @@ function findGap(needed: readonly string[], present: ReadonlySet<string>, place:
 
 type ArchivedSegments = {
   readonly directory: string;
+  readonly label: string;
   readonly segmentBytes: number;
   readonly present: ReadonlySet<string>;
 };
@@ -116,16 +116,16 @@ type ArchivedSegments = {
 async function checkSegmentRun(
   job: Job,
   run: SegmentRun,
-  { directory, segmentBytes, present }: ArchivedSegments,
+  { directory, label, segmentBytes, present }: ArchivedSegments,
 ): Promise<readonly Damage[]> {
-  const gap = findGap(run.names, present, directory);
+  const gap = findGap(run.names, present, label);
   if (gap.length > 0) return gap;
   const result = await tryProgram(job, verifySegmentRunArgv(locateProgram(job, 'pg_waldump'), directory, run));
   if (result.code === 0) return [];
   return [
     {
       code: 'BACKUP_DAMAGED',
-      says: `${findFailedSegment(result.stderr, run, segmentBytes)} in ${directory} is damaged: ${formatLastOutputLines(result)}`,
+      says: `${findFailedSegment(result.stderr, run, segmentBytes)} in ${label} is damaged: ${formatLastOutputLines(result)}`,
     },
   ];
 }

@@ -83,8 +83,10 @@ const jobSettingsSchema = z.object({
   standbys: integer(0, 10),
   /** The ID of the PostgreSQL resource; undefined on a host without Pacemaker. */
   resource: z.string().optional(),
-  /** The WAL archive that `cfha wal` manages. */
-  archive: z.object({ directory: absolutePath, keepDays: integer(1, 3650) }).optional(),
+  /** The WAL archive that `cfha wal` manages. `mirror`: on a site of a pair, the read-only copy of the other site's archive. */
+  archive: z
+    .object({ directory: absolutePath, mirror: absolutePath.optional(), keepDays: integer(1, 3650) })
+    .optional(),
   backup: backupSchema.optional(),
   maintenance: maintenanceSchema.optional(),
   scan: scanSchema.optional(),
