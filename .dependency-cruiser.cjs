@@ -10,7 +10,7 @@ const may = {
   backup: ['wal', 'lib', 'meta'],
   maintenance: ['lib', 'meta'],
   feed: ['lib', 'meta'],
-  sites: ['lib', 'meta'],
+  sites: ['backup', 'wal', 'lib', 'meta'],
   health: ['lib', 'meta'],
   operate: ['agent', 'lib', 'meta'],
   update: ['bootstrap', 'operate', 'lib', 'meta'],

@@ -1,5 +1,6 @@
 // The commands `cfha sites install`, `remove`, `status` and `witness-secret`, and the jobs such as `cfha sites check-start`.
 import { resolve } from 'node:path';
+import { readArchiveRemedies } from './archive/records.ts';
 import { installOnHost } from './commands/installation.ts';
 import { parseWitnessAddress } from './lease/voter-keys.ts';
 import { buildWitnessSpec, formatWitnessFile } from './witness/witness-file.ts';
@@ -109,7 +110,9 @@ export async function statusCommand(
     log: 'cfha-global-status',
     work: async (site) => {
       const found = await readPairStatus(site);
-      terminal.out(json ? `${JSON.stringify(found)}\n` : formatPairStatus(found));
+      const archive = site.spec.archive === undefined ? [] : readArchiveRemedies();
+      const text = formatPairStatus(found) + archive.map((what) => `WAL archive: ${what}\n`).join('');
+      terminal.out(json ? `${JSON.stringify({ ...found, archive })}\n` : text);
       return found.code;
     },
   });

@@ -1,6 +1,6 @@
 // The systemd services on the hosts of a pair: the watch, the voter, and the services that create the gate and prune the WAL archive.
 import { runReportingErrors } from '../lib/host/terminal.ts';
-import { pruneArchive } from './commands/wal-archive.ts';
+import { pruneSiteArchive } from './archive/commands.ts';
 import { readGateState, createGate } from './gate/gate.ts';
 import { readVoterRecord, serveVoterWhenAddressExists, type VoterOptions } from './lease/voter-service.ts';
 import { openFirewallPort } from './gate/host-firewall.ts';
@@ -8,7 +8,6 @@ import { findOwnVoterAddress, type Site } from './config/site.ts';
 import { createFileLog } from './log.ts';
 import { findScriptName, voterFile } from './paths.ts';
 import { watchSite } from './site/watch.ts';
-import { timeOfDayMs } from '../lib/host/clock.ts';
 import { runAtSite, readPairHost, printRefusal, type ConfigOption, type CommandTerminal } from './site-command.ts';
 
 /** Runs the command of one systemd unit of the pair. `name`: `watch`, `keeper` (the voter), `prune`, or the gate's command. */
@@ -20,14 +19,7 @@ export async function serviceCommand(name: string, options: ConfigOption, termin
 
 async function runSiteService(name: string, site: Site, terminal: CommandTerminal): Promise<number> {
   if (name === 'watch') return watchSite(site, terminal.stopping, createFileLog(findScriptName('check-promote')));
-  if (name === 'prune') {
-    const removed = pruneArchive(site, timeOfDayMs());
-    site.log([
-      'INFO',
-      `Removed ${removed} files from the WAL archive that were older than ${site.spec.archive?.days ?? 0} days`,
-    ]);
-    return 0;
-  }
+  if (name === 'prune') return pruneSiteArchive(site);
   await prepareGate(site);
   return 0;
 }

@@ -38,6 +38,8 @@ export type JobInvocation = {
   readonly json: boolean;
   readonly name: string;
   readonly lock?: string | undefined;
+  /** Returns the settings if `settings` names no file. By default, jobs.json is read. */
+  readonly readDefaultSettings?: () => JobSettings;
 };
 
 /**
@@ -70,7 +72,7 @@ export async function runJob(
 
 async function prepareJob(call: JobInvocation, { out, err }: Output, signal: AbortSignal) {
   if (getOwnIdentity().uid !== 0) throw new OperationalError('only root may run this command. Run it with sudo');
-  const settings = readJobSettings(call.settings ?? jobSettingsFile);
+  const settings = readSettings(call);
   const user = await findUser('postgres', createSpawnExec());
   if (user === undefined) throw new OperationalError('this host has no user postgres. Run the command on a node');
   await takeJobLock(call);
@@ -88,6 +90,11 @@ async function prepareJob(call: JobInvocation, { out, err }: Output, signal: Abo
     if (failure !== undefined) err(`cfha ${call.name}: the result could not be stored for cfha status: ${failure}\n`);
   };
   return { job, end };
+}
+
+function readSettings({ settings, readDefaultSettings }: JobInvocation): JobSettings {
+  if (settings !== undefined) return readJobSettings(settings);
+  return readDefaultSettings?.() ?? readJobSettings(jobSettingsFile);
 }
 
 /** Takes the job's lock, which is released when the process exits. Throws if another process holds the lock. */

@@ -5,6 +5,7 @@ import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { exists } from '../../lib/host/files/disk.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { buildDataPaths } from '../../lib/postgres/data/data-directory.ts';
+import { prepareArchiveOfStandby } from '../archive/commands.ts';
 import { takeStep, takeSteps } from '../site/steps.ts';
 import { sendBackup, requireBackupSpace, unpackBackup } from './failback-backup.ts';
 import { getBackupPath, readBackupDescription, removeBackup } from './failback-folder.ts';
@@ -58,6 +59,7 @@ export async function confirmStreamingAndRemoveOldData(site: Site): Promise<0 | 
   if (await waitUntil(() => isStreaming(site), 60)) {
     removeReplacedSiteData(site);
     await saveStreamedEpoch(site);
+    await prepareArchiveOfStandby(site);
     site.log(['INFO', 'Streaming from the other site']);
     return 0;
   }

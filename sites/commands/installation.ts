@@ -4,6 +4,7 @@ import { exists, makeDirectory, readText, replaceFile } from '../../lib/host/fil
 import type { Exec } from '../../lib/host/processes/exec.ts';
 import { isOwnAddress } from '../../lib/host/network/own-addresses.ts';
 import { createLogFile } from '../../lib/host/files/open-file.ts';
+import { probeOwnArchive } from '../archive/commands.ts';
 import { runProgram } from '../site/steps.ts';
 import { writeInitialVoterRecord } from '../lease/voter-service.ts';
 import { parseWitnessAddress } from '../lease/voter-keys.ts';
@@ -87,7 +88,7 @@ async function writeHostFiles(options: InstallOptions, host: HostRole): Promise<
   for (const { path, text } of changed) replaceFile(path, text, { ...rootOwner, mode: 0o644 });
   if (host !== 'witness') linkJobScripts(cfha);
   if (host !== 'witness') createReferenceLogs();
-  if (host === 'first') await createArchiveJobLog(options);
+  if (host !== 'witness') await prepareArchiving(options);
   await enableAndStartUnits(files, exec);
   return changed;
 }
@@ -122,9 +123,15 @@ async function warnIfPostgresStartsAtBoot({ spec: { postgres }, exec, out }: Ins
   if (exists(startConf)) out(`  Also run: echo manual > ${startConf}\n`);
 }
 
-/** Creates the log file of the job archive-wal. The job runs as the service user, who cannot create files in /var/log. */
-async function createArchiveJobLog({ spec, exec }: InstallOptions): Promise<void> {
-  createLogFile(`${logFolder}/${findScriptName('archive-wal')}.log`, await findServiceUser(spec, exec));
+/** Tests the site's archive, and creates the log file of archive-wal. That job runs as the service user, who cannot create the file. */
+async function prepareArchiving({ spec, exec, out }: InstallOptions): Promise<void> {
+  const user = await findServiceUser(spec, exec);
+  createLogFile(`${logFolder}/${findScriptName('archive-wal')}.log`, user);
+  const write = spec.archive?.write;
+  if (write !== undefined && !(await probeOwnArchive(write, { user, exec }).catch(() => false)))
+    out(
+      `${write} is missing or not writable for ${user.name}, so this site cannot archive WAL as the primary: mount or create it\n`,
+    );
 }
 
 function describeHostOutsidePair({ spec }: PairHost): string {

@@ -7,6 +7,8 @@ import {
   type PasswordMethod,
 } from '../../lib/postgres/client/authentication.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
+import { findOwnExecutable } from '../../lib/host/processes/own-executable.ts';
+import { quoted } from '../../lib/host/processes/shell.ts';
 import { getOtherHost, type Site } from '../config/site.ts';
 import { formatConninfo } from '../../lib/postgres/client/conninfo.ts';
 import { buildTlsConninfo } from '../config/tls.ts';
@@ -32,10 +34,15 @@ export function replaceStandbySettings(text: string, settings: Readonly<Record<s
   return `${[...rest.filter((line) => line !== ''), ...lines].join('\n')}\n`;
 }
 
-/** Returns the restore_command that reads the first site's WAL archive; undefined if the pair has no archive. */
-export function buildRestoreCommand({ spec, site }: Pick<Site, 'spec' | 'site'>): string | undefined {
-  if (spec.archive === undefined) return undefined;
-  return `cp ${site === 'first' ? spec.archive.write : spec.archive.read}/%f "%p"`;
+/**
+ * Returns the restore_command that reads this site's archive and the mirror; undefined if the pair has no archive. A promotion requests
+ * several missing files, and `test` spares it a start of cfha for each. Every failure becomes exit code 1, because PostgreSQL would stop
+ * the standby if cfha were missing or killed.
+ */
+export function buildRestoreCommand({ archive }: Pick<Site['spec'], 'archive'>, cfha: string): string | undefined {
+  if (archive === undefined) return undefined;
+  const { write, read } = archive;
+  return `test -e ${write}/%f -o -e ${read}/%f && ${quoted(cfha)} wal restore %f %p --directory ${write} --mirror ${read} || exit 1`;
 }
 
 /**
@@ -51,7 +58,7 @@ function buildRequireAuthOption(data: string, passwords: PasswordMethod): string
 /** Makes a data directory start as a standby of the other site. `data`: the data directory, or a base backup that will replace it. */
 export function writeStandbyFiles(site: Pick<Site, 'spec' | 'site' | 'user'>, data: string): void {
   const { database, postgres } = site.spec;
-  const restore = buildRestoreCommand(site);
+  const restore = buildRestoreCommand(site.spec, findOwnExecutable() ?? 'cfha');
   const file = `${data}/postgresql.auto.conf`;
   const settings = {
     primary_conninfo:

@@ -1,86 +1,69 @@
-// Copies WAL files into the archive of the pair (archive_command: `cfha sites archive-wal %p %f`), and removes expired files.
+// Copies WAL files into the archive of this site (archive_command: `cfha sites archive-wal %p %f`), by the rules of `cfha wal archive`.
 // https://www.postgresql.org/docs/current/continuous-archiving.html
-import { lstatSync, statfsSync, statSync } from 'node:fs';
-import { basename, join } from 'node:path';
-import { copyFile, exists, canWriteDirectory, listDirectory, deleteFile } from '../../lib/host/files/disk.ts';
-import { fingerprintFile } from '../../lib/host/files/transfer.ts';
-import { asServiceUser } from '../../lib/host/files/as-owner.ts';
+import { accessSync, constants } from 'node:fs';
+import { hostname } from 'node:os';
+import { join } from 'node:path';
+import { exists } from '../../lib/host/files/disk.ts';
+import { getOwnPid } from '../../lib/host/processes/processes.ts';
+import { initArchive } from '../../wal/archive-changes.ts';
+import { markFileName } from '../../wal/archive-contents/mark.ts';
+import { archiveFile } from '../../wal/archive.ts';
+import { nodeFileSystem } from '../../wal/disk.ts';
+import { formatError } from '../../wal/outcome.ts';
+import { withRenameForLink } from '../archive/file-system.ts';
+import { hasOwnArchive } from '../archive/records.ts';
 import type { LogLine } from '../rules/facts.ts';
-import type { SiteName } from '../config/site-name.ts';
-import type { Site } from '../config/site.ts';
-import type { PairSpec } from '../config/schema.ts';
+import type { PairHost } from '../config/site.ts';
 
-type ArchiveOptions = {
-  readonly spec: PairSpec;
-  readonly site: SiteName | undefined;
-  readonly say: (line: LogLine) => void;
-};
+type ArchiveOptions = Pick<PairHost, 'spec' | 'site'> & { readonly say: (line: LogLine) => void };
 
 /** Archives one WAL file. Returns the exit code for PostgreSQL: 0 allows PostgreSQL to remove the file, 1 makes PostgreSQL try again. */
-export async function archiveWalFile({ spec, site, say }: ArchiveOptions, rest: readonly string[]): Promise<0 | 1> {
-  // Only the first site archives WAL.
-  if (site !== 'first') {
-    say(['INFO', `Not on ${spec.first.host}, exiting`]);
+export function archiveWalFile(options: ArchiveOptions, [path, name]: readonly string[]): 0 | 1 {
+  const { spec, say } = options;
+  const excuse = findReasonNotToArchive(options);
+  if (excuse !== undefined) {
+    say(excuse);
     return 0;
   }
-  const [from, name] = rest;
   const problem =
-    from === undefined || name === undefined || name !== basename(name)
+    path === undefined || name === undefined
       ? 'archive-wal needs two arguments: %p %f'
-      : await copyToArchive(from, name, spec.archive);
+      : copyToArchive(spec, { path, name });
   if (problem !== undefined) say(['ERROR', problem]);
   return problem === undefined ? 0 : 1;
 }
 
-/** Copies a WAL file into the archive. Returns why that failed; undefined if the archive has the file. */
-async function copyToArchive(from: string, name: string, archive: PairSpec['archive']): Promise<string | undefined> {
+/** A second site may have been set up without an archive of its own. Such a site must not fill its disk with WAL after a failover. */
+function findReasonNotToArchive({ spec: { first, archive }, site }: ArchiveOptions): LogLine | undefined {
+  if (site === 'first') return undefined;
+  if (site === undefined || archive === undefined) return ['INFO', `Not on ${first.host}, exiting`];
+  return hasOwnArchive() || isWritableDirectory(archive.write)
+    ? undefined
+    : ['WARNING', `${describeUnwritable(archive.write)}. Until then this site archives nothing`];
+}
+
+const describeUnwritable = (directory: string): string =>
+  `${directory} is missing or not writable: mount it, or change its owner to PostgreSQL’s user`;
+
+/** Returns why the copy failed; undefined if the archive has the file. The first file makes a writable directory the site's archive. */
+function copyToArchive({ archive, postgres }: PairHost['spec'], file: { path: string; name: string }) {
   if (archive === undefined) return 'archive.write is not set in global.yaml';
-  const { write } = archive;
-  const to = join(write, name);
-  if (exists(to)) {
-    // PostgreSQL may archive the same file again after a crash. A file with the same name but different content comes from another
-    // PostgreSQL instance.
-    const same = (await fingerprintFile(to)).sha256 === (await fingerprintFile(from)).sha256;
-    return same
-      ? undefined
-      : `${to} exists already with other content: two servers archive into one directory, or the directory has files of an earlier server. Move the files that are not needed out of the archive`;
+  const directory = archive.write;
+  if (!isWritableDirectory(directory)) return describeUnwritable(directory);
+  try {
+    if (!exists(join(directory, markFileName))) initArchive(directory, postgres.data);
+  } catch (error) {
+    return `${directory} cannot become the archive: ${formatError(error)}`;
   }
-  const { uid, gid, size } = statSync(from);
-  if (!canWriteDirectory(write, { uid, groups: [gid] }))
-    return `${write} is missing or not writable: mount it, or change its owner to PostgreSQL’s user`;
-  const { bavail, bsize } = statfsSync(write);
-  if (bavail * bsize < size) return `${write} is full: ${bavail * bsize} bytes are free`;
-  copyFile(from, to, { uid, gid });
-  return undefined;
+  const writer = `${hostname()}.${getOwnPid()}`;
+  return archiveFile({ ...file, directory, writer }, withRenameForLink(nodeFileSystem)).says;
 }
 
-/**
- * Returns the names of WAL files that are more than `days` older than the newest file. The age counts from the newest file, so that no file
- * expires only because the clock has jumped ahead. Timeline history files never expire.
- */
-export function selectExpiredFiles(
-  files: readonly { readonly name: string; readonly mtimeMs: number }[],
-  { days, nowMs }: { readonly days: number; readonly nowMs: number },
-): readonly string[] {
-  const lastMs = Math.min(nowMs, Math.max(...files.map(({ mtimeMs }) => mtimeMs)));
-  return files
-    .filter(
-      ({ name, mtimeMs }) =>
-        /^[0-9A-F]{24}(\.[0-9A-F]{8}\.backup|\.partial)?$/.test(name) && lastMs - mtimeMs > days * 86_400_000,
-    )
-    .map(({ name }) => name);
-}
-
-/** Removes expired WAL files from the pair's archive, as the service user. Returns the number of removed files. */
-export function pruneArchive({ spec: { archive }, user }: Pick<Site, 'spec' | 'user'>, nowMs: number): number {
-  if (archive === undefined) return 0;
-  return asServiceUser(user, () => {
-    const files = listDirectory(archive.write).flatMap((name) => {
-      const found = lstatSync(join(archive.write, name), { throwIfNoEntry: false });
-      return found?.isFile() === true ? { name, mtimeMs: found.mtimeMs } : [];
-    });
-    const old = selectExpiredFiles(files, { days: archive.days, nowMs });
-    for (const name of old) deleteFile(join(archive.write, name));
-    return old.length;
-  });
+function isWritableDirectory(directory: string): boolean {
+  try {
+    accessSync(`${directory}/`, constants.W_OK);
+    return true;
+  } catch {
+    return false;
+  }
 }

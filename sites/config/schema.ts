@@ -72,9 +72,13 @@ const failoverSection = mapping({
 });
 
 const archiveSection = mapping({
-  write: key(absolutePath, 'directory of the archive on the first site'),
-  read: key(absolutePath, 'path of the same directory on the second site'),
-  days: key(integer(1, 3650).default(7), 'days to keep WAL files, counted back from the newest file', '7'),
+  write: key(absolutePath, 'directory into which each site archives while it is the primary'),
+  read: key(absolutePath, 'directory at which each site reads the other site’s archive, or a mirror of it'),
+  days: key(
+    integer(1, 3650).default(7),
+    'days for which WAL files are kept at least, counted back from the newest file',
+    '7',
+  ),
 });
 
 const gateSection = mapping({
@@ -131,7 +135,7 @@ export const pairSchema = mapping({
   database: key(databaseSection, 'how the sites log in to PostgreSQL'),
   postgres: key(postgresSection, 'the PostgreSQL installation, which must be the same on both sites'),
   failover: key(failoverSection.prefault({}), 'when the second site is promoted', sectionDefaultsText),
-  archive: key(archiveSection.optional(), 'the first site’s WAL archive', 'no archive'),
+  archive: key(archiveSection.optional(), 'the WAL archives of both sites', 'no archive'),
   gate: key(gateSection.prefault({}), 'the packet filter for PostgreSQL’s port', sectionDefaultsText),
   ssh: key(
     sshSection.prefault({}),

@@ -144,14 +144,16 @@ WantedBy=multi-user.target
 `,
   );
 
+export const pruneUnitName = 'cfha-global-prune.service';
+
 const buildPruneUnits = ({ cfha }: HostFileOptions): readonly HostFile[] => [
   {
-    path: '/etc/systemd/system/cfha-global-prune.service',
-    text: `${generatedFileHeader}[Unit]\nDescription=Old files of the WAL archive\n\n[Service]\nType=oneshot\nExecStart=${cfha} global prune\n${buildAdministrativeSandbox()}`,
+    path: `/etc/systemd/system/${pruneUnitName}`,
+    text: `${generatedFileHeader}[Unit]\nDescription=Old files of the WAL archive\n\n[Service]\nType=oneshot\nExecStart=${cfha} global prune\nTimeoutStartSec=30min\n${buildAdministrativeSandbox()}`,
   },
   buildUnitFile(
     'cfha-global-prune.timer',
-    '[Unit]\nDescription=Old files of the WAL archive, daily\n\n[Timer]\nOnCalendar=daily\nPersistent=true\n\n[Install]\nWantedBy=timers.target\n',
+    '[Unit]\nDescription=Old files of the WAL archive, hourly\n\n[Timer]\nOnCalendar=hourly\nPersistent=true\n\n[Install]\nWantedBy=timers.target\n',
   ),
 ];
 

@@ -280,7 +280,7 @@ export const faults: readonly Case[] = [
       await sql('select pg_switch_wal()');
       await waitUntil('a WAL file is refused', async () => Number(await sql('select failed_count from pg_stat_archiver')) > 0, 30); // prettier-ignore
       const log = await pair.sh('db1', 'cat /var/log/pgsql-primary-archive-wal.log /var/log/postgresql/*.log 2>/dev/null || true'); // prettier-ignore
-      expect(log.includes(`${archive} is full`), 'it says that it is full');
+      expect(log.includes(`the copy to ${archive} failed: the file system is full`), 'it says that it is full');
       await sleep(10_000);
       await pair.sh('db1', `umount ${archive}`);
       await waitUntil('it is kept after all', async () => (await sql('select last_archived_time > last_failed_time from pg_stat_archiver')) === 't', 90); // prettier-ignore

@@ -2,7 +2,8 @@
 import type { Argv } from 'yargs';
 import type { CommandContext } from '../../context.ts';
 import { formatExitCodes } from '../../help.ts';
-import { jobExitCodes, jobOptions, runJobCommand } from '../../job-options.ts';
+import { jobExitCodes, jobOptions } from '../../job-options.ts';
+import { runBackupCommand } from './job.ts';
 import { addRestoreCommand, addRestoreRegionCommand } from './restore.ts';
 
 const importBackupCommands = () => import('../../../backup/commands.ts');
@@ -54,7 +55,7 @@ export function addBackupCommands(program: Argv, context: CommandContext): Argv 
             .example(`$0 backup ${name}`, 'on any node, as root')
             .epilogue(formatExitCodes({ ...jobExitCodes, ...codes })),
         async (options) =>
-          runJobCommand(context, { ...options, name: `backup ${name}`, lock }, (await importBackupCommands())[run]),
+          runBackupCommand(context, { ...options, name: `backup ${name}`, lock }, (await importBackupCommands())[run]),
       );
     return backup.example('$0 backup list', 'on any node, as root').demandCommand(1, 'a command is missing');
   });
@@ -76,7 +77,9 @@ function addTakeCommand(backup: Argv, context: CommandContext): Argv {
         .epilogue(formatExitCodes(jobExitCodes)),
     async ({ full, ...options }) => {
       const { takeBackup } = await importBackupCommands();
-      await runJobCommand(context, { ...options, name: 'backup take', lock: 'backup' }, (job) => takeBackup(job, full));
+      await runBackupCommand(context, { ...options, name: 'backup take', lock: 'backup' }, (job) =>
+        takeBackup(job, full),
+      );
     },
   );
 }

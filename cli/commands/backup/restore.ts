@@ -4,7 +4,8 @@ import type { Argv } from 'yargs';
 import { formatTarget, parseTarget, targetFormsText, type RestoreTarget } from '../../../backup/rules/target.ts';
 import type { CommandContext } from '../../context.ts';
 import { addProcedureOptions, formatExitCodes } from '../../help.ts';
-import { jobExitCodes, jobOptions, runJobCommand } from '../../job-options.ts';
+import { jobExitCodes, jobOptions } from '../../job-options.ts';
+import { runBackupCommand } from './job.ts';
 
 export function addRestoreCommand(backup: Argv, context: CommandContext): Argv {
   return backup.command(
@@ -46,7 +47,7 @@ export function addRestoreCommand(backup: Argv, context: CommandContext): Argv {
     async ({ to: target, into, from, timeline, ...options }) => {
       const { restoreIntoDirectory, restoreTemporarily } = await import('../../../backup/restore.ts');
       const request = { target, from, timeline };
-      await runJobCommand(context, { ...options, name: 'backup restore', lock: 'restore' }, (job) =>
+      await runBackupCommand(context, { ...options, name: 'backup restore', lock: 'restore' }, (job) =>
         into === undefined ? restoreTemporarily(job, request) : restoreIntoDirectory(job, request, into),
       );
     },

@@ -2,6 +2,7 @@
 // name.
 import type { Argv } from 'yargs';
 import type { CommandContext } from '../../context.ts';
+import { addSiteArchiveCommand } from './archive/command.ts';
 import { addFailoverCommand } from './failover.ts';
 import { addImportCommand, addMigrateCommand } from './import.ts';
 import { addInstallCommand } from './install.ts';
@@ -18,7 +19,7 @@ import { addWitnessCommands } from './witness-secret.ts';
 const sitesCommands = [
   ...[addStatusCommand, addSwitchoverCommand, addFailoverCommand, addRejoinCommand, addVerifyCommand],
   ...[addImportCommand, addMigrateCommand, addInstallCommand, addWitnessCommands, addRemoveCommand],
-  ...[addJobCommands, addServiceCommands, addOtherSiteCommands],
+  ...[addSiteArchiveCommand, addJobCommands, addServiceCommands, addOtherSiteCommands],
 ];
 
 export function addSitesCommands(program: Argv, context: CommandContext): Argv {

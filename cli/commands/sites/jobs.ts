@@ -4,7 +4,7 @@ import type { CommandContext } from '../../context.ts';
 import { getConfigOption } from './config-option.ts';
 
 const jobs = {
-  'archive-wal [path] [name]': 'Copy a WAL file into the archive (archive_command of the first site)',
+  'archive-wal [path] [name]': 'Copy a WAL file into this site’s archive (archive_command of both sites)',
   'check-start': 'Start PostgreSQL at boot of the first site, unless the second site is the primary',
   'check-access': 'Open the port at boot of the second site, if it is the primary',
   'check-promote': 'Count failed checks of the first site; at the limit, promote the second site',

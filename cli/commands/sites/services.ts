@@ -6,7 +6,7 @@ import { getConfigOption } from './config-option.ts';
 const services = {
   watch: 'Run the service of a site: watch both servers, fail over, hold the lease',
   keeper: 'Run the voter, which grants or refuses the lease; on each witness and each site',
-  prune: 'Remove files of the WAL archive that are older than archive.days',
+  prune: 'Remove WAL from this site’s archive that is older than archive.days and that nothing needs',
   'gate <what>': 'gate make: at boot, create the packet filter that blocks clients, unless it exists already',
 } as const;
 

@@ -1,6 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
 import { parse } from 'yaml';
-import { selectExpiredFiles } from '../../../sites/commands/wal-archive.ts';
 import { isGateOpen } from '../../../sites/gate/record.ts';
 import { summarizePairStatus, formatPairStatus, calculateLagBytes } from '../../../sites/rules/pair-status.ts';
 import { listPossibleHostFiles, listObsoleteHostFiles, listHostFiles } from '../../../sites/rules/host-files.ts';
@@ -66,10 +65,11 @@ describe('a standby’s settings', () => {
       "# Do not edit\nwork_mem = '8MB'\nprimary_conninfo = 'host=new options=''x'''\n",
     );
   });
-  it('name the archive as this site sees it', () => {
-    expect(buildRestoreCommand({ spec, site: 'first' })).toBe('cp /srv/archive/%f "%p"');
-    expect(buildRestoreCommand({ spec, site: 'second' })).toBe('cp /srv/archive-of-other/%f "%p"');
-    expect(buildRestoreCommand({ spec: { ...spec, archive: undefined }, site: 'first' })).toBeUndefined();
+  it('name the site’s own archive and the mirror', () => {
+    expect(buildRestoreCommand(spec, '/usr/sbin/cfha')).toBe(
+      'test -e /srv/archive/%f -o -e /srv/archive-of-other/%f && /usr/sbin/cfha wal restore %f %p --directory /srv/archive --mirror /srv/archive-of-other || exit 1',
+    );
+    expect(buildRestoreCommand({ archive: undefined }, '/usr/sbin/cfha')).toBeUndefined();
   });
 });
 
@@ -102,26 +102,6 @@ describe('what starts with a host', () => {
     expect(gate).toContain('Before=network-pre.target postgresql@15-main.service');
     expect(gate).toContain('RequiredBy=postgresql@15-main.service');
   });
-});
-
-it('the archive loses what is old, and no history', () => {
-  const day = 86_400_000;
-  const names = ['0000000100000000000000AA', '00000002.history', '0000000100000000000000AB.00000028.backup', 'notes'];
-  const now = { name: '0000000100000000000000FF', mtimeMs: 8 * day };
-  const files = [...names.map((name) => ({ name, mtimeMs: 0 })), now];
-  expect(selectExpiredFiles(files, { days: 7, nowMs: 8 * day })).toEqual([names[0], names[2]]);
-  expect(selectExpiredFiles(files, { days: 7, nowMs: 7 * day })).toEqual([]);
-  // A clock that has jumped ahead makes nothing old.
-  expect(
-    selectExpiredFiles(
-      [
-        { ...now, mtimeMs: day },
-        { ...now, mtimeMs: 2 * day },
-      ],
-      { days: 7, nowMs: 900 * day },
-    ),
-  ).toEqual([]);
-  expect(selectExpiredFiles([], { days: 7, nowMs: day })).toEqual([]);
 });
 
 describe('status', () => {

@@ -10,10 +10,11 @@ import {
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
-import { chmodSync, linkSync } from 'node:fs';
+import { chmodSync, linkSync, lstatSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
-import { pruneArchive } from '../../../../sites/commands/wal-archive.ts';
+import { maintainArchive } from '../../../../sites/archive/upkeep.ts';
+import { aPrimary } from '../archive/pretend-archives.ts';
 import { readLivePidFile } from '../../../../sites/site/local-server.ts';
 import { checkPassfilePrivacy } from '../../../../sites/config/passfile.ts';
 import { removeDirectoryTree } from '../../../../lib/host/files/directories.ts';
@@ -109,11 +110,18 @@ const shapes: readonly [string, (path: string) => void][] = [
       expect(['missing', 'open to others']).toContain(checkPassfilePrivacy(join(theirs, '.pgpass'), user));
     });
 
-    it('old files of the archive go, and no other', () => {
+    it('the archive is maintained with that user’s rights', () => {
       const old = join(theirs, '000000010000000000000001');
       shape(old);
+      const data = join(theirs, 'data');
+      for (const folder of ['global', 'pg_wal']) mkdirSync(join(data, folder), { recursive: true });
+      writeFileSync(join(data, 'global/pg_control'), Buffer.from([7, 0, 0, 0, 0, 0, 0, 0]));
       const archive = { write: theirs, read: theirs, days: 1 };
-      expect(pruneArchive(siteOf('/nowhere', { archive }), Number.MAX_SAFE_INTEGER)).toBe(0);
+      errorOf(() =>
+        maintainArchive({ site: 'first', user, log: () => undefined, archive, data, isWritable: true }, aPrimary),
+      );
+      expect(statSync(join(theirs, 'cfha-archive.json')).uid).toBe(user.uid);
+      expect(lstatSync(old, { throwIfNoEntry: false })).toBeDefined();
     });
   });
 

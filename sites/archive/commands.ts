@@ -1,0 +1,75 @@
+// The commands `cfha sites archive` and `cfha sites prune`, and what other commands of a site do about its archive.
+import { asUserArgv } from '../../lib/host/identity.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
+import type { Site } from '../config/site.ts';
+import { pruneUnitName } from '../rules/host-files.ts';
+import { runAtSite, type CommandTerminal, type ConfigOption } from '../site-command.ts';
+import { querySiteServer, type SiteServer } from './contents.ts';
+import { recordArchiveRemedies, recordOwnArchive } from './records.ts';
+import { formatArchiveReport, type ArchiveReport } from './report.ts';
+import { inspectArchives, maintainArchive, type SiteArchive } from './upkeep.ts';
+
+/** Runs `cfha sites archive`. Exit code 3: an administrator has to repair something. */
+export function archiveCommand(
+  { json, ...options }: ConfigOption & { readonly json: boolean },
+  terminal: CommandTerminal,
+): Promise<number> {
+  return runAtSite(options, terminal, {
+    log: 'cfha-global-status',
+    work: async (site) => {
+      const archive = await openSiteArchive(site);
+      if (archive === undefined)
+        throw new OperationalError('global.yaml has no key archive: see docs/sites-archive.md');
+      const report = inspectAndRecord(archive, await querySiteServer(site));
+      terminal.out(json ? `${JSON.stringify(report)}\n` : formatArchiveReport(report));
+      return report.todo.length === 0 ? 0 : 3;
+    },
+  });
+}
+
+/** Runs `cfha sites prune`, and logs what an administrator has to repair. Only a running server knows which WAL is needed. */
+export async function pruneSiteArchive(site: Site): Promise<0> {
+  const archive = await openSiteArchive(site);
+  if (archive === undefined) return 0;
+  const server = await querySiteServer(site);
+  if (server === undefined) {
+    site.log(['INFO', 'The database does not run: the WAL archive is not pruned']);
+    return 0;
+  }
+  try {
+    if (archive.isWritable) maintainArchive(archive, server);
+  } finally {
+    for (const what of inspectAndRecord(archive, server).todo) site.log(['WARNING', `WAL archive: ${what}`]);
+  }
+  return 0;
+}
+
+function inspectAndRecord(archive: SiteArchive, server: SiteServer | undefined): ArchiveReport {
+  const report = inspectArchives(archive, server);
+  recordArchiveRemedies(report.todo);
+  return report;
+}
+
+async function openSiteArchive(site: Site): Promise<SiteArchive | undefined> {
+  const { archive, postgres } = site.spec;
+  return archive && { ...site, archive, data: postgres.data, isWritable: await probeOwnArchive(archive.write, site) };
+}
+
+/** Returns whether the service user can write the site's own archive, and records a success. Throws if the file system does not answer. */
+export async function probeOwnArchive(write: string, { user, exec }: Pick<Site, 'user' | 'exec'>): Promise<boolean> {
+  const { code, failure } = await exec({ argv: asUserArgv(user, ['test', '-w', `${write}/`]), timeoutMs: 20_000 });
+  if (failure !== undefined)
+    throw new OperationalError(`${write} cannot be tested (${failure}): check its file system`);
+  if (code === 0) recordOwnArchive();
+  return code === 0;
+}
+
+/**
+ * Runs `cfha sites prune` on a site that has just become a standby, so that its archive is ready for the next promotion. The command runs
+ * in its unit, because the caller holds the site's lock and must not hang on a file server.
+ */
+export async function prepareArchiveOfStandby({ spec, exec, log }: Site): Promise<void> {
+  if (spec.archive === undefined) return;
+  const { code } = await exec({ argv: ['systemctl', 'start', pruneUnitName], timeoutMs: 30_000 });
+  if (code !== 0) log(['WARNING', 'The WAL archive may still have WAL of the former data: run cfha sites prune']);
+}

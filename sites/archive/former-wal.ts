@@ -1,0 +1,48 @@
+// Moves files that do not belong to a site's present data out of its archive, into a subdirectory. Nothing is deleted. The site's next
+// promotion may choose the number of such a timeline again, and could then never archive its files.
+import { readdirSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { makeDirectory, renameFile, syncDirectory } from '../../lib/host/files/disk.ts';
+import { getOwnIdentity } from '../../lib/host/identity.ts';
+import type { HistoryFile } from '../../lib/postgres/wal/timeline-fit.ts';
+import { parseWalName } from '../../lib/postgres/wal/wal-names.ts';
+import { buildBackupsPath } from '../../wal/archive-contents/backups.ts';
+import { isOwnTimeline, readHistory } from '../../wal/archive-contents/lineage.ts';
+import { markFileName } from '../../wal/archive-contents/mark.ts';
+import { nodeFileSystem } from '../../wal/disk.ts';
+import type { ArchiveContents } from './contents.ts';
+
+export const formerFolderPrefix = 'former-';
+
+type PresentData = { readonly systemId: string; readonly history: HistoryFile };
+
+/**
+ * Returns the paths, relative to the archive, of all files of another database cluster, or of timelines outside the primary's history. The
+ * files that prove this come last, so that the next run completes an interrupted move.
+ */
+export function listFormerFiles(archive: ArchiveContents, { systemId, history }: PresentData): readonly string[] {
+  const { directory, catalog, listing } = archive;
+  const names = readdirSync(directory).sort();
+  if (archive.systemId !== systemId)
+    return [...names.filter((name) => name === buildBackupsPath('') || parseWalName(name)), markFileName];
+  const foreign = listing.files
+    .flatMap(({ wal }) => (wal.kind === 'history' ? wal.timeline : []))
+    .filter((timeline) => !isOwnTimeline(history, readHistory(nodeFileSystem, directory, timeline) ?? history));
+  const backups = catalog.backups.filter(({ timeline }) => foreign.includes(timeline));
+  return [
+    ...backups.map(({ id }) => join(buildBackupsPath(''), id)),
+    ...names.filter((name) => foreign.includes(parseWalName(name)?.timeline ?? 0)).reverse(),
+  ];
+}
+
+/** Moves the files into a new subdirectory of the archive, and returns its path. */
+export function moveFormerFiles(directory: string, files: readonly string[], nowMs: number): string {
+  const folder = join(directory, formerFolderPrefix + new Date(nowMs).toISOString().replaceAll(/[-:.]/g, ''));
+  for (const path of new Set([folder, ...files.map((file) => dirname(join(folder, file)))])) {
+    makeDirectory(path, { ...getOwnIdentity(), mode: 0o700 });
+    syncDirectory(dirname(path));
+  }
+  for (const file of files) renameFile(join(directory, file), join(folder, file));
+  syncDirectory(directory);
+  return folder;
+}

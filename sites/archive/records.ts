@@ -1,0 +1,23 @@
+// The files in which root records the state of a site's archive, so that other commands need not touch a file server that may hang.
+import { createFile, exists, makeDirectory, readText, replaceFile } from '../../lib/host/files/disk.ts';
+import { stateFolder } from '../paths.ts';
+
+const usedFile = `${stateFolder}/global-archive.made`;
+const remediesFile = `${stateFolder}/global-archive.todo`;
+const readableForAll = { uid: 0, gid: 0, mode: 0o644 };
+
+/** Whether `archive.write` has ever been writable on this host. From then on, an unwritable archive is a failure, and no configuration. */
+export const hasOwnArchive = (): boolean => exists(usedFile);
+
+export function recordOwnArchive(): void {
+  makeDirectory(stateFolder, { ...readableForAll, mode: 0o755 });
+  createFile(usedFile, '', readableForAll);
+}
+
+/** Returns what the last inspection of the archives has found to repair. */
+export const readArchiveRemedies = (): readonly string[] => (readText(remediesFile) ?? '').split('\n').filter(Boolean);
+
+export function recordArchiveRemedies(todo: readonly string[]): void {
+  makeDirectory(stateFolder, { ...readableForAll, mode: 0o755 });
+  replaceFile(remediesFile, todo.map((what) => `${what}\n`).join(''), readableForAll);
+}

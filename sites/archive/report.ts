@@ -1,0 +1,132 @@
+// Builds the report of `cfha sites archive`: what the site's own archive and the mirror hold, and what to repair. Pure.
+import { isInTimelineHistory } from '../../backup/rules/target.ts';
+import { formatSize } from '../../lib/host/size-text.ts';
+import type { HistoryFile } from '../../lib/postgres/wal/timeline-fit.ts';
+import { buildSegmentName } from '../../lib/postgres/wal/timeline-history.ts';
+import { isOwnSegment } from '../../wal/archive-contents/lineage.ts';
+import { getWalPosition, isSegmentFile } from '../../wal/archive-contents/listing.ts';
+import type { ServerWalState } from '../../wal/required-wal.ts';
+import { buildWalStatus, findGaps, listRemedies, type WalGap } from '../../wal/status.ts';
+import type { SiteName } from '../config/site-name.ts';
+import type { ArchiveContents, UnreadableArchive } from './contents.ts';
+
+export type ArchiveFacts = {
+  readonly site: SiteName;
+  readonly own: ArchiveContents | UnreadableArchive;
+  readonly mirror: ArchiveContents | UnreadableArchive;
+  /** The free space in the site's own archive; undefined if the service user cannot write there. */
+  readonly freeBytes: number | undefined;
+  /** The subdirectories with files that do not belong to the present data. */
+  readonly former: readonly string[];
+  readonly systemId: string;
+  readonly history: HistoryFile;
+  readonly server: ServerWalState | undefined;
+  readonly nowMs: number;
+};
+
+type ArchiveSummary = {
+  readonly directory: string;
+  readonly systemId: string;
+  readonly timelines: readonly number[];
+  readonly bytes: number;
+  readonly backups: number;
+  readonly newest: { readonly name: string; readonly at: string } | undefined;
+};
+
+export type ArchiveReport = Pick<ArchiveFacts, 'systemId' | 'former' | 'freeBytes'> & {
+  readonly timeline: number;
+  readonly own: ArchiveSummary | UnreadableArchive;
+  readonly mirror: ArchiveSummary | UnreadableArchive;
+  /** The segments of the server's history that both archives lack, after the oldest backup. */
+  readonly gaps: readonly WalGap[];
+  readonly todo: readonly string[];
+};
+
+export function buildArchiveReport(facts: ArchiveFacts): ArchiveReport {
+  const { own, mirror, systemId, history, former, freeBytes } = facts;
+  const { gaps, isNewestBackupCut } = findHistoryGaps(facts);
+  return {
+    ...{ systemId, timeline: history.timeline, former, freeBytes, gaps },
+    ...{ own: summarizeArchive(own), mirror: summarizeArchive(mirror) },
+    todo: [
+      ...listOwnRemedies(facts),
+      ...listMirrorRemedies(facts),
+      ...(isNewestBackupCut ? ['run cfha backup take: both archives lack WAL after the newest backup'] : []),
+    ],
+  };
+}
+
+function summarizeArchive(archive: ArchiveContents | UnreadableArchive): ArchiveSummary | UnreadableArchive {
+  if ('problem' in archive) return archive;
+  const { directory, systemId, listing, catalog } = archive;
+  const segments = listing.files.filter(isSegmentFile).toSorted((a, b) => a.at - b.at);
+  const newest = segments.at(-1);
+  return {
+    ...{ directory, systemId, backups: catalog.backups.length },
+    timelines: [...new Set(segments.map(({ wal }) => wal.timeline))].sort((a, b) => a - b),
+    bytes: segments.reduce((sum, { bytes }) => sum + bytes, 0),
+    newest: newest && { name: newest.name, at: new Date(newest.at).toISOString() },
+  };
+}
+
+function findHistoryGaps({ own, mirror, systemId, history }: ArchiveFacts) {
+  const archives = [own, mirror].flatMap((one) => ('problem' in one || one.systemId !== systemId ? [] : one));
+  const segmentBytes = archives.find(({ listing }) => listing.files.some(isSegmentFile))?.segmentBytes ?? 1;
+  const files = archives
+    .flatMap(({ listing }) => listing.files)
+    .filter(({ wal, name }) => wal.kind === 'segment' && isOwnSegment(history, name, segmentBytes))
+    .toSorted((a, b) => getWalPosition(a).localeCompare(getWalPosition(b)));
+  const backupEnds = archives
+    .flatMap(({ catalog }) => catalog.backups.filter((backup) => isInTimelineHistory(backup, history)))
+    .map(({ end }) => buildSegmentName(0, end, segmentBytes).slice(8))
+    .sort();
+  const listGapsAfter = (place: string | undefined): readonly WalGap[] =>
+    findGaps({ files, parts: [] }, segmentBytes).filter(({ before }) => place !== undefined && before.slice(8) > place);
+  return { gaps: listGapsAfter(backupEnds[0]), isNewestBackupCut: listGapsAfter(backupEnds.at(-1)).length > 0 };
+}
+
+function listOwnRemedies({ own, freeBytes, systemId, nowMs, ...facts }: ArchiveFacts): readonly string[] {
+  const { directory } = own;
+  if (freeBytes === undefined)
+    return [`mount or create ${directory}, writable for PostgreSQL’s user: this site cannot archive as the primary`];
+  if ('problem' in own) return [`run cfha sites prune: ${directory} is no usable archive (${own.problem})`];
+  if (own.systemId !== systemId)
+    return [`move all files out of ${directory}: they belong to system ${own.systemId}, so this site cannot archive`];
+  const server = facts.server ?? { silent: '' };
+  const status = buildWalStatus({ ...own, freeBytes, nowMs, server });
+  // An archive that has received nothing for a day has no rate, but may be full.
+  const daysUntilFull = freeBytes < own.segmentBytes ? 0 : status.daysUntilFull;
+  return listRemedies({ gaps: [], foreign: status.foreign, daysUntilFull, server });
+}
+
+/** The first site needs no mirror: the reference architecture gives it none. */
+function listMirrorRemedies({ site, mirror, systemId }: ArchiveFacts): readonly string[] {
+  if ('problem' in mirror)
+    return site === 'first' ? [] : [`mount the mirror at ${mirror.directory}: this site cannot read the first site’s WAL`]; // prettier-ignore
+  return mirror.systemId === systemId
+    ? []
+    : [`update the mirror at ${mirror.directory}: its files belong to system ${mirror.systemId}, and are not used`];
+}
+
+export function formatArchiveReport(report: ArchiveReport): string {
+  const { systemId, timeline, own, mirror, freeBytes, gaps, former, todo } = report;
+  const lines = [
+    `server:  system ${systemId}, timeline ${timeline}`,
+    `archive: ${formatSummary(own)}${freeBytes === undefined ? '' : `; ${formatSize(freeBytes)} free`}`,
+    `mirror:  ${formatSummary(mirror)}`,
+    ...gaps.map(({ missing, after, before }) => `gap:     ${missing} missing between ${after} and ${before}`),
+    ...former.map((folder) => `former:  ${folder}; remove it when you no longer need it`),
+    ...todo.map((what) => `to do:   ${what}`),
+  ];
+  return lines.map((line) => `${line}\n`).join('');
+}
+
+function formatSummary(archive: ArchiveReport['own']): string {
+  if ('problem' in archive) return `${archive.directory}: ${archive.problem}`;
+  const { directory, systemId, timelines, bytes, backups, newest } = archive;
+  const wal =
+    newest === undefined
+      ? 'no WAL'
+      : `${formatSize(bytes)} of WAL, timelines ${timelines.join(' ')}, newest ${newest.name} from ${newest.at}`;
+  return `${directory}: system ${systemId}; ${wal}; ${backups} ${backups === 1 ? 'backup' : 'backups'}`;
+}

@@ -1,0 +1,36 @@
+// Decides which files a site removes from its own archive: the rules of `cfha wal prune`, with three additions for a pair. Pure.
+import { dayMs, planExpiry } from '../../backup/rules/retention.ts';
+import type { HistoryFile } from '../../lib/postgres/wal/timeline-fit.ts';
+import type { Backup } from '../../wal/archive-contents/backups.ts';
+import { getWalPosition, type WalFile } from '../../wal/archive-contents/listing.ts';
+import { selectFilesToPrune, type Pruning, type PruningFacts } from '../../wal/pruning.ts';
+
+export type SitePruningFacts = Pick<PruningFacts, 'listing' | 'catalog' | 'server' | 'nowMs'> & {
+  readonly history: HistoryFile;
+  /** The backups in the mirror, the oldest first. A restore from such a backup continues with this site's WAL. */
+  readonly mirrored: readonly Backup[];
+};
+
+export function selectSiteFilesToPrune(found: SitePruningFacts, days: number): Pruning {
+  const { listing, catalog, history, mirrored } = found;
+  // The age counts from the newest file, so that no file expires only because the clock has jumped ahead.
+  const nowMs = Math.min(found.nowMs, listing.files.reduce((newest, { at }) => Math.max(newest, at), 0)); // prettier-ignore
+  // The mirror of a lost site never changes. The backups there must expire here, or they would retain WAL for ever.
+  const all = [...catalog.backups, ...mirrored].toSorted((a, b) => a.id.localeCompare(b.id));
+  const { expired } = planExpiry({ backups: all, unreadable: [] }, history, nowMs - days * dayMs);
+  const backups = all.filter((backup) => catalog.backups.includes(backup) || !expired.includes(backup.id));
+  // Each copy for a standby leaves a NAME.backup file. In a pair without regular backups, the last one would retain WAL for ever too.
+  const isStale = ({ wal, at }: WalFile): boolean => wal.kind === 'backup' && nowMs - at > 2 * days * dayMs;
+  const pruning = selectFilesToPrune(
+    {
+      ...{ nowMs, notes: [], node: '', server: { ...found.server, timeline: history.timeline } },
+      listing: { ...listing, files: listing.files.filter((file) => !isStale(file)) },
+      catalog: { ...catalog, backups },
+    },
+    { keepDays: days, standbyDays: days },
+  );
+  if ('refused' in pruning) return pruning;
+  const floor = pruning.holds[0]?.place ?? '';
+  const stale = listing.files.filter((file) => isStale(file) && getWalPosition(file) < floor);
+  return { ...pruning, remove: [...stale, ...pruning.remove] };
+}

@@ -1,0 +1,94 @@
+// Maintains and inspects the archive of a site. Root calls these functions, and they access the archives as the service user.
+import { statfsSync } from 'node:fs';
+import { join } from 'node:path';
+import { timeOfDayMs } from '../../lib/host/clock.ts';
+import { asServiceUser } from '../../lib/host/files/as-owner.ts';
+import { listDirectory } from '../../lib/host/files/disk.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
+import { initArchive, removeArchivedFiles } from '../../wal/archive-changes.ts';
+import { readServerHistory } from '../../wal/archive-contents/lineage.ts';
+import { readArchiveMark, readSystemIdentifier, type ArchiveMark } from '../../wal/archive-contents/mark.ts';
+import { nodeFileSystem } from '../../wal/disk.ts';
+import { formatError } from '../../wal/outcome.ts';
+import { formatSegmentRange } from '../../wal/pruning.ts';
+import type { Site } from '../config/site.ts';
+import { readArchiveContents, type SiteServer } from './contents.ts';
+import { formerFolderPrefix, listFormerFiles, moveFormerFiles } from './former-wal.ts';
+import { buildArchiveReport, type ArchiveReport } from './report.ts';
+import { selectSiteFilesToPrune } from './retention.ts';
+
+export type SiteArchive = Pick<Site, 'site' | 'user' | 'log'> & {
+  readonly archive: NonNullable<Site['spec']['archive']>;
+  readonly data: string;
+  /** Whether the service user can write `archive.write`. */
+  readonly isWritable: boolean;
+};
+
+/** Moves former WAL aside, marks a new archive, and removes the files that nothing needs. */
+export function maintainArchive(site: SiteArchive, server: SiteServer): void {
+  // Only a streaming standby knows the primary's history. A primary may itself be the server that a failover has abandoned.
+  if (server.isStreaming) setFormerWalAside(site, server);
+  const { mark } = accessArchives(site, () => initArchive(site.archive.write, site.data));
+  // A standby does not prune a shared directory, because it does not know which WAL the primary needs.
+  if (!server.inRecovery || !isSharedArchive(site, mark)) pruneArchive(site, server);
+}
+
+/** Returns true if `archive.read` leads to the site's own archive, which has this mark. */
+function isSharedArchive(site: SiteArchive, { id }: ArchiveMark): boolean {
+  try {
+    return accessArchives(site, () => readArchiveMark(nodeFileSystem, site.archive.read)).id === id;
+  } catch {
+    return false;
+  }
+}
+
+function setFormerWalAside(site: SiteArchive, { systemId }: SiteServer): void {
+  const folder = accessArchives(site, () => {
+    // The archive is listed first: after a promotion at this moment, the history then has every timeline of the listing.
+    const own = readArchiveContents(site.archive.write);
+    const history = readServerHistory(nodeFileSystem, site.data);
+    const files = 'problem' in own ? [] : listFormerFiles(own, { systemId, history });
+    return files.length === 0 ? undefined : moveFormerFiles(own.directory, files, timeOfDayMs());
+  });
+  if (folder !== undefined)
+    site.log(['WARNING', `The archive had WAL that the primary’s data do not descend from. That WAL is now in ${folder}`]); // prettier-ignore
+}
+
+function pruneArchive(site: SiteArchive, server: SiteServer): void {
+  const { write, read, days } = site.archive;
+  const { remove, holds } = accessArchives(site, () => {
+    const [own, mirror] = [readArchiveContents(write), readArchiveContents(read)];
+    if ('problem' in own) throw new OperationalError(`${write}: ${own.problem}`);
+    const mirrored = 'problem' in mirror || mirror.systemId !== own.systemId ? [] : mirror.catalog.backups;
+    const history = readServerHistory(nodeFileSystem, site.data);
+    const pruning = selectSiteFilesToPrune({ ...own, mirrored, history, server, nowMs: timeOfDayMs() }, days);
+    if ('refused' in pruning) throw new OperationalError(`${pruning.refused}; nothing was removed`);
+    removeArchivedFiles(write, pruning.remove, pruning.parts);
+    return pruning;
+  });
+  const removed = `Removed ${remove.length} files from the WAL archive (${formatSegmentRange(remove)})`;
+  site.log(['INFO', `${removed}. Reason for the oldest remaining WAL: ${holds[0]?.why ?? 'none'}`]);
+}
+
+export function inspectArchives(site: SiteArchive, server: SiteServer | undefined): ArchiveReport {
+  const { archive, data, isWritable } = site;
+  return accessArchives(site, () => {
+    const space = isWritable ? statfsSync(archive.write) : undefined;
+    const former = listDirectory(archive.write).filter((name) => name.startsWith(formerFolderPrefix));
+    return buildArchiveReport({
+      ...{ site: site.site, server, nowMs: timeOfDayMs(), freeBytes: space && space.bavail * space.bsize },
+      ...{ own: readArchiveContents(archive.write), mirror: readArchiveContents(archive.read) },
+      ...{ systemId: readSystemIdentifier(nodeFileSystem, data), history: readServerHistory(nodeFileSystem, data) },
+      former: former.map((name) => join(archive.write, name)),
+    });
+  });
+}
+
+/** Calls `work` as the service user. Throws every error as `OperationalError`, which the command logs. */
+function accessArchives<T>({ user }: SiteArchive, work: () => T): T {
+  try {
+    return asServiceUser(user, work);
+  } catch (error) {
+    throw error instanceof OperationalError ? error : new OperationalError(formatError(error));
+  }
+}
