@@ -2,10 +2,17 @@
 import { onServers } from '../suite/on-servers.ts';
 import { runSuite } from '../suite/suite.ts';
 import { cases } from './cases.ts';
+import { pairCases } from './pair.ts';
 import { makeWorld, stopWorld } from './servers.ts';
 import { toolCases } from './tools.ts';
 
 await runSuite({
-  cases: [...cases, ...toolCases],
-  play: onServers({ prefix: '/var/tmp/cfb-', jobs: 1, open: makeWorld, close: stopWorld }),
+  cases: [...cases, ...toolCases, ...pairCases],
+  play: onServers({
+    prefix: '/var/tmp/cfb-',
+    packages: { rsync: '/usr/bin/rsync' },
+    jobs: 1,
+    open: makeWorld,
+    close: stopWorld,
+  }),
 });

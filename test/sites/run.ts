@@ -1,9 +1,10 @@
 // The pair of sites on a testbed. The names of the tests begin with compare (the reference's rules and ours, side by side), cases,
-// faults, verify, migration or large (5 GB).
+// faults, archive, verify, migration or large (5 GB).
 import { none, sum, type Counts } from '../run/counts.ts';
 import { say, playAll } from '../suite/case.ts';
 import { withTestbed } from '../suite/on-testbed.ts';
 import { runSuite } from '../suite/suite.ts';
+import { archiveCases } from './archive/cases.ts';
 import { cases, type Case } from './cases.ts';
 import { misfortunes, settle, type Misfortune } from './compare.ts';
 import { encrypted } from './encrypted.ts';
@@ -26,6 +27,7 @@ const entries: readonly Entry[] = [
   ...entriesOf('cases', [...cases, encrypted]),
   ...entriesOf('cases', [referenceLogs, ...witnessCases]),
   ...entriesOf('faults', faults),
+  ...entriesOf('archive', archiveCases),
   ...entriesOf('verify', verifications),
   ...entriesOf('migration', migrations),
   ...entriesOf('large', [large]),
