@@ -2,7 +2,9 @@
 import { formatLsn } from '../../lib/postgres/wal/lsn.ts';
 import { queryRetainedWal } from '../wal-retention/slot.ts';
 import { findStandbyWalEnd, lookAtSite, lookAtOwnServer } from '../site/site-facts.ts';
-import { probeFromWitnesses } from '../lease/lease.ts';
+import { fetchVoterReports, probeFromWitnesses } from '../lease/lease.ts';
+import { removeImplausibleReports } from '../lease/majority.ts';
+import type { Facts } from '../rules/facts.ts';
 import { calculateLagBytes, summarizePairStatus, type PairStatus } from '../rules/pair-status.ts';
 import { getOtherHost, type Site } from '../config/site.ts';
 import type { ServerStatus } from '../../lib/postgres/server/queries.ts';
@@ -29,8 +31,20 @@ function findOwnWalEnd(says: ServerStatus | undefined): bigint | undefined {
 const formatOptionalLsn = (lsn: bigint | undefined): string | undefined =>
   lsn === undefined ? undefined : formatLsn(lsn);
 
+/**
+ * Asks the voters a second time if one has not answered. A voter has at most a second to answer. On a busy host, a program that has just
+ * started can spend that second on its connections to PostgreSQL, and would then report every voter as silent.
+ */
+async function recheckSilentVoters(site: Site, facts: Facts): Promise<Facts> {
+  if (facts.reports === undefined) return facts;
+  const { own, witnesses } = facts.reports;
+  if ([own, ...witnesses].every(Boolean)) return facts;
+  const reports = await fetchVoterReports(site);
+  return { ...facts, reports: reports && removeImplausibleReports(reports, facts.state) };
+}
+
 export async function readPairStatus(site: Site): Promise<PairStatus> {
-  const facts = await lookAtSite(site);
+  const facts = await recheckSilentVoters(site, await lookAtSite(site));
   const { says } = await lookAtOwnServer(site);
   const here = findOwnWalEnd(says);
   const sent = says?.senders.find(({ applicationName }) => applicationName === getOtherHost(site).host)?.flushed;
