@@ -3,6 +3,7 @@ import { hostname, userInfo } from 'node:os';
 import { dirname, resolve } from 'node:path';
 import type { ExitCode } from './apply/run-result.ts';
 import { bootstrapRegion } from './run.ts';
+import type { BootstrapRequest } from './request.ts';
 import type { AdoptionMode } from './context.ts';
 import { createPrinter, type PrinterOutput } from './apply/printer.ts';
 import { fingerprintFile, readSmallFile } from '../lib/host/files/transfer.ts';
@@ -33,7 +34,10 @@ export type BootstrapProcess = Pick<PrinterOutput, 'out' | 'err'> & {
   readonly stopping: () => boolean;
 };
 
-/** Reads the region file and builds the region. With --plan or --check, only compares the region with the file. Returns the exit code. */
+/**
+ * Reads the region file and builds the region. With --plan or --check, only compares the region with the file. Returns the exit code.
+ * `cfha sites bootstrap` passes its own `build`.
+ */
 export async function bootstrapCommand(
   {
     file,
@@ -49,6 +53,7 @@ export async function bootstrapCommand(
     replace,
   }: BootstrapOptions,
   terminal: BootstrapProcess,
+  build: (request: BootstrapRequest) => Promise<ExitCode> = bootstrapRegion,
 ): Promise<ExitCode> {
   const printer = createPrinter({ ...terminal, json });
   const read = readSmallFile(resolve(file));
@@ -59,7 +64,7 @@ export async function bootstrapCommand(
     return 2;
   }
   const path = findOwnExecutable();
-  return bootstrapRegion({
+  return build({
     file: { name: file, text: read.text, folder: dirname(resolve(file)) },
     mode: check ? 'check' : plan ? 'plan' : 'apply',
     mayRestart: restart,

@@ -200,11 +200,11 @@ function listFirewallFiles(spec: RegionSpec): WantedFile[] {
   ];
 }
 
-function withSizeAndHash(file: Omit<WantedFile, 'sha256' | 'bytes'>): WantedFile {
+export function withSizeAndHash(file: Omit<WantedFile, 'sha256' | 'bytes'>): WantedFile {
   return { ...file, bytes: Buffer.byteLength(file.content), sha256: hashText(file.content) };
 }
 
 /** Escapes colons and backslashes in a field of a libpq password file. */
-function escapePassfileField(field: string): string {
+export function escapePassfileField(field: string): string {
   return field.replaceAll(/[\\:]/g, '\\$&');
 }

@@ -20,7 +20,7 @@ import {
 import { listMissingCaFindings, listCertificateFindings } from './preflight/findings/certificates.ts';
 import { listClearTextFindings, listClientNameFindings, listWeakAccessFindings } from './preflight/findings/access.ts';
 import { listAgentSettingFindings } from './preflight/findings/agent.ts';
-import { listHostFindings } from './preflight/findings/hosts.ts';
+import { listHostFindings, type SurveyResult } from './preflight/findings/hosts.ts';
 import { listSettingLineFindings } from './preflight/findings/settings/setting-lines.ts';
 import { listSettingTooLowFindings } from './preflight/findings/settings/setting-use.ts';
 import { listSettingFindings } from './preflight/findings/settings/settings.ts';
@@ -37,8 +37,10 @@ import {
 } from './preflight/probes.ts';
 import { listGoals } from './plan/plan.ts';
 import { isRegionBuilt, listRegionFindings, type PreflightInput } from './preflight/preflight.ts';
-import { reachGoals } from './apply/goal-loop.ts';
+import type { Goal } from './plan/goal.ts';
+import { reachGoals, type GoalLoopOutcome, type SideEffects } from './apply/goal-loop.ts';
 import { parseRegionFile, type RegionFile } from './region-file/region-file.ts';
+import { describeRegion, type RegionSpec } from './region-file/schema.ts';
 import { acceptableCodes, isDriftNote, type Message } from './messages/messages.ts';
 import { createSideEffects, listSecrets } from './apply/side-effects.ts';
 import { timeOfDayMs } from '../lib/host/clock.ts';
@@ -71,7 +73,7 @@ export async function bootstrapRegion(request: BootstrapRequest): Promise<ExitCo
   }
 }
 
-function findOptionProblems({ acceptedCodes, replaced }: BootstrapRequest, nodes: readonly string[]) {
+export function findOptionProblems({ acceptedCodes, replaced }: BootstrapRequest, nodes: readonly string[]) {
   return [
     ...acceptedCodes
       .filter((code) => !acceptableCodes.includes(code))
@@ -96,12 +98,7 @@ async function surveyAndBootstrap(
   if ('ended' in survey) return survey.ended;
   const { surveys, installedPackages } = survey;
   const usable = selectUsableHosts(surveys);
-  const findings = [
-    ...(request.executable === undefined ? [{ code: 'NOT_BUILT' } as const] : []),
-    ...Object.entries(surveys).flatMap(([host, one]) => listHostFindings(host, one, { spec, arch: request.arch })),
-    ...listAgentSettingFindings(spec),
-    ...listNodeDifferenceFindings(spec, usable, selectServerVersion(spec, usable)),
-  ];
+  const findings = listSurveyFindings(request, spec, surveys);
   const context = buildContextFromSurveys(
     {
       spec,
@@ -135,58 +132,99 @@ async function surveyAndBootstrap(
     listNodesWithReplacedLast(context).flatMap(({ name }) => (usable.some(({ host }) => host === name) ? name : [])),
   );
   try {
-    return await runPreflightAndGoals(
-      { request, installedPackages, locateKey, certificates, context, hosts, world, log },
-      findings,
-    );
+    const run = { request, installedPackages, locateKey, certificates, context, hosts, world, log };
+    if (request.upgrade) return await upgradeRegion(run, findings);
+    return await runPreflightAndGoals(run, describeRegionSteps(run), findings);
   } finally {
     await log.close();
   }
 }
 
+/** Returns the findings that need only the surveys of the nodes. */
+export function listSurveyFindings(
+  { executable, arch }: BootstrapRequest,
+  spec: RegionSpec,
+  surveys: Readonly<Record<string, SurveyResult>>,
+): Message[] {
+  const usable = selectUsableHosts(surveys);
+  return [
+    ...(executable === undefined ? [{ code: 'NOT_BUILT' } as const] : []),
+    ...Object.entries(surveys).flatMap(([host, one]) => listHostFindings(host, one, { spec, arch })),
+    ...listAgentSettingFindings(spec),
+    ...listNodeDifferenceFindings(spec, usable, selectServerVersion(spec, usable)),
+  ];
+}
+
+/** The parts of a run in which a region and a pair of sites differ. */
+export type RunSteps<F extends Facts> = {
+  readonly world: SideEffects<F>;
+  /** The hosts that the run changes, and therefore locks. */
+  readonly hostNames: readonly string[];
+  readonly collectFindings: (facts: F) => Promise<Message[]>;
+  /** Returns a reason to change nothing, from the facts that were collected under the lock. */
+  readonly findObstacle: (facts: F) => Message | undefined;
+  readonly listGoals: (context: RegionContext) => Goal<F>[];
+  readonly reportOutcome: (outcome: GoalLoopOutcome<F>) => ExitCode;
+};
+
+function describeRegionSteps(run: BootstrapRunContext): RunSteps<Facts> {
+  const { context, hosts, world } = run;
+  const probe = (facts: Facts) =>
+    (isRegionBuilt(context, facts) ? probeRunningCluster : probeAndCheckPorts)(context, hosts, facts);
+  return {
+    world,
+    hostNames: context.spec.nodes.map(({ name }) => name),
+    collectFindings: (facts) => collectFindings(run, facts, probe),
+    findObstacle: (facts) => findNeededRestart(run, facts),
+    listGoals,
+    reportOutcome: (outcome) => reportOutcome(run, outcome),
+  };
+}
+
 /** Runs the preflight. If the preflight passes, prints the plan or changes the nodes; otherwise nothing is changed. */
-async function runPreflightAndGoals(run: BootstrapRunContext, before: readonly Message[]): Promise<ExitCode> {
-  const { request, context, hosts, world } = run;
-  if (request.upgrade) return upgradeRegion(run, before);
+export async function runPreflightAndGoals<F extends Facts>(
+  run: BootstrapRunContext,
+  steps: RunSteps<F>,
+  before: readonly Message[],
+): Promise<ExitCode> {
+  const { request, context, hosts } = run;
   const accepted = [...request.acceptedCodes, ...context.spec.accept];
-  const result = await world.look();
+  const result = await steps.world.look();
   if ('lost' in result) return reportFailedPreflight(run, classifyFindings([...before, result.lost], accepted));
   const { facts } = result;
-  request.printer.hint(`region ${context.spec.region}: running the preflight`);
-  const findings = classifyFindings([...before, ...(await collectFindings(run, facts))], accepted);
+  request.printer.hint(`${describeRegion(context.spec)}: running the preflight`);
+  const findings = classifyFindings([...before, ...(await steps.collectFindings(facts))], accepted);
   if (request.mode === 'check') {
     request.printer.notes({ accepted: [], notes: findings.notes.filter(isDriftNote) });
-    return printDrift(run, facts, findings.blocking);
+    return printDrift(run, findUnreachedGoals(steps.listGoals(context), facts), findings.blocking);
   }
   if (findings.blocking.length > 0) return reportFailedPreflight(run, findings);
   request.printer.notes(findings);
-  if (request.mode === 'plan') return printPlan(run, facts);
-  const lock = await lockNodes(
-    hosts,
-    request.administrator,
-    context.spec.nodes.map(({ name }) => name),
-  );
+  if (request.mode === 'plan') return printPlan(run, facts, steps.listGoals(context));
+  const lock = await lockNodes(hosts, request.administrator, steps.hostNames);
   if ('code' in lock) return reportFailedPreflight(run, classifyFindings([lock], []));
-  return reachGoalsUnderLock(run, accepted).finally(lock.release);
+  return reachGoalsUnderLock(run, steps, accepted).finally(lock.release);
 }
 
 /**
  * Reaches the goals while all nodes are locked. Collects the facts again first, because another run may have changed the nodes before the
  * lock was taken.
  */
-async function reachGoalsUnderLock(run: BootstrapRunContext, accepted: readonly string[]): Promise<ExitCode> {
-  const { request, context, world } = run;
-  const result = await world.look();
+async function reachGoalsUnderLock<F extends Facts>(
+  run: BootstrapRunContext,
+  steps: RunSteps<F>,
+  accepted: readonly string[],
+): Promise<ExitCode> {
+  const { request, context } = run;
+  const result = await steps.world.look();
   if ('lost' in result) return reportFailedPreflight(run, classifyFindings([result.lost], []));
-  const restart = findNeededRestart(run, result.facts);
-  if (restart !== undefined) return reportFailedPreflight(run, classifyFindings([restart], []));
+  const obstacle = steps.findObstacle(result.facts);
+  if (obstacle !== undefined) return reportFailedPreflight(run, classifyFindings([obstacle], []));
   const issued = await issueMissingCertificates(run);
   if ('refused' in issued) return reportFailedPreflight(run, classifyFindings([issued.refused], []));
   run.log.write('begin', { region: context.spec.region, file: request.file.name, accepted });
-  return reportOutcome(
-    run,
-    await reachGoals(listGoals({ ...context, certificateFiles: issued.files }), result.facts, world),
-  );
+  const goals = steps.listGoals({ ...context, certificateFiles: issued.files });
+  return steps.reportOutcome(await reachGoals(goals, result.facts, steps.world));
 }
 
 /** Issues missing or expiring certificates if the region file has `tls: { issue: internal }`. Returns the TLS files of all nodes. */
@@ -209,13 +247,11 @@ function findNeededRestart({ request, context }: BootstrapRunContext, facts: Fac
   return { code: 'RESTART_NEEDED', restarts: goal.restarts.join(' and '), what: goal.lacks.join('; ') };
 }
 
-/**
- * Returns the findings about the nodes. Fence devices and ports are tested for a new region; `probeRunningCluster` decides which tests run
- * for an existing region.
- */
-async function collectFindings(
+/** Returns the findings about the nodes. `probe` runs the slow tests, such as those of fence devices and ports; --check omits them. */
+export async function collectFindings(
   { request: { mode }, locateKey, certificates, context, hosts }: BootstrapRunContext,
   facts: Facts,
+  probe: (facts: Facts) => Promise<Pick<PreflightInput, 'probes' | 'ports'>>,
 ): Promise<Message[]> {
   const names = Object.keys(facts.hosts);
   const none: Pick<PreflightInput, 'probes' | 'ports'> = { probes: {}, ports: {} };
@@ -223,12 +259,7 @@ async function collectFindings(
   const settings = await testSettings(context, hosts, names);
   const delays =
     mode !== 'check' && needsSchedulingTest(context.spec, facts) ? await measureSchedulingDelays(hosts, names) : {};
-  const evidence =
-    mode === 'check'
-      ? none
-      : isRegionBuilt(context, facts)
-        ? await probeRunningCluster(context, hosts, facts)
-        : await probeAndCheckPorts(context, hosts, facts);
+  const evidence = mode === 'check' ? none : await probe(facts);
   return [
     ...(await checkInstalledExecutables(context, hosts, facts)),
     ...listClockFindings(offsets),

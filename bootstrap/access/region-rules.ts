@@ -27,8 +27,12 @@ export function listRegionRules(spec: RegionSpec): RegionRule[] {
     'local all postgres peer',
     'local replication postgres peer',
     healthHbaLine,
-    ...listSelfReplicationRejects(spec),
+    ...(spec.pair === undefined ? listSelfReplicationRejects(spec) : []),
     ...peers.map((peer) => `${host} replication,postgres ${replication.user} ${peer} scram-sha-256`),
+    // Each site of a pair checks the other site as the owner of the database.
+    ...(spec.pair === undefined ? [] : peers).map(
+      (peer) => `${host} ${database.name} ${database.owner} ${peer} scram-sha-256`,
+    ),
   ];
   const others = [
     ...access.map((rule) => formatAccessLine(rule, isEncrypted)),

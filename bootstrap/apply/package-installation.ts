@@ -11,7 +11,7 @@ import { lockNodes } from '../hosts/nodes-lock.ts';
 import { reachGoals, type SideEffects } from './goal-loop.ts';
 import { listPasswords, type Passwords } from '../region-file/passwords.ts';
 import type { Message } from '../messages/messages.ts';
-import type { RegionSpec } from '../region-file/schema.ts';
+import { describeRegion, type RegionSpec } from '../region-file/schema.ts';
 import { createCommandSideEffects } from './side-effects.ts';
 import { openLogFile, discardingLog } from '../../lib/host/log.ts';
 
@@ -46,7 +46,7 @@ export async function surveyAndInstall(
       open.map((one) => ({ ...one, commands: one.goal.commands(first) })),
       undefined,
     );
-    const says = `region ${spec.region}: packages are missing, and the other goals can be planned only after their installation; nothing was changed`;
+    const says = `${describeRegion(spec)}: packages are missing, and the other goals can be planned only after their installation; nothing was changed`;
     request.printer.end('plan', says, { goals: open.length });
     return { ended: 0 };
   }
@@ -99,7 +99,7 @@ async function installPackages(given: PackageInstallationInput, first: SurveysBy
     const outcome = await reachGoals(buildPackagesInstalledGoals(spec), first, world);
     return outcome.ended === 'done'
       ? { surveys: seen, installedPackages: true }
-      : { ended: reportUnfinished(request, spec.region, outcome) };
+      : { ended: reportUnfinished(request, spec, outcome) };
   } finally {
     await log.close();
     await lock.release();

@@ -6,8 +6,10 @@ import { listShowDifferenceCommands } from '../plan/goals/configuration.ts';
 import { findPrimary } from '../plan/goals/region.ts';
 import type { Goal } from '../plan/goal.ts';
 import type { Hosts } from '../hosts/connections.ts';
-import { listGoals } from '../plan/plan.ts';
+import { getClientAddress } from '../inventory/virtual-ips.ts';
+import { describeRegion, type RegionSpec } from '../region-file/schema.ts';
 import type { GoalLoopOutcome } from './goal-loop.ts';
+import type { PlannedGoal } from './printer.ts';
 import type { Message } from '../messages/messages.ts';
 import type { BootstrapRequest, BootstrapRunContext } from '../request.ts';
 
@@ -28,10 +30,10 @@ export function findUnreachedGoals<F>(goals: readonly Goal<F>[], facts: F): Unre
 }
 
 /** Prints the commands that cfha bootstrap would run, and how the CIB would change. Changes nothing. */
-export async function printPlan(
+export async function printPlan<F extends Facts>(
   { request, context, hosts }: BootstrapRunContext,
-  facts: Facts,
-  goals = listGoals(context),
+  facts: F,
+  goals: readonly Goal<F>[],
 ): Promise<ExitCode> {
   const open = findUnreachedGoals(goals, facts);
   // `cfha adopt` prints no CIB difference, because pcs needs the new agent, which is not installed yet. The plan lists the agent's
@@ -42,32 +44,31 @@ export async function printPlan(
     open.map((one) => ({ ...one, effects: one.goal.effects?.(facts), commands: one.goal.commands(facts) })),
     pending ? await readCibDifference(context, hosts, facts) : undefined,
   );
-  const { region } = context.spec;
+  const subject = describeRegion(context.spec);
   request.printer.end(
     'plan',
     open.length === 0
-      ? `region ${region}: all goals are reached`
-      : `region ${region}: ${String(open.length)} of ${String(goals.length)} goals to reach; nothing was changed`,
+      ? `${subject}: all goals are reached`
+      : `${subject}: ${String(open.length)} of ${String(goals.length)} goals to reach; nothing was changed`,
     { goals: open.length },
   );
   return 0;
 }
 
-const isCibGoal = ({ id }: Goal): boolean => id === 'cluster/configured' || id === 'cluster/parameters';
+const isCibGoal = ({ id }: Pick<Goal, 'id'>): boolean => id === 'cluster/configured' || id === 'cluster/parameters';
 
 /** Prints the unreached goals and the preflight's findings. Returns exit code 3 if a goal or a finding was printed, otherwise 0. */
 export function printDrift(
   { request, context }: BootstrapRunContext,
-  facts: Facts,
+  open: readonly Omit<PlannedGoal, 'commands'>[],
   findings: readonly Message[],
 ): ExitCode {
-  const open = findUnreachedGoals(listGoals(context), facts);
   if (findings.length > 0) request.printer.messages(`${request.file.name}: findings on the nodes`, findings);
   request.printer.drift(open);
   const drifted = open.length > 0 || findings.length > 0;
-  const { region } = context.spec;
-  const says = drifted ? `${String(open.length)} goals are not reached` : 'no drift from the region file';
-  request.printer.end(drifted ? 'drift' : 'done', `region ${region}: ${says}; nothing was changed`, {
+  const file = context.spec.pair === undefined ? 'region file' : 'sites file';
+  const says = drifted ? `${String(open.length)} goals are not reached` : `no drift from the ${file}`;
+  request.printer.end(drifted ? 'drift' : 'done', `${describeRegion(context.spec)}: ${says}; nothing was changed`, {
     goals: open.length,
     findings: findings.length,
   });
@@ -86,20 +87,20 @@ export function reportOutcome({ request, context, log }: BootstrapRunContext, ou
   log.write('end', { outcome: outcome.ended });
   return outcome.ended === 'done'
     ? reportSuccess(request, context, outcome)
-    : reportUnfinished(request, context.spec.region, outcome);
+    : reportUnfinished(request, context.spec, outcome);
 }
 
 /** Prints why a run has failed or where it was interrupted, and returns its exit code. */
 export function reportUnfinished(
   { printer }: BootstrapRequest,
-  region: string,
+  spec: RegionSpec,
   outcome: Exclude<GoalLoopOutcome, { ended: 'done' }>,
 ): ExitCode {
   if (outcome.ended === 'failed') {
-    printer.messages(`region ${region}: the run failed`, [outcome.report]);
+    printer.messages(`${describeRegion(spec)}: the run failed`, [outcome.report]);
     return 1;
   }
-  const says = `region ${region}: interrupted before ${outcome.before}. Run the same command again to continue.`;
+  const says = `${describeRegion(spec)}: interrupted before ${outcome.before}. Run the same command again to continue.`;
   printer.end('interrupted', says, {});
   return 130;
 }
@@ -113,7 +114,7 @@ function reportSuccess(
   const primary = findPrimary(context, outcome.facts) ?? '';
   const standbys = spec.nodes.map(({ name }) => name).filter((name) => name !== primary);
   const follow = `${standbys.join(', ')} ${standbys.length === 1 ? 'streams' : 'stream'} from it`;
-  const where = `${spec.postgres.database.name} is at ${formatUrlHost(spec.vip.address)}:${String(spec.postgres.port)}`;
+  const where = `${spec.postgres.database.name} is at ${formatUrlHost(getClientAddress(spec))}:${String(spec.postgres.port)}`;
   const did = outcome.executed === 0 ? 'all goals were reached already; nothing was executed' : 'healthy';
   const waiting = outcome.waiting.map(({ id }) => id);
   const waits = waiting.length === 0 ? '' : ` These goals need --restart: ${waiting.join(', ')}.`;

@@ -2,6 +2,7 @@
 // them for all others. The script does not change rules for other ports.
 import { dirname } from 'node:path';
 import { allAddresses, isInNetwork, parseAddressRange, type Family } from '../../lib/host/network/address.ts';
+import { gateTableName } from '../../lib/host/network/nftables.ts';
 import { listNodeSourceAddresses, listSecondRingAddresses } from '../inventory/virtual-ips.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
 
@@ -13,7 +14,8 @@ export type PortOpening = {
 
 /** Returns the ports of pcs, Corosync and PostgreSQL, each with the addresses that may connect. */
 export function listPortOpenings(spec: RegionSpec): readonly PortOpening[] {
-  const { nodes, postgres, firewall, monitoring } = spec;
+  const { nodes, postgres, firewall, monitoring, pair } = spec;
+  if (pair !== undefined) return listSitePortOpenings(spec, pair);
   // Corosync sends from exactly these addresses.
   const rings = [
     ...nodes.map(({ address }) => address),
@@ -32,6 +34,17 @@ export function listPortOpenings(spec: RegionSpec): readonly PortOpening[] {
     ...(monitoring === undefined
       ? []
       : [{ protocol: 'tcp', ports: String(monitoring.port), from: monitoring.allow } as const]),
+  ];
+}
+
+/** Returns the ports of a site of a pair: PostgreSQL's, which the witnesses test as clients would, and the voter's. */
+function listSitePortOpenings(spec: RegionSpec, { witnesses }: NonNullable<RegionSpec['pair']>): PortOpening[] {
+  const { port, clients } = spec.postgres;
+  const sites = listNodeSourceAddresses(spec);
+  const from = [...new Set([...sites, ...(witnesses?.hosts ?? []), ...clients, ...listClientAddresses(spec)])];
+  return [
+    { protocol: 'tcp', ports: String(port), from },
+    ...(witnesses === undefined ? [] : [{ protocol: 'tcp', ports: String(witnesses.port), from: sites } as const]),
   ];
 }
 
@@ -64,7 +77,7 @@ export function formatFirewallScript(spec: RegionSpec, program: FirewallProgram)
 # Written by cfha bootstrap: change the region file, not this one.
 set -eu
 PATH=/usr/sbin:/usr/bin:/sbin:/bin
-${formattersByFirewall[program](listPortOpenings(spec))}
+${formattersByFirewall[program](listPortOpenings(spec), spec)}
 case \${1:-start} in
 start) ${program === 'firewalld' ? '' : 'stop; '}start ;;
 check) check ;;
@@ -73,7 +86,9 @@ esac
 `;
 }
 
-const formattersByFirewall: Readonly<Record<FirewallProgram, (all: readonly PortOpening[]) => string>> = {
+type FirewallFormatter = (all: readonly PortOpening[], spec: RegionSpec) => string;
+
+const formattersByFirewall: Readonly<Record<FirewallProgram, FirewallFormatter>> = {
   nftables: formatNftablesFunctions,
   iptables: formatIptablesFunctions,
   firewalld: formatFirewalldFunctions,
@@ -86,8 +101,9 @@ const nftablesNamesByFamily = {
 } as const;
 
 // A packet passes only if all tables accept it. Therefore the script inserts accept rules into the existing input chains, and puts the drop
-// rules into a separate table.
-function formatNftablesFunctions(all: readonly PortOpening[]): string {
+// rules into a separate table. The gate of a site gets no accept rule, because that rule would admit clients to a standby.
+function formatNftablesFunctions(all: readonly PortOpening[], { pair }: RegionSpec): string {
+  const skipped = ['cfha', ...(pair === undefined ? [] : [gateTableName])].map((table) => `table != "${table}"`);
   const drops = ipFamilies.flatMap((family) => all.map((opening) => formatDropRule(opening, family)));
   const accepts = ipFamilies.flatMap((family) => {
     const { table, comment } = nftablesNamesByFamily[family];
@@ -102,7 +118,7 @@ function formatNftablesFunctions(all: readonly PortOpening[]): string {
 # A chain is three words: family, table, chain.
 chains() {
   nft list chains | awk -v only="$1" '$1 == "table" { family = $2; table = $3 } $1 == "chain" { chain = $2 }
-    /type filter hook input/ && (family == only || family == "inet") && table != "cfha" { print family, table, chain }'
+    /type filter hook input/ && (family == only || family == "inet") && ${skipped.join(' && ')} { print family, table, chain }'
 }
 # shellcheck disable=SC2086
 ours() { nft -a list chain $1 | sed -n "s/.*comment \\"$2\\" # handle \\([0-9]*\\)$/\\1/p"; }

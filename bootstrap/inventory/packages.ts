@@ -17,6 +17,7 @@ const packagesByProgram: Readonly<Record<string, Readonly<Record<DistributionFam
   '/usr/lib/ocf/resource.d/heartbeat/IPaddr2': { debian: 'resource-agents', redhat: 'resource-agents' },
   'corosync-qdevice.service': { debian: 'corosync-qdevice', redhat: 'corosync-qdevice' },
   nft: { debian: 'nftables', redhat: 'nftables' },
+  ss: { debian: 'iproute2', redhat: 'iproute' },
   iptables: { debian: 'iptables', redhat: 'iptables' },
   'firewall-cmd': { debian: 'firewalld', redhat: 'firewalld' },
   'mkfs.ext4': { debian: 'e2fsprogs', redhat: 'e2fsprogs' },

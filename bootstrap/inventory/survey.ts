@@ -69,12 +69,16 @@ export const alwaysRequiredPrograms = [
   virtualIpAgent,
 ] as const;
 
+/** Programs that both sites of a pair need. */
+const pairPrograms = ['flock', 'runuser', 'sha256sum', 'install', 'nft', 'ss'] as const;
+
 /** Returns the programs and systemd units that the nodes of this region need. */
 export function listRequiredPrograms(spec: RegionSpec): string[] {
   const { firewall, quorum } = spec;
   const device = quorum === undefined ? [] : ['corosync-qdevice.service'];
   const more = firewall === undefined ? [] : [firewallPrograms[firewall.program].program];
-  return [...alwaysRequiredPrograms, ...listFenceAgents(spec), ...more, ...device, ...listStorageAndLogPrograms(spec)];
+  const always = spec.pair === undefined ? alwaysRequiredPrograms : pairPrograms;
+  return [...new Set([...always, ...listFenceAgents(spec), ...more, ...device, ...listStorageAndLogPrograms(spec)])];
 }
 
 /** Returns the programs that the region file's keys for storage, NFS and log rotation require. */

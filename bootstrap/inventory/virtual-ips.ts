@@ -5,6 +5,7 @@ import type { RegionSpec } from '../region-file/schema.ts';
 export type VirtualIp = { readonly id: string; readonly address: string; readonly prefix: number };
 
 export function listVirtualIps({ vip, postgres, cluster: { resources } }: RegionSpec): readonly VirtualIp[] {
+  if (vip === undefined) return [];
   const own = postgres.replication.vip;
   return [
     { id: resources.vip, address: vip.address, prefix: vip.prefix },
@@ -13,9 +14,15 @@ export function listVirtualIps({ vip, postgres, cluster: { resources } }: Region
   ];
 }
 
+/** Returns the virtual IP at which clients reach the primary. Throws for a pair of sites, which has none. */
+export function getClientAddress({ vip }: RegionSpec): string {
+  if (vip === undefined) throw new Error('a pair of sites has no virtual IP');
+  return vip.address;
+}
+
 /** Returns the virtual IP at which standbys reach the primary. */
-export function findReplicationAddress({ vip, postgres }: RegionSpec): string {
-  return postgres.replication.vip?.address ?? vip.address;
+export function findReplicationAddress(spec: RegionSpec): string {
+  return spec.postgres.replication.vip?.address ?? getClientAddress(spec);
 }
 
 /**

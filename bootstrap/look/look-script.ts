@@ -31,8 +31,7 @@ const permanentServices = [...monitoringUnits, ...jobs.map(({ unit }) => unit)].
 
 // `known` has the size, modification time, inode and hash of the executable from the previous run of the script. With `known` the script
 // hashes the executable (117 MB) again only after a change.
-const lookProgram = `
-${fileFactsScript}if [ -f "$executable" ]; then
+export const executableFactsScript = `if [ -f "$executable" ]; then
   stat=$(stat -c '%s:%Y:%i' "$executable")
   case $known in
   "$stat="*) hash=\${known#*=} ;;
@@ -41,13 +40,19 @@ ${fileFactsScript}if [ -f "$executable" ]; then
   echo "known $stat=$hash"
   printf 'file %s %s %s\\n' "$hash" "$(stat -c '0%a %U' "$executable")" "$executable"
 fi
-for name in $names; do
+`;
+
+/** Turns the output of `systemctl show -p Id,ActiveState,UnitFileState` into one line for each unit. */
+export const unitLinesFilter = `sed -n 's/^Id=/unit /p; s/^ActiveState=/active /p; s/^UnitFileState=/enabled /p' | paste -d ' ' - - -`;
+
+const lookProgram = `
+${fileFactsScript}${executableFactsScript}for name in $names; do
   echo "name $name $(getent ahosts "$name" | cut -d ' ' -f 1 | sed 's/^::ffff://' | sort -u | tr '\\n' ' ')"
 done
 ip -o addr show | sed -n 's/.* inet6\\{0,1\\} \\([0-9a-f.:]*\\).*/address \\1/p'
 # shellcheck disable=SC2086
 systemctl show -p Id,ActiveState,UnitFileState pcsd.service corosync.service pacemaker.service corosync-qdevice.service cfha-routes.service cfha-firewall.service ${[...monitoringUnits, ...jobs.map(({ unit }) => unit)].join(' ')} "$unit" $timer |
-  sed -n 's/^Id=/unit /p; s/^ActiveState=/active /p; s/^UnitFileState=/enabled /p' | paste -d ' ' - - -
+  ${unitLinesFilter}
 for service in ${permanentServices.join(' ')}; do
   [ "$(readlink "/proc/$(systemctl show -p MainPID --value "$service")/exe")" = "$executable (deleted)" ] && echo "outdated $service"
 done
@@ -130,13 +135,20 @@ function listExtensionVariables(spec: RegionSpec, { version }: NodeLayout) {
   };
 }
 
-/** Returns the look script for one host. `known`: the executable's hash, as the previous run of the script printed it on this host. */
+function listConnectionVariables(spec: RegionSpec) {
+  const socket = listAgentParameters(spec)['socketdir'] ?? '';
+  return { port: String(spec.postgres.port), socket, vip: spec.vip?.address ?? '' };
+}
+
+/**
+ * Returns the look script for one host. `known`: the executable's hash, as the previous run of the script printed it on this host.
+ * `functions`: empty if the caller's script has defined the shell functions already.
+ */
 export function formatLookScript(
   spec: RegionSpec,
   layout: NodeLayout,
-  { name = layout.first.name, known = '' } = {},
+  { name = layout.first.name, known = '', functions = ownerShellFunctions } = {},
 ): string {
-  const socket = listAgentParameters(spec)['socketdir'];
   const archiveFiles = listArchiveConfigFiles(spec, layout).map(({ path }) => path);
   const variables = {
     files: [...listComparedFiles(spec, layout), ...archiveFiles, ...jobFilePaths].join(' '),
@@ -148,14 +160,12 @@ export function formatLookScript(
     unit: layout.unit,
     data: layout.data,
     bindir: layout.bindir,
-    port: String(spec.postgres.port),
-    socket: socket ?? '',
+    ...listConnectionVariables(spec),
     user: serviceUser,
     ...serviceUserLookPrograms,
-    vip: spec.vip.address,
     certificate: usesTls(spec) ? certificateFilePath(layout) : '',
     options: formatPgOptionsAssignment(),
     question: formatServerFactsSql(spec),
   };
-  return `${formatAssignments(variables)}${ownerShellFunctions}${lookProgram}${formatStorageAndRoutesScript(spec, layout, name)}${formatLabelsScript(listLabelledFolders(spec, layout, name))}echo end\n`;
+  return `${formatAssignments(variables)}${functions}${lookProgram}${formatStorageAndRoutesScript(spec, layout, name)}${formatLabelsScript(listLabelledFolders(spec, layout, name))}echo end\n`;
 }

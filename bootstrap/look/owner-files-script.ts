@@ -86,5 +86,5 @@ if [ -n "$pid" ] && [ "$(readlink "/proc/$pid/exe")" = "$(readlink -f "$bindir/p
 fi
 ${findMissingExtensionsScript}# By default libpq would repeat a refused connection in clear text.
 if [ -e "$certificate" ]; then sslmode=require; else sslmode=prefer; fi
-[ -e "$bindir/pg_isready" ] && as_user "$user" env PGSSLMODE="$sslmode" "$bindir/pg_isready" -q -t 3 -h "$vip" -p "$port" && echo 'vip answers'
+[ -n "$vip" ] && [ -e "$bindir/pg_isready" ] && as_user "$user" env PGSSLMODE="$sslmode" "$bindir/pg_isready" -q -t 3 -h "$vip" -p "$port" && echo 'vip answers'
 `;

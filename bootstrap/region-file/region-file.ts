@@ -1,15 +1,16 @@
 // Parses and checks a region file. Returns either its content with the passwords, or all its problems.
+import type * as z from 'zod';
 import { parseYaml, convertIssueToProblems, type Problem } from '../../lib/config-file/yaml-file.ts';
 import { addApplicationKeys } from './application-keys.ts';
 import { findConsistencyProblems } from './consistency.ts';
 import { secretInput, type SecretInput } from '../../lib/host/secret-input.ts';
 import { readSecrets, type Passwords } from './passwords.ts';
-import { regionFileSchema, type RegionSpec } from './schema.ts';
+import { regionFileSchema, type RegionFileSpec, type RegionSpec } from './schema.ts';
 import type { Certificates } from '../certificates/certificate.ts';
 import { readCertificates } from '../certificates/certificate-files.ts';
 
-export type RegionFile = {
-  readonly spec: RegionSpec;
+export type RegionFile<S = RegionFileSpec> = {
+  readonly spec: S;
   readonly passwords: Passwords;
   readonly certificates: Certificates;
   /** Returns where a key is in the region file, such as `line 31, column 15`. */
@@ -25,13 +26,27 @@ export function parseRegionFile(
   const parsed = parseYaml(text);
   if ('problems' in parsed) return parsed;
   const result = regionFileSchema.safeParse(addApplicationKeys(parsed.value));
+  return completeRegionFile(parsed, result, { folder, here, problems: listSchemaProblems(result, parsed.value) });
+}
+
+/** Returns the problems that a schema has found in `value`. */
+export function listSchemaProblems(result: z.ZodSafeParseResult<unknown>, value: unknown): Problem[] {
+  return result.error?.issues.flatMap((issue) => convertIssueToProblems(issue, value)) ?? [];
+}
+
+type ParsedYaml = Extract<ReturnType<typeof parseYaml>, { value: unknown }>;
+/** `problems`: those that the caller has found already. */
+type CompletionInput = { readonly folder: string; readonly here: SecretInput; readonly problems: readonly Problem[] };
+
+/** Checks that the keys of a region are consistent, and reads the passwords and certificates. `result`: what the schema has returned. */
+export function completeRegionFile<S extends RegionSpec>(
+  parsed: ParsedYaml,
+  result: z.ZodSafeParseResult<S>,
+  { folder, here, problems: found }: CompletionInput,
+): RegionFile<S> | { problems: Problem[] } {
   const named = readSecrets(parsed.value, folder, here);
   // `findConsistencyProblems` runs even if a key is invalid, so that all problems are reported at once.
-  const problems = [
-    ...(result.success ? [] : result.error.issues.flatMap((issue) => convertIssueToProblems(issue, parsed.value))),
-    ...findConsistencyProblems(parsed.value),
-    ...named.problems,
-  ];
+  const problems = [...found, ...findConsistencyProblems(parsed.value), ...named.problems];
   if (!result.success || problems.length > 0) return { problems: parsed.placed(problems) };
   const passwords = named.passwords();
   if ('problem' in passwords) return { problems: parsed.placed([passwords.problem]) };

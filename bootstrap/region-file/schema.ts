@@ -277,5 +277,24 @@ export function listClientHostNames({ postgres }: RegionSpec): readonly string[]
 }
 
 /** The content of a valid region file, with the defaults of missing keys. */
-export type RegionSpec = z.infer<typeof regionFileSchema>;
+export type RegionFileSpec = z.infer<typeof regionFileSchema>;
+
+/**
+ * The servers that bootstrap builds. `cfha sites bootstrap` describes a pair of sites as a region of two nodes that has `pair`, and neither
+ * a virtual IP nor a fence device.
+ */
+export type RegionSpec = Omit<RegionFileSpec, 'vip'> & {
+  readonly vip?: RegionFileSpec['vip'];
+  readonly pair?: {
+    readonly name: string;
+    /** The addresses of the witnesses, and the port of all voters. */
+    readonly witnesses?: { readonly hosts: readonly string[]; readonly port: number } | undefined;
+  };
+};
+
+/** Returns the subject of bootstrap's messages, such as `region dc1` or `pair global`. */
+export function describeRegion({ region, pair }: RegionSpec): string {
+  return pair === undefined ? `region ${region}` : `pair ${pair.name}`;
+}
+
 export type Node = RegionSpec['nodes'][number];

@@ -40,9 +40,7 @@ async function checkAndUpgrade(run: BootstrapRunContext): Promise<ExitCode> {
   log.write('begin', { region: context.spec.region, file: request.file.name, accepted, upgrade: true });
   const outcome = await upgradeNodes(context, facts, world);
   log.write('end', { outcome: outcome.ended });
-  return outcome.ended === 'done'
-    ? reportUpgrade(run, outcome)
-    : reportUnfinished(request, context.spec.region, outcome);
+  return outcome.ended === 'done' ? reportUpgrade(run, outcome) : reportUnfinished(request, context.spec, outcome);
 }
 
 async function collectUpgradeFindings({ context, hosts }: BootstrapRunContext, facts: Facts): Promise<Message[]> {

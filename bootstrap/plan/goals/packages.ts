@@ -16,10 +16,11 @@ export type SurveysByHost = Readonly<Record<string, Survey>>;
 export function buildPackagesInstalledGoals(spec: RegionSpec): Goal<SurveysByHost>[] {
   if (spec.packages !== 'install') return [];
   const { version } = spec.postgres;
+  const software = spec.pair === undefined ? 'the cluster software, the fence agents' : 'the programs of a site';
   return [
     {
       id: 'nodes/packages',
-      title: `the cluster software, the fence agents and PostgreSQL ${String(version ?? '')} are installed on all nodes`,
+      title: `${software} and PostgreSQL ${String(version ?? '')} are installed on all nodes`,
       lacks: (surveys) =>
         Object.entries(surveys).flatMap(([host, survey]) =>
           findMissingSoftware(spec, survey).map(({ what }) => `${host}: no ${what}`),

@@ -1,7 +1,7 @@
 // The goal that the region is healthy: one node is the primary, all others stream from it, and PostgreSQL answers at the virtual IP.
 import { findValueForNode } from '../../../lib/pacemaker/node-name.ts';
 import { attributes } from '../../../meta/attributes.ts';
-import { listVirtualIps } from '../../inventory/virtual-ips.ts';
+import { getClientAddress, listVirtualIps } from '../../inventory/virtual-ips.ts';
 import type { RegionContext } from '../../context.ts';
 import { findClusterFacts, getHostFacts, type Facts } from '../../look/facts.ts';
 import type { RegionSpec } from '../../region-file/schema.ts';
@@ -23,10 +23,9 @@ export function findPrimary(context: RegionContext, facts: Facts): string | unde
 }
 
 export function buildRegionHealthyGoal(context: RegionContext): Goal {
-  const { vip } = context.spec;
   return {
     id: 'region/healthy',
-    title: `the region is healthy: a primary, every other node streams from it, the database answers at ${vip.address}`,
+    title: `the region is healthy: a primary, every other node streams from it, the database answers at ${getClientAddress(context.spec)}`,
     withinSeconds: 180,
     lacks: (facts) => {
       const cluster = findClusterFacts(facts)?.status;
@@ -61,7 +60,7 @@ function findPrimaryProblems({ spec }: RegionContext, facts: Facts, name: string
   const { role, attributes: found } = findValueForNode(findClusterFacts(facts)?.status.nodes, name) ?? {};
   const { data: dataName } = buildAttributeNames(spec);
   const data = found?.forever[dataName] ?? 'not set';
-  const vip = spec.vip.address;
+  const vip = getClientAddress(spec);
   const missing = listVirtualIps(spec).filter(({ address }) => !addresses.includes(address));
   return [
     ...listProblemUnless(role === 'Promoted', `${name}: not promoted`),

@@ -175,6 +175,6 @@ function lowersLimit({ name, now, next }: PendingSetting): boolean {
   return standbyLimitNames.some((limit) => limit === name) && (parseIntegerSetting(next) ?? Infinity) < Number(now);
 }
 
-function describePendingSettings(settings: readonly PendingSetting[]): string {
+export function describePendingSettings(settings: readonly PendingSetting[]): string {
   return settings.map(({ name, now, next }) => `${name} is ${now}, and ${next} after a restart`).join('; ');
 }

@@ -4,7 +4,8 @@
 // even if cfha does not run. The rules apply to every packet, so a closed gate also ends existing connections.
 import { OperationalError, type Argv, type Result } from '../processes/exec.ts';
 
-const gateTable = 'inet cfha_global';
+export const gateTableName = 'cfha_global';
+const gateTable = `inet ${gateTableName}`;
 
 export type GateRules = {
   readonly port: number;

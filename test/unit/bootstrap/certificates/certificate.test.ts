@@ -83,7 +83,7 @@ describe('a certificate that cfha issues', () => {
 
   it('stays until a name changes or its last 30 days begin, and the CA stays', async () => {
     expect(findNodesNeedingCertificate(spec, issued)).toEqual([]);
-    const moved = { ...spec, vip: { ...spec.vip, address: '10.77.0.101' } };
+    const moved = { ...spec, vip: { address: '10.77.0.101', prefix: 24, more: [] } };
     expect(findNodesNeedingCertificate(moved, issued)).toEqual(['db1', 'db2']);
     const again = await issueIn('own');
     expect(again).toEqual(issued);
