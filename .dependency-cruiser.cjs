@@ -10,7 +10,7 @@ const may = {
   backup: ['wal', 'lib', 'meta'],
   maintenance: ['lib', 'meta'],
   feed: ['lib', 'meta'],
-  sites: ['backup', 'wal', 'lib', 'meta'],
+  sites: ['backup', 'bootstrap', 'wal', 'lib', 'meta'],
   health: ['lib', 'meta'],
   operate: ['agent', 'lib', 'meta'],
   update: ['bootstrap', 'operate', 'lib', 'meta'],
@@ -62,6 +62,12 @@ module.exports = {
       to: {
         path: '^(agent|bootstrap/(?!inventory/paths)|backup|maintenance|cli|feed|health|lib|meta|operate|sites|update|verify|wal)',
       },
+    },
+    {
+      name: 'a-site-runs-without-bootstrap',
+      severity: 'error',
+      from: { path: '^sites/', pathNot: '^sites/bootstrap/' },
+      to: { path: '^(sites/)?bootstrap/' },
     },
     {
       name: 'core-is-pure',

@@ -1,13 +1,7 @@
 // Lists all messages that have a code: those of the agent, `cfha status`, `cfha bootstrap` and `cfha verify`.
 import { reasons } from '../agent/reasons.ts';
 import { remedies } from '../agent/remedies.ts';
-import {
-  preflightErrors,
-  preflightNotes,
-  preflightWarnings,
-  runFailures,
-  type MessageText,
-} from '../bootstrap/messages/messages.ts';
+import { messageTexts, type MessageText } from '../bootstrap/messages/messages.ts';
 import { fillPlaceholders, type DocumentedMessage } from '../operate/messages/documented-message.ts';
 import { statusProblems, statusWarnings } from '../meta/status-problems.ts';
 import { staticChecks } from '../verify/static/checks.ts';
@@ -20,7 +14,7 @@ const agentMessages: readonly DocumentedMessage[] = Object.entries(reasons).map(
   remedy: remedies[code as keyof typeof reasons],
 }));
 
-const bootstrapTexts: BootstrapTexts = { ...preflightErrors, ...preflightWarnings, ...preflightNotes, ...runFailures };
+const bootstrapTexts: BootstrapTexts = messageTexts;
 
 const bootstrapMessages: readonly DocumentedMessage[] = Object.entries(bootstrapTexts).map(([code, message]) => {
   const [text, remedy] = fillPlaceholders(message);

@@ -7,7 +7,13 @@ import { remedies } from '../agent/remedies.ts';
 import { describeStep } from '../agent/steps.ts';
 import type { Decision, Rule } from '../agent/decision.ts';
 import { replicatedTable, singleServerTable } from '../agent/table.ts';
-import { preflightErrors, runFailures, preflightNotes, preflightWarnings } from '../bootstrap/messages/messages.ts';
+import {
+  pairErrors,
+  preflightErrors,
+  runFailures,
+  preflightNotes,
+  preflightWarnings,
+} from '../bootstrap/messages/messages.ts';
 import { formatJsonSchema } from '../bootstrap/region-file/json-schema.ts';
 import { listRegionFileKeys } from '../bootstrap/region-file/key-list.ts';
 import { advertisedActions } from '../meta/actions.ts';
@@ -171,7 +177,10 @@ cfha bootstrap prints them and continues. \`--accept CODE\` or \`accept: [CODE]\
 ${formatMessageTable(preflightNotes)}
 ## Failures of a run
 
-${formatMessageTable(runFailures)}`;
+${formatMessageTable(runFailures)}
+## Errors of cfha sites bootstrap
+
+${formatMessageTable(pairErrors)}`;
 }
 
 export function formatRegionFilePage(): string {

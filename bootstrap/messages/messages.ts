@@ -1,10 +1,11 @@
 // Every message of `cfha bootstrap`: its code, the problem and the remedy. docs/messages.md is generated from this list.
 //
-// A new message belongs to one of four lists:
+// A new message belongs to one of five lists:
 //   preflightErrors     the run ends before anything is changed
 //   preflightWarnings   the same, unless an administrator accepts the code (--accept CODE, or `accept` in the region file)
 //   preflightNotes      the message is printed, and the run continues
 //   runFailures         a command or a goal has failed after the preflight
+//   pairErrors          only `cfha sites bootstrap` prints the message, and ends
 //
 // A new check of the preflight takes its facts from one of three scripts, which change nothing:
 //   survey     inventory/survey.ts    the host itself: distribution, programs, versions. Runs once, before packages are installed.
@@ -547,7 +548,45 @@ export const runFailures = {
   ],
 } as const;
 
-export const messageTexts = { ...preflightErrors, ...preflightWarnings, ...preflightNotes, ...runFailures };
+/** Messages that end `cfha sites bootstrap`. All but PAIR_NOT_REACHED come from its preflight. */
+export const pairErrors = {
+  PAIR_FOREIGN: (r: HostDetails & { file: string }): MessageText => [
+    `${r.file} belongs to another pair, or to a pair that was set up by hand`,
+    'Correct the keys pair, first and second, or use another host. For a pair that was set up by hand, run cfha sites install.',
+  ],
+  PAIR_CHANGED: (r: HostDetails & { what: string }): MessageText => [
+    `the installed pair differs from the sites file in ${r.what}: during such a change both sites could accept clients, or none`,
+    'Restore the former value, or follow docs/sites-bootstrap.md, “Changes”.',
+  ],
+  PAIR_PASSWORD: (_: HostDetails): MessageText => [
+    'the password file would change, and this pair has no witnesses: a refused login would promote the second site beside the first',
+    'First run the command with the former passwords and failover.automatic: false. Then change the passwords, and last restore that key.',
+  ],
+  SITE_DATA_MISSING: (r: HostDetails & { data: string }): MessageText => [
+    `${r.data} contains no instance, although the pair has been built before`,
+    'Check the mounts. If the data are lost, make the other site the primary, and run cfha sites rejoin --clone on this site.',
+  ],
+  TWO_PRIMARIES: (_: object): MessageText => [
+    'PostgreSQL runs as a primary on both sites',
+    'Run cfha sites status on both sites, and follow its advice.',
+  ],
+  WITNESS_IN_REGION: (_: HostDetails): MessageText => [
+    'this witness is a node of a region with another cfha, whose resource agent this run would replace',
+    'Run cfha upgrade for that region with this cfha first.',
+  ],
+  PAIR_NOT_REACHED: (r: { goal: string; lacks: string }): MessageText => [
+    `${r.goal}: the goal was not reached: ${r.lacks}`,
+    'Check both sites (cfha sites status, /var/log/cfha-global.log), then run the same command again.',
+  ],
+} as const;
+
+export const messageTexts = {
+  ...preflightErrors,
+  ...preflightWarnings,
+  ...preflightNotes,
+  ...runFailures,
+  ...pairErrors,
+};
 
 type MessageDetails = { [C in keyof typeof messageTexts]: Parameters<(typeof messageTexts)[C]>[0] };
 export type Message = {

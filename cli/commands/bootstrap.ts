@@ -1,7 +1,14 @@
-// cfha bootstrap
+// cfha bootstrap and cfha sites bootstrap
 import type { Argv } from 'yargs';
 import type { CommandContext } from '../context.ts';
 import { formatExitCodes, planOptions } from '../help.ts';
+
+const describeRemoveForeignOption = (file: string) =>
+  ({
+    type: 'boolean',
+    default: false,
+    describe: `Remove PostgreSQL settings and pg_hba.conf lines that are not in the ${file}; keep a copy of each file`,
+  }) as const;
 
 export function addBootstrapCommand(program: Argv, { terminal, exitWith }: CommandContext): Argv {
   return program.command(
@@ -26,12 +33,7 @@ export function addBootstrapCommand(program: Argv, { terminal, exitWith }: Comma
           default: false,
           describe: 'For settings that need a restart: restart the standbys, then switch over',
         })
-        .option('remove-foreign', {
-          type: 'boolean',
-          default: false,
-          describe:
-            'Remove PostgreSQL settings and pg_hba.conf lines that are not in the region file; keep a copy of each file',
-        })
+        .option('remove-foreign', describeRemoveForeignOption('region file'))
         .option('replace', {
           type: 'string',
           requiresArg: true,
@@ -60,6 +62,43 @@ export function addBootstrapCommand(program: Argv, { terminal, exitWith }: Comma
           terminal(),
         ),
       );
+    },
+  );
+}
+
+export function addSitesBootstrapCommand(sites: Argv, { terminal, exitWith }: CommandContext): Argv {
+  return sites.command(
+    'bootstrap <file>',
+    'Build a pair of sites and its witnesses from a sites file, or resume an interrupted run',
+    (command) =>
+      command
+        .positional('file', { type: 'string', demandOption: true, describe: 'Sites file (YAML)' })
+        .option('plan', planOptions.plan)
+        .option('check', {
+          type: 'boolean',
+          default: false,
+          describe: 'Print the differences between the pair and its file, and change nothing',
+        })
+        .option('remove-foreign', describeRemoveForeignOption('sites file'))
+        .option('accept', planOptions.accept)
+        .option('json', planOptions.json)
+        .example('$0 sites bootstrap sites.yaml --plan', 'see the steps')
+        .example('$0 sites bootstrap sites.yaml', 'build the pair; after an interruption, run the command again')
+        .example('$0 sites bootstrap sites.yaml --check', 'compare a running pair with its file')
+        .epilogue(
+          formatExitCodes({
+            0: 'done',
+            1: 'failed',
+            2: 'invalid sites file or failed preflight; nothing was changed, except by packages: install',
+            3: 'the pair differs from its file: --check has found drift, or a setting waits for a restart',
+            130: 'interrupted',
+          }),
+        ),
+    async ({ file, plan, check, removeForeign, json, accept }) => {
+      const { bootstrapCommand } = await import('../../bootstrap/command.ts');
+      const { bootstrapPair } = await import('../../sites/bootstrap/run.ts');
+      const options = { file, plan, check, restart: false, removeForeign, json, accept };
+      exitWith(await bootstrapCommand(options, terminal(), bootstrapPair));
     },
   );
 }

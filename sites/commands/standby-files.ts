@@ -13,7 +13,7 @@ import { getOtherHost, type Site } from '../config/site.ts';
 import { formatConninfo } from '../../lib/postgres/client/conninfo.ts';
 import { buildTlsConninfo } from '../config/tls.ts';
 
-const standbySettingNames = [
+export const standbySettingNames = [
   'primary_conninfo',
   'restore_command',
   'recovery_target_timeline',

@@ -14,13 +14,23 @@ export function parsePairSpec(text: string): { spec: PairSpec } | { problems: re
   return result.success && problems.length === 0 ? { spec: result.data } : { problems: parsed.placed(problems) };
 }
 
-function findKeyConflicts({ first, second, archive, postgres, witnesses, failover }: PairSpec): readonly Problem[] {
+/** The keys that can contradict each other. A sites file may leave `postgres.data` to the distribution. */
+type RelatedKeys = Omit<PairSpec, 'database' | 'postgres' | 'ssh'> & { postgres: { data?: string | undefined } };
+
+export function findKeyConflicts({
+  first,
+  second,
+  archive,
+  postgres,
+  witnesses,
+  failover,
+}: RelatedKeys): readonly Problem[] {
   const not = (path: string, given: string, other: string): Problem => ({
     path,
     given: `"${given}"`,
     expected: `not ${other}`,
   });
-  const inData = archive !== undefined && `${archive.write}/`.startsWith(`${postgres.data}/`);
+  const inData = archive !== undefined && `${archive.write}/`.startsWith(`${postgres.data ?? '.'}/`);
   return [
     ...(first.host === second.host ? [not('second.host', second.host, 'the host of the first site')] : []),
     ...(first.address === second.address
@@ -45,7 +55,7 @@ function findFailoverConflicts({ failover, witnesses }: Pick<PairSpec, 'failover
 
 /** Reads the voters' secret from `witnesses.secret.file`. A relative path starts at `folder`. */
 export function readVoterSecret(
-  { witnesses }: PairSpec,
+  { witnesses }: Pick<PairSpec, 'witnesses'>,
   folder: string,
 ): { secret: string | undefined } | { problems: readonly Problem[] } {
   if (witnesses === undefined) return { secret: undefined };

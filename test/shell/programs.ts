@@ -31,6 +31,9 @@ import { procedureFileScripts } from '../../update/procedure.ts';
 import { clientScript } from '../../update/region.ts';
 import { directoryScripts } from '../../update/replacement.ts';
 import { installedExecutableScript, trialScript } from '../../bootstrap/look/installed-executable.ts';
+import { formatMemberScript } from '../../sites/bootstrap/look.ts';
+import { listPairGoals } from '../../sites/bootstrap/plan.ts';
+import { aPairContext, bareFacts } from '../unit/sites/bootstrap/pretend-pair.ts';
 
 /** By name. */
 export type Programs = Readonly<Record<string, string>>;
@@ -113,6 +116,16 @@ function verifyScripts(): Programs {
   };
 }
 
+function pairScripts(): readonly Programs[] {
+  const context = aPairContext();
+  const commands = listPairGoals(context).flatMap((goal) => goal.commands(bareFacts(context)));
+  const looks = {
+    'look-site': formatMemberScript(context, 'db1'),
+    'look-witness': formatMemberScript(context, '10.77.0.13'),
+  };
+  return [looks, ...commands.map(within)];
+}
+
 /** Returns all programs. */
 export async function shellPrograms(): Promise<Programs> {
   const commands = (await Promise.all(specs.map(commandsOf))).flat();
@@ -120,6 +133,7 @@ export async function shellPrograms(): Promise<Programs> {
   const programs = Object.keys(firewallPrograms) as (keyof typeof firewallPrograms)[];
   const fire = programs.map((program) => [`firewall-${program}`, formatFirewallScript(firewall, program)]);
   const all: readonly Programs[] = [
+    ...pairScripts(),
     ...specs.map(scriptsOf),
     ...commands.map(within),
     Object.fromEntries(fire) as Programs,

@@ -2,6 +2,7 @@
 // name.
 import type { Argv } from 'yargs';
 import type { CommandContext } from '../../context.ts';
+import { addSitesBootstrapCommand } from '../bootstrap.ts';
 import { addSiteArchiveCommand } from './archive/command.ts';
 import { addFailoverCommand } from './failover.ts';
 import { addImportCommand, addMigrateCommand } from './import.ts';
@@ -17,6 +18,7 @@ import { addVerifyCommand } from './verify.ts';
 import { addWitnessCommands } from './witness-secret.ts';
 
 const sitesCommands = [
+  addSitesBootstrapCommand,
   ...[addStatusCommand, addSwitchoverCommand, addFailoverCommand, addRejoinCommand, addVerifyCommand],
   ...[addImportCommand, addMigrateCommand, addInstallCommand, addWitnessCommands, addRemoveCommand],
   ...[addSiteArchiveCommand, addJobCommands, addServiceCommands, addOtherSiteCommands],
@@ -32,6 +34,7 @@ export function addSitesCommands(program: Argv, context: CommandContext): Argv {
         default: '/etc/cfha/global.yaml',
         describe: 'File that describes the pair',
       })
+      .example('$0 sites bootstrap sites.yaml', 'on an administrator’s host: build a pair from bare servers')
       .example('$0 sites import > /etc/cfha/global.yaml', 'convert /etc/sysconfig/pgsql-replication')
       .example('$0 sites install', 'on the witnesses, then on the second site, then on the first')
       .example('$0 sites status', 'on either site: the state and the next step')

@@ -1,0 +1,58 @@
+// The facts that `cfha sites bootstrap` collects: a region's facts about the two sites, and the state of the pair on each host.
+import * as z from 'zod';
+import { getHostFacts, type Facts, type HostFacts } from '../../bootstrap/look/facts.ts';
+
+/** The fields of `cfha sites status --json` that bootstrap reads. */
+export const siteStatusSchema = z.object({
+  here: z.object({ gate: z.string(), epoch: z.number() }),
+  witnesses: z.object({ answer: z.number(), of: z.number() }).optional(),
+  todo: z.string(),
+});
+
+export type MemberFacts = {
+  /** The content of global.yaml. */
+  readonly config: string | undefined;
+  /** The addresses of the sites in the file of a witness; none without that file. */
+  readonly votesFor: readonly string[];
+  /** Undefined if the site is not installed, or its status cannot be read. */
+  readonly status: z.infer<typeof siteStatusSchema> | undefined;
+  /** The epoch from which this site has streamed; undefined if the site has never saved a state. */
+  readonly followedEpoch: number | undefined;
+  /** Whether the data have standby.signal, and no rewind of them was interrupted. */
+  readonly startsAsStandby: boolean;
+  /** Whether the service user can write in `archive.write`. */
+  readonly canArchive: boolean;
+  /** The site's own public ssh key, and the keys of other sites that it accepts, in base64. */
+  readonly loginKey: string | undefined;
+  readonly authorizedKeys: readonly string[];
+};
+
+/** `hosts` has the two sites. `witnesses` has only files and units. `members` has all hosts. */
+export type PairFacts = Facts & {
+  readonly witnesses: Readonly<Record<string, HostFacts>>;
+  readonly members: Readonly<Record<string, MemberFacts>>;
+};
+
+/** Returns the facts of sites and witnesses in the form of a region's facts. */
+export const joinAllHosts = ({ hosts, witnesses }: PairFacts): Facts => ({ hosts: { ...hosts, ...witnesses } });
+
+/** Returns all facts of one site or witness. Throws if the host is unknown. */
+export function getMember(facts: PairFacts, name: string): HostFacts & MemberFacts {
+  const member = facts.members[name];
+  if (member === undefined) throw new Error(`no facts about ${name}`);
+  return { ...getHostFacts(joinAllHosts(facts), name), ...member };
+}
+
+export const lacksData = ({ data }: HostFacts): boolean => data.state === 'absent' || data.state === 'empty';
+
+/** Whether the pair has had a database. Bootstrap writes global.yaml only after the first site has its instance. */
+export function isPairBuilt(facts: PairFacts): boolean {
+  return Object.keys(facts.hosts)
+    .map((name) => getMember(facts, name))
+    .some(({ data, config }) => data.state === 'ours' || config !== undefined);
+}
+
+/** Returns the sites on which PostgreSQL runs as a primary. */
+export function listPrimaries({ hosts }: Facts): string[] {
+  return Object.entries(hosts).flatMap(([name, { server }]) => (server.state === 'primary' ? name : []));
+}

@@ -1,0 +1,107 @@
+// The findings of the preflight that only a pair has, and those of a region that do not apply to a pair.
+import { isDeepStrictEqual } from 'node:util';
+import { agentPath } from '../../bootstrap/inventory/paths.ts';
+import type { Message } from '../../bootstrap/messages/messages.ts';
+import { listNodeNames } from '../../bootstrap/plan/goals/nodes.ts';
+import { listNodesWithOtherExecutable } from '../../bootstrap/preflight/findings/executable.ts';
+import type { WantedFile } from '../../bootstrap/context.ts';
+import { parsePairSpec } from '../config/pair-file.ts';
+import type { PairSpec } from '../config/schema.ts';
+import { configFile } from '../config/site-name.ts';
+import { witnessFile } from '../paths.ts';
+import type { PairContext } from './context.ts';
+import { getMember, isPairBuilt, lacksData, listPrimaries, type PairFacts } from './facts.ts';
+import { serviceUnit, voterSecretPath } from './paths.ts';
+import { formatConfigHeader } from './sites-file.ts';
+
+/** Findings about the cluster software, about names, which a pair does not use, and about missing data, for which a pair has its own. */
+const regionOnlyCodes: readonly Message['code'][] = [
+  ...(['SYSTEM_TOO_OLD', 'VERSIONS_DIFFER', 'UNIT_MASKED', 'WATCHDOG_NONE', 'SUPPORT_AGENT'] as const),
+  ...(['NAME_ELSEWHERE', 'NAME_IS_LOOPBACK', 'HOST_DATA_MISSING'] as const),
+];
+
+/** Whether a finding of a region's preflight is a problem on a site too. The pair's own unit is allowed to start PostgreSQL. */
+export function appliesToSite(finding: Message): boolean {
+  return finding.code === 'STARTED_ELSEWHERE' ? finding.what !== serviceUnit : !regionOnlyCodes.includes(finding.code);
+}
+
+/** Whether a host lacks ssh, root, or a machine that runs this cfha. A witness needs nothing else. */
+export const showsUnusableHost = ({ code }: Message): boolean =>
+  ['UNREACHABLE', 'NOT_ROOT', 'MACHINE_DIFFERS'].includes(code);
+
+export function listPairFindings(context: PairContext, facts: PairFacts): Message[] {
+  return [
+    ...listNodeNames(context).flatMap((host) => [
+      ...listInstalledPairFindings(context, facts, host),
+      ...listMissingDataFindings(context, facts, host),
+    ]),
+    ...Object.keys(facts.witnesses).flatMap((host) => listWitnessFindings(context, facts, host)),
+    ...(listPrimaries(facts).length > 1 ? [{ code: 'TWO_PRIMARIES' } as const] : []),
+  ];
+}
+
+function parseInstalledConfig(text: string | undefined): PairSpec | undefined {
+  const parsed = parsePairSpec(text ?? '');
+  return 'spec' in parsed ? parsed.spec : undefined;
+}
+
+/** The sections of global.yaml that both sites must have alike at every moment, each with its keys in the sites file. */
+const fixedSections = [
+  ['first', 'first'],
+  ['second', 'second'],
+  ['witnesses', 'witnesses'],
+  ['database', 'postgres.database, postgres.replication.user or tls'],
+  ['postgres', 'postgres.version, postgres.data or postgres.port'],
+] as const;
+
+function listInstalledPairFindings(context: PairContext, facts: PairFacts, host: string): Message[] {
+  const { config: text, files, votesFor } = getMember(facts, host);
+  if (votesFor.length > 0) return [{ code: 'PAIR_FOREIGN', host, file: witnessFile }];
+  if (text === undefined) return [];
+  const installed = parseInstalledConfig(text);
+  if (installed === undefined || !text.startsWith(formatConfigHeader(context.keys)))
+    return [{ code: 'PAIR_FOREIGN', host, file: configFile }];
+  const differs = ({ path, sha256 }: WantedFile) => (files[path]?.sha256 ?? sha256) !== sha256;
+  const secrets = context.installations[host]?.inputs.filter(({ path }) => path === voterSecretPath) ?? [];
+  const changed = [
+    ...fixedSections.flatMap(([name, keys]) => (isDeepStrictEqual(installed[name], context.config[name]) ? [] : keys)),
+    ...secrets.filter(differs).map(() => 'the secret of the witnesses'),
+  ];
+  const passfiles = isPromotedByChecksAlone(installed) ? context.secretFiles : [];
+  return [
+    ...changed.map((what) => ({ code: 'PAIR_CHANGED', host, what }) as const),
+    ...passfiles.filter(differs).map(() => ({ code: 'PAIR_PASSWORD', host }) as const),
+  ];
+}
+
+const isPromotedByChecksAlone = ({ witnesses, failover }: PairSpec): boolean =>
+  witnesses === undefined && failover.automatic !== false;
+
+/**
+ * Bootstrap fills an empty data directory of a built pair only on a site that has never run, and only from a site with the data. On
+ * another site the directory could be empty because a mount is missing.
+ */
+function listMissingDataFindings(context: PairContext, facts: PairFacts, host: string): Message[] {
+  const member = getMember(facts, host);
+  if (!lacksData(member) || !isPairBuilt(facts)) return [];
+  const { first } = context.config;
+  const hasRun = member.followedEpoch !== undefined || member.units[serviceUnit]?.enabled === true;
+  // Bootstrap can start the first site as the source, but not the second.
+  const hasSource = host === first.host ? listPrimaries(facts).length > 0 : !lacksData(getMember(facts, first.host));
+  return hasSource && !hasRun ? [] : [{ code: 'SITE_DATA_MISSING', host, data: context.layout.data }];
+}
+
+function listWitnessFindings(context: PairContext, facts: PairFacts, host: string): Message[] {
+  const { config, votesFor, files } = getMember(facts, host);
+  const listSites = ({ first, second }: PairSpec) => [first.address, second.address];
+  const installed = parseInstalledConfig(config);
+  const pairsByFile = { [witnessFile]: votesFor, [configFile]: installed === undefined ? [] : listSites(installed) };
+  const replacesAgent =
+    files[agentPath] !== undefined && listNodesWithOtherExecutable(context, { hosts: facts.witnesses }).includes(host);
+  return [
+    ...Object.entries(pairsByFile)
+      .filter(([, sites]) => sites.length > 0 && !isDeepStrictEqual(sites, listSites(context.config)))
+      .map(([file]) => ({ code: 'PAIR_FOREIGN', host, file }) as const),
+    ...(replacesAgent ? [{ code: 'WITNESS_IN_REGION', host } as const] : []),
+  ];
+}

@@ -1,0 +1,124 @@
+// The goals that the witnesses and the sites have their files and run their services.
+import { serviceUser } from '../../bootstrap/files/data-directory.ts';
+import { executablePath } from '../../bootstrap/inventory/paths.ts';
+import type { Command, Goal } from '../../bootstrap/plan/goal.ts';
+import {
+  buildExecutableInstalledGoal,
+  isFileUpToDate,
+  listNodeNames,
+  writeFileCommand,
+} from '../../bootstrap/plan/goals/nodes.ts';
+import { rootScriptArgv } from '../../lib/host/files/owner-script.ts';
+import { hashText } from '../../lib/host/files/transfer.ts';
+import { listWitnessNodes, type Installation, type PairContext } from './context.ts';
+import { getMember, joinAllHosts, listPrimaries, type PairFacts } from './facts.ts';
+
+export function buildExecutablesGoal(context: PairContext): Goal<PairFacts> {
+  const { spec } = context;
+  const nodes = [...listWitnessNodes(spec), ...spec.nodes];
+  const { id, lacks, commands } = buildExecutableInstalledGoal({ ...context, spec: { ...spec, nodes } });
+  return {
+    id,
+    title: 'cfha is installed on all hosts',
+    lacks: (facts) => lacks(joinAllHosts(facts)),
+    commands: (facts) => commands(joinAllHosts(facts)),
+  };
+}
+
+export function buildArchiveFolderGoals(context: PairContext): Goal<PairFacts>[] {
+  const { archive } = context.config;
+  if (archive === undefined) return [];
+  const { write } = archive;
+  const listOpen = (facts: PairFacts) => listNodeNames(context).filter((name) => !getMember(facts, name).canArchive);
+  return [
+    {
+      id: 'archive/folder',
+      title: `${serviceUser} can write in ${write} on both sites`,
+      lacks: (facts) =>
+        listOpen(facts).map((name) => `${name}: ${write} is missing, or not writable for ${serviceUser}`),
+      commands: (facts) =>
+        listOpen(facts).map((on) => ({
+          on,
+          summary: `create ${write}, if it is missing`,
+          run: rootScriptArgv('make_directory "$1" "$2" 0700', ['archive', write, serviceUser]),
+        })),
+    },
+  ];
+}
+
+/** Units that run a job once at boot. An installation enables these units, but does not start them. */
+const bootJobPattern = /-check-(start|access)\./;
+
+function listInstallationProblems(facts: PairFacts, name: string, { inputs, units, record }: Installation): string[] {
+  const host = getMember(facts, name);
+  const differing = [
+    ...inputs.filter((file) => !isFileUpToDate(file, host)),
+    ...units.filter(({ path, text }) => host.files[path]?.sha256 !== hashText(text)),
+  ];
+  const isRunning = (unit: string) =>
+    host.units[unit]?.enabled === true && (host.units[unit].active || bootJobPattern.test(unit));
+  const stopped = units.flatMap(({ enable }) => enable ?? []).filter((unit) => !isRunning(unit));
+  if (differing.length > 0) return differing.map(({ path }) => `${path} is missing or differs`);
+  return [
+    ...stopped.map((unit) => `${unit} does not run or is not enabled`),
+    ...(isFileUpToDate(record, host) ? [] : ['the services have not been restarted with the present cfha and files']),
+  ];
+}
+
+type InstallationSteps = Pick<Goal, 'id' | 'title'> & {
+  /** Returns the hosts in the order of their installation. */
+  readonly listHosts: (facts: PairFacts) => readonly string[];
+  readonly install: (on: string, installation: Installation) => readonly Command[];
+};
+
+function buildInstalledGoal(
+  context: PairContext,
+  { listHosts, install, ...names }: InstallationSteps,
+): Goal<PairFacts> {
+  const listOpen = (facts: PairFacts) =>
+    listHosts(facts).flatMap((name) => {
+      const wanted = context.installations[name];
+      const problems = wanted === undefined ? [] : listInstallationProblems(facts, name, wanted);
+      return wanted === undefined || problems.length === 0 ? [] : [{ name, wanted, problems }];
+    });
+  return {
+    ...names,
+    lacks: (facts) => listOpen(facts).flatMap(({ name, problems }) => problems.map((what) => `${name}: ${what}`)),
+    commands: (facts) =>
+      listOpen(facts).flatMap(({ name, wanted }) => [...install(name, wanted), writeFileCommand(name, wanted.record)]),
+  };
+}
+
+export function buildWitnessesInstalledGoals(context: PairContext): Goal<PairFacts>[] {
+  const { witnesses } = context.config;
+  if (witnesses === undefined) return [];
+  return [
+    buildInstalledGoal(context, {
+      id: 'pair/witnesses',
+      title: 'each witness has its file, and runs its voter',
+      listHosts: () => witnesses.hosts,
+      install: (on, { inputs }) =>
+        inputs.map(({ content }) => ({
+          on,
+          summary: 'install the witness',
+          run: [executablePath, 'sites', 'witness', 'install'],
+          input: content,
+        })),
+    }),
+  ];
+}
+
+/** The primary is installed last, because its gate opens only while other voters renew its lease. */
+export function buildSitesInstalledGoal(context: PairContext): Goal<PairFacts> {
+  const { first, second } = context.config;
+  return buildInstalledGoal(context, {
+    id: 'pair/sites',
+    title: 'each site has global.yaml, its gate and its watch',
+    listHosts: (facts) =>
+      listPrimaries(facts).includes(second.host) ? [first.host, second.host] : [second.host, first.host],
+    install: (on, { inputs }) => [
+      ...inputs.map((file) => writeFileCommand(on, file)),
+      { on, summary: 'install the gate and the services', run: [executablePath, 'sites', 'install'] },
+    ],
+  });
+}

@@ -1,0 +1,117 @@
+// Collects the facts of the sites and the witnesses. A site runs the look script of a region after the lines of the pair.
+import * as z from 'zod';
+import type { SideEffects } from '../../bootstrap/apply/goal-loop.ts';
+import { serviceUser } from '../../bootstrap/files/data-directory.ts';
+import { findConnectionError, type Hosts } from '../../bootstrap/hosts/connections.ts';
+import { agentPath, executablePath } from '../../bootstrap/inventory/paths.ts';
+import { decodeBase64, parseScriptOutput } from '../../bootstrap/inventory/script-output.ts';
+import { parseHostFacts } from '../../bootstrap/look/facts-reader.ts';
+import type { HostFacts } from '../../bootstrap/look/facts.ts';
+import { executableFactsScript, formatLookScript, unitLinesFilter } from '../../bootstrap/look/look-script.ts';
+import { fileFactsScript, serviceUserLookPrograms } from '../../bootstrap/look/owner-files-script.ts';
+import { runScript } from '../../bootstrap/look/preflight-scripts.ts';
+import type { Message } from '../../bootstrap/messages/messages.ts';
+import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
+import type { Result } from '../../lib/host/processes/exec.ts';
+import { formatAssignments } from '../../lib/host/processes/shell.ts';
+import { parseJson } from '../../lib/json.ts';
+import { standbySettingNames } from '../commands/standby-files.ts';
+import { configFile } from '../config/site-name.ts';
+import { rewindMarkFile, stateFile, witnessFile } from '../paths.ts';
+import type { PairContext } from './context.ts';
+import { siteStatusSchema, type MemberFacts, type PairFacts } from './facts.ts';
+import { installationRecordPath, serviceUnit } from './paths.ts';
+import { loginFactsScript } from './site-login.ts';
+
+// The file of a witness has a key, so only its addresses are printed.
+const memberScript = `${fileFactsScript}# shellcheck disable=SC2086
+systemctl show -p Id,ActiveState,UnitFileState $units | ${unitLinesFilter}
+[ ! -e ${configFile} ] || echo "config $(head -c 65536 ${configFile} | base64 -w0)"
+sed -nE 's/^ *"(first|second)": "([0-9.]+)",?$/votes \\2/p' ${witnessFile} 2>/dev/null
+`;
+
+const siteScript = `[ ! -e ${installationRecordPath} ] || echo "status $(timeout 60 "$executable" sites status --json 2>/dev/null </dev/null | base64 -w0)"
+[ ! -e ${stateFile} ] || echo "state $(head -c 4096 ${stateFile} | base64 -w0)"
+[ ! -e ${rewindMarkFile} ] && as_user "$user" timeout 20 test -e "$data/standby.signal" 2>/dev/null && echo 'signal standby'
+as_user "$user" timeout 20 test -d "$write" -a -w "$write" 2>/dev/null && echo 'write yes'
+${loginFactsScript}`;
+
+const witnessScript = `${executableFactsScript}echo 'data absent'
+echo end
+`;
+
+const isSite = ({ spec }: PairContext, name: string): boolean => spec.nodes.some((node) => node.name === name);
+
+/** Returns the look script of one site or witness. `known`: the executable's hash, as the previous run of the script printed it. */
+export function formatMemberScript(context: PairContext, name: string, known = ''): string {
+  const { secretFiles, installations } = context;
+  const { inputs = [], units = [] } = installations[name] ?? {};
+  const files = [...inputs, ...units, ...(isSite(context, name) ? secretFiles : [])].map(({ path }) => path);
+  const variables = {
+    files: [...files, installationRecordPath, agentPath].join(' '),
+    units: [serviceUnit, ...units.flatMap(({ enable }) => enable ?? [])].join(' '),
+    user: serviceUser,
+    hashing: serviceUserLookPrograms.hashing,
+    executable: executablePath,
+  };
+  const script = isSite(context, name)
+    ? formatSiteScript(context, name, known)
+    : formatAssignments({ known }) + witnessScript;
+  return formatAssignments(variables) + ownerShellFunctions + memberScript + script;
+}
+
+function formatSiteScript({ spec, layout, config }: PairContext, name: string, known: string): string {
+  const variables = { data: layout.data, write: config.archive?.write ?? '', login: spec.ssh.user };
+  return formatAssignments(variables) + siteScript + formatLookScript(spec, layout, { name, known, functions: '' });
+}
+
+const savedStateSchema = z.object({ followed: z.number() }).catch({ followed: 0 });
+
+export function parseMemberFacts(result: Result): MemberFacts {
+  const answer = parseScriptOutput(result);
+  const decode = (key: string) => (answer.one(key) === undefined ? undefined : (decodeBase64(answer.one(key)) ?? ''));
+  const state = decode('state');
+  return {
+    config: decode('config'),
+    votesFor: answer.all('votes'),
+    status: siteStatusSchema.safeParse(parseJson(decode('status'))).data,
+    followedEpoch: state === undefined ? undefined : savedStateSchema.parse(parseJson(state)).followed,
+    startsAsStandby: answer.one('signal') === 'standby',
+    canArchive: answer.one('write') === 'yes',
+    loginKey: answer.one('login'),
+    authorizedKeys: answer.all('authorized'),
+  };
+}
+
+/** Leaves out the settings that a site writes when it becomes a standby. A region would report them as made by hand. */
+function omitStandbySettings(host: HostFacts): HostFacts {
+  const settingLines = host.settingLines?.filter(
+    ({ file, name }) => !file.endsWith('/postgresql.auto.conf') || !standbySettingNames.some((one) => one === name),
+  );
+  return settingLines === undefined ? host : { ...host, settingLines };
+}
+
+type MemberAnswer = { readonly name: string; readonly host: HostFacts; readonly member: MemberFacts };
+
+/** Returns the function that collects the facts of all hosts at the same time. */
+export function createPairLook(context: PairContext, hosts: Hosts): SideEffects<PairFacts>['look'] {
+  const known = new Map<string, string>();
+  const lookAt = async (name: string): Promise<MemberAnswer | Message> => {
+    const result = await runScript(hosts, name, formatMemberScript(context, name, known.get(name)));
+    const because = findConnectionError(result);
+    if (because !== undefined) return { code: 'HOST_LOST', host: name, because };
+    const read = parseHostFacts(result, context.spec.cluster.resources.postgresql);
+    known.set(name, read.known);
+    return { name, host: omitStandbySettings(read.host), member: parseMemberFacts(result) };
+  };
+  return async () => {
+    const answers = await Promise.all(Object.keys(context.installations).map(lookAt));
+    const lost = answers.find((answer) => 'code' in answer);
+    if (lost !== undefined) return { lost };
+    const seen = answers.filter((answer) => 'member' in answer);
+    const select = (sites: boolean) =>
+      Object.fromEntries(seen.filter(({ name }) => isSite(context, name) === sites).map((one) => [one.name, one.host]));
+    const members = Object.fromEntries(seen.map(({ name, member }) => [name, member]));
+    return { facts: { hosts: select(true), witnesses: select(false), members } };
+  };
+}

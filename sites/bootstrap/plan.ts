@@ -1,0 +1,65 @@
+// Lists all goals of `cfha sites bootstrap`, in the order in which it reaches them. The goals up to `nodes/labels` are those of a region.
+import type { Goal } from '../../bootstrap/plan/goal.ts';
+import { buildAccessWrittenGoal } from '../../bootstrap/plan/goals/access.ts';
+import { buildDatabasesPresentGoal } from '../../bootstrap/plan/goals/data/databases.ts';
+import { buildInstanceInitialisedGoal } from '../../bootstrap/plan/goals/data/first-instance.ts';
+import { buildFirewallConfiguredGoal } from '../../bootstrap/plan/goals/firewall.ts';
+import * as nodes from '../../bootstrap/plan/goals/nodes.ts';
+import * as server from '../../bootstrap/plan/goals/server.ts';
+import * as provision from '../../bootstrap/plan/goals/storage-and-routes.ts';
+import type { PairContext } from './context.ts';
+import { isPairBuilt, type PairFacts } from './facts.ts';
+import * as installation from './installation-goals.ts';
+import * as roles from './role-goals.ts';
+import { buildSiteLoginGoals } from './site-login.ts';
+
+type GoalBuilder = (context: PairContext) => Goal<PairFacts> | Goal<PairFacts>[];
+
+const goalBuilders: readonly GoalBuilder[] = [
+  installation.buildExecutablesGoal,
+  provision.buildStorageMountedGoals,
+  nodes.buildPasswordFilesInstalledGoal,
+  nodes.buildCertificatesInstalledGoals,
+  buildSiteFirewallGoals,
+  buildDistributionUnitGoal,
+  provision.buildRoutesPresentGoals,
+  installation.buildArchiveFolderGoals,
+  buildFirstInstanceGoal,
+  buildSiteSettingsGoal,
+  buildAccessWrittenGoal,
+  server.buildLogRotatedGoals,
+  provision.buildSelinuxLabelsGoal,
+  buildSiteLoginGoals,
+  installation.buildWitnessesInstalledGoals,
+  installation.buildSitesInstalledGoal,
+  roles.buildPrimaryRunningGoal,
+  buildDatabasesPresentGoal,
+  roles.buildStandbyClonedGoal,
+  roles.buildStandbyRunningGoal,
+  roles.buildBootGoal,
+  roles.buildPairHealthyGoal,
+  roles.buildSettingsInForceGoal,
+];
+
+export const listPairGoals = (context: PairContext): Goal<PairFacts>[] =>
+  goalBuilders.flatMap((build) => build(context));
+
+function buildSiteFirewallGoals(context: PairContext): Goal[] {
+  const title = 'the firewall opens the ports of PostgreSQL and of the voter only to the allowed addresses';
+  return context.spec.firewall === undefined ? [] : [{ ...buildFirewallConfiguredGoal(context), title }];
+}
+
+function buildDistributionUnitGoal(context: PairContext): Goal {
+  const title = `${context.layout.unit} does not start PostgreSQL at boot`;
+  return { ...nodes.buildPostgresUnitDisabledGoal(context), title };
+}
+
+function buildSiteSettingsGoal(context: PairContext): Goal {
+  return { ...server.buildSettingsWrittenGoal(context), title: 'settings match the sites file' };
+}
+
+/** A pair gets an instance only once. A first site that has no data afterwards becomes a standby of the second. */
+function buildFirstInstanceGoal(context: PairContext): Goal<PairFacts> {
+  const goal = buildInstanceInitialisedGoal(context);
+  return { ...goal, lacks: (facts) => (isPairBuilt(facts) ? [] : goal.lacks(facts)) };
+}

@@ -1,0 +1,151 @@
+// The goals that one site is the primary, and that the other site streams from it. No goal promotes, stops or rewinds a server.
+import { serviceUser } from '../../bootstrap/files/data-directory.ts';
+import { executablePath } from '../../bootstrap/inventory/paths.ts';
+import type { Command, Goal } from '../../bootstrap/plan/goal.ts';
+import { listMissingOnNodes, listNodeNames } from '../../bootstrap/plan/goals/nodes.ts';
+import { describePendingSettings } from '../../bootstrap/plan/goals/server.ts';
+import { rootScriptArgv } from '../../lib/host/files/owner-script.ts';
+import { lockFile } from '../paths.ts';
+import type { PairContext } from './context.ts';
+import { getMember, lacksData, listPrimaries, type PairFacts } from './facts.ts';
+import { serviceUnit } from './paths.ts';
+
+/** A new witness grants no vote for up to 30 s, and a watch looks once a minute by default. */
+const roleWaitSeconds = 180;
+
+/** The command takes the site's lock, so that it starts no server that `cfha sites rejoin` or a job is working on. */
+const systemctlCommand = (on: string, verb: 'start' | 'enable' | 'disable'): Command => ({
+  on,
+  summary: `${verb} ${serviceUnit}`,
+  run: ['flock', '--verbose', '--close', '--wait', '60', lockFile, 'systemctl', verb, serviceUnit],
+});
+
+/**
+ * Bootstrap starts a primary only on the first site, and only while the second site has no data. Otherwise the second site could have the
+ * later commits.
+ */
+export function buildPrimaryRunningGoal({ config: { first, second, witnesses } }: PairContext): Goal<PairFacts> {
+  const isAlone = (facts: PairFacts) => lacksData(getMember(facts, second.host));
+  return {
+    id: 'pair/primary',
+    title: 'one site is the primary',
+    withinSeconds: roleWaitSeconds,
+    lacks: (facts) => {
+      const [primary] = listPrimaries(facts);
+      if (primary === undefined) return ['PostgreSQL runs as a primary on neither site'];
+      // A standby that is cloned after the first epoch has started is eligible for a takeover at once.
+      const awaitsEpoch = witnesses !== undefined && isAlone(facts) && !getMember(facts, primary).status?.here.epoch;
+      return awaitsEpoch ? [`${primary}: the witnesses have granted no epoch; is port ${witnesses.port} open?`] : [];
+    },
+    commands: (facts) =>
+      isAlone(facts) && getMember(facts, first.host).server.state === 'stopped'
+        ? [{ on: first.host, summary: 'start PostgreSQL', run: [executablePath, 'sites', 'check-start'] }]
+        : [],
+  };
+}
+
+// `cfha sites rejoin` takes a base backup if the site has no data. With data it would rewind them, so the program looks once more.
+const cloneProgram = `make_directory "\${1%/*}" "$2" 0755
+if as_user "$2" test -e "$1/PG_VERSION"; then echo "$1 has data now" >&2; exit 1; fi
+exec "$3" sites rejoin --yes`;
+
+export function buildStandbyClonedGoal(context: PairContext): Goal<PairFacts> {
+  const { data } = context.layout;
+  // The first site of a new pair gets its data from the goal `postgres/initialised`.
+  const listEmpty = (facts: PairFacts) =>
+    listNodeNames(context)
+      .filter((name) => lacksData(getMember(facts, name)))
+      .slice(-1);
+  return {
+    id: 'postgres/cloned',
+    title: 'the standby has a base backup of the primary',
+    lacks: (facts) => listEmpty(facts).map((name) => `${name}: no base backup in ${data}`),
+    commands: (facts) =>
+      listEmpty(facts).map((on) => ({
+        on,
+        summary: 'take a base backup of the other site, verify it, and stream',
+        run: rootScriptArgv(cloneProgram, ['rejoin', data, serviceUser, executablePath]),
+      })),
+  };
+}
+
+/** A former primary stays stopped: its rewind can discard commits, so an administrator decides. */
+export function buildStandbyRunningGoal(context: PairContext): Goal<PairFacts> {
+  const listStopped = (facts: PairFacts) =>
+    listNodeNames(context)
+      .map((name) => ({ name, ...getMember(facts, name) }))
+      .filter(({ server, data }) => server.state === 'stopped' && data.state === 'ours');
+  return {
+    id: 'pair/standby',
+    title: 'PostgreSQL runs on the other site too',
+    lacks: (facts) =>
+      listStopped(facts).map(({ name, startsAsStandby }) =>
+        startsAsStandby
+          ? `${name}: the standby is stopped`
+          : `${name}: PostgreSQL is stopped, and is no standby; if the other site is the primary, run cfha sites rejoin on ${name}`,
+      ),
+    commands: (facts) =>
+      listStopped(facts).flatMap(({ name, startsAsStandby }) =>
+        startsAsStandby ? systemctlCommand(name, 'start') : [],
+      ),
+  };
+}
+
+export function buildBootGoal({ config: { first, second } }: PairContext): Goal<PairFacts> {
+  const listChanges = (facts: PairFacts) => {
+    const isEnabled = (name: string) => getMember(facts, name).units[serviceUnit]?.enabled === true;
+    // The watch disables a former primary that it has stopped.
+    const mustEnable = !isEnabled(second.host) && getMember(facts, second.host).server.state !== 'stopped';
+    return [
+      ...(isEnabled(first.host) ? [[first.host, 'disable'] as const] : []),
+      ...(mustEnable ? [[second.host, 'enable'] as const] : []),
+    ];
+  };
+  return {
+    id: 'pair/boot',
+    title: `at boot, the job check-start starts PostgreSQL on ${first.host}, and systemd starts it on ${second.host}`,
+    lacks: (facts) => listChanges(facts).map(([name, verb]) => `${name}: ${serviceUnit} is not ${verb}d`),
+    commands: (facts) => listChanges(facts).map(([name, verb]) => systemctlCommand(name, verb)),
+  };
+}
+
+function listHealthProblems(facts: PairFacts, name: string): string[] {
+  const { status, server, followedEpoch } = getMember(facts, name);
+  if (status === undefined) return ['cfha sites status does not answer'];
+  if (status.todo !== 'nothing') return [`cfha sites status advises: ${status.todo}`];
+  const { witnesses, here } = status;
+  const isStandby = server.state === 'standby';
+  const epochs = listPrimaries(facts).map((primary) => getMember(facts, primary).status?.here.epoch);
+  const checks = [
+    [isStandby && here.gate !== 'closed', `the gate of the standby is ${here.gate}`],
+    [witnesses?.answer !== witnesses?.of, 'a witness does not answer'],
+    [isStandby && witnesses !== undefined && !epochs.includes(followedEpoch), 'the standby cannot take over yet'],
+  ] as const;
+  return checks.flatMap(([applies, problem]) => (applies ? problem : []));
+}
+
+export function buildPairHealthyGoal(context: PairContext): Goal<PairFacts> {
+  return {
+    id: 'pair/healthy',
+    title: 'the pair is healthy: only the primary’s gate is open, the standby streams, every witness answers',
+    withinSeconds: roleWaitSeconds,
+    lacks: (facts) => listMissingOnNodes(listNodeNames(context), facts, (_, name) => listHealthProblems(facts, name)),
+    commands: () => [],
+  };
+}
+
+/** The id of the goal that only an administrator can reach. */
+export const inForceGoalId = 'postgres/in-force';
+
+/** Bootstrap restarts no server of a pair, because the second site would take a slow restart for a failure. */
+export function buildSettingsInForceGoal(context: PairContext): Goal<PairFacts> {
+  return {
+    id: inForceGoalId,
+    title: 'no setting waits for a restart',
+    lacks: (facts) =>
+      listMissingOnNodes(listNodeNames(context), facts, ({ pendingRestart }) =>
+        pendingRestart.length === 0 ? [] : [describePendingSettings(pendingRestart)],
+      ),
+    commands: () => [],
+  };
+}

@@ -1,0 +1,165 @@
+// cfha sites bootstrap: read the sites file, survey the hosts, run the preflight, then print the plan or reach the goals.
+import type { GoalLoopOutcome, SideEffects } from '../../bootstrap/apply/goal-loop.ts';
+import { surveyAndInstall } from '../../bootstrap/apply/package-installation.ts';
+import { findUnreachedGoals, reportUnfinished, type ExitCode } from '../../bootstrap/apply/run-result.ts';
+import { createCommandSideEffects, listSecrets } from '../../bootstrap/apply/side-effects.ts';
+import { connectHosts, type Hosts } from '../../bootstrap/hosts/connections.ts';
+import { checkInstalledExecutables } from '../../bootstrap/look/installed-executable.ts';
+import { probeNodes, surveyNodes } from '../../bootstrap/look/preflight-scripts.ts';
+import type { Message } from '../../bootstrap/messages/messages.ts';
+import { classifyFindings, reportFailedPreflight } from '../../bootstrap/preflight/classified-findings.ts';
+import { listHostFindings } from '../../bootstrap/preflight/findings/hosts.ts';
+import { buildContextFromSurveys, selectUsableHosts } from '../../bootstrap/preflight/usable-hosts.ts';
+import { describeRegion, type RegionSpec } from '../../bootstrap/region-file/schema.ts';
+import type { BootstrapRequest, BootstrapRunContext } from '../../bootstrap/request.ts';
+import {
+  collectFindings,
+  findOptionProblems,
+  listSurveyFindings,
+  runPreflightAndGoals,
+  type RunSteps,
+} from '../../bootstrap/run.ts';
+import type { Problem } from '../../lib/config-file/yaml-file.ts';
+import { discardingLog, openLogFile } from '../../lib/host/log.ts';
+import { formatPairPromises, listPairPromises } from '../rules/pair-promises.ts';
+import { buildPairContext, listWitnessNodes, type PairContext } from './context.ts';
+import { isPairBuilt, listPrimaries, type PairFacts } from './facts.ts';
+import { appliesToSite, showsUnusableHost, listPairFindings } from './findings.ts';
+import { createPairLook } from './look.ts';
+import { listPairGoals } from './plan.ts';
+import { buildSettingsInForceGoal, inForceGoalId } from './role-goals.ts';
+import { parseSitesFile, type SitesFile } from './sites-file.ts';
+
+type PairRun = BootstrapRunContext & { readonly context: PairContext; readonly world: SideEffects<PairFacts> };
+
+/** Builds a pair of sites, corrects its drift, or continues an interrupted run. Returns the exit code. */
+export async function bootstrapPair(request: BootstrapRequest): Promise<ExitCode> {
+  const file = parseSitesFile(request.file.text, request.file.folder);
+  if ('problems' in file) return reportProblems(request, file.problems);
+  const problems = findOptionProblems(request, []);
+  if (problems.length > 0) return reportProblems(request, problems);
+  const { spec } = file;
+  request.printer.hint(`${describeRegion(spec)}: inspecting the hosts`);
+  const hosts = connectHosts({ ...spec, nodes: [...spec.nodes, ...listWitnessNodes(spec)] }, request.file.folder);
+  try {
+    return await surveyAndBootstrap(request, file, hosts);
+  } finally {
+    await hosts.close();
+  }
+}
+
+function reportProblems({ printer, file }: BootstrapRequest, problems: readonly Problem[]): ExitCode {
+  printer.problems(file.name, problems);
+  return 2;
+}
+
+async function surveyWitnesses({ arch }: BootstrapRequest, spec: RegionSpec, hosts: Hosts): Promise<Message[]> {
+  const surveys = await surveyNodes({ ...spec, nodes: listWitnessNodes(spec) }, hosts);
+  return Object.entries(surveys)
+    .flatMap(([host, survey]) => listHostFindings(host, survey, { spec, arch }))
+    .filter(showsUnusableHost);
+}
+
+async function surveyAndBootstrap(request: BootstrapRequest, file: SitesFile, hosts: Hosts): Promise<ExitCode> {
+  const { spec, passwords, certificates, locateKey } = file;
+  const ofWitnesses = await surveyWitnesses(request, spec, hosts);
+  const accepted = [...request.acceptedCodes, ...spec.accept];
+  const join = (ofSites: readonly Message[]) => [...ofSites.filter(appliesToSite), ...ofWitnesses];
+  const survey = await surveyAndInstall(
+    { request, spec, passwords, hosts },
+    (found) => classifyFindings(join(found), accepted).blocking.length > 0,
+  );
+  if ('ended' in survey) return survey.ended;
+  const { surveys, installedPackages } = survey;
+  const findings = join(listSurveyFindings(request, spec, surveys));
+  const refuse = (all: readonly Message[]) =>
+    reportFailedPreflight({ request, installedPackages }, classifyFindings(all, accepted));
+  // The goals of a pair depend on the facts of every host.
+  if (findings.some(showsUnusableHost)) return refuse(findings);
+  const { executable, removeForeign } = request;
+  const input = { spec, passwords, certificates, executable, removeForeign };
+  const region = buildContextFromSurveys(input, selectUsableHosts(surveys));
+  if ('code' in region) return refuse([...findings, region]);
+  const context = buildPairContext(region, file);
+  if ('problems' in context) return reportProblems(request, context.problems);
+  return runWithLog({ request, installedPackages, locateKey, certificates, context, hosts }, findings);
+}
+
+async function runWithLog(given: Omit<PairRun, 'world' | 'log'>, findings: readonly Message[]): Promise<ExitCode> {
+  const { request, context, hosts } = given;
+  const { logFile, mode, printer, shouldStop: stopping } = request;
+  const secrets = listSecrets(context);
+  const log = logFile === undefined || mode !== 'apply' ? discardingLog : await openLogFile(logFile, secrets);
+  const world = {
+    ...createCommandSideEffects({ hosts, printer, log, secrets, stopping, mayRestart: false }),
+    look: createPairLook(context, hosts),
+    clusterStatus: () => Promise.resolve(''),
+  };
+  const run = { ...given, world, log };
+  try {
+    return await runPreflightAndGoals(run, describePairSteps(run), findings);
+  } finally {
+    await log.close();
+  }
+}
+
+function describePairSteps(run: PairRun): RunSteps<PairFacts> {
+  const { context, world, request } = run;
+  return {
+    world,
+    hostNames: Object.keys(context.installations),
+    collectFindings: (facts) => collectPairFindings(run, facts),
+    findObstacle: (facts) => listPairFindings(context, facts)[0],
+    // A run has no commands for settings that wait for a restart, and reports these settings at its end.
+    listGoals: ({ certificateFiles }) =>
+      listPairGoals({ ...context, certificateFiles }).filter(
+        ({ id }) => request.mode !== 'apply' || id !== inForceGoalId,
+      ),
+    reportOutcome: (outcome) => reportPairOutcome(run, outcome),
+  };
+}
+
+async function collectPairFindings(run: PairRun, facts: PairFacts): Promise<Message[]> {
+  const { hosts, context } = run;
+  const { spec } = context;
+  // A built pair reads no source, and takes over no foreign data directory.
+  const source = isPairBuilt(facts) ? undefined : spec.postgres.source;
+  const region = { ...context, spec: { ...spec, postgres: { ...spec.postgres, source } } };
+  const newSites = Object.entries(facts.hosts).flatMap(([name, { data }]) => (data.state === 'ours' ? [] : name));
+  const probe = async () => ({ probes: await probeNodes(region, hosts, newSites), ports: {} });
+  return [
+    ...(await collectFindings({ ...run, context: region }, facts, probe)).filter(appliesToSite),
+    ...(await checkInstalledExecutables(context, hosts, { hosts: facts.witnesses })),
+    ...listPairFindings(context, facts),
+  ];
+}
+
+function reportPairOutcome(run: PairRun, outcome: GoalLoopOutcome<PairFacts>): ExitCode {
+  const { request, context, log } = run;
+  log.write('end', { outcome: outcome.ended });
+  if (outcome.ended === 'done') return reportSuccess(run, outcome);
+  if (outcome.ended === 'interrupted' || outcome.report.code !== 'NOT_REACHED')
+    return reportUnfinished(request, context.spec, outcome);
+  const { goal, lacks } = outcome.report;
+  return reportUnfinished(request, context.spec, { ...outcome, report: { code: 'PAIR_NOT_REACHED', goal, lacks } });
+}
+
+function reportSuccess(
+  { request: { printer }, context }: PairRun,
+  { facts, executed }: Extract<GoalLoopOutcome<PairFacts>, { ended: 'done' }>,
+): ExitCode {
+  const { witnesses, failover } = context.config;
+  if (witnesses === undefined)
+    printer.hint(
+      ['WITHOUT WITNESSES:', ...formatPairPromises(listPairPromises(failover.automatic === false))].join('\n'),
+    );
+  const [primary = ''] = listPrimaries(facts);
+  const standby = Object.keys(facts.hosts).find((name) => name !== primary) ?? '';
+  const pending = findUnreachedGoals([buildSettingsInForceGoal(context)], facts);
+  printer.drift(pending);
+  const did = executed === 0 ? 'nothing was executed' : 'healthy';
+  const waits = pending.length === 0 ? '' : ' Settings wait for a restart: see docs/sites-bootstrap.md, “Changes”.';
+  const says = `${describeRegion(context.spec)}: ${did}. ${primary} is the primary, ${standby} streams from it.${waits}`;
+  printer.end('done', says, { executed, primary, standby, waiting: pending.map(({ goal }) => goal.id) });
+  return pending.length === 0 ? 0 : 3;
+}

@@ -1,0 +1,68 @@
+// Declares the keys of the sites file, from which `cfha sites bootstrap` builds a pair. Nearly all keys are those of the region file or of
+// global.yaml. docs/sites-bootstrap.md describes them.
+import type * as z from 'zod';
+import { toMapping } from '../../bootstrap/region-file/consistency/untyped-values.ts';
+import { regionFileSchema } from '../../bootstrap/region-file/schema.ts';
+import { key, mapping, oneOf, text } from '../../lib/config-file/values.ts';
+import { findValueAt, type Problem } from '../../lib/config-file/yaml-file.ts';
+import { pairSchema } from '../config/schema.ts';
+
+const { nodes, ssh, packages, tls, firewall, storage, postgres, accept } = regionFileSchema.shape;
+const { first, witnesses, failover, archive, gate, failback } = pairSchema.shape;
+const { routes, tls: ownCertificate } = nodes.element.shape;
+
+const siteSchema = mapping({ ...first.shape, routes, tls: ownCertificate });
+
+export const sitesFileSchema = mapping({
+  pair: key(
+    text('a name for the pair: letters, digits, - and _, at most 15', /^[A-Za-z0-9][A-Za-z0-9_-]{0,14}$/),
+    'name of the pair',
+  ),
+  first: siteSchema,
+  second: siteSchema,
+  site_login: key(
+    oneOf(['present', 'create']).default('present'),
+    'present: each site can log in to the other site already; create: cfha creates and authorises a key on each site',
+    'present',
+  ),
+  ...{ witnesses, failover, archive, gate, failback },
+  ...{ ssh, packages, tls, firewall, storage, postgres, accept },
+});
+
+/** The content of a valid sites file, with the defaults of missing keys. */
+export type SitesFileKeys = z.infer<typeof sitesFileSchema>;
+
+const asynchronousText = 'a pair replicates asynchronously';
+
+/** The keys of a region that a pair does not support, besides those that `sitesFileSchema` omits, each with the reason. */
+const reasonsByRefusedKey: Readonly<Record<string, string>> = {
+  'postgres.archive': 'a pair has the key archive, beside postgres',
+  'postgres.parameters': 'a pair has no resource agent',
+  'postgres.replication.synchronous_standbys': asynchronousText,
+  'postgres.replication.vip': 'a pair has no virtual IP',
+  'firewall.administrators': 'a pair has no pcs',
+};
+
+/** Returns a problem for each key or value that is valid in a region file, but not supported by a pair. `file`: the parsed YAML. */
+export function findUnsupportedKeys(file: unknown): Problem[] {
+  const at = (path: string) => findValueAt(file, path.split('.'));
+  const omitted = Object.keys(regionFileSchema.shape).filter((name) => !(name in sitesFileSchema.shape));
+  const reasons = [
+    ...omitted.map((name) => [name, 'only a region has this key'] as const),
+    ...Object.entries(reasonsByRefusedKey),
+    ...(at('firewall') === undefined ? [] : [['gate', 'the key firewall opens the ports'] as const]),
+  ];
+  const replication = toMapping(at('postgres.replication'));
+  const values = [
+    ['mode', 'sync', `async: ${asynchronousText}`],
+    ['logical_slots', 'synchronised', 'local: a pair does not synchronise slots'],
+  ] as const;
+  return [
+    ...reasons
+      .filter(([path]) => at(path) !== undefined)
+      .map(([path, reason]) => ({ path, given: 'a value', expected: `nothing: ${reason}` })),
+    ...values
+      .filter(([name, given]) => replication[name] === given)
+      .map(([name, given, expected]) => ({ path: `postgres.replication.${name}`, given, expected })),
+  ];
+}

@@ -1,0 +1,99 @@
+// Parses a sites file, and derives from it the two descriptions that a run needs: a region of two servers, and global.yaml.
+import { stringify } from 'yaml';
+import { authorityFilePath, executablePath } from '../../bootstrap/inventory/paths.ts';
+import type { NodeLayout } from '../../bootstrap/inventory/node-layout.ts';
+import { addApplicationKeys } from '../../bootstrap/region-file/application-keys.ts';
+import { toMapping } from '../../bootstrap/region-file/consistency/untyped-values.ts';
+import { completeRegionFile, listSchemaProblems, type RegionFile } from '../../bootstrap/region-file/region-file.ts';
+import { regionFileSchema, usesTls, type RegionSpec } from '../../bootstrap/region-file/schema.ts';
+import { fencingSchema } from '../../bootstrap/region-file/schema/fencing.ts';
+import { parseYaml, type Problem } from '../../lib/config-file/yaml-file.ts';
+import { secretInput, type SecretInput } from '../../lib/host/secret-input.ts';
+import { findKeyConflicts, readVoterSecret } from '../config/pair-file.ts';
+import type { PairSpec } from '../config/schema.ts';
+import { siteNames } from '../config/site-name.ts';
+import { passfilePath, serviceName, siteKeyPath, voterSecretPath } from './paths.ts';
+import { findUnsupportedKeys, sitesFileSchema, type SitesFileKeys } from './schema.ts';
+
+/** A pair as the goals of a region see it, with the keys of its file. */
+export type PairRegionSpec = RegionSpec & { readonly keys: SitesFileKeys };
+/** `secret`: the voters' secret; undefined without witnesses. */
+export type SitesFile = RegionFile<PairRegionSpec> & { readonly secret: string | undefined };
+
+type Problems = { readonly problems: readonly Problem[] };
+
+/** Parses a sites file and reads its secrets. Returns all problems if there are any. Relative paths start at `folder`. */
+export function parseSitesFile(text: string, folder: string, here: SecretInput = secretInput): SitesFile | Problems {
+  const parsed = parseYaml(text);
+  if ('problems' in parsed) return parsed;
+  const result = sitesFileSchema.transform(deriveRegionSpec).safeParse(addApplicationKeys(parsed.value));
+  const unsupported = findUnsupportedKeys(parsed.value);
+  const invalid = listSchemaProblems(result, parsed.value);
+  const isOtherKey = ({ path }: Problem) => !unsupported.some((one) => one.path === path);
+  if (unsupported.length > 0) return { problems: parsed.placed([...unsupported, ...invalid.filter(isOtherKey)]) };
+  const { secret, problems } = checkPairKeys(result.data, folder);
+  const placed = (all: readonly Problem[]) => parsed.placed(all.map(convertToSiteKey));
+  const asRegion = { value: addNodes(parsed.value), placed };
+  const read = completeRegionFile(asRegion, result, { folder, here, problems: [...invalid, ...problems] });
+  return 'problems' in read ? read : { ...read, secret };
+}
+
+/** Returns the file with the sites as the key `nodes`, where the checks of a region look for routes and certificates. */
+function addNodes(file: unknown): unknown {
+  const top = toMapping(file);
+  const nodes = siteNames.map((site) => toMapping(top[site])).map(({ routes, tls }) => ({ routes, tls }));
+  return { ...top, nodes };
+}
+
+function convertToSiteKey({ path, given, expected }: Problem): Problem {
+  const convert = (text: string) => text.replaceAll('nodes[0]', 'first').replaceAll('nodes[1]', 'second');
+  return { path: convert(path), given: convert(given), expected: convert(expected) };
+}
+
+function checkPairKeys(spec: PairRegionSpec | undefined, folder: string): Problems & { secret?: string | undefined } {
+  if (spec === undefined) return { problems: [] };
+  const read = readVoterSecret(spec.keys, folder);
+  const conflicts = findKeyConflicts(spec.keys);
+  return 'problems' in read ? { problems: [...conflicts, ...read.problems] } : { ...read, problems: conflicts };
+}
+
+function deriveRegionSpec(keys: SitesFileKeys): PairRegionSpec {
+  const { pair, witnesses, archive, ssh, packages, tls, firewall, storage, postgres, accept } = keys;
+  const command = `${executablePath} sites archive-wal %p %f`;
+  const archiving = archive === undefined ? {} : { archive_mode: 'on', archive_command: command };
+  return {
+    ...regionFileSchema.pick({ cluster: true, agent: true, verify: true }).parse({}),
+    // No region has a dot in its name, so `cfha bootstrap` never takes the data of a pair for those of a region.
+    region: `${pair}.pair`,
+    pair: { name: pair, witnesses },
+    nodes: siteNames.map((site) => keys[site]).map(({ host, ...site }) => ({ name: host, ...site })),
+    fencing: { ...fencingSchema.parse({}), devices: [] },
+    postgres: { ...postgres, settings: { ...postgres.settings, ...archiving } },
+    ...{ ssh, packages, tls, firewall, storage, accept, keys },
+  };
+}
+
+/** Returns the first line of global.yaml. Bootstrap replaces only a global.yaml that starts with this line. */
+export const formatConfigHeader = ({ pair }: SitesFileKeys): string =>
+  `# Written by cfha sites bootstrap for the pair ${pair}: change the sites file, not this one.\n`;
+
+/** Returns the content of global.yaml for both sites. */
+export function formatPairConfig(spec: PairRegionSpec, layout: NodeLayout): string {
+  const { first, second, postgres, failover, archive, gate, failback, witnesses, ssh, site_login: login } = spec.keys;
+  const config: Record<keyof PairSpec, unknown> = {
+    first: { host: first.host, address: first.address },
+    second: { host: second.host, address: second.address },
+    database: {
+      name: postgres.database.name,
+      user: postgres.database.owner,
+      replication_user: postgres.replication.user,
+      passfile: passfilePath(layout),
+      ca: usesTls(spec) ? authorityFilePath(layout) : undefined,
+    } satisfies Partial<PairSpec['database']>,
+    postgres: { programs: layout.bindir, data: layout.data, port: postgres.port, service: serviceName },
+    ssh: { user: ssh.user, port: ssh.port, identity: login === 'create' ? siteKeyPath : undefined },
+    witnesses: witnesses && { ...witnesses, secret: { file: voterSecretPath } },
+    ...{ failover, archive, gate, failback },
+  };
+  return formatConfigHeader(spec.keys) + stringify(config);
+}
