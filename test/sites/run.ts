@@ -1,9 +1,11 @@
 // The pair of sites on a testbed. The names of the tests begin with compare (the reference's rules and ours, side by side), cases,
-// faults, archive, verify, migration or large (5 GB).
+// faults, archive, verify, migration, bootstrap or large (5 GB).
 import { none, sum, type Counts } from '../run/counts.ts';
 import { say, playAll } from '../suite/case.ts';
-import { withTestbed } from '../suite/on-testbed.ts';
+import { onNewTestbeds, withTestbed } from '../suite/on-testbed.ts';
+import type { Options } from '../suite/options.ts';
 import { runSuite } from '../suite/suite.ts';
+import { bootstrapCases } from './bootstrap/cases.ts';
 import { archiveCases } from './archive/cases.ts';
 import { cases, type Case } from './cases.ts';
 import { misfortunes, settle, type Misfortune } from './compare.ts';
@@ -31,6 +33,7 @@ const entries: readonly Entry[] = [
   ...entriesOf('verify', verifications),
   ...entriesOf('migration', migrations),
   ...entriesOf('large', [large]),
+  ...bootstrapCases,
 ];
 
 const rows: Row[] = [];
@@ -78,20 +81,27 @@ async function playTest(pair: Pair, test: Case): Promise<readonly string[]> {
   return row.wrong;
 }
 
+function playOnHandMadePair(chosen: readonly Entry[], { name = 'global', keep }: Options): Promise<Counts> {
+  return withTestbed({ name, keep }, async (testbed) => {
+    await testbed.down({ wipe: true });
+    await testbed.up({ nodes: nodeCount, say });
+    const pair = pairOn(testbed, { guarded: true, interval: 1 }, (line) => say(line.trimEnd()));
+    await layOut(pair);
+    const compared = await compare(
+      pair,
+      chosen.flatMap(({ misfortune }) => misfortune ?? []),
+    );
+    const tests = chosen.flatMap(({ test }) => test ?? []);
+    return sum([compared, await playAll(tests, 1, (test) => playTest(pair, test))]);
+  });
+}
+
 await runSuite<Entry>({
   cases: entries,
-  play: (chosen, { name = 'global', keep }) =>
-    withTestbed({ name, keep }, async (testbed) => {
-      await testbed.down({ wipe: true });
-      await testbed.up({ nodes: nodeCount, say });
-      const pair = pairOn(testbed, { guarded: true, interval: 1 }, (line) => say(line.trimEnd()));
-      await layOut(pair);
-      const compared = await compare(
-        pair,
-        chosen.flatMap(({ misfortune }) => misfortune ?? []),
-      );
-      const tests = chosen.flatMap(({ test }) => test ?? []);
-      return sum([compared, await playAll(tests, 1, (test) => playTest(pair, test))]);
-    }),
+  play: async (chosen, options) => {
+    const fromBare = bootstrapCases.filter((one) => chosen.includes(one));
+    const handMade = chosen.length > fromBare.length ? await playOnHandMadePair(chosen, options) : none;
+    return sum([handMade, await onNewTestbeds('global')(fromBare, options)]);
+  },
   summary: () => (rows.length > 0 ? tableText(rows) : ''),
 });
