@@ -66,6 +66,7 @@ export async function watchGates(pair: Pair): Promise<Watching> {
       },
     );
     child.stdin?.on('error', () => undefined);
+    keepRunning(child);
     probes.set(node, [{ child, out: child.stdout === null ? Promise.resolve('') : text(child.stdout) }]);
   }
   return {
@@ -79,6 +80,15 @@ export async function watchGates(pair: Pair): Promise<Watching> {
       return seen;
     },
   };
+}
+
+/**
+ * A shutdown stops all processes of a node for a moment. nsenter then stops itself, and never collects its child. The node would stay on
+ * for ever.
+ */
+function keepRunning(nsenter: ChildProcess): void {
+  const timer = setInterval(() => nsenter.kill('SIGCONT'), 1000).unref();
+  nsenter.once('exit', () => clearInterval(timer));
 }
 
 function stretches(output: string): readonly Stretch[] {
