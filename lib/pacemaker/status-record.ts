@@ -1,7 +1,6 @@
 // Defines the file from which the health endpoint reads the status of the region. The endpoint is unprivileged, and only root can query the
 // cluster. The unit cfha-status.service replaces the file every few seconds. docs/decisions/0025.
-import { readBoundedText } from '../host/files/bounded-read.ts';
-import { parseJson } from '../json.ts';
+import { readTimedRecord } from '../host/files/timed-record.ts';
 import type { Problem } from '../../meta/status-problems.ts';
 import type { FenceProof } from './fence-device.ts';
 
@@ -93,12 +92,6 @@ export function selectRegion(record: StatusRecord | undefined): RegionRecord | u
   return record !== undefined && 'region' in record ? record.region : undefined;
 }
 
-/** The size limit of the file. A record takes about 4 kB for three nodes, plus 1 kB for each event. */
-const maxBytes = 256 * 1024;
-
-/** The age limit of a record. An older record shows that the cluster or the recorder hangs. */
-const maxAgeMs = 20_000;
-
 /** Returns the text of the file. */
 export function formatStatusRecord(record: StatusRecord): string {
   return `${JSON.stringify({ format: statusRecordFormat, ...record })}\n`;
@@ -109,16 +102,6 @@ export function formatStatusRecord(record: StatusRecord): string {
  * `problem`.
  */
 export function readStatusRecord(nowMs: number, file = statusRecordFile): StatusRecord | undefined {
-  const read = readBoundedText(file, maxBytes);
-  if ('missing' in read) return undefined;
-  const record = parseJson('text' in read ? read.text : '') as (StatusRecord & { format?: unknown }) | null | undefined;
-  if (record?.format !== statusRecordFormat)
-    return {
-      at: nowMs,
-      problem: `${file} is unreadable, or another version of cfha wrote it: run cfha serve --install`,
-    };
-  const seconds = Math.round((nowMs - record.at) / 1000);
-  return nowMs - record.at <= maxAgeMs
-    ? record
-    : { at: record.at, problem: `cfha-status.service has written no status for ${String(seconds)} s` };
+  const source = { file, format: statusRecordFormat, writer: 'cfha-status.service' };
+  return readTimedRecord(source, nowMs) as StatusRecord | undefined;
 }

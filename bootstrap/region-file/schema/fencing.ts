@@ -1,42 +1,8 @@
 // Declares the region-file key `fencing`: one fence device, or a list of devices with fencing levels.
-import * as z from 'zod';
+import { fenceAgentName, fenceOptions, machinesByNode } from '../../../lib/config-file/fence-values.ts';
 import { nodeName } from '../../../lib/config-file/network-values.ts';
-import {
-  key,
-  valueList,
-  valueMap,
-  mapping,
-  oneOf,
-  password,
-  scalar,
-  text,
-  integer,
-} from '../../../lib/config-file/values.ts';
+import { key, valueList, mapping, oneOf, password, text, integer } from '../../../lib/config-file/values.ts';
 
-// The name of a fence agent's option. Password options are refused, because the CIB would show their values in clear text. Options that
-// other keys of the region file determine are also refused.
-const optionName = z
-  .string()
-  .regex(
-    /^(?!(passwd|password|passwd_script|password_script|action|plug|port|pcmk_host_(map|list|check|argument))$)[A-Za-z][A-Za-z0-9_-]*$/,
-    {
-      error:
-        'an option of the fence agent; use the keys password and hosts for the password and the machines, and do not set the action',
-    },
-  );
-
-const machineName = text(
-  'the name of a machine in the fence device, without ; : = , quotes and blanks',
-  /^[^\s;:=,'"\\]+$/,
-);
-
-const fenceAgentName = text('the name of a fence agent, such as fence_vmware_soap', /^fence_[a-z0-9_]+$/);
-const fenceOptions = valueMap(optionName, scalar, 'a mapping of options of the fence agent').default({});
-const machinesByNode = valueMap(
-  z.string(),
-  machineName,
-  'a mapping: the name of each node to the name of its machine',
-).optional();
 const requiredWithoutDevicesText = 'required, unless `devices` are given';
 
 const fenceDeviceSchema = mapping({
@@ -56,7 +22,7 @@ const fenceDeviceSchema = mapping({
   options: key(fenceOptions, 'options of the agent, without password, action and machines', 'none'),
   password: key(password.optional(), 'password of the device', 'the device needs no password'),
   hosts: key(
-    machinesByNode,
+    machinesByNode.optional(),
     'the nodes whose power the device controls, each with the name of its machine in the device',
     '`nodes` instead',
   ),
@@ -71,7 +37,11 @@ export const fencingSchema = mapping({
   agent: key(fenceAgentName.optional(), 'fence agent for the machines of the nodes', requiredWithoutDevicesText),
   options: key(fenceOptions, 'options of the agent, without password, action and machines', 'none'),
   password: key(password.optional(), 'password of the fence device', requiredWithoutDevicesText),
-  hosts: key(machinesByNode, 'the name of each node’s machine in the fence device', requiredWithoutDevicesText),
+  hosts: key(
+    machinesByNode.optional(),
+    'the name of each node’s machine in the fence device',
+    requiredWithoutDevicesText,
+  ),
   devices: key(
     valueList(fenceDeviceSchema, 'a list of fence devices', [1, 20]).optional(),
     'several fence devices with levels, instead of the keys above',

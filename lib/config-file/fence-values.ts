@@ -1,0 +1,28 @@
+// Defines the values that describe a fence device, in the region file and in global.yaml.
+import * as z from 'zod';
+import { scalar, text, valueMap } from './values.ts';
+
+// The name of a fence agent's option. Password options are refused, because the CIB would show their values in clear text. Options that
+// other keys of the file determine are also refused.
+const optionName = z
+  .string()
+  .regex(
+    /^(?!(passwd|password|passwd_script|password_script|action|plug|port|pcmk_host_(map|list|check|argument))$)[A-Za-z][A-Za-z0-9_-]*$/,
+    {
+      error:
+        'an option of the fence agent; use the keys password and hosts for the password and the machines, and do not set the action',
+    },
+  );
+
+const machineName = text(
+  'the name of a machine in the fence device, without ; : = , quotes and blanks',
+  /^[^\s;:=,'"\\]+$/,
+);
+
+export const fenceAgentName = text('the name of a fence agent, such as fence_vmware_soap', /^fence_[a-z0-9_]+$/);
+export const fenceOptions = valueMap(optionName, scalar, 'a mapping of options of the fence agent').default({});
+export const machinesByNode = valueMap(
+  z.string(),
+  machineName,
+  'a mapping: the name of each node to the name of its machine',
+);
