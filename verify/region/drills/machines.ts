@@ -1,4 +1,5 @@
 // Drills in which a node fails: it is fenced, loses its power, panics or reboots; or the whole cluster is stopped.
+import { buildPowerOnScript, buildWaitForPowerOffScript } from '../../drills/power-scripts.ts';
 import type { RegionDrill, RegionBaseline, RegionStep } from '../drill.ts';
 import { findAgreedPrimary } from '../observation.ts';
 import {
@@ -22,9 +23,6 @@ function buildFencingSteps(from: string, target: string): readonly RegionStep[] 
     buildRebootWaitStep(target, target),
   ];
 }
-
-/** The exit code of a fence agent’s action `status` for a machine that is off (FenceAgentAPI.md). */
-const powerOffExitCode = 2;
 
 /**
  * Returns the steps that verify `pcmk_host_map` before the first fencing. A standby shuts down, and the fence device must report that
@@ -60,7 +58,7 @@ function buildHostMapTestSteps(s: RegionBaseline, target: string): readonly Regi
       on: s.primary,
       says: `the fence device reports ${target}’s machine as off`,
       seconds: 240,
-      script: buildWaitForPowerOffScript(status, ownStatus),
+      script: buildWaitForPowerOffScript(status, ownStatus, 'pcmk_host_map'),
     },
     {
       do: 'run',
@@ -72,34 +70,6 @@ function buildHostMapTestSteps(s: RegionBaseline, target: string): readonly Regi
     buildRebootWaitStep(target),
     { do: 'healthy' },
   ];
-}
-
-/**
- * Returns a script that waits up to a minute until the fence device reports a machine as off. The script fails at once if the device
- * reports the script's own node as off, because pcmk_host_map then has the machines swapped.
- */
-function buildWaitForPowerOffScript(status: string, ownStatus: string): string {
-  return `n=0
-while [ $n -lt 60 ]; do
-  ${status} >/dev/null 2>&1; [ $? -eq ${powerOffExitCode} ] && exit 0
-  ${ownStatus} >/dev/null 2>&1; [ $? -eq ${powerOffExitCode} ] && { echo 'the fence device reports the machine of this running node as off: the machines are swapped in pcmk_host_map'; exit 1; }
-  n=$((n + 1)); sleep 1
-done
-echo 'the fence device reports the machine as on: pcmk_host_map names another machine, or the report is wrong'; exit 1`;
-}
-
-/**
- * Returns a script that switches a machine on. The script fails if the machine is still off after a minute: some fence devices wrongly
- * report success.
- */
-function buildPowerOnScript(on: string, status: string): string {
-  return `${on} 2>&1
-n=0
-while [ $n -lt 60 ]; do
-  ${status} >/dev/null 2>&1 && exit 0
-  n=$((n + 1)); sleep 1
-done
-echo 'the fence device reported success, but the machine is still off: switch it on by hand'; exit 1`;
 }
 
 /**

@@ -1,0 +1,42 @@
+// The scripts with which a drill follows the power state of a machine. The arguments are shell commands that call a fence agent.
+import { quoted } from '../../lib/host/processes/shell.ts';
+import { formatFenceOptions } from '../../lib/pacemaker/fence-device.ts';
+
+export type PowerAction = 'on' | 'off' | 'status';
+type FenceDevice = { readonly agent: string; readonly attributes: Readonly<Record<string, string>> };
+
+/** Returns a command that calls a fence agent. The options go to standard input, so ps shows no password. */
+export function buildAgentCommand(device: FenceDevice, plug: string, action: PowerAction): string {
+  return `printf %s ${quoted(formatFenceOptions(device, plug, action))} | timeout 60 ${device.agent.replace('stonith:', '')}`;
+}
+
+/** The exit code of a fence agent’s action `status` for a machine that is off (FenceAgentAPI.md). */
+const powerOffExitCode = 2;
+
+/**
+ * Returns a script that waits up to a minute until the fence device reports a machine as off. The script fails at once if the device
+ * reports the script's own node as off, because the machines are then swapped. `map`: the setting that names the machines.
+ */
+export function buildWaitForPowerOffScript(status: string, ownStatus: string, map: string): string {
+  return `n=0
+while [ $n -lt 60 ]; do
+  ${status} >/dev/null 2>&1; [ $? -eq ${powerOffExitCode} ] && exit 0
+  ${ownStatus} >/dev/null 2>&1; [ $? -eq ${powerOffExitCode} ] && { echo 'the fence device reports the machine of this running node as off: the machines are swapped in ${map}'; exit 1; }
+  n=$((n + 1)); sleep 1
+done
+echo 'the fence device reports the machine as on: ${map} names another machine, or the report is wrong'; exit 1`;
+}
+
+/**
+ * Returns a script that switches a machine on. The script fails if the machine is still off after a minute: some fence devices wrongly
+ * report success.
+ */
+export function buildPowerOnScript(on: string, status: string): string {
+  return `${on} 2>&1
+n=0
+while [ $n -lt 60 ]; do
+  ${status} >/dev/null 2>&1 && exit 0
+  n=$((n + 1)); sleep 1
+done
+echo 'the fence device reported success, but the machine is still off: switch it on by hand'; exit 1`;
+}
