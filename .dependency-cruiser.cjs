@@ -34,7 +34,7 @@ const may = {
 const folders = Object.keys(may);
 const programs = `^(${folders.join('|')})/`;
 const pure =
-  '^(meta/|packaging/(package-contents|deb|rpm|notices|sbom)|agent/(snapshot|table|steps|reasons|decide|rules/)|bootstrap/(plan/|look/facts|region-file/schema|messages/messages)|(backup|feed|maintenance)/rules/|operate/watcher/rules|sites/(rules/|gate/record|lease/(majority|voter)\\.|wal-retention/policy)|verify/(findings|diagnosis/(steps|diagnosis|text)|static/(checks|facts|check|cib-queries|node-script|setting-names|read-)|drills/(drill\\.|result|state-differences)|region/(drill|observation|situation)|measure/|report/|sites/(checks|drills|observation|site-script)))';
+  '^(meta/|packaging/(package-contents|deb|rpm|notices|sbom)|agent/(snapshot|table|steps|reasons|decide|rules/)|bootstrap/(plan/|look/facts|region-file/schema|messages/messages)|(backup|feed|maintenance)/rules/|operate/watcher/rules|sites/(rules/|status/(pair-report|site-problems)|gate/record|lease/(majority|voter)\\.|wal-retention/policy)|verify/(findings|diagnosis/(steps|diagnosis|text)|static/(checks|facts|check|cib-queries|node-script|setting-names|read-)|drills/(drill\\.|result|state-differences)|region/(drill|observation|situation)|measure/|report/|sites/(checks|drill|site-loss-drills|observation|site-script)))';
 
 const directions = folders.flatMap((folder) => {
   const closed = folders.filter((other) => other !== folder && !may[folder].includes(other));

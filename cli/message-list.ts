@@ -3,6 +3,7 @@ import { reasons } from '../agent/reasons.ts';
 import { remedies } from '../agent/remedies.ts';
 import { messageTexts, type MessageText } from '../bootstrap/messages/messages.ts';
 import { fillPlaceholders, type DocumentedMessage } from '../operate/messages/documented-message.ts';
+import { siteProblems } from '../meta/site-problems.ts';
 import { statusProblems, statusWarnings } from '../meta/status-problems.ts';
 import { staticChecks } from '../verify/static/checks.ts';
 
@@ -34,9 +35,15 @@ const statusMessages: readonly DocumentedMessage[] = Object.entries({ ...statusP
   }),
 );
 
+const siteMessages: readonly DocumentedMessage[] = Object.entries(siteProblems).map(([code, [text, remedy]]) => ({
+  ...{ code, program: 'cfha sites status', page: 'docs/messages.md' },
+  ...{ text, remedy },
+}));
+
 export const documentedMessages: readonly DocumentedMessage[] = [
   ...agentMessages,
   ...statusMessages,
+  ...siteMessages,
   ...bootstrapMessages,
   ...verifyCheckMessages,
 ];

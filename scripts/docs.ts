@@ -22,6 +22,7 @@ import { exitCodes } from '../meta/exit-codes.ts';
 import { parameters, type ParameterDeclaration } from '../meta/parameters.ts';
 import { parameterTypes } from '../meta/parameter-types.ts';
 import { fillPlaceholders, formatAnchor } from '../operate/messages/documented-message.ts';
+import { siteProblems } from '../meta/site-problems.ts';
 import { statusProblems, statusWarnings } from '../meta/status-problems.ts';
 import { formatDashboard, formatMetricsPage, formatPrometheusRules } from './docs-metrics.ts';
 import { formatFaultsPage, formatVerifyPage } from './docs-faults.ts';
@@ -133,16 +134,16 @@ function formatMessageTable(texts: MessageTexts): string {
   return formatTable(['code', 'text', 'what to do'], rows);
 }
 
+function formatProblemTable(problems: Readonly<Record<string, readonly [text: string, remedy: string]>>): string {
+  const rows = Object.entries(problems).map(([code, [text, remedy]]) => [formatAnchor(code), text, remedy]);
+  return formatTable(['code', 'problem', 'what to do'], rows);
+}
+
 export function formatMessagesPage(): string {
   const rows = Object.entries(reasons).map(([code, text]) => [
     formatAnchor(code),
     escapeCell(fillPlaceholders(text)),
     remedies[code as keyof typeof reasons].replaceAll('|', '\\|'),
-  ]);
-  const problems = Object.entries({ ...statusProblems, ...statusWarnings }).map(([code, [text, remedy]]) => [
-    formatAnchor(code),
-    text,
-    remedy,
   ]);
   return `${generatedFileNotice}
 # Messages of the agent
@@ -155,7 +156,12 @@ ${formatTable(['code', 'text', 'what to do'], rows)}
 
 \`cfha status\` prints the object and the exact command, \`cfha status --json\` also the code.
 
-${formatTable(['code', 'problem', 'what to do'], problems)}
+${formatProblemTable({ ...statusProblems, ...statusWarnings })}
+# Problems of a pair of sites
+
+\`cfha sites status --both\` and the [endpoint of a site](sites-monitoring.md) report these problems.
+
+${formatProblemTable(siteProblems)}
 # Messages of cfha bootstrap
 
 The preflight prints all its messages about all nodes at once, before it changes anything. A message about one node starts with the node’s name.

@@ -1,21 +1,18 @@
-// The commands `cfha sites install`, `remove`, `status` and `witness-secret`, and the jobs such as `cfha sites check-start`.
+// The commands `cfha sites install`, `remove` and `witness-secret`, and the jobs such as `cfha sites check-start`.
 import { resolve } from 'node:path';
-import { readArchiveRemedies } from './archive/records.ts';
 import { installOnHost } from './commands/installation.ts';
 import { parseWitnessAddress } from './lease/voter-keys.ts';
 import { buildWitnessSpec, formatWitnessFile } from './witness/witness-file.ts';
 import { configFile } from './config/site-name.ts';
 import { findServiceUser } from './config/site.ts';
 import { jobs, type Job } from './paths.ts';
-import { formatPairStatus } from './rules/pair-status.ts';
 import { runJob } from './commands/job.ts';
 import { dropRetentionSlot } from './wal-retention/slot.ts';
 import { removeInstallation } from './commands/removal.ts';
-import { readPairStatus } from './commands/status.ts';
 import { findOwnExecutable } from '../lib/host/processes/own-executable.ts';
 import { createSpawnExec } from '../lib/host/processes/spawn.ts';
 import { askToContinue, runReportingErrors, type Terminal } from '../lib/host/terminal.ts';
-import { runAtSite, readPairHost, printRefusal, type ConfigOption, type CommandTerminal } from './site-command.ts';
+import { readPairHost, printRefusal, type ConfigOption, type CommandTerminal } from './site-command.ts';
 
 export async function jobCommand(
   name: string,
@@ -101,19 +98,3 @@ export function printWitnessCommand(
 
 const removalWarningText = `This host leaves the pair: cfha no longer promotes it, and all clients can reach its PostgreSQL port, even on a standby.
 PostgreSQL and its data stay as they are. Run the command on the other hosts of the pair as well.`;
-
-export async function statusCommand(
-  { config, json }: ConfigOption & { json: boolean },
-  terminal: CommandTerminal,
-): Promise<number> {
-  return runAtSite({ config }, terminal, {
-    log: 'cfha-global-status',
-    work: async (site) => {
-      const found = await readPairStatus(site);
-      const archive = site.spec.archive === undefined ? [] : readArchiveRemedies();
-      const text = formatPairStatus(found) + archive.map((what) => `WAL archive: ${what}\n`).join('');
-      terminal.out(json ? `${JSON.stringify({ ...found, archive })}\n` : text);
-      return found.code;
-    },
-  });
-}

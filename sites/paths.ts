@@ -21,6 +21,12 @@ export const logFolder = '/var/log';
  */
 export const remoteCommand = ['cfha', 'global'] as const;
 
+/**
+ * With this environment variable, `cfha sites status` reports only its own site, and asks no other host. An option would not do, because
+ * older versions of cfha refuse unknown options.
+ */
+export const ownStatusVariable = 'CFHA_OWN_STATUS';
+
 /** The jobs, by the names that their scripts have in the reference architecture. /usr/sbin has a link with each of these names. */
 export const jobsByScriptName = {
   'pgsql-primary-archive-wal': 'archive-wal',

@@ -1,5 +1,9 @@
 // Collects the facts for `cfha sites status` on one site of the pair.
 import { formatLsn } from '../../lib/postgres/wal/lsn.ts';
+import { exists } from '../../lib/host/files/disk.ts';
+import { isUnitActive } from '../../lib/host/processes/systemd.ts';
+import { readArchiveRemedies } from '../archive/records.ts';
+import { cronFile, watchUnitName } from '../rules/host-files.ts';
 import { queryRetainedWal } from '../wal-retention/slot.ts';
 import { findStandbyWalEnd, lookAtSite, lookAtOwnServer } from '../site/site-facts.ts';
 import { fetchVoterReports, probeFromWitnesses } from '../lease/lease.ts';
@@ -31,6 +35,13 @@ function findOwnWalEnd(says: ServerStatus | undefined): bigint | undefined {
 const formatOptionalLsn = (lsn: bigint | undefined): string | undefined =>
   lsn === undefined ? undefined : formatLsn(lsn);
 
+async function readWatchState({ exec }: Site): Promise<PairStatus['watch']> {
+  if (exists(cronFile)) return 'cron';
+  const answer = await exec({ argv: ['systemctl', 'is-active', watchUnitName], timeoutMs: 3000 });
+  // A watch that fails at each start is `activating` most of the time.
+  return isUnitActive(answer) && answer.stdout.trim() !== 'activating' ? 'runs' : 'stopped';
+}
+
 /**
  * Asks the voters a second time if one has not answered. A voter has at most a second to answer. On a busy host, a program that has just
  * started can spend that second on its connections to PostgreSQL, and would then report every voter as silent.
@@ -48,12 +59,15 @@ export async function readPairStatus(site: Site): Promise<PairStatus> {
   const { says } = await lookAtOwnServer(site);
   const here = findOwnWalEnd(says);
   const sent = says?.senders.find(({ applicationName }) => applicationName === getOtherHost(site).host)?.flushed;
-  return summarizePairStatus(facts, {
+  const status = summarizePairStatus(facts, {
     here: formatOptionalLsn(here),
     there: facts.other.answers ? formatOptionalLsn(facts.other.position) : undefined,
     lag: calculateLagBytes(facts, { here, sent }),
     kept: await queryRetainedWal(site).catch(() => undefined),
+    watch: await readWatchState(site),
+    witnessAddresses: site.spec.witnesses?.hosts,
     outside: await probeFromWitnesses(site),
     seconds: facts.server === 'standby' ? await queryReplayLag(site) : undefined,
   });
+  return { ...status, archive: site.spec.archive === undefined ? [] : readArchiveRemedies() };
 }

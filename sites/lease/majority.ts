@@ -112,6 +112,13 @@ export function isRenewalBlocked({ other, witnesses }: VoterReports, site: SiteN
   return !allows(other) && !isMajority(witnesses.filter(allows).length, witnesses.length);
 }
 
+/** Whether the lease of `holder` still runs at the voters that could renew it. `reporter`: the site that has collected the reports. */
+export function isLeaseRunning(reports: VoterReports, holder: SiteName, reporter: SiteName): boolean {
+  const runs = (report: VoterReport | undefined): boolean => report?.holder === holder && report.waitMs > 0;
+  const other = holder === reporter ? reports.other : reports.own;
+  return isRenewalGranted({ own: false, other: runs(other), witnesses: reports.witnesses.map(runs) });
+}
+
 /** Returns the epoch and the holder on which a majority of the witnesses agrees; undefined if there is no such majority. */
 export function findAgreedEpoch({
   witnesses,

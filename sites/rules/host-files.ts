@@ -171,8 +171,10 @@ const logrotateFile: HostFile = {
 `,
 };
 
+export const cronFile = '/etc/cron.d/cfha-global';
+
 const buildCronFile = ({ cfha }: HostFileOptions): HostFile => ({
-  path: '/etc/cron.d/cfha-global',
+  path: cronFile,
   text: `${generatedFileHeader}* * * * * root ${cfha} global check-promote >/dev/null 2>&1\n`,
 });
 

@@ -1,5 +1,5 @@
 // Summarises the status of a pair of sites for `cfha sites status`: where clients can write, the lag, and what to do.
-import { findOtherSite } from '../config/site-name.ts';
+import { findOtherSite, siteNames } from '../config/site-name.ts';
 import type { Facts, GateStatus, ServerState } from './facts.ts';
 import {
   summarizeRetention,
@@ -12,7 +12,13 @@ import { isOtherSiteRogue, isRogue } from './step-down.ts';
 import { isWaitingForConfirmation } from './classification.ts';
 import { formatPairPromises, listPairPromises, type PairPromises } from './pair-promises.ts';
 import { hasStreamedFromLastPrimary } from './role-change.ts';
-import { hasEnoughWitnessAnswers, isRenewalBlocked, countWitnessesNeeded } from '../lease/majority.ts';
+import {
+  hasEnoughWitnessAnswers,
+  isEpochSuperseded,
+  isLeaseRunning,
+  isRenewalBlocked,
+  countWitnessesNeeded,
+} from '../lease/majority.ts';
 
 export type PairStatus = {
   readonly here: {
@@ -30,19 +36,27 @@ export type PairStatus = {
     readonly timeline?: number;
     readonly position?: string | undefined;
   };
-  readonly lag?: { readonly bytes: string | undefined; readonly seconds: number | undefined };
+  readonly lag?: { readonly bytes: string | undefined; readonly seconds?: number | undefined };
   readonly witnesses?: {
     readonly answer: number;
     readonly of: number;
     readonly needed: number;
     readonly epoch: number;
+    /** The addresses of the witnesses that do not answer. */
+    readonly silent?: readonly string[];
   };
+  /** Only in a pair with witnesses. `holder`: the host whose lease runs. `ownVoter`: whether this site's voter answers. */
+  readonly lease?: { readonly holder: string | null; readonly ownVoter: boolean };
+  /** `cron`: this site has a cron job instead of the watch. */
+  readonly watch?: 'runs' | 'stopped' | 'cron';
   /** Only in a pair without witnesses. */
   readonly promises?: PairPromises;
   /** How many witnesses tried to connect to this site's PostgreSQL port, and how many reached it. */
   readonly outside?: PortReachability;
   /** The WAL that this site retains so that the other site can be rewound. */
   readonly kept?: RetentionStatus;
+  /** What the last inspection of the WAL archives has found to repair. These findings do not change `code`. */
+  readonly archive?: readonly string[];
   /** Where clients can write: on this site, on the other site, or nowhere. */
   readonly writable: 'here' | 'there, if its gate is open' | 'nowhere';
   readonly todo: string;
@@ -75,6 +89,8 @@ type Measurements = {
   readonly seconds: number | undefined;
   readonly outside?: PortReachability | undefined;
   readonly kept?: RetainedWal | undefined;
+  readonly watch?: PairStatus['watch'];
+  readonly witnessAddresses?: readonly string[] | undefined;
 };
 
 export function summarizePairStatus(facts: Facts, seen: Measurements): PairStatus {
@@ -90,22 +106,41 @@ export function summarizePairStatus(facts: Facts, seen: Measurements): PairStatu
     ...lag,
     ...(reports === undefined
       ? { promises: listPairPromises(facts.needsConfirmation === true) }
-      : { witnesses: summarizeWitnesses(reports) }),
-    ...(seen.outside === undefined ? {} : { outside: seen.outside }),
-    ...(seen.kept === undefined ? {} : { kept: summarizeRetention(seen.kept) }),
+      : { witnesses: summarizeWitnesses(reports, seen), lease: summarizeLease(facts, reports) }),
+    ...summarizeMeasurements(seen),
     writable,
     todo: selectNextAction(facts, seen),
-    code: selectExitCode(writable, seen.lag !== undefined && hasWitnessesForFailover(facts)),
+    code: selectExitCode(writable, isFailoverPossible(facts, seen)),
   };
 }
 
-function summarizeWitnesses({ witnesses, lying }: VoterReports): NonNullable<PairStatus['witnesses']> {
+const summarizeMeasurements = ({ outside, kept, watch }: Measurements) => ({
+  ...(outside === undefined ? {} : { outside }),
+  ...(kept === undefined ? {} : { kept: summarizeRetention(kept) }),
+  ...(watch === undefined ? {} : { watch }),
+});
+
+function summarizeLease({ hosts, site }: Facts, reports: VoterReports): NonNullable<PairStatus['lease']> {
+  const holder = siteNames.find((name) => isLeaseRunning(reports, name, site));
+  return { holder: holder === undefined ? null : hosts[holder], ownVoter: reports.own !== undefined };
+}
+
+const isOwnVoterSilent = ({ reports }: Facts): boolean => reports !== undefined && reports.own === undefined;
+
+const isFailoverPossible = (facts: Facts, { lag, watch }: Measurements): boolean =>
+  lag !== undefined && watch !== 'stopped' && hasWitnessesForFailover(facts) && !isOwnVoterSilent(facts);
+
+function summarizeWitnesses(
+  { witnesses, lying }: VoterReports,
+  { witnessAddresses }: Measurements,
+): NonNullable<PairStatus['witnesses']> {
   const answer = witnesses.filter((view) => view !== undefined);
   return {
     answer: answer.length,
     of: witnesses.length,
     needed: countWitnessesNeeded(witnesses.length, lying),
     epoch: Math.max(0, ...answer.map(({ epoch }) => epoch)),
+    ...(witnessAddresses && { silent: witnessAddresses.filter((_, index) => witnesses[index] === undefined) }),
   };
 }
 
@@ -157,22 +192,42 @@ type ActionHint = readonly [applies: boolean, action: string];
 const getOtherHostName = ({ hosts, site }: Facts): string => hosts[findOtherSite(site)];
 const isOtherSiteStandby = ({ other }: Facts): boolean => other.answers && other.inRecovery;
 
+/** Only the first site has a job that starts PostgreSQL. */
+const describeStartCommand = ({ hosts, site }: Pick<Facts, 'hosts' | 'site'>): string =>
+  `${hosts[site]}: ${site === 'first' ? 'cfha sites check-start' : 'systemctl start, with the service in postgres.service'}`;
+
+/**
+ * Returns what an administrator should do if this site is stopped and the other site is a standby, as after an interrupted switchover. A
+ * start loses nothing, and works even if the witnesses disagree about the last epoch. A failover would then be refused.
+ */
+function selectActionBesideStandby(facts: Facts): string {
+  const { reports, site, state, startsAs } = facts;
+  const there = getOtherHostName(facts);
+  return startsAs === 'nothing' || (reports !== undefined && isEpochSuperseded(reports, site, state.epoch))
+    ? `cfha sites failover on ${there}: it is a standby, and this site cannot be the primary`
+    : `start the database here (${describeStartCommand(facts)}), because ${there} is a standby; if it cannot start, run cfha sites failover on ${there}`;
+}
+
+/** Whether both sites run as primaries, and this site has no lease. The witnesses may then agree on no epoch, so that neither site stops. */
+const hasTwoPrimariesWithoutLease = ({ server, gate, other, reports }: Facts): boolean =>
+  reports !== undefined && server === 'primary' && gate !== 'open' && other.answers && !other.inRecovery;
+
 const listStoppedServerHints = (facts: Facts): readonly ActionHint[] => {
   const { server, other, hosts, site } = facts;
-  const byJob = `${hosts.first}: cfha sites check-start`;
+  const byJob = describeStartCommand(facts);
   return [
     [server === 'starting', 'the database here is starting or stopping: run cfha sites status again'],
     [server === 'hung', 'the database here runs, but does not answer: check its log'],
-    [
-      server === 'stopped' && isOtherSiteStandby(facts),
-      `start the database here, if it was the primary last (${byJob}); otherwise run cfha sites failover on ${getOtherHostName(facts)}`,
-    ],
+    [server === 'stopped' && isOtherSiteStandby(facts), selectActionBesideStandby(facts)],
     [
       server === 'stopped' && isOtherSiteRogue(facts),
       `start the database here, because this site holds the last epoch (${byJob}); then run cfha sites rejoin on ${getOtherHostName(facts)}, which was promoted without an epoch`,
     ],
     [server === 'stopped' && other.answers, `cfha sites rejoin on ${hosts[site]}`],
-    [server === 'stopped', `start the database of the site that was the primary last (${byJob})`],
+    [
+      server === 'stopped',
+      `start the database of the site that was the primary last (${describeStartCommand({ hosts, site: 'first' })})`,
+    ],
   ];
 };
 
@@ -184,7 +239,7 @@ function describeConfirmation(facts: Facts): string {
 }
 
 /** Returns what an administrator should do next; `nothing` if the pair is healthy. */
-function selectNextAction(facts: Facts, { lag, outside }: Measurements): string {
+function selectNextAction(facts: Facts, { lag, outside, watch }: Measurements): string {
   const { server, other, hosts, site, gate } = facts;
   const there = getOtherHostName(facts);
   const hints: readonly ActionHint[] = [
@@ -201,14 +256,20 @@ function selectNextAction(facts: Facts, { lag, outside }: Measurements): string 
       isOtherSiteRogue(facts),
       `cfha sites rejoin on ${there}: its database was promoted without an epoch, and ${hosts[site]} holds the last epoch`,
     ],
+    [watch === 'stopped', 'the watch does not run here: systemctl start cfha-global-watch'],
     [isWaitingForConfirmation(facts), describeConfirmation(facts)],
     [server === 'primary' && !other.answers, `find out why ${there} does not answer, then run cfha sites rejoin there`],
+    [
+      hasTwoPrimariesWithoutLease(facts),
+      'both sites run as primaries: run cfha sites rejoin on the site with the lower epoch (cfha sites status --both), or on the second site if the epochs are equal',
+    ],
     [
       isLeaseBlocked(facts),
       `cfha sites switchover on ${there}: it has acquired a later epoch without being promoted, so this site cannot renew its lease`,
     ],
     [isPortUnreachable(facts, outside), 'the gate is open, but no witness reaches the port: check the other firewalls'],
     [!hasWitnessesForFailover(facts), 'find out why the witnesses do not answer: no failover is possible without them'],
+    [isOwnVoterSilent(facts), 'the voter of this site does not answer: systemctl status cfha-global-keeper'],
     [
       server === 'primary' && gate !== 'open',
       'the gate of the primary is closed: journalctl -u cfha-global-watch shows why',
@@ -223,25 +284,39 @@ function selectNextAction(facts: Facts, { lag, outside }: Measurements): string 
   return hints.find(([applies]) => applies)?.[1] ?? 'nothing';
 }
 
+const formatWal = (timeline: number | undefined, position: string | undefined): string =>
+  `${timeline === undefined ? '' : `, timeline ${timeline}`}${position === undefined ? '' : ` at ${position}`}`;
+
+export const formatOwnSite = ({ server, timeline, position, gate, epoch }: PairStatus['here']): string =>
+  `${server}${formatWal(timeline, position)}, gate ${gate}, epoch ${epoch}`;
+
+export function formatLag(lag: PairStatus['lag']): string {
+  if (lag?.bytes === undefined) return 'unknown: no standby streams';
+  return `${lag.bytes} bytes${lag.seconds === undefined ? '' : `, ${lag.seconds.toFixed(1)} s`}`;
+}
+
+export const formatArchiveFindings = ({ archive = [] }: PairStatus): readonly string[] =>
+  archive.map((what) => `WAL archive: ${what}`);
+
 export function formatPairStatus(status: PairStatus): string {
-  const { here, there, lag, witnesses, outside, kept, promises } = status;
-  const formatWal = (timeline: number | undefined, position: string | undefined): string =>
-    `${timeline === undefined ? '' : `, timeline ${timeline}`}${position === undefined ? '' : ` at ${position}`}`;
+  const { here, there, lag, witnesses, lease, outside, kept, promises } = status;
   const lines = [
     `writable   ${status.writable}`,
-    `${here.host} (here)   ${here.server}${formatWal(here.timeline, here.position)}, gate ${here.gate}, epoch ${here.epoch}`,
+    `${here.host} (here)   ${formatOwnSite(here)}`,
     `${there.host}   ${there.server}${formatWal(there.timeline, there.position)}`,
-    `lag   ${lag?.bytes === undefined ? 'unknown: no standby streams' : `${lag.bytes} bytes${lag.seconds === undefined ? '' : `, ${lag.seconds.toFixed(1)} s`}`}`,
+    `lag   ${formatLag(lag)}`,
     ...(witnesses === undefined
       ? ['witnesses   none', ...formatPairPromises(promises)]
       : [
           `witnesses   ${witnesses.answer} of ${witnesses.of} answer, ${witnesses.needed} are needed to take over, epoch ${witnesses.epoch}`,
         ]),
+    ...(lease === undefined ? [] : [`lease   ${lease.holder ?? 'no site'}`]),
     ...(outside === undefined
       ? []
       : [`port   ${outside.reached} of ${outside.tried} witnesses reach the PostgreSQL port of ${here.host}`]),
     ...(kept === undefined ? [] : [`kept   ${formatRetention(kept)}`]),
     `to do   ${status.todo}`,
+    ...formatArchiveFindings(status),
   ];
   return `${lines.join('\n')}\n`;
 }

@@ -37,7 +37,7 @@ export function addSitesCommands(program: Argv, context: CommandContext): Argv {
       .example('$0 sites bootstrap sites.yaml', 'on an administrator’s host: build a pair from bare servers')
       .example('$0 sites import > /etc/cfha/global.yaml', 'convert /etc/sysconfig/pgsql-replication')
       .example('$0 sites install', 'on the witnesses, then on the second site, then on the first')
-      .example('$0 sites status', 'on either site: the state and the next step')
+      .example('$0 sites status', 'on any host with the file: the state and the next step')
       .example(
         '$0 sites rejoin',
         'on a site that is up again; to make that site the primary, run cfha sites switchover',

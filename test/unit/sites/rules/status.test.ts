@@ -1,5 +1,6 @@
 // The status of a pair: its fields, its text, and the one thing that an administrator has to do.
 import { describe, expect, it } from '@jest/globals';
+import type { VoterReports } from '../../../../sites/lease/voter.ts';
 import type { Facts } from '../../../../sites/rules/facts.ts';
 import { calculateLagBytes, summarizePairStatus, formatPairStatus } from '../../../../sites/rules/pair-status.ts';
 import { allSay, aPrimary, aStandby, silent } from '../pretend-sites.ts';
@@ -7,6 +8,7 @@ import { allSay, aPrimary, aStandby, silent } from '../pretend-sites.ts';
 const seen = { here: '0/5', there: '0/4', lag: 1n, seconds: 0.25 };
 const unseen = { here: undefined, there: undefined, lag: undefined, seconds: undefined };
 const promoted = { answers: true, inRecovery: false, timeline: 2, systemId: '7', position: 100n } as const;
+const lent = { epoch: 1, holder: 'first', renewed: true, waitMs: 900 } as const;
 const later = allSay({ epoch: 2, holder: 'second', waitMs: 0 });
 const kept = { limit: 4_194_304n, most: 1_048_576n, slot: undefined, redo: 1n, checkpoint: 2n, end: 3n, inRecovery: false, flushed: 3n }; // prettier-ignore
 
@@ -19,6 +21,7 @@ describe('the status', () => {
       there: { host: 'db2', server: 'standby', timeline: 1, position: '0/4' },
       lag: { bytes: '1', seconds: 0.25 },
       witnesses: { answer: 3, of: 3, needed: 3, epoch: 1 },
+      lease: { holder: 'db1', ownVoter: true },
       outside,
       kept: { from: null, bytes: '0', limit: '4194304', lost: false, small: false, foreign: false },
       writable: 'here',
@@ -30,6 +33,7 @@ db1 (here)   primary, timeline 1 at 0/5, gate open, epoch 1
 db2   standby, timeline 1 at 0/4
 lag   1 bytes, 0.3 s
 witnesses   3 of 3 answer, 3 are needed to take over, epoch 1
+lease   db1
 port   2 of 3 witnesses reach the PostgreSQL port of db1
 kept   no WAL is retained for the other site yet. If this lasts, see journalctl -u cfha-global-watch
 to do   nothing
@@ -91,6 +95,20 @@ to do   wait for the promotion here, or bring db1 back
     expect(summarizePairStatus(facts, seen)).toMatchObject({ writable, code }),
   );
 
+  it.each<[string | null, string, Partial<VoterReports>]>([
+    ['db1', 'a majority of the witnesses', { own: undefined, other: undefined, witnesses: [lent, lent, undefined] }],
+    ['db1', 'the voter of the other site', { own: lent, other: undefined, witnesses: [] }],
+    [null, 'its own voter and one witness', { own: undefined, other: lent, witnesses: [lent, undefined, undefined] }],
+    [null, 'no voter, after its expiry', allSay({ ...lent, waitMs: 0 })],
+  ])('names the holder %s if the lease of db1 runs at %s', (holder, _, reports) =>
+    expect(summarizePairStatus({ ...aStandby, reports: { ...later, ...reports } }, seen).lease?.holder).toBe(holder),
+  );
+
+  it('is degraded without the watch, or without the voter of this site', () => {
+    expect(summarizePairStatus(aStandby, { ...seen, watch: 'stopped' }).code).toBe(3);
+    expect(summarizePairStatus({ ...aStandby, reports: { ...allSay(lent), own: undefined } }, seen).code).toBe(3);
+  });
+
   it('is degraded without a lag', () => expect(summarizePairStatus(aPrimary, unseen).code).toBe(3));
 });
 
@@ -119,7 +137,14 @@ describe('to do', () => {
   it.each<[string, Facts, Partial<Parameters<typeof summarizePairStatus>[1]>]>([
     ['the database here is starting or stopping: run cfha sites status again', { ...aPrimary, server: 'starting' }, {}],
     ['the database here runs, but does not answer: check its log', { ...aPrimary, server: 'hung' }, {}],
-    [`start the database here, if it was the primary last (${by}); otherwise run cfha sites failover on db2`, stopped, {}],
+    [`start the database here (${by}), because db2 is a standby; if it cannot start, run cfha sites failover on db2`, stopped, {}],
+    ['start the database here (db2: systemctl start, with the service in postgres.service), because db1 is a standby; if it cannot start, run cfha sites failover on db1', { ...stopped, site: 'second' }, {}],
+    ['cfha sites failover on db2: it is a standby, and this site cannot be the primary', { ...stopped, reports: later }, {}],
+    ['cfha sites failover on db2: it is a standby, and this site cannot be the primary', { ...stopped, startsAs: 'nothing' }, {}],
+    ['both sites run as primaries: run cfha sites rejoin on the site with the lower epoch (cfha sites status --both), or on the second site if the epochs are equal', { ...aPrimary, gate: 'closed', other: promoted, reports: allSay(undefined) }, {}],
+    ['the watch does not run here: systemctl start cfha-global-watch', aStandby, { watch: 'stopped' }],
+    ['nothing', aStandby, { watch: 'cron' }],
+    ['the voter of this site does not answer: systemctl status cfha-global-keeper', { ...aStandby, reports: { ...later, own: undefined } }, {}],
     [`start the database here, because this site holds the last epoch (${by}); then run cfha sites rejoin on db2, which was promoted without an epoch`, { ...stopped, other: promoted }, {}],
     ['cfha sites rejoin on db1', { ...stopped, other: promoted, reports: later }, {}],
     [`start the database of the site that was the primary last (${by})`, { ...stopped, other: silent }, {}],

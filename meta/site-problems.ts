@@ -1,0 +1,47 @@
+// Every problem of a pair of sites that has a code, with its meaning and remedy. `cfha sites status` and the health endpoint of a site
+// report these problems.
+
+export const siteProblems = {
+  GATE_CLOSED: [
+    'a site runs a primary, but its gate is closed, so clients cannot reach that server',
+    'Run `cfha sites status` on that site, which names the cause: no lease, a later epoch of the other site, or a stopped watch.',
+  ],
+  PORT_UNREACHABLE: [
+    'the gate of a site is open, but no witness reaches the port of PostgreSQL',
+    'Look for another firewall on that site, or between the site and its clients. See [the gate](sites.md#the-gate).',
+  ],
+  OTHER_SITE_SILENT: [
+    'a site gets no answer from PostgreSQL on the other site',
+    'Run `cfha sites status` on both sites. Repair the link between the sites, or run `cfha sites rejoin` on a site that has come back.',
+  ],
+  WATCH_STOPPED: [
+    'the watch of a site does not run, so that site neither takes over nor renews its lease',
+    'Run `systemctl start cfha-global-watch` on that site. `journalctl -u cfha-global-watch` shows why the watch has stopped.',
+  ],
+  VOTERS_TOO_FEW: [
+    'a site cannot take over, because its own voter does not answer, or too few witnesses do',
+    'Run `systemctl status cfha-global-keeper` on that site and on the witnesses. Check that the site reaches `witnesses.port`.',
+  ],
+  WITNESS_SILENT: [
+    'a witness does not answer a site, so the pair tolerates fewer failures',
+    'Run `systemctl status cfha-global-keeper` on that witness. Check that the site reaches `witnesses.port` there.',
+  ],
+  FAILBACK_PENDING: [
+    'the second site is the primary, and the first site is never promoted automatically',
+    'Run `cfha sites rejoin`, then `cfha sites switchover`, on the first site.',
+  ],
+  SITE_STATUS_MISSING: [
+    'the endpoint of a site gets no status of the pair',
+    'Run `systemctl status cfha-site-status` and `cfha sites status` on that site.',
+  ],
+} as const satisfies Readonly<Record<string, readonly [text: string, remedy: string]>>;
+
+export type SiteProblemCode = keyof typeof siteProblems;
+
+/** A problem that a site has found, with its exact remedy. `node`: the host name of that site. */
+export type SiteProblem = {
+  readonly code: SiteProblemCode;
+  readonly node: string;
+  readonly says: string;
+  readonly todo: string;
+};

@@ -1,0 +1,72 @@
+// `cfha sites status --record`, which cfha-site-status.service runs: saves the status of the pair for the health endpoint. The recorder
+// is a process of its own, so it cannot delay the renewal of the lease, and it can report a watch that has stopped.
+import { formatProblem } from '../../lib/config-file/yaml-file.ts';
+import { monotonicMs } from '../../lib/host/clock.ts';
+import { makeDirectory, replaceFile } from '../../lib/host/files/disk.ts';
+import { cleanLine } from '../../lib/host/foreign-text.ts';
+import { getOwnIdentity } from '../../lib/host/identity.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
+import { waitForStopSignal } from '../../lib/host/processes/signals.ts';
+import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
+import { repeatTask } from '../../lib/host/task-loop.ts';
+import type { Output } from '../../lib/host/terminal.ts';
+import { formatSiteRecord, siteRecordDirectory, siteRecordFile } from '../../lib/pair/site-record.ts';
+import type { SiteRecord, SiteSummary } from '../../lib/pair/site-record.ts';
+import { readPairStatus } from '../commands/status.ts';
+import { configFile } from '../config/site-name.ts';
+import { findServiceUser, readHostConfig } from '../config/site.ts';
+import { printRefusal } from '../site-command.ts';
+import { summarizeSite } from './site-problems.ts';
+
+const intervalMs = 5000;
+/** The shortest pause. If PostgreSQL hangs, one check takes longer than the interval. */
+const minPauseMs = 500;
+const rootOwner = { uid: 0, gid: 0 };
+
+/** Whether global.yaml exists, and names this host as one of the two sites. */
+export function isSiteHost(): boolean {
+  const found = readHostConfig(configFile, { readsSecret: false });
+  return 'site' in found && found.site !== undefined;
+}
+
+/** Replaces the record every five seconds, until a signal ends the process. Returns the exit code. */
+export async function recordStatusCommand(output: Output): Promise<0 | 2> {
+  if (getOwnIdentity().uid !== 0) return printRefusal(output, '--record needs root: run sudo cfha serve --install');
+  const stop = new AbortController();
+  void waitForStopSignal().then(() => stop.abort());
+  const log = (text: string): void => output.err(`${text}\n`);
+  makeDirectory(siteRecordDirectory, { ...rootOwner, mode: 0o755 });
+  let dueMs = 0;
+  const record = (): Promise<void> => {
+    dueMs = monotonicMs() + intervalMs;
+    return recordStatus(log);
+  };
+  await repeatTask(record, () => Math.max(minPauseMs, dueMs - monotonicMs()), { log, signal: stop.signal });
+  return 0;
+}
+
+/** Saves the status. If the status cannot be read, saves the reason instead and throws. */
+async function recordStatus(log: (text: string) => void): Promise<void> {
+  const save = (record: SiteRecord): void =>
+    replaceFile(siteRecordFile, formatSiteRecord(record), { ...rootOwner, mode: 0o644 });
+  try {
+    const site = await readSiteSummary(log);
+    save({ at: monotonicMs(), site });
+  } catch (error) {
+    // Any client of the endpoint can read the record, and a message about global.yaml could quote that file.
+    save({ at: monotonicMs(), problem: 'the status of the pair cannot be read' });
+    throw error;
+  }
+}
+
+/** Reads global.yaml again for each record, so that the recorder needs no restart after a change. */
+async function readSiteSummary(log: (text: string) => void): Promise<SiteSummary> {
+  const found = readHostConfig(configFile, { readsSecret: true });
+  if ('problems' in found) throw new OperationalError(`${configFile}: ${found.problems.map(formatProblem).join('; ')}`);
+  const { spec, site } = found;
+  if (site === undefined) throw new OperationalError(`${configFile} does not name this host as a site`);
+  const exec = createSpawnExec();
+  const user = await findServiceUser(spec, exec);
+  const status = await readPairStatus({ ...found, site, exec, user, log: ([, text]) => log(cleanLine(text)) });
+  return summarizeSite(status, spec.witnesses?.hosts ?? []);
+}

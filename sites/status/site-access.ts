@@ -1,0 +1,60 @@
+// Runs commands on both sites, from any host that has global.yaml, and reads their statuses.
+import { cleanLine } from '../../lib/host/foreign-text.ts';
+import { getOwnIdentity } from '../../lib/host/identity.ts';
+import type { Result } from '../../lib/host/processes/exec.ts';
+import { localExec, type CommandWithInputFile } from '../../lib/host/processes/local.ts';
+import { buildSshTarget, openSshConnections } from '../../lib/host/processes/ssh.ts';
+import type { PairSpec } from '../config/schema.ts';
+import { siteNames } from '../config/site-name.ts';
+import type { PairHost } from '../config/site.ts';
+import { ownStatusVariable, remoteCommand } from '../paths.ts';
+import type { SiteReport } from './pair-report.ts';
+import { parseStatus } from './status-json.ts';
+
+export type SiteAccess = {
+  readonly names: readonly string[];
+  readonly run: (host: string, command: CommandWithInputFile) => Promise<Result>;
+};
+
+/** Calls `work` with access to both sites. Commands run over ssh, except that root on a site runs that site's commands directly. */
+export async function withBothSites<T>(
+  { spec, site: own }: Pick<PairHost, 'spec' | 'site'>,
+  work: (sites: SiteAccess) => Promise<T>,
+): Promise<T> {
+  const ssh = openSshConnections({ aliveSeconds: 2, aliveCount: 5 });
+  const connect = ({ address }: PairSpec['first']) => ssh.to(buildSshTarget(address, spec.ssh)).exec;
+  const isLocal = (site: string): boolean => site === own && getOwnIdentity().uid === 0;
+  const execs = new Map(siteNames.map((site) => [spec[site].host, isLocal(site) ? localExec : connect(spec[site])]));
+  const run: SiteAccess['run'] = (host, command) => {
+    const exec = execs.get(host);
+    if (exec === undefined) throw new Error(`${host} is not a site of the pair`);
+    return exec(command);
+  };
+  try {
+    return await work({ names: [...execs.keys()], run });
+  } finally {
+    await ssh.close();
+  }
+}
+
+/** If its PostgreSQL hangs, a site needs up to three query timeouts of 5 s. This time limit adds a margin for the voters and ssh. */
+const statusTimeoutMs = 30_000;
+const maxStatusChars = 64 * 1024;
+
+/** Returns the status that a site reports, or why there is none. */
+export async function querySiteStatus({ run }: Pick<SiteAccess, 'run'>, host: string): Promise<SiteReport> {
+  const result = await run(host, {
+    ...{ argv: [...remoteCommand, 'status', '--json'], env: { [ownStatusVariable]: '1' } },
+    ...{ timeoutMs: statusTimeoutMs, maxOutputChars: maxStatusChars },
+  });
+  const status = parseStatus(result.stdout);
+  if (status === undefined) return { host, silent: describeMissingStatus(result) };
+  return status.here.host === host
+    ? { host, status }
+    : { host, silent: `the host at its address reports as ${status.here.host}: compare the copies of global.yaml` };
+}
+
+function describeMissingStatus({ stderr, failure }: Result): string {
+  const lastLine = cleanLine(stderr.trim().split('\n').at(-1) ?? '');
+  return failure ?? (lastLine === '' ? 'its answer is not a status' : lastLine);
+}
