@@ -1,12 +1,14 @@
-// The faults of a simulated pair, and the person who brings its sites back.
+// The faults of a simulated pair, and the person who brings its sites back meanwhile. After the faults, only the advice of
+// `cfha sites status` is followed.
 import { findFailoverObstacle } from '../../../sites/rules/role-change.ts';
+import type { Facts } from '../../../sites/rules/facts.ts';
 import { emptyVoterRecord } from '../../../sites/lease/voter.ts';
 import { isRenewalBlocked } from '../../../sites/lease/majority.ts';
 import { findOtherSite, siteNames, type SiteName } from '../../../sites/config/site-name.ts';
 import { between, chance, pick } from '../../simulation/random.ts';
+import { AdvisedWorld } from './simulated-administrator.ts';
 import type { Heard } from './simulated-lies.ts';
 import { voterNames, rules, witnessNames, type End, type Node, type Rules, type Site } from './simulated-terms.ts';
-import { World } from './simulated-world.ts';
 
 export function play(seed: number, seconds: number, used: Rules = rules): End {
   const world = new History(seed, used);
@@ -15,7 +17,7 @@ export function play(seed: number, seconds: number, used: Rules = rules): End {
   return { violation: world.violation, served: world.isServing(), tally: world.tally };
 }
 
-class History extends World {
+class History extends AdvisedWorld {
   /** Until then faults begin; each ends after a while. */
   faults(seconds: number): void {
     for (let at = 5000; at < seconds * 1000; at += between(this.random, 200, 9000)) this.at(at, () => this.fault(at, seconds * 1000)); // prettier-ignore
@@ -26,8 +28,9 @@ class History extends World {
       this.deaf.clear();
       this.lies.end();
       for (const name of siteNames) this.powerOn(this.sites[name]);
+      this.go(this.sites.first, this.followAdvice());
     });
-    for (let at = 2000; at < seconds * 1000 + 30_000; at += 1000) this.at(at, () => this.person());
+    for (let at = 2000; at < seconds * 1000; at += 1000) this.at(at, () => this.person());
   }
 
   private fault(at: number, end: number): void {
@@ -203,12 +206,8 @@ class History extends World {
   private *failover(site: Site): Generator<number, void, void> {
     site.busy = true;
     yield* this.alone(site);
-    const facts = yield* this.look(site);
-    if (findFailoverObstacle(facts, { received: 0n, acceptLoss: false }) === undefined) {
-      this.tally.failovers += 1;
-      const epoch = this.used.nextEpoch(facts);
-      yield* this.actAll([...this.used.begins(epoch), { do: 'promote' }, { do: 'renew lease', epoch }], site);
-    }
+    const permits = (facts: Facts) => findFailoverObstacle(facts, { received: 0n, acceptLoss: false }) === undefined;
+    if (yield* this.promoteIf(site, permits)) this.tally.failovers += 1;
     site.busy = false;
   }
 
@@ -236,10 +235,7 @@ class History extends World {
       site.server = 'primary';
       site.asStandby = false;
     } else if (other.server === 'primary' && this.answers(site, other)) {
-      this.tally.rejoins += 1;
-      site.server = 'standby';
-      site.asStandby = true;
-      site.timeline = other.timeline;
+      this.follow(site);
     } else if (other.server === 'standby' && site.state.epoch > other.state.epoch) {
       // A switchover was interrupted: the site that had the last epoch continues.
       site.server = 'primary';
@@ -266,18 +262,9 @@ class History extends World {
     this.go(from, this.handOver(from, to));
   }
 
-  /** What the watch has under way has ended: the lock makes that certain. */
-  private *alone(site: Site): Generator<number, void, void> {
-    while (site.working) yield 10;
-  }
-
   private *handOver(from: Site, to: Site): Generator<number, void, void> {
     yield* this.alone(from);
-    yield* this.actAll(
-      [{ do: 'close gate' }, { do: 'stop server' }, { do: 'release lease', epoch: from.state.epoch }],
-      from,
-    );
-    from.busy = false;
+    yield* this.stopPrimary(from);
     if (to.on && to.server === 'standby') this.go(to, this.takeOver(to));
   }
 
@@ -285,9 +272,7 @@ class History extends World {
     to.busy = true;
     yield* this.alone(to);
     yield 1000;
-    const facts = yield* this.look(to);
-    const epoch = this.used.nextEpoch(facts);
-    yield* this.actAll([...this.used.begins(epoch), { do: 'promote' }, { do: 'renew lease', epoch }], to);
+    yield* this.promoteIf(to, () => true);
     to.busy = false;
   }
 }

@@ -17,6 +17,10 @@ describe('no moment with two open gates', () => {
   it('and a site serves again when the faults are over', () => {
     expect(ends.flatMap(({ served }, n) => (served ? [] : [`seed ${n + 1}`]))).toEqual([]);
   });
+  // 726, 2434: a switchover was interrupted, and the witnesses disagree. 4267: two primaries. 7710: a standby has an epoch that it never used.
+  it.each([726, 2434, 4267, 7710])('also after the rare faults of seed %d', (seed) => {
+    expect(play(seed, seconds)).toMatchObject({ violation: undefined, served: true });
+  });
   it('though much has happened', () => {
     const sum = (of: (end: (typeof ends)[number]) => number) => ends.reduce((all, end) => all + of(end), 0);
     expect(sum(({ tally }) => tally.promotions)).toBeGreaterThan(histories / 3);

@@ -1,0 +1,108 @@
+// An administrator who knows only what `cfha sites status` prints, and does what it advises. Each command has its real refusals.
+import { findOtherSite, siteNames, type SiteName } from '../../../sites/config/site-name.ts';
+import type { Facts } from '../../../sites/rules/facts.ts';
+import { decideCheckStart } from '../../../sites/rules/job-rules.ts';
+import { summarizePairStatus, type PairStatus } from '../../../sites/rules/pair-status.ts';
+import { findFailoverObstacle, findSwitchoverObstacle, planRejoin } from '../../../sites/rules/role-change.ts';
+import type { Site } from './simulated-terms.ts';
+import { World } from './simulated-world.ts';
+
+type Process<T = void> = Generator<number, T, void>;
+type Command = 'start' | 'rejoin' | 'switchover' | 'failover';
+type Advice = readonly [command: Command, on: SiteName];
+type Statuses = Readonly<Record<SiteName, PairStatus>>;
+
+/** Returns the command that the status of a site advises. No site is lost, so no advice for a lost site is taken. */
+function readAdvice(here: SiteName, statuses: Statuses): Advice | undefined {
+  const { todo } = statuses[here];
+  const [, command, on] = /^cfha sites (rejoin|switchover|failover) on (first|second)/.exec(todo) ?? [];
+  if (command !== undefined) return [command as Command, on as SiteName];
+  if (todo.startsWith('start the database')) return ['start', here];
+  if (todo.includes('cfha sites rejoin on the site with the lower epoch'))
+    return ['rejoin', statuses.first.here.epoch < statuses.second.here.epoch ? 'first' : 'second'];
+  return todo.startsWith('neither site is the primary') ? ['failover', here] : undefined;
+}
+
+export class AdvisedWorld extends World {
+  /** Both sites must be on, and stay on. */
+  protected *followAdvice(): Process {
+    for (;;) {
+      const statuses = { first: yield* this.status(this.sites.first), second: yield* this.status(this.sites.second) };
+      const [advice] = siteNames.map((name) => readAdvice(name, statuses)).filter((one) => one !== undefined);
+      if (advice !== undefined) yield* this.runAdvised(advice);
+      yield 1000;
+    }
+  }
+
+  private *status(site: Site): Process<PairStatus> {
+    const facts = yield* this.look(site);
+    return summarizePairStatus(facts, { here: undefined, there: undefined, lag: 0n, seconds: undefined });
+  }
+
+  private *runAdvised([command, on]: Advice): Process {
+    const [site, other] = [this.sites[on], this.sites[findOtherSite(on)]];
+    yield* this.lock(site);
+    const facts = yield* this.look(site);
+    if (command === 'start') this.start(site, facts);
+    else if (command === 'rejoin') this.rejoin(site, facts);
+    else if (command === 'failover')
+      yield* this.promoteIf(site, (now) => findFailoverObstacle(now, { received: 0n, acceptLoss: false }) === undefined); // prettier-ignore
+    else if (findSwitchoverObstacle(facts, 0n) === undefined) yield* this.switchOver(other, site);
+    site.busy = false;
+  }
+
+  private *lock(site: Site): Process {
+    while (site.busy) yield 10;
+    site.busy = true;
+    yield* this.alone(site);
+  }
+
+  /** What the watch has under way has ended: the lock makes that certain. */
+  protected *alone(site: Site): Process {
+    while (site.working) yield 10;
+  }
+
+  private start(site: Site, facts: Facts): void {
+    const starts = site.name === 'second' || decideCheckStart(facts, '').steps.length > 0;
+    if (starts && site.server === 'stopped') site.server = site.asStandby ? 'standby' : 'primary';
+  }
+
+  private rejoin(site: Site, facts: Facts): void {
+    if (!('refused' in planRejoin(facts, { clone: false, interrupted: false }))) this.follow(site);
+  }
+
+  protected follow(site: Site): void {
+    this.tally.rejoins += 1;
+    site.openUntil = 0;
+    site.server = 'standby';
+    site.asStandby = true;
+    site.timeline = this.sites[findOtherSite(site.name)].timeline;
+  }
+
+  private *switchOver(from: Site, to: Site): Process {
+    this.tally.switchovers += 1;
+    yield* this.lock(from);
+    yield* this.stopPrimary(from);
+    // The command asks for the epoch for 30 s, and then starts the former primary again.
+    for (const end = this.now + 30_000; this.now < end && to.server === 'standby'; ) yield* this.promoteIf(to, () => true); // prettier-ignore
+    if (to.server === 'standby') from.server = 'primary';
+  }
+
+  /** The primary's part of a switchover. The caller has taken the lock, which this part releases. */
+  protected *stopPrimary(site: Site): Process {
+    yield* this.actAll(
+      [{ do: 'close gate' }, { do: 'stop server' }, { do: 'release lease', epoch: site.state.epoch }],
+      site,
+    );
+    site.busy = false;
+  }
+
+  /** Asks once for the next epoch, and promotes the site with it. Returns whether `permits` has accepted the facts. */
+  protected *promoteIf(site: Site, permits: (facts: Facts) => boolean): Process<boolean> {
+    const facts = yield* this.look(site);
+    if (!permits(facts)) return false;
+    const epoch = this.used.nextEpoch(facts);
+    yield* this.actAll([...this.used.begins(epoch), { do: 'promote' }, { do: 'renew lease', epoch }], site);
+    return true;
+  }
+}
