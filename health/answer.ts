@@ -1,5 +1,6 @@
 // Decides the answer of the health endpoint to a valid request. Pure.
 import { selectRegion, type StatusRecord } from '../lib/pacemaker/status-record.ts';
+import type { SiteRecord } from '../lib/pair/site-record.ts';
 import { buildPatroniCluster, type EndpointAddress } from './cluster.ts';
 import { buildPatroniServerFields, findOwnNode } from './patroni.ts';
 import type { HealthAnswer, HealthRequest, MaximumLag, RoleRequest, StandbyCondition } from './paths.ts';
@@ -15,6 +16,8 @@ export type HealthCheckResult = {
   readonly gateOpen: boolean;
   /** The region's status as written by cfha-status.service; undefined if that unit is not installed on this host. */
   readonly record?: StatusRecord | undefined;
+  /** The status of the pair as written by cfha-site-status.service; undefined if that unit is not installed on this host. */
+  readonly siteRecord?: SiteRecord | undefined;
 };
 
 export type HealthFailure = {

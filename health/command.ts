@@ -1,6 +1,7 @@
 // Runs cfha serve, the HTTP endpoint for load balancers, or installs it as a systemd unit.
 import type { Server } from 'node:http';
 import { hostname } from 'node:os';
+import { basename } from 'node:path';
 import { Server as TlsServer } from 'node:tls';
 import { asServiceUser } from '../lib/host/files/as-owner.ts';
 import { monotonicMs } from '../lib/host/clock.ts';
@@ -22,6 +23,8 @@ import { healthHbaLine, healthRole, proveWriteFunction } from '../lib/postgres/s
 import { query } from '../lib/postgres/client/session.ts';
 import { createHealthServer } from './server.ts';
 import { buildServeUnit, buildStatusUnit, statusUnitFile, statusUnitName, unitFile, unitName } from './systemd-unit.ts';
+import { readOwnSiteRecord, siteRecorderUnitFile, writeSiteRecorderUnit } from './site-recorder.ts';
+import { siteRecordFile } from '../lib/pair/site-record.ts';
 import { createServerChecker } from './watch.ts';
 import type { Output } from '../lib/host/terminal.ts';
 import {
@@ -47,6 +50,9 @@ export type ServeOptions = TlsFiles & {
   /** The networks whose requests are answered, separated by commas; empty to answer every address. */
   readonly allow: string;
 };
+
+/** `isSite`: whether this host is one of the two sites of a pair. */
+type InstallOptions = ServeOptions & { readonly isSite: boolean };
 
 /**
  * The time limits for checking PostgreSQL, in ms. With these limits every request is answered within a second, even if PostgreSQL hangs.
@@ -103,6 +109,7 @@ async function serveUntilStopped(
     target,
     gate: () => Promise.resolve(isGateOpen()),
     record: () => readStatusRecord(monotonicMs()) ?? buildMissingRecordProblem(),
+    siteRecord: readOwnSiteRecord,
     ...serverCheckTimings,
   });
   const server = createHealthServer(watched.find, allow === '' ? undefined : parseAllowedNetworks(allow), tls.identity);
@@ -182,7 +189,7 @@ function listenOnPort(server: Server, { address, port }: ServeOptions): Promise<
  * Installs and starts the systemd unit. Exit code 0: the unit runs; 1: systemctl has failed; 2: the user is not root, or cfha runs from its
  * source files instead of the built executable.
  */
-export async function serveInstallCommand(options: ServeOptions, output: Output): Promise<number> {
+export async function serveInstallCommand(options: InstallOptions, output: Output): Promise<number> {
   const executable = findOwnExecutable();
   if (executable === undefined || getOwnIdentity().uid !== 0) {
     output.err('cfha serve: --install needs root and the installed executable: sudo cfha serve --install\n');
@@ -204,7 +211,7 @@ async function findTlsProblem(files: TlsFiles, name: string): Promise<string | u
   return 'problem' in read ? read.problem : undefined;
 }
 
-function installUnits(executable: string, options: ServeOptions, output: Output): Promise<number> {
+function installUnits(executable: string, options: InstallOptions, output: Output): Promise<number> {
   const { user, address, port, socket, serverPort, database, allow } = options;
   const argv = [
     ...[executable, 'serve', '--port', `${port}`, '--user', user],
@@ -214,7 +221,11 @@ function installUnits(executable: string, options: ServeOptions, output: Output)
     ...listTlsOptions(options).flat(),
   ];
   replaceFile(unitFile, buildServeUnit({ user, argv }), { uid: 0, gid: 0, mode: 0o644 });
-  const units = installStatusUnit(executable) ? [unitName, statusUnitName] : [unitName];
+  const units = [
+    unitName,
+    ...(installStatusUnit(executable) ? [statusUnitName] : []),
+    ...(options.isSite ? [writeSiteRecorderUnit(executable)] : []),
+  ];
   return createSystemctlRunner(
     ['daemon-reload'],
     ['enable', ...units],
@@ -243,11 +254,12 @@ async function createHealthUser(): Promise<void> {
 }
 
 export async function serveUninstallCommand(output: Output): Promise<number> {
-  const units = isMissing(statusUnitFile) ? [unitName] : [unitName, statusUnitName];
+  const unitFiles = [unitFile, ...[statusUnitFile, siteRecorderUnitFile].filter((file) => !isMissing(file))];
+  const units = unitFiles.map((file) => basename(file));
   const ended = await createSystemctlRunner(['disable', '--now', ...units])(output, '');
-  deleteFile(unitFile);
-  deleteFile(statusUnitFile);
-  if (ended === 0) [monitoringFile, statusRecordFile, fenceProofFile, deliveryFailureFile].forEach(deleteFile);
+  unitFiles.forEach(deleteFile);
+  if (ended === 0)
+    [monitoringFile, statusRecordFile, siteRecordFile, fenceProofFile, deliveryFailureFile].forEach(deleteFile);
   return ended === 0 ? createSystemctlRunner(['daemon-reload'])(output, `${units.join(' and ')} removed\n`) : ended;
 }
 

@@ -1,5 +1,6 @@
 // The answer to /status, from which `cfha status --host` builds its report. Pure.
 import { selectRegion } from '../lib/pacemaker/status-record.ts';
+import { listRecordedProblems, selectSite } from '../lib/pair/site-record.ts';
 import type { HealthState } from '../lib/postgres/server/health-state.ts';
 import { findServerWarnings } from '../lib/postgres/server/warnings.ts';
 import { isWritable, type HealthCheckResult } from './answer.ts';
@@ -12,14 +13,18 @@ export function buildNodeStatusBody(checkResult: HealthCheckResult, host: string
     node,
     server: buildServerFields(checkResult, node),
     region: status,
+    site: selectSite(checkResult.siteRecord) ?? null,
     cluster_problem: record !== undefined && 'problem' in record ? record.problem : null,
   };
 }
 
 function buildServerFields(checkResult: HealthCheckResult, node: string) {
-  const { state, failure, gateOpen } = checkResult;
+  const { state, failure, gateOpen, siteRecord } = checkResult;
+  const own =
+    state === undefined ? { role: null, lag_bytes: null, warnings: [] } : buildRoleLagAndWarnings(state, node);
   return {
-    ...(state === undefined ? { role: null, lag_bytes: null, warnings: [] } : buildRoleLagAndWarnings(state, node)),
+    ...own,
+    warnings: [...own.warnings, ...listRecordedProblems(siteRecord, node)],
     failure: failure?.says ?? null,
     writable: gateOpen && isWritable(checkResult),
   };

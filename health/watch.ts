@@ -5,6 +5,7 @@ import { probeWithSslRequest } from '../lib/postgres/server/ssl-probe.ts';
 import type { SessionFailure } from '../lib/postgres/client/failure.ts';
 import type { ConnectionTarget } from '../lib/postgres/client/session.ts';
 import type { StatusRecord } from '../lib/pacemaker/status-record.ts';
+import type { SiteRecord } from '../lib/pair/site-record.ts';
 import { cacheResult, shareConcurrentCalls, type TimedResult } from './shared-answer.ts';
 import type { HealthFailure, HealthCheckResult } from './answer.ts';
 import {
@@ -22,6 +23,8 @@ export type ServerCheckerOptions = {
   readonly gate: () => Promise<boolean>;
   /** Returns the region's status record; undefined if this host has none. */
   readonly record?: () => StatusRecord | undefined;
+  /** Returns the status record of a pair of sites; undefined if this host has none. */
+  readonly siteRecord?: () => SiteRecord | undefined;
   /** The time limit of one request, in ms. */
   readonly limitMs: number;
   /** How long the result of a check is reused for further requests, in ms. */
@@ -51,6 +54,7 @@ export function createServerChecker({
   target,
   gate,
   record,
+  siteRecord,
   limitMs,
   freshMs,
   proofMs,
@@ -67,13 +71,14 @@ export function createServerChecker({
   );
   const probePostmaster = shareConcurrentCalls(() => probeWithSslRequest(target, maxCheckMs), getMonotonicMs);
   const readGate = shareConcurrentCalls(gate, getMonotonicMs);
+  const readRecords = () => ({ record: record?.(), siteRecord: siteRecord?.() });
   const find = async (): Promise<HealthCheckResult> => {
     const [queried, postmaster, open] = await Promise.all([
       querySession(limitMs),
       probePostmaster(limitMs),
       valueOrUndefined(readGate(limitMs)),
     ]);
-    const own = { gateOpen: open !== undefined && 'value' in open && open.value, record: record?.() };
+    const own = { gateOpen: open !== undefined && 'value' in open && open.value, ...readRecords() };
     const failure =
       findHang('the postmaster', postmaster) ?? findPostmasterFailure(postmaster) ?? findHang('the session', queried);
     if (failure !== undefined) return { state: undefined, written: false, failure, ...own };
@@ -105,7 +110,7 @@ function findPostmasterFailure(postmaster: TimedResult<string>): HealthFailure |
   return { code: 'ABSENT', says: `no server answers (${postmaster.value})` };
 }
 
-type ServerCheckResult = Omit<HealthCheckResult, 'gateOpen' | 'record'>;
+type ServerCheckResult = Omit<HealthCheckResult, 'gateOpen' | 'record' | 'siteRecord'>;
 
 type TestWriteOptions = { readonly proofMs: number; readonly proofSql: string };
 

@@ -41,7 +41,10 @@ export function addServeCommand(program: Argv, { output, exitWith }: CommandCont
         return exitWith(2);
       }
       if (uninstall) return exitWith(await health.serveUninstallCommand(output));
-      if (install) return exitWith(await health.serveInstallCommand(options, output));
+      if (install) {
+        const { isSiteHost } = await import('../../sites/status/recorder.ts');
+        return exitWith(await health.serveInstallCommand({ ...options, isSite: isSiteHost() }, output));
+      }
       const { isOwnGateOpen } = await import('../../sites/gate/own-gate.ts');
       exitWith(await health.serveCommand(options, isOwnGateOpen, output));
     },

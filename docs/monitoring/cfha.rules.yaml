@@ -3,7 +3,7 @@ groups:
   - name: cfha
     rules:
       - alert: CfhaNotWritable
-        expr: "sum by (region) (cfha_server_writable) == 0"
+        expr: "sum by (region) (cfha_server_writable * cfha_gate_open) == 0"
         for: 15s
         labels: { severity: critical }
         annotations:
@@ -378,3 +378,67 @@ groups:
           summary: "{{ $labels.region }} {{ $labels.instance }}: location constraints keep PostgreSQL or its promotion away from a node"
           description: "Run cfha status on a node of the region. The remedy: cfha explain CONSTRAINTS_LEFT"
           runbook: docs/messages.md#CONSTRAINTS_LEFT
+      - alert: CfhaProblemGateClosed
+        expr: "cfha_site_problem{code=\"GATE_CLOSED\"} == 1"
+        for: 30s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }} {{ $labels.instance }}: a site runs a primary, but its gate is closed, so clients cannot reach that server"
+          description: "Run cfha sites status. The remedy: cfha explain GATE_CLOSED"
+          runbook: docs/messages.md#GATE_CLOSED
+      - alert: CfhaProblemPortUnreachable
+        expr: "cfha_site_problem{code=\"PORT_UNREACHABLE\"} == 1"
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.region }} {{ $labels.instance }}: the gate of a site is open, but no witness reaches the port of PostgreSQL"
+          description: "Run cfha sites status. The remedy: cfha explain PORT_UNREACHABLE"
+          runbook: docs/messages.md#PORT_UNREACHABLE
+      - alert: CfhaProblemOtherSiteSilent
+        expr: "cfha_site_problem{code=\"OTHER_SITE_SILENT\"} == 1"
+        for: 30s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }} {{ $labels.instance }}: a site gets no answer from PostgreSQL on the other site"
+          description: "Run cfha sites status. The remedy: cfha explain OTHER_SITE_SILENT"
+          runbook: docs/messages.md#OTHER_SITE_SILENT
+      - alert: CfhaProblemWatchStopped
+        expr: "cfha_site_problem{code=\"WATCH_STOPPED\"} == 1"
+        for: 30s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }} {{ $labels.instance }}: the watch of a site does not run, so that site neither takes over nor renews its lease"
+          description: "Run cfha sites status. The remedy: cfha explain WATCH_STOPPED"
+          runbook: docs/messages.md#WATCH_STOPPED
+      - alert: CfhaProblemVotersTooFew
+        expr: "cfha_site_problem{code=\"VOTERS_TOO_FEW\"} == 1"
+        for: 30s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }} {{ $labels.instance }}: a site cannot take over, because its own voter does not answer, or too few witnesses do"
+          description: "Run cfha sites status. The remedy: cfha explain VOTERS_TOO_FEW"
+          runbook: docs/messages.md#VOTERS_TOO_FEW
+      - alert: CfhaProblemWitnessSilent
+        expr: "cfha_site_problem{code=\"WITNESS_SILENT\"} == 1"
+        for: 60s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }} {{ $labels.instance }}: a witness does not answer a site, so the pair tolerates fewer failures"
+          description: "Run cfha sites status. The remedy: cfha explain WITNESS_SILENT"
+          runbook: docs/messages.md#WITNESS_SILENT
+      - alert: CfhaProblemFailbackPending
+        expr: "cfha_site_problem{code=\"FAILBACK_PENDING\"} == 1"
+        for: 60s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }} {{ $labels.instance }}: the second site is the primary, and the first site is never promoted automatically"
+          description: "Run cfha sites status. The remedy: cfha explain FAILBACK_PENDING"
+          runbook: docs/messages.md#FAILBACK_PENDING
+      - alert: CfhaProblemSiteStatusMissing
+        expr: "cfha_site_problem{code=\"SITE_STATUS_MISSING\"} == 1"
+        for: 30s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }} {{ $labels.instance }}: the endpoint of a site gets no status of the pair"
+          description: "Run cfha sites status. The remedy: cfha explain SITE_STATUS_MISSING"
+          runbook: docs/messages.md#SITE_STATUS_MISSING

@@ -1,6 +1,7 @@
 // Declares every Prometheus alert: when it fires, and how to trigger it in a test. The rule file of Prometheus and docs/metrics.md are
 // generated from this table. The Prometheus targets of each region need a label `region`, as docs/metrics.md shows. Pure.
 import { statusProblems, warningLimits, type ProblemCode, type Warning } from '../../meta/status-problems.ts';
+import { siteProblems, type SiteProblemCode } from '../../meta/site-problems.ts';
 import { maxJobAgeSeconds } from '../../meta/job-results.ts';
 
 export type AlertDeclaration = {
@@ -12,7 +13,7 @@ export type AlertDeclaration = {
   readonly seconds: number;
   readonly says: string;
   /** The code under which `cfha status` reports the same problem. docs/messages.md has the remedy for each code. */
-  readonly code: ProblemCode | Warning['code'];
+  readonly code: ProblemCode | Warning['code'] | SiteProblemCode;
   /** How to trigger the alert in a test region. */
   readonly drill: string;
 };
@@ -24,7 +25,7 @@ const formatFailedOrOverdueCondition = (job: keyof typeof maxJobAgeSeconds): str
 const metricAlerts: Readonly<Record<string, AlertDeclaration>> = {
   CfhaNotWritable: {
     code: 'PRIMARY_MISSING',
-    ...{ severity: 'critical', seconds: 15, when: 'sum by (region) (cfha_server_writable) == 0' },
+    ...{ severity: 'critical', seconds: 15, when: 'sum by (region) (cfha_server_writable * cfha_gate_open) == 0' },
     ...{ says: 'no server of the region accepts writes', drill: 'cut the power of all servers but one standby' },
   },
   CfhaTwoPrimaries: {
@@ -194,8 +195,27 @@ const problemAlerts = Object.entries(problemAlertSettings).map(
   },
 );
 
+/** For each problem of a pair of sites: how many seconds the problem must last before its alert fires, and how to cause it in a test. */
+const siteAlertSettings: Readonly<Record<SiteProblemCode, readonly [seconds: number, drill: string]>> = {
+  GATE_CLOSED: [30, 'systemctl stop cfha-global-watch on the primary of a pair with witnesses'],
+  PORT_UNREACHABLE: [30, 'block port 5432 on the primary, except for the other site'],
+  OTHER_SITE_SILENT: [30, 'stop PostgreSQL on the standby'],
+  WATCH_STOPPED: [30, 'systemctl stop cfha-global-watch on the standby'],
+  VOTERS_TOO_FEW: [30, 'systemctl stop cfha-global-keeper on the standby'],
+  WITNESS_SILENT: [60, 'systemctl stop cfha-global-keeper on a witness'],
+  FAILBACK_PENDING: [60, 'cfha sites switchover on the second site'],
+  SITE_STATUS_MISSING: [30, 'systemctl stop cfha-site-status'],
+};
+
+const siteAlerts = Object.entries(siteAlertSettings).map(([name, [seconds, drill]]): [string, AlertDeclaration] => {
+  const code = name as SiteProblemCode;
+  const severity = code === 'PORT_UNREACHABLE' ? 'critical' : 'warning';
+  const when = `cfha_site_problem{code="${code}"} == 1`;
+  return [buildAlertName(code), { code, severity, seconds, when, says: siteProblems[code][0], drill }];
+});
+
 /** The alerts by their names. */
 export const alerts: Readonly<Record<string, AlertDeclaration>> = {
   ...metricAlerts,
-  ...Object.fromEntries(problemAlerts),
+  ...Object.fromEntries([...problemAlerts, ...siteAlerts]),
 };

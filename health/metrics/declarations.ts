@@ -3,13 +3,11 @@
 import { statusProblems } from '../../meta/status-problems.ts';
 import { programVersion } from '../../meta/program-version.ts';
 import { selectRegion } from '../../lib/pacemaker/status-record.ts';
-import { isWritable, type HealthCheckResult } from '../answer.ts';
+import { isWritable } from '../answer.ts';
 import { isArchiveFailing } from '../../lib/postgres/server/warnings.ts';
 import { createSample, listSamples, createNodeReader, createRegionReader, createServerReader } from './samples.ts';
-import type { MetricDeclaration } from './samples.ts';
-
-const findLastFailover = ({ record }: HealthCheckResult) =>
-  record?.events?.findLast(({ event }) => event === 'failover');
+import { createSummaryReader, findLastFailover, type MetricDeclaration } from './samples.ts';
+import { siteMetrics } from './site-declarations.ts';
 
 const problemCodes = Object.keys(statusProblems);
 
@@ -172,13 +170,13 @@ export const metrics = {
   },
   cfha_region_writable: {
     type: 'gauge',
-    help: 'Writable: 1 if clients can write',
-    read: createRegionReader(({ writable }) => writable),
+    help: 'Writable: 1 if clients can write; no series on a site whose other site is the primary',
+    read: createSummaryReader(({ writable }) => writable),
   },
   cfha_failover_ready: {
     type: 'gauge',
     help: 'Failover works: 1 if no known problem would make a failover fail or lose data',
-    read: createRegionReader(({ problems }) => problems.length === 0),
+    read: createSummaryReader(({ isFailoverReady }) => isFailoverReady),
   },
   cfha_problem: {
     type: 'gauge',
@@ -196,12 +194,12 @@ export const metrics = {
   cfha_loss_bytes: {
     type: 'gauge',
     help: 'Lost on a failure now: bytes of WAL that a failover would lose; no series if the amount is unknown or unlimited',
-    read: createRegionReader(({ lossBytes }) => lossBytes),
+    read: createSummaryReader(({ lossBytes }) => lossBytes),
   },
   cfha_action_needed: {
     type: 'gauge',
     help: 'To do: 1 if cfha status recommends a command to run',
-    read: createRegionReader(({ todo }) => todo !== null),
+    read: createSummaryReader(({ todo }) => todo !== null),
   },
   cfha_quorate: {
     type: 'gauge',
@@ -301,6 +299,7 @@ export const metrics = {
     help: 'When the TLS certificate of this server expires, in seconds since 1970',
     read: createRegionReader(({ certificateExpiry }) => certificateExpiry),
   },
+  ...siteMetrics,
 } as const satisfies Record<string, MetricDeclaration>;
 
 export type MetricName = keyof typeof metrics;

@@ -1,5 +1,6 @@
 // The type of a metric, and the helpers that turn a check result into a metric's samples. Pure.
 import { selectRegion, type RegionRecord } from '../../lib/pacemaker/status-record.ts';
+import { selectSite, type SiteSummary } from '../../lib/pair/site-record.ts';
 import type { HealthState } from '../../lib/postgres/server/health-state.ts';
 import type { HealthCheckResult } from '../answer.ts';
 
@@ -34,6 +35,18 @@ export const createRegionReader =
     return createSample(region && read(region));
   };
 
+/** The four answers that the status of a region and the status of a pair of sites have in common. */
+type Summary = Pick<SiteSummary, 'writable' | 'isFailoverReady' | 'lossBytes' | 'todo'>;
+
+/** Returns a `read` function for one of these answers. The metric has no sample without a current record. */
+export const createSummaryReader =
+  (read: (summary: Summary) => number | boolean | null): SampleReader =>
+  ({ record, siteRecord }) => {
+    const region = selectRegion(record);
+    const summary = region ? { ...region, isFailoverReady: region.problems.length === 0 } : selectSite(siteRecord);
+    return createSample(summary && read(summary));
+  };
+
 /** Returns a `read` function with one sample for each node of the region. */
 export const createNodeReader =
   (read: (node: RegionRecord['nodes'][number]) => number | boolean | null): SampleReader =>
@@ -51,3 +64,6 @@ export function listSamples<T>(
     return name === null || value === null ? [] : [{ value: Number(value), labels: { [label]: name } }];
   });
 }
+
+export const findLastFailover = ({ record }: HealthCheckResult) =>
+  record?.events?.findLast(({ event }) => event === 'failover');

@@ -78,6 +78,19 @@ export function buildClusterReaderSandbox(runtimeDirectory: string): string {
   ]);
 }
 
+/** Returns the directives for a service that reads the state of a site as root: the gate, and PostgreSQL as its user. */
+export function buildSiteReaderSandbox(runtimeDirectory: string): string {
+  return joinLines([
+    'CapabilityBoundingSet=CAP_SETUID CAP_SETGID CAP_DAC_OVERRIDE CAP_CHOWN CAP_KILL CAP_SYS_PTRACE CAP_NET_ADMIN',
+    'ProtectSystem=strict',
+    'ProtectHome=read-only',
+    `RuntimeDirectory=${runtimeDirectory}`,
+    'RuntimeDirectoryMode=0755',
+    'RuntimeDirectoryPreserve=yes',
+    ...commonDirectives,
+  ]);
+}
+
 /** Returns the directives for the watcher, which reads the cluster as root, and inspects and kills processes of PostgreSQL's user. */
 export function buildWatcherSandbox(runtimeDirectory: string): string {
   return joinLines([

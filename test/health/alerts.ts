@@ -7,8 +7,9 @@ import type { HealthCheckResult } from '../../health/answer.ts';
 import { alerts } from '../../health/metrics/alerts.ts';
 import { formatMetrics } from '../../health/metrics/text.ts';
 import type { RegionRecord } from '../../lib/pacemaker/status-record.ts';
+import { siteProblems, type SiteProblemCode } from '../../meta/site-problems.ts';
 import { statusProblems, type ProblemCode } from '../../meta/status-problems.ts';
-import { findingWith, primaryState, regionRecord, standbyState } from '../unit/health/states.ts';
+import { findingWith, primaryState, regionRecord, siteSummary, standbyState } from '../unit/health/states.ts';
 import type { Case } from '../suite/case.ts';
 import type { Site } from './site.ts';
 
@@ -23,6 +24,14 @@ const db2 = findingWith(standbyState, inRegion());
 const absent = { state: undefined, failure: { code: 'ABSENT', says: 'no server answers' } } as const;
 const [slot] = primaryState.slots;
 if (slot === undefined) throw new Error('the primary has a slot');
+
+function onPairWith(...codes: readonly SiteProblemCode[]): Findings {
+  const problems = codes.map((code) => ({ code, node: 'db2', says: 'it is so', todo: 'repair it' }));
+  return [
+    findingWith(primaryState, { siteRecord: { at: 0, site: siteSummary } }),
+    findingWith(standbyState, { gateOpen: false, siteRecord: { at: 0, site: { ...siteSummary, problems } } }),
+  ];
+}
 
 const states: Readonly<Record<string, Findings>> = {
   CfhaNotWritable: [{ ...db1, written: false }, db2],
@@ -48,6 +57,9 @@ const states: Readonly<Record<string, Findings>> = {
   CfhaSettingsDrift: [{ ...db1, ...inRegion({ drift: 1 }) }, db2],
   // The time of these evaluations starts at 1970.
   CfhaCertificateExpires: [{ ...db1, ...inRegion({ certificateExpiry: 29 * 86_400 }) }, db2],
+  ...Object.fromEntries(
+    Object.keys(siteProblems).map((code) => [findAlertOf(code), onPairWith(code as SiteProblemCode)]),
+  ),
   ...Object.fromEntries(
     Object.keys(statusProblems).map((code): [string, Findings] => {
       const region = inRegion({ problems: [{ code: code as ProblemCode, says: 'no: it is so', todo: 'repair it' }] });
@@ -117,7 +129,11 @@ export const alerting: Case<Site> = {
       ...{ name: 'health', interval: '60s', input_series: listSeries([db1, db2]) },
       promql_expr_test: [{ expr: firing, eval_time: '3700s', exp_samples: [] }],
     };
-    const tests = [healthy, ...Object.entries(states).map(([name, findings]) => buildTest(name, findings))];
+    const ofPair = [
+      { ...healthy, input_series: listSeries(onPairWith()) },
+      buildTest('CfhaNotWritable', [{ ...db1, gateOpen: false }, db2]),
+    ];
+    const tests = [healthy, ...ofPair, ...Object.entries(states).map(([name, findings]) => buildTest(name, findings))];
     const evaluate = (interval: '5s' | '60s') => {
       const file = join(root, `alerts-${interval}.json`);
       const some = tests.filter((one) => one.interval === interval);

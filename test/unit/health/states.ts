@@ -1,6 +1,7 @@
 // States of a server, as cfha serve reads them.
 import type { HealthCheckResult } from '../../../health/answer.ts';
 import type { HealthState } from '../../../lib/postgres/server/health-state.ts';
+import type { SiteSummary } from '../../../lib/pair/site-record.ts';
 import type { RegionRecord } from '../../../lib/pacemaker/status-record.ts';
 
 const server = {
@@ -51,3 +52,9 @@ export const regionRecord: RegionRecord = {
     { ...{ name: 'db2', address: '10.0.0.12', online: true, role: 'standby' }, sync: 'sync', failures: 0, rejoining: false },
   ],
 }; // prettier-ignore
+
+/** What db1, the primary, has recorded in a healthy pair of sites. */
+export const siteSummary: SiteSummary = {
+  ...{ writable: true, isFailoverReady: true, lossBytes: 48, todo: null, problems: [], epoch: 4 },
+  voters: { holdsLease: true, epoch: 4, needed: 1, witnesses: [{ address: '10.0.0.13', answers: true }] },
+};

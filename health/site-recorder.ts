@@ -1,0 +1,44 @@
+// Installs the unit that records the status of a pair of sites, and reads its record for the endpoint.
+import { basename } from 'node:path';
+import { monotonicMs } from '../lib/host/clock.ts';
+import { isMissing, replaceFile } from '../lib/host/files/disk.ts';
+import { formatExecStart } from '../lib/host/processes/shell.ts';
+import { buildSiteReaderSandbox } from '../lib/host/unit-sandbox.ts';
+import { readSiteRecord, siteRecordDirectory, siteRecorderUnitName, type SiteRecord } from '../lib/pair/site-record.ts';
+
+export const siteRecorderUnitFile = `/etc/systemd/system/${siteRecorderUnitName}`;
+
+/** Returns the text of the unit. The unit runs as root, because reading the gate and the voters' key needs root. The unit listens on no port. */
+export function buildSiteRecorderUnit(executable: string): string {
+  return `# Written by cfha serve --install. Each call replaces this file.
+[Unit]
+Description=cfha sites status: the status of the pair for cfha serve
+After=network-online.target
+Wants=network-online.target
+
+[Service]
+ExecStart=${formatExecStart([executable, 'sites', 'status', '--record'])}
+Restart=always
+RestartSec=5
+SyslogIdentifier=cfha-site-status
+TimeoutStopSec=20
+${buildSiteReaderSandbox(basename(siteRecordDirectory))}MemoryMax=256M
+TasksMax=64
+
+[Install]
+WantedBy=multi-user.target
+`;
+}
+
+/** Writes the unit file, and returns the unit's name. */
+export function writeSiteRecorderUnit(executable: string): string {
+  replaceFile(siteRecorderUnitFile, buildSiteRecorderUnit(executable), { uid: 0, gid: 0, mode: 0o644 });
+  return siteRecorderUnitName;
+}
+
+/** Returns the record of this site; undefined on a host without the unit. */
+export function readOwnSiteRecord(): SiteRecord | undefined {
+  if (isMissing(siteRecorderUnitFile)) return undefined;
+  const problem = `${siteRecorderUnitName} has written no status since the boot`;
+  return readSiteRecord(monotonicMs()) ?? { at: 0, problem };
+}
