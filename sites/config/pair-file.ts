@@ -9,7 +9,7 @@ export function parsePairSpec(text: string): { spec: PairSpec } | { problems: re
   if ('problems' in parsed) return parsed;
   const result = pairSchema.safeParse(parsed.value);
   const problems = result.success
-    ? findKeyConflicts(result.data)
+    ? [...findKeyConflicts(result.data), ...findFencingConflicts(result.data)]
     : result.error.issues.flatMap((issue) => convertIssueToProblems(issue, parsed.value));
   return result.success && problems.length === 0 ? { spec: result.data } : { problems: parsed.placed(problems) };
 }
@@ -51,6 +51,13 @@ function findFailoverConflicts({ failover, witnesses }: Pick<PairSpec, 'failover
   return failover.automatic === false && witnesses !== undefined
     ? [{ path: 'failover.automatic', given: 'false', expected: 'true in a pair with witnesses' }]
     : [];
+}
+
+function findFencingConflicts({ fencing, first, second }: PairSpec): readonly Problem[] {
+  if (fencing === undefined) return [];
+  const machines = new Set([first, second].flatMap(({ host }) => fencing.hosts[host] ?? []));
+  const expected = `a different machine for each of ${first.host} and ${second.host}`;
+  return machines.size === 2 ? [] : [{ path: 'fencing.hosts', given: JSON.stringify(fencing.hosts), expected }];
 }
 
 /** Reads the voters' secret from `witnesses.secret.file`. A relative path starts at `folder`. */

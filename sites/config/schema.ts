@@ -1,8 +1,18 @@
 // Declares the keys of /etc/cfha/global.yaml, the configuration of a pair of sites. docs/sites.md describes them.
 import * as z from 'zod';
 import { passwordMethods } from '../../lib/postgres/client/authentication.ts';
+import { fenceAgentName, fenceOptions, machinesByNode } from '../../lib/config-file/fence-values.ts';
 import { ipv4Address as address } from '../../lib/config-file/network-values.ts';
-import { absolutePath, filePath, key, mapping, text, integer, trueOrFalse } from '../../lib/config-file/values.ts';
+import {
+  absolutePath,
+  filePath,
+  key,
+  mapping,
+  password,
+  text,
+  integer,
+  trueOrFalse,
+} from '../../lib/config-file/values.ts';
 
 const roleNameSchema = text('a PostgreSQL role name: lower-case letters, digits and _', /^[a-z_][a-z0-9_]{0,62}$/);
 const hostNameSchema = text(
@@ -127,6 +137,13 @@ const witnessesSection = mapping({
   ),
 });
 
+const fencingSection = mapping({
+  agent: key(fenceAgentName, 'fence agent, which must be installed on the second site'),
+  options: key(fenceOptions, 'options of the agent, without password, action and machines', 'none'),
+  password: key(password.optional(), 'password of the device', 'the device needs no password'),
+  hosts: key(machinesByNode, 'the name of each site’s machine in the device, by the site’s host name'),
+});
+
 const sectionDefaultsText = 'the defaults of its keys';
 
 export const pairSchema = mapping({
@@ -147,6 +164,7 @@ export const pairSchema = mapping({
     'the return of the primary’s role to the first site',
     sectionDefaultsText,
   ),
+  fencing: key(fencingSection.optional(), 'the fence device for the drills of `cfha sites verify`', 'no power drills'),
   witnesses: key(witnessesSection.optional(), 'the hosts that vote on the lease', 'no witnesses'),
 });
 

@@ -1,5 +1,6 @@
 // cfha global verify, on the traffic manager's host: every drill on the pair, and one that is interrupted.
 import { pairDrills } from '../../verify/sites/drills.ts';
+import { usesFenceDevice } from '../../verify/sites/site-loss-drills.ts';
 import { expect, waitUntil } from '../scenarios/waiting.ts';
 import type { Case } from './cases.ts';
 import { passSignal } from '../testbed/processes.ts';
@@ -29,7 +30,7 @@ const leftOver = `ls -d /var/lib/cfha/verify 2>/dev/null || true; nft list table
 systemctl list-timers --no-legend cfha-verify-undo.timer`;
 
 /** Nothing of the drills is left on the sites. */
-async function nothingLeft(pair: Pair): Promise<void> {
+export async function nothingLeft(pair: Pair): Promise<void> {
   expect((await pair.sh('db1', schemas)).trim() === '0', 'the schema of the drills is left');
   for (const node of ['db1', 'db2'] as const) {
     const left = await pair.sh(node, leftOver);
@@ -51,10 +52,12 @@ export const verifications: readonly Case[] = [
     play: async (pair) => {
       await untilStandby(pair, 'db2');
       const { drills, changed } = await verified(pair, '--yes --html report.html --junit report.xml');
-      expect(drills.length === pairDrills.length && drills.every(({ verdict }) => verdict === 'held'), 'not every drill held');
+      // The file has no fence device.
+      const played = pairDrills.filter((drill) => !usesFenceDevice(drill)).length;
+      expect(drills.filter(({ verdict }) => verdict === 'held').length === played, 'not every drill held');
       expect(changed?.length === 0, `not as it was: ${changed?.join('; ') ?? 'not compared'}`);
       const html = await pair.sh(gtm, 'cat /root/report.html');
-      expect((html.match(/<svg/g) ?? []).length === pairDrills.length, 'the page does not draw every drill');
+      expect((html.match(/<svg/g) ?? []).length === played, 'the page does not draw every drill');
       expect((await pair.sh(gtm, 'grep -c "<testcase" /root/report.xml')).trim() !== '0', 'no test cases');
       await nothingLeft(pair);
     },

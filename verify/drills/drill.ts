@@ -86,6 +86,8 @@ export type Drill<Baseline, State> = {
   readonly source: string;
   /** Returns why the drill cannot run on a system with this baseline; undefined if the drill can run. */
   readonly refuse?: (baseline: Baseline) => string | undefined;
+  /** The name of an earlier drill that must have passed, because this drill is not safe otherwise. */
+  readonly needs?: string;
   /** True if the administrator has selected this drill by name. If `refuse` rejects such a drill, the whole verification fails. */
   readonly isRequired?: boolean;
   readonly steps: (baseline: Baseline) => readonly DrillStep<State>[];

@@ -21,7 +21,7 @@ export async function runDrills<S extends DrillBaseline, State>(
     const obstacle = findReasonToStopDrills(results, system);
     const result =
       obstacle === undefined
-        ? await runIfHealthy(drill, system, series)
+        ? await runIfHealthy(drill, system, { ...series, results })
         : buildSkippedDrillResult(drill, 'not played', { because: obstacle, primary: series.first.primary });
     results.push(result);
     series.progress(result);
@@ -50,15 +50,25 @@ function forbidsFurtherDrills({ verdict, played, name }: DrillResult): boolean {
   return isDamaged || (name === 'fence' && verdict === 'broken');
 }
 
+/** Returns why a drill must not run on a healthy system; undefined if it may run. `results`: those of the earlier drills. */
+function findRefusal<S, State>(
+  { refuse, needs }: Drill<S, State>,
+  baseline: S,
+  results: readonly DrillResult[],
+): string | undefined {
+  const isProven = needs === undefined || results.some(({ name, verdict }) => name === needs && verdict === 'held');
+  return refuse?.(baseline) ?? (isProven ? undefined : `the drill ${needs} has not passed`);
+}
+
 async function runIfHealthy<S extends DrillBaseline, State>(
   drill: Drill<S, State>,
   system: SystemUnderTest<S, State>,
-  { first, limits }: DrillSeriesOptions<S>,
+  { first, limits, results }: DrillSeriesOptions<S> & { readonly results: readonly DrillResult[] },
 ): Promise<DrillResult> {
   const baseline = await system.waitUntilHealthy();
   if (typeof baseline === 'string')
     return buildSkippedDrillResult(drill, 'not played', { because: baseline, primary: first.primary });
-  const refusal = drill.refuse?.(baseline);
+  const refusal = findRefusal(drill, baseline, results);
   if (refusal !== undefined)
     return buildSkippedDrillResult(drill, drill.isRequired === true ? 'not played' : 'refused', {
       because: refusal,

@@ -1,17 +1,21 @@
-// cfha sites verify. The command must run on a third host. Each site's gate (its packet filter) always admits both sites, so only a third
-// host is treated like a client.
+// cfha sites verify. Each site's gate (its packet filter) always admits both sites, so only a third host is treated like a client. On a
+// site, the drills that depend on a closed gate are refused.
 import { homedir } from 'node:os';
-import { join } from 'node:path';
-import { readHostConfig } from '../../sites/config/site.ts';
+import { dirname, join } from 'node:path';
+import type { PairHost } from '../../sites/config/site.ts';
+import { readPairHost } from '../../sites/site-command.ts';
+import { withBothSites } from '../../sites/status/site-access.ts';
 import { configFile } from '../../sites/config/site-name.ts';
 import type { PairSpec } from '../../sites/config/schema.ts';
-import { isOwnAddress } from '../../lib/host/network/own-addresses.ts';
+import { secretInput } from '../../lib/host/secret-input.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { resolveConfiguredPath, readSmallFile } from '../../lib/host/files/transfer.ts';
-import { openSshConnections, buildSshTarget } from '../../lib/host/processes/ssh.ts';
 import { findPassword } from '../../lib/postgres/client/passfile.ts';
 import { formatProblem } from '../../lib/config-file/yaml-file.ts';
-import { selectPairDrills, pairDrills, type PairDrill } from './drills.ts';
+import { selectPairDrills, pairDrills } from './drills.ts';
+import type { PairDrill, PairFenceDevice } from './drill-parts.ts';
+import { usesFenceDevice } from './site-loss-drills.ts';
+import { readFenceDevice } from './fence-device.ts';
 import { readSiteStatuses } from './pair-facts.ts';
 import { createPairPage } from './report-page.ts';
 import { checkPair, verifyPair, type PairVerificationResult } from './verify.ts';
@@ -34,7 +38,7 @@ export type VerifyPairCommandOptions = ReportPaths & {
   readonly maxGapSeconds: number | undefined;
 } & Readonly<Record<'static' | 'list' | 'undo' | 'yes' | 'json' | 'all' | 'noLoss', boolean>>;
 
-type PairHosts = { readonly spec: PairSpec; readonly hosts: ReachableHosts };
+type PairHosts = PairHost & { readonly hosts: ReachableHosts };
 type DatabaseTargets = Readonly<Record<string, DatabaseTarget>>;
 
 /** Returns the exit code. 0: all checks and drills passed; 1: one failed; 2: could not run; 130: interrupted. */
@@ -46,28 +50,19 @@ export async function verifyPairCommand(options: VerifyPairCommandOptions, termi
   const drills = selectPairDrills(options.only);
   if ('unknown' in drills)
     return printRefusal(terminal, `there is no drill ${drills.unknown}: run cfha sites verify --list`);
-  const spec = readPairConfig(options, terminal);
-  if (spec === undefined) return 2;
-  const own = [spec.first, spec.second].find(({ address }) => isOwnAddress(address));
-  if (own !== undefined)
-    return printRefusal(
-      terminal,
-      `${own.host} is one of the two sites, which the gates always admit: run cfha on a third host, such as a witness, that reaches both sites by ssh`,
-    );
-  const ssh = openSshConnections({ aliveSeconds: 2, aliveCount: 5 });
+  const pair = readPairHost(options, terminal, false);
+  if (pair === undefined) return 2;
   try {
-    return await runVerification(options, { spec, drills, hosts: connectSites(spec, ssh) }, terminal);
+    return await withBothSites(pair, (hosts) => runVerification(options, { ...pair, drills, hosts }, terminal));
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
     return printRefusal(terminal, error.message);
-  } finally {
-    await ssh.close();
   }
 }
 
 async function runVerification(
   options: VerifyPairCommandOptions,
-  { spec, drills, hosts }: PairHosts & { readonly drills: readonly PairDrill[] },
+  { spec, site, drills, hosts }: PairHosts & { readonly drills: readonly PairDrill[] },
   terminal: DrillTerminal,
 ): Promise<number> {
   if (options.static) return printReport(await checkPair(hosts, spec), { options, spec, terminal });
@@ -75,10 +70,12 @@ async function runVerification(
   if ('problem' in found) return printRefusal(terminal, found.problem);
   const { targets } = found;
   if (options.undo) return undoDrills(hosts, targets, terminal);
+  const runsOnSite = site !== undefined;
+  const fencing = !runsOnSite && drills.some(usesFenceDevice) ? requireFenceDevice(spec, options.config) : undefined;
   const { host } = spec.first;
   const heading = `The primary is ${host}. These drills will run one after the other, and after each drill ${host} becomes the primary again:`;
   const findings = await verifyPair({
-    ...{ spec, drills, context: createDrillContext(hosts, targets, terminal) },
+    ...{ spec, drills, fencing, runsOnSite, context: createDrillContext(hosts, targets, terminal) },
     limits: { maxGapSeconds: options.maxGapSeconds, noLoss: options.noLoss },
     confirm: () =>
       confirmDrills(drills, { heading, prompt: `Type ${host} to start: `, name: host, yes: options.yes }, terminal),
@@ -92,31 +89,11 @@ function printRefusal({ err }: Pick<Terminal, 'err'>, text: string): 2 {
   return 2;
 }
 
-function readPairConfig(
-  { config = configFile }: VerifyPairCommandOptions,
-  { err }: Pick<Terminal, 'err'>,
-): PairSpec | undefined {
-  const found = readHostConfig(config, { readsSecret: false });
-  if (!('problems' in found)) return found.spec;
-  for (const problem of found.problems) err(`${config}: ${formatProblem(problem)}\n`);
-  return undefined;
-}
-
-function connectSites(
-  { first, second, ssh: keys }: PairSpec,
-  ssh: ReturnType<typeof openSshConnections>,
-): ReachableHosts {
-  const connections = new Map(
-    [first, second].map(({ host, address }) => [host, ssh.to(buildSshTarget(address, keys))]),
-  );
-  return {
-    names: [first.host, second.host],
-    run: (host, command) => {
-      const connection = connections.get(host);
-      if (connection === undefined) throw new Error(`${host} is not a site of the pair`);
-      return connection.exec(command);
-    },
-  };
+/** Returns the fence device of global.yaml, if there is one. Throws `OperationalError` if its password cannot be read. */
+function requireFenceDevice(spec: PairSpec, config = configFile): PairFenceDevice | undefined {
+  const read = readFenceDevice(spec, dirname(config), secretInput);
+  if ('problems' in read) throw new OperationalError(`${config}: ${read.problems.map(formatProblem).join('; ')}`);
+  return read.device;
 }
 
 /**

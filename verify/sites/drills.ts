@@ -1,41 +1,15 @@
-// The drills of a pair of sites, as data. No drill cuts the power or all network links of a site, because cfha could not undo that from a
-// third host. These two failures were measured on the project's testbed instead; docs/sites.md has the results.
+// The drills of a pair of sites, as data.
 import { remoteCommand } from '../../sites/paths.ts';
-import type { Drill, DrillStep } from '../drills/drill.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
-import type { PairStatus } from '../../sites/rules/pair-status.ts';
+import { buildPromotionWaitStep, firewallTable, refuseOnSite, refuseWithoutAutomaticFailover } from './drill-parts.ts';
+import type { PairBaseline, PairDrill, PairStep } from './drill-parts.ts';
 import { acceptsWrites } from './observation.ts';
-
-export type PairBaseline = {
-  readonly primary: string;
-  readonly standby: string;
-  readonly hasWitnesses: boolean;
-  /** True with `failover.automatic: false`. */
-  readonly needsConfirmation?: boolean;
-  readonly service: string;
-  readonly user: string;
-  readonly data: string;
-  readonly addresses: Readonly<Record<string, string>>;
-  /** Always asynchronous: the primary does not wait for the standby. */
-  readonly mode: 'async';
-  /** How long the standby's health checks of the primary must fail before the standby is promoted. */
-  readonly failoverSeconds: number;
-};
-
-export type PairDrill = Drill<PairBaseline, PairStatus>;
-type PairStep = DrillStep<PairStatus>;
+import { siteLossDrills } from './site-loss-drills.ts';
 
 const listNoReboots = () => [];
 const listNoUndoScripts = () => [];
 const roleChangeOutcome = { primary: 'moves', rebooted: listNoReboots, gapSeconds: 60 } as const;
 const unchangedRolesOutcome = { primary: 'stays', rebooted: listNoReboots, loss: 'never' } as const;
-
-const buildPromotionWaitStep = ({ standby, failoverSeconds }: PairBaseline): PairStep => ({
-  do: 'wait',
-  says: `${standby} is promoted`,
-  seconds: failoverSeconds + 60,
-  until: ({ states }) => acceptsWrites(states[standby]),
-});
 
 const buildStaysWritableStep = ({ primary }: PairBaseline, seconds: number): PairStep => ({
   do: 'stays',
@@ -43,11 +17,6 @@ const buildStaysWritableStep = ({ primary }: PairBaseline, seconds: number): Pai
   seconds,
   while: ({ states }) => acceptsWrites(states[primary]),
 });
-
-const refuseWithoutAutomaticFailover = ({ needsConfirmation }: PairBaseline): string | undefined =>
-  needsConfirmation === true ? 'failover.automatic is false, so the standby would not be promoted' : undefined;
-
-const firewallTable = 'cfha_verify';
 
 /** Returns a command that drops all TCP packets between the sites, except those of ssh. Both sites still reach the witnesses. */
 const buildCutLinkCommand = (address: string): string => `nft -f - <<'E'
@@ -102,7 +71,7 @@ export const pairDrills: readonly PairDrill[] = [
     clients: 'as long as in the drill stop',
     undone: 'SIGCONT to these processes; then a rejoin and a switchover on the first site',
     source: 'docs/sites.md',
-    refuse: ({ hasWitnesses }) => (hasWitnesses ? undefined : 'without witnesses nothing closes the frozen primary’s gate, so it could accept writes after SIGCONT'),
+    refuse: (s) => (s.hasWitnesses ? refuseOnSite(s) : 'without witnesses nothing closes the frozen primary’s gate, so it could accept writes after SIGCONT'),
     steps: (s) => [{ do: 'run', on: s.primary, says: `PostgreSQL on ${s.primary} is frozen`, breaks: true, script: `pkill -STOP -u ${quoted(s.user)} postgres` }, buildPromotionWaitStep(s)],
     undo: (s) => [{ on: s.primary, script: `pkill -CONT -u ${quoted(s.user)} postgres || true` }],
     expected: { ...roleChangeOutcome, loss: 'async' },
@@ -139,17 +108,19 @@ export const pairDrills: readonly PairDrill[] = [
     clients: 'not at all',
     undone: 'the table is deleted; if cfha does not delete it, a timer on the site does after twenty minutes',
     source: 'docs/sites.md, Split brain',
-    refuse: ({ hasWitnesses }) => (hasWitnesses ? undefined : 'without witnesses the drill would result in two primaries'),
+    refuse: (s) => (s.hasWitnesses ? refuseOnSite(s) : 'without witnesses the drill would result in two primaries'),
     steps: (s) => [{ do: 'run', on: s.standby, says: `${s.standby} and ${s.primary} do not reach each other`, breaks: true, script: buildCutLinkCommand(s.addresses[s.primary] ?? '') }, buildStaysWritableStep(s, Math.max(10, 2 * s.failoverSeconds))],
     undo: (s) => [{ on: s.standby, script: restoreLinkCommand }],
     expected: { ...unchangedRolesOutcome, gapSeconds: 10 },
   },
+  ...siteLossDrills,
 ];
 
-/** Returns the drills with these names, in the order in which they run; all drills if there are no names. */
+/** Returns the drills with these names and the drills that those need, in the order in which they run; all drills if there are no names. */
 export function selectPairDrills(names: readonly string[]): readonly PairDrill[] | { readonly unknown: string } {
   const unknown = names.find((name) => !pairDrills.some((drill) => drill.name === name));
   if (unknown !== undefined) return { unknown };
   if (names.length === 0) return pairDrills;
-  return pairDrills.filter(({ name }) => names.includes(name)).map((drill) => ({ ...drill, isRequired: true }));
+  const wanted = pairDrills.flatMap(({ name, needs }) => (names.includes(name) ? [name, needs] : []));
+  return pairDrills.filter(({ name }) => wanted.includes(name)).map((drill) => ({ ...drill, isRequired: true }));
 }

@@ -2,6 +2,9 @@
 import type { DrillObservation, HostStates } from '../drills/drill.ts';
 import type { PairStatus } from '../../sites/rules/pair-status.ts';
 
+/** The status of a site during a drill. `boot`: the kernel's ID of the current boot; undefined if it could not be read. */
+export type ObservedSite = PairStatus & { readonly boot?: string | undefined };
+
 /** What a site reports about itself. `answers`: the values that site-script.ts prints, by their keys. */
 export type SiteFacts = {
   readonly status: PairStatus;
@@ -47,3 +50,11 @@ export function describePair({ states }: Pick<DrillObservation<PairStatus>, 'sta
 }
 
 const describeServerAndGate = ({ here }: PairStatus): string => `${here.server}, gate ${here.gate}`;
+
+/** Returns the sites that have booted between two observations. */
+export function listRebootedSites(now: HostStates<ObservedSite>, before: HostStates<ObservedSite>): readonly string[] {
+  return Object.keys(now).filter((host) => {
+    const [boot, earlier] = [now[host]?.boot, before[host]?.boot];
+    return boot !== undefined && earlier !== undefined && boot !== earlier;
+  });
+}

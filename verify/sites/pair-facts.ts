@@ -1,5 +1,6 @@
 // Reads the facts and the states of both sites over ssh.
-import { remoteCommand } from '../../sites/paths.ts';
+import { querySiteStatus } from '../../sites/status/site-access.ts';
+import { parseStatus } from '../../sites/status/status-json.ts';
 import { decodeBase64, parseScriptOutput, type ScriptOutput } from '../../bootstrap/inventory/script-output.ts';
 import type { HostStates } from '../drills/drill.ts';
 import { runScript, type ReachableHosts } from '../hosts.ts';
@@ -7,8 +8,10 @@ import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { PairSpec } from '../../sites/config/schema.ts';
 import type { PairStatus } from '../../sites/rules/pair-status.ts';
 import { queryClock } from '../static/facts-collection.ts';
-import type { PairFacts, SiteAnswer } from './observation.ts';
+import type { ObservedSite, PairFacts, SiteAnswer } from './observation.ts';
 import { createSiteScript } from './site-script.ts';
+
+const bootIdFile = '/proc/sys/kernel/random/boot_id';
 
 // prettier-ignore
 const siteScriptKeys = ['cfha', 'server', 'system', 'watch', 'cron', 'boot', 'passfile', 'archived', 'readable', 'bytes'] as const;
@@ -38,16 +41,6 @@ function requireSiteStatus(answer: ScriptOutput): PairStatus {
   return status;
 }
 
-/** Parses the output of `cfha sites status --json`; returns undefined if the text is not such a status. */
-export function parseStatus(text: string): PairStatus | undefined {
-  try {
-    const value = JSON.parse(text) as PairStatus | null;
-    return typeof value === 'object' && value !== null && 'here' in value && 'writable' in value ? value : undefined;
-  } catch {
-    return undefined;
-  }
-}
-
 export async function readPairFacts(hosts: ReachableHosts, spec: PairSpec): Promise<PairFacts> {
   const { first, second, witnesses, archive } = spec;
   const answers = await Promise.all([readSiteFacts(hosts, first.host, spec), readSiteFacts(hosts, second.host, spec)]);
@@ -56,10 +49,12 @@ export async function readPairFacts(hosts: ReachableHosts, spec: PairSpec): Prom
 }
 
 /** Returns each site's own status; undefined for a site that does not answer. */
-export async function readSiteStatuses({ names, run }: ReachableHosts): Promise<HostStates<PairStatus>> {
-  const readStatus = async (host: string): Promise<readonly [string, PairStatus | undefined]> => {
-    const result = await run(host, { argv: [...remoteCommand, 'status', '--json'], timeoutMs: 20_000 });
-    return [host, parseStatus(result.stdout)];
+export async function readSiteStatuses(hosts: ReachableHosts): Promise<HostStates<ObservedSite>> {
+  const readStatus = async (host: string): Promise<readonly [string, ObservedSite | undefined]> => {
+    const report = await querySiteStatus(hosts, host);
+    if ('silent' in report) return [host, undefined];
+    const { code, stdout } = await hosts.run(host, { argv: ['cat', bootIdFile], timeoutMs: 20_000 });
+    return [host, { ...report.status, boot: code === 0 ? stdout.trim() : undefined }];
   };
-  return Object.fromEntries(await Promise.all(names.map(readStatus)));
+  return Object.fromEntries(await Promise.all(hosts.names.map(readStatus)));
 }

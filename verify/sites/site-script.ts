@@ -1,6 +1,7 @@
 // The scripts that read the facts and the state of a site. The scripts change nothing.
 import type { SiteName } from '../../sites/config/site-name.ts';
 import type { PairSpec } from '../../sites/config/schema.ts';
+import { ownStatusVariable } from '../../sites/paths.ts';
 import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
 import { formatPgOptionsAssignment } from '../../lib/postgres/client/session-settings.ts';
@@ -24,7 +25,7 @@ echo "passfile $(server stat -c '%a %U' ${quoted(database.passfile)} 2>/dev/null
 echo "archived $(${psql} 2>/dev/null)"
 echo "readable $(${archive === undefined ? 'true' : `server test -r ${quoted(site === 'first' ? archive.write : archive.read)} && echo yes`})"
 echo "bytes $(server du -sxk ${quoted(data)} 2>/dev/null | cut -f 1) $(df -kP ${quoted(data.slice(0, data.lastIndexOf('/')) || '/')} | awk 'NR == 2 { print $4 }')"
-echo "status $(cfha global status --json 2>/dev/null | base64 -w0)"
+echo "status $(${ownStatusVariable}=1 cfha global status --json 2>/dev/null | base64 -w0)"
 echo end
 `;
 }

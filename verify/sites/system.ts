@@ -8,12 +8,13 @@ import { runScript } from '../hosts.ts';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import type { PhaseLogPatterns } from '../measure/phases.ts';
 import type { PairStatus } from '../../sites/rules/pair-status.ts';
-import type { PairBaseline } from './drills.ts';
+import type { PairBaseline } from './drill-parts.ts';
 import { acceptsWrites, describePair, isStreaming, findPairProblems } from './observation.ts';
+import { listRebootedSites, type ObservedSite } from './observation.ts';
 import { readSiteStatuses } from './pair-facts.ts';
 
 /** A pair of sites as the system under test of the drills. */
-export type PairSystem = SystemUnderTest<PairBaseline, PairStatus>;
+export type PairSystem = SystemUnderTest<PairBaseline, ObservedSite>;
 
 const siteLogPatterns: PhaseLogPatterns = [
   ['detected', / is down/],
@@ -27,7 +28,7 @@ export function createPairSystem(context: DrillContext, baseline: PairBaseline):
     observe: () => readSiteStatuses(context.hosts),
     problems: findPairProblems,
     primaryIn: (states) => Object.keys(states).find((host) => acceptsWrites(states[host])),
-    rebooted: () => [],
+    rebooted: listRebootedSites,
     describe: describePair,
     waitUntilHealthy: () => waitUntilHealthy(context, baseline),
     failback: { proceed: (states) => continueFailback(states, context, baseline), notes: describeFailback },

@@ -1,4 +1,4 @@
-// Verifies a pair of sites from a third host: checks, then the drills, then a comparison of the state before and after the drills.
+// Verifies a pair of sites: checks, then the drills, then a comparison of the state before and after the drills.
 import { createDrillSchema, dropDrillSchema } from '../client/writer.ts';
 import type { GapAndLossLimits, DrillResult } from '../drills/result.ts';
 import { runDrills } from '../drills/series.ts';
@@ -9,13 +9,13 @@ import { runScript, type ReachableHosts } from '../hosts.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import type { PairSpec } from '../../sites/config/schema.ts';
 import { judgePairChecks } from './checks.ts';
-import type { PairDrill, PairBaseline } from './drills.ts';
+import type { PairDrill, PairBaseline } from './drill-parts.ts';
 import type { PairFacts } from './observation.ts';
 import { readPairFacts } from './pair-facts.ts';
 import { siteInventoryScript } from './site-script.ts';
 import { createPairSystem } from './system.ts';
 
-export type VerifyPairOptions = {
+export type VerifyPairOptions = Pick<PairBaseline, 'fencing' | 'runsOnSite'> & {
   readonly spec: PairSpec;
   readonly context: DrillContext;
   readonly drills: readonly PairDrill[];
@@ -51,7 +51,7 @@ export async function verifyPair(verification: VerifyPairOptions): Promise<PairV
   const refused = describeCriticalProblem(checked) ?? (await confirmAndPrepareDrills(verification));
   if (refused !== undefined) return { ...checked, refused, endedMs: timeOfDayMs() };
   const before = await readPairInventory(hosts);
-  const first = buildPairBaseline(spec);
+  const first = buildPairBaseline(verification);
   const results = await runDrills(drills, createPairSystem(context, first), { ...verification, first });
   log('-- restoring the state before the drills');
   const isDropped = await dropDrillSchema(writeTargets);
@@ -69,8 +69,10 @@ async function confirmAndPrepareDrills({ confirm, context, spec }: VerifyPairOpt
   return problem === undefined ? undefined : `the client cannot write to ${spec.first.host}: ${problem}`;
 }
 
-function buildPairBaseline({ first, second, witnesses, postgres, failover }: PairSpec): PairBaseline {
+function buildPairBaseline({ spec, fencing, runsOnSite }: VerifyPairOptions): PairBaseline {
+  const { first, second, witnesses, postgres, failover, ssh } = spec;
   return {
+    ...{ fencing, runsOnSite, sshPort: ssh.port },
     ...{ primary: first.host, standby: second.host, hasWitnesses: witnesses !== undefined, mode: 'async' },
     ...{ service: postgres.service, user: postgres.user, data: postgres.data },
     addresses: { [first.host]: first.address, [second.host]: second.address },

@@ -5,10 +5,16 @@ import { parseScriptOutput } from '../../../bootstrap/inventory/script-output.ts
 import { pairSchema } from '../../../sites/config/schema.ts';
 import type { PairStatus } from '../../../sites/rules/pair-status.ts';
 import { judgePairChecks, pairChecks } from '../../../verify/sites/checks.ts';
-import { selectPairDrills, pairDrills, type PairBaseline } from '../../../verify/sites/drills.ts';
-import { parseStatus } from '../../../verify/sites/pair-facts.ts';
+import { selectPairDrills, pairDrills } from '../../../verify/sites/drills.ts';
+import type { PairBaseline } from '../../../verify/sites/drill-parts.ts';
+import { parseStatus } from '../../../sites/status/status-json.ts';
 import { createPairPage } from '../../../verify/sites/report-page.ts';
-import { findPairProblems, type PairFacts, type SiteFacts } from '../../../verify/sites/observation.ts';
+import {
+  findPairProblems,
+  listRebootedSites,
+  type PairFacts,
+  type SiteFacts,
+} from '../../../verify/sites/observation.ts';
 import { siteInventoryScript, createSiteScript } from '../../../verify/sites/site-script.ts';
 import { formatHtmlReport } from '../../../verify/report/html.ts';
 import { judgeVerification } from '../../../verify/report/text.ts';
@@ -141,10 +147,13 @@ describe('the status of a site', () => {
   });
 });
 
+const fencing = { agent: 'fence_xvm', attributes: { password: "it's secret" }, hosts: { db1: 'vm1', db2: 'vm2' } };
+
 describe('the scripts', () => {
   const situation: PairBaseline = {
     ...{ primary: 'db1', standby: 'db2', hasWitnesses: true, service: "odd'name", user: 'postgres', data: '/data' },
     ...{ addresses: { db1: '10.77.0.11', db2: '10.77.0.12' }, mode: 'async', failoverSeconds: 2 },
+    ...{ sshPort: 22, runsOnSite: false, fencing },
   };
   const texts = pairDrills.flatMap((drill) => [
     ...drill.steps(situation).flatMap((step) => (step.do === 'run' ? [step.script] : [])),
@@ -176,12 +185,30 @@ describe('the drills of a pair', () => {
     expect(selectPairDrills(['stop', 'flood'])).toEqual({ unknown: 'flood' });
   });
 
-  it('are refused without witnesses if they could make two primaries', () => {
-    const refused = (hasWitnesses: boolean) =>
-      pairDrills
-        .filter(({ refuse }) => refuse?.({ hasWitnesses } as PairBaseline) !== undefined)
-        .map(({ name }) => name);
-    expect([refused(true), refused(false)]).toEqual([[], ['freeze', 'line']]);
+  it('prove the names of the machines before the device cuts a power', () => {
+    expect(selectPairDrills(['power'])).toMatchObject([{ name: 'fence' }, { name: 'power', needs: 'fence' }]);
+  });
+
+  it.each<[string, Partial<PairBaseline>, readonly string[]]>([
+    ['never, with witnesses and a device', {}, []],
+    ['without witnesses, if they could make two primaries', { hasWitnesses: false }, ['freeze', 'line', 'isolation']],
+    ['without a device, if they switch a site off', { fencing: undefined }, ['fence', 'power']],
+    ['without an automatic failover', { needsConfirmation: true }, ['stop', 'crash', 'fence', 'power']],
+    [
+      'on a site, if they need a client outside',
+      { runsOnSite: true },
+      ['freeze', 'line', 'isolation', 'fence', 'power'],
+    ],
+  ])('are refused %s', (_, change, names) => {
+    const baseline = { hasWitnesses: true, fencing, ...change } as PairBaseline;
+    expect(pairDrills.filter(({ refuse }) => refuse?.(baseline) !== undefined).map(({ name }) => name)).toEqual(names);
+  });
+
+  it('count a site as rebooted only if both of its boot IDs are known and differ', () => {
+    const booted = (boot?: string) => ({ ...primary, boot });
+    const before = { a: booted('1'), b: booted('1'), c: booted('1'), d: booted(), e: booted('1') };
+    const now = { a: booted('2'), b: booted('1'), c: booted(), d: booted('2'), e: undefined };
+    expect(listRebootedSites(now, before)).toEqual(['a']);
   });
 });
 

@@ -1,0 +1,51 @@
+// The types, steps and refusals that the drills of a pair of sites share.
+import type { Drill, DrillStep } from '../drills/drill.ts';
+import { acceptsWrites, type ObservedSite } from './observation.ts';
+
+/** `attributes`: the agent's options, with the password. `hosts`: the name of each site's machine in the device. */
+export type PairFenceDevice = {
+  readonly agent: string;
+  readonly attributes: Readonly<Record<string, string>>;
+  readonly hosts: Readonly<Record<string, string>>;
+};
+
+export type PairBaseline = {
+  readonly primary: string;
+  readonly standby: string;
+  readonly hasWitnesses: boolean;
+  /** True with `failover.automatic: false`. */
+  readonly needsConfirmation?: boolean;
+  readonly service: string;
+  readonly user: string;
+  readonly data: string;
+  readonly addresses: Readonly<Record<string, string>>;
+  /** Always asynchronous: the primary does not wait for the standby. */
+  readonly mode: 'async';
+  /** How long the standby's health checks of the primary must fail before the standby is promoted. */
+  readonly failoverSeconds: number;
+  readonly sshPort: number;
+  /** True if cfha runs on one of the two sites. */
+  readonly runsOnSite: boolean;
+  readonly fencing: PairFenceDevice | undefined;
+};
+
+export type PairDrill = Drill<PairBaseline, ObservedSite>;
+export type PairStep = DrillStep<ObservedSite>;
+
+export const buildPromotionWaitStep = ({ standby, failoverSeconds }: PairBaseline): PairStep => ({
+  do: 'wait',
+  says: `${standby} is promoted`,
+  seconds: failoverSeconds + 60,
+  until: ({ states }) => acceptsWrites(states[standby]),
+});
+
+export const refuseWithoutAutomaticFailover = ({ needsConfirmation }: PairBaseline): string | undefined =>
+  needsConfirmation === true ? 'failover.automatic is false, so the standby would not be promoted' : undefined;
+
+export const firewallTable = 'cfha_verify';
+
+/** Refuses a drill that needs a client on a third host. The gates always admit both sites, and a site's own client fails with that site. */
+export const refuseOnSite = ({ runsOnSite }: PairBaseline): string | undefined =>
+  runsOnSite
+    ? 'a client on a site passes both gates, so it cannot measure this drill: run cfha on a third host'
+    : undefined;

@@ -1,0 +1,127 @@
+// The drills in which the whole first site is lost: it shuts down, loses its power, or loses its network. The fence agent runs on the
+// second site, so that the undo script there can switch the first site on even if cfha is killed.
+import { buildAgentCommand, buildPowerOnScript, buildWaitForPowerOffScript } from '../drills/power-scripts.ts';
+import type { PowerAction } from '../drills/power-scripts.ts';
+import { buildPromotionWaitStep, firewallTable, refuseOnSite, refuseWithoutAutomaticFailover } from './drill-parts.ts';
+import type { PairBaseline, PairDrill, PairStep } from './drill-parts.ts';
+import { acceptsWrites } from './observation.ts';
+
+/** How long a step waits for a boot: a physical server takes minutes. */
+const bootSeconds = 600;
+
+function buildFenceCommand({ fencing }: PairBaseline, host: string, action: PowerAction): string {
+  const plug = fencing?.hosts[host];
+  return fencing === undefined || plug === undefined ? 'false' : buildAgentCommand(fencing, plug, action);
+}
+
+const refuseWithoutFenceDevice = (baseline: PairBaseline): string | undefined =>
+  refuseOnSite(baseline) ??
+  (baseline.fencing === undefined
+    ? 'global.yaml has no key fencing, so nothing could switch the site on again'
+    : refuseWithoutAutomaticFailover(baseline));
+
+export const usesFenceDevice = ({ refuse }: PairDrill): boolean => refuse === refuseWithoutFenceDevice;
+
+/** Returns the step that proves, before any site is off, that the second site can use the fence device. */
+const buildDeviceTestStep = (s: PairBaseline): PairStep => ({
+  ...{ do: 'run', on: s.standby, seconds: 150 },
+  says: `${s.standby} reaches the fence device, which reports both machines as on`,
+  script: [s.primary, s.standby].map((host) => `${buildFenceCommand(s, host, 'status')} 2>&1`).join(' && '),
+});
+
+const buildSilenceWaitStep = ({ primary }: PairBaseline): PairStep => ({
+  ...{ do: 'wait', says: `${primary} does not answer`, seconds: 180 },
+  until: ({ states }) => states[primary] === undefined,
+});
+
+const buildPowerOnSteps = (s: PairBaseline): readonly PairStep[] => [
+  {
+    ...{ do: 'run', on: s.standby, says: `the fence device switches ${s.primary} on`, seconds: 240 },
+    script: buildPowerOnScript(buildFenceCommand(s, s.primary, 'on'), buildFenceCommand(s, s.primary, 'status')),
+  },
+  {
+    ...{ do: 'wait', says: `${s.primary} has booted`, seconds: bootSeconds },
+    until: ({ states }) => states[s.primary] !== undefined,
+  },
+];
+
+/** Switches both machines on, because the file may have their names swapped. */
+function listPowerOnScripts(s: PairBaseline) {
+  const commands = [s.primary, s.standby].map((host) => `${buildFenceCommand(s, host, 'on')} >/dev/null 2>&1 || true`);
+  return [{ on: s.standby, script: commands.join('\n') }];
+}
+
+/** Returns a command that drops all packets of a host, except those of ssh logins to it and those that stay on the host. */
+const buildIsolationCommand = (sshPort: number): string => `nft -f - <<'E'
+table inet ${firewallTable} {
+  chain in { type filter hook input priority -300; policy drop; iif lo accept; tcp dport ${sshPort} accept; }
+  chain out { type filter hook output priority -300; policy drop; oif lo accept; tcp sport ${sshPort} accept; }
+}
+E`;
+
+const rebootOutcome = {
+  primary: 'moves',
+  loss: 'async',
+  rebooted: ({ primary }: PairBaseline) => [primary],
+  gapSeconds: ({ failoverSeconds }: PairBaseline) => failoverSeconds + 60,
+} as const;
+
+// prettier-ignore
+export const siteLossDrills: readonly PairDrill[] = [
+  {
+    name: 'isolation',
+    says: 'the first site loses its whole network: its gate closes, and the standby is promoted',
+    breaks: 'all packets of the primary are dropped (not those of ssh logins), by a separate nftables table',
+    clients: 'as long as in the drill stop',
+    undone: 'the table is deleted, by cfha or by a timer after twenty minutes; then a rejoin and a switchover on the first site',
+    source: 'docs/sites.md, Split brain',
+    refuse: (s) => (s.hasWitnesses ? refuseOnSite(s) : 'without witnesses the drill would result in two primaries'),
+    steps: (s) => [
+      { do: 'run', on: s.primary, says: `${s.primary} reaches no other host`, breaks: true, script: buildIsolationCommand(s.sshPort) },
+      buildPromotionWaitStep(s),
+      { do: 'wait', says: `${s.primary} reports a closed gate`, seconds: 60, until: ({ states }) => states[s.primary]?.here.gate === 'closed' && acceptsWrites(states[s.standby]) },
+    ],
+    undo: (s) => [{ on: s.primary, script: `nft delete table inet ${firewallTable} 2>/dev/null || true` }],
+    expected: { ...rebootOutcome, rebooted: () => [] },
+  },
+  {
+    name: 'fence',
+    says: 'the first site shuts down, and the standby is promoted. The fence device must report that machine as off, which proves fencing.hosts before the drill power',
+    breaks: 'systemctl poweroff on the primary',
+    clients: 'as long as in the drill stop',
+    undone: 'the fence device switches the machine on; then a rejoin and a switchover on the first site',
+    source: 'reference, 4.4: verify that fencing works',
+    refuse: refuseWithoutFenceDevice,
+    steps: (s) => [
+      buildDeviceTestStep(s),
+      { do: 'run', on: s.primary, says: `${s.primary} shuts down`, breaks: true, mayFail: true, seconds: 60, script: 'systemctl poweroff' },
+      buildPromotionWaitStep(s),
+      buildSilenceWaitStep(s),
+      { do: 'run', on: s.standby, says: `the fence device reports ${s.primary}’s machine as off`, seconds: 600, script: buildWaitForPowerOffScript(buildFenceCommand(s, s.primary, 'status'), buildFenceCommand(s, s.standby, 'status'), 'fencing.hosts') },
+      ...buildPowerOnSteps(s),
+    ],
+    undo: listPowerOnScripts,
+    expected: rebootOutcome,
+    seconds: bootSeconds,
+  },
+  {
+    name: 'power',
+    says: 'the first site loses its power, and the standby is promoted',
+    breaks: 'the fence device switches the primary’s machine off',
+    clients: 'as long as in the drill stop',
+    undone: 'the fence device switches the machine on; then a rejoin and a switchover on the first site',
+    source: 'reference, 5.1.3.4',
+    needs: 'fence',
+    refuse: refuseWithoutFenceDevice,
+    steps: (s) => [
+      buildDeviceTestStep(s),
+      { do: 'run', on: s.standby, says: `the fence device cuts the power of ${s.primary}`, breaks: true, seconds: 90, script: `${buildFenceCommand(s, s.primary, 'off')} 2>&1` },
+      buildPromotionWaitStep(s),
+      buildSilenceWaitStep(s),
+      ...buildPowerOnSteps(s),
+    ],
+    undo: listPowerOnScripts,
+    expected: rebootOutcome,
+    seconds: bootSeconds,
+  },
+];
