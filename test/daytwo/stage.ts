@@ -117,7 +117,7 @@ export function monitoredCase(
 
 /** Starts Prometheus with the project's rules, as docs/metrics.md configures it. Returns a function that evaluates a query. */
 export async function startPrometheus(
-  region: Monitored,
+  region: Pick<Monitored, 'nodes' | 'file' | 'background' | 'must'>,
 ): Promise<(query: string) => Promise<readonly Readonly<Record<string, string>>[]>> {
   const targets = region.nodes.map((node) => `${addressOf(node)}:8008`);
   const configuration = {

@@ -7,7 +7,7 @@ import { waitUntil } from '../scenarios/waiting.ts';
 import { addressOf, nodeFiles } from '../testbed/layout.ts';
 import type { Outcome, RunOptions, Testbed } from '../testbed/testbed.ts';
 
-const built = join(import.meta.dirname, '../../dist/cfha');
+export const built = join(import.meta.dirname, '../../dist/cfha');
 export const sites = ['db1', 'db2'] as const;
 export type SiteNode = (typeof sites)[number];
 /** The traffic manager's node is a witness as well. */

@@ -1,5 +1,5 @@
 // The pair of sites on a testbed. The names of the tests begin with compare (the reference's rules and ours, side by side), cases,
-// faults, archive, verify, migration, bootstrap or large (5 GB).
+// faults, archive, verify, migration, large (5 GB), anywhere or bootstrap.
 import { none, sum, type Counts } from '../run/counts.ts';
 import { say, playAll } from '../suite/case.ts';
 import { onNewTestbeds, withTestbed } from '../suite/on-testbed.ts';
@@ -12,6 +12,7 @@ import { misfortunes, settle, type Misfortune } from './compare.ts';
 import { encrypted } from './encrypted.ts';
 import { faults, large } from './faults.ts';
 import { migrations } from './migration/cases.ts';
+import { monitoringCases } from './monitoring/cases.ts';
 import { layOut, nodeCount, pairOn, setUp, untilStandby, type Pair } from './pair.ts';
 import { comparedText, play, suffer, tableText, wrongIn, type Compared, type Row } from './play.ts';
 import { witnessCases } from './witnesses.ts';
@@ -33,6 +34,7 @@ const entries: readonly Entry[] = [
   ...entriesOf('verify', verifications),
   ...entriesOf('migration', migrations),
   ...entriesOf('large', [large]),
+  ...entriesOf('anywhere', monitoringCases),
   ...bootstrapCases,
 ];
 
