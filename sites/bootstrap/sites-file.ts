@@ -77,10 +77,10 @@ function deriveRegionSpec(keys: SitesFileKeys): PairRegionSpec {
 export const formatConfigHeader = ({ pair }: SitesFileKeys): string =>
   `# Written by cfha sites bootstrap for the pair ${pair}: change the sites file, not this one.\n`;
 
-/** Returns the content of global.yaml for both sites. */
+/** Returns the content of global.yaml for both sites. Only the copy from which drills run needs the key `fencing`. */
 export function formatPairConfig(spec: PairRegionSpec, layout: NodeLayout): string {
   const { first, second, postgres, failover, archive, gate, failback, witnesses, ssh, site_login: login } = spec.keys;
-  const config: Record<keyof PairSpec, unknown> = {
+  const config: Record<Exclude<keyof PairSpec, 'fencing'>, unknown> = {
     first: { host: first.host, address: first.address },
     second: { host: second.host, address: second.address },
     database: {

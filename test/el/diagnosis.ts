@@ -9,7 +9,7 @@ export const logKey = 'log: { rotate: logrotate, group: adm, syslog: local3 }';
 
 const directory = '/var/log/cfha-postgresql';
 
-const runAsMemberOf = (group: string) => ['setpriv', '--reuid=nobody', `--regid=${group}`, '--clear-groups'];
+const runAsMemberOf = (group: string) => ['setpriv', '--reuid=daemon', `--regid=${group}`, '--clear-groups'];
 
 /** Makes the server log the text, and waits until the group reads it in the file, and root in the journal. */
 async function expectShipped(stage: Stage, node: string, text: string): Promise<void> {

@@ -39,7 +39,7 @@ to do   nothing
     ['the gate of the primary is closed', [reportOf({ ...aPrimary, gate: 'closed' }), reportOf(aStandby)], 4, false],
     ['the holder does not report', [mute('db1'), reportOf({ ...aStandby, other: silent })], 1, null],
     ['the primary does not report, and its lease has expired', [mute('db1'), reportOf({ ...aStandby, other: silent, reports: expired })], 4, false],
-    ['the standby reaches nobody', [mute('db1'), reportOf({ ...aStandby, other: silent, reports: allSay(undefined) })], 1, null],
+    ['the standby reaches no host', [mute('db1'), reportOf({ ...aStandby, other: silent, reports: allSay(undefined) })], 1, null],
     ['the primary of a pair without witnesses does not report', [mute('db1'), reportOf({ ...aStandby, other: silent, reports: undefined })], 1, null],
     ['the site that does not report is a standby', [reportOf({ ...aPrimary, server: 'stopped', gate: 'closed', reports: undefined }), mute('db2')], 4, false],
     ['no site reports', [mute('db1'), mute('db2')], 1, null],
