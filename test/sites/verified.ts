@@ -20,6 +20,7 @@ async function verified(pair: Pair, more: string): Promise<Report> {
   const report = JSON.parse(stdout) as Report;
   const broken = report.checks.filter(({ verdict }) => verdict === 'broken');
   for (const { code: which, evidence } of broken) pair.say(`   ${which}: ${evidence.join('; ')}`);
+  for (const change of report.changed ?? []) pair.say(`   changed: ${change}`);
   expect(code === 0 && report.verdict.code === 0, `exit code ${code}: ${report.verdict.says}`);
   return report;
 }

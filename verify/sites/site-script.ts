@@ -30,8 +30,11 @@ echo end
 `;
 }
 
-/** Prints what must be the same before and after the drills: running services, nftables tables, cfha's state files. */
+/**
+ * Prints what must be the same before and after the drills: running services, nftables tables, cfha's state files. The pruning of the
+ * archive and its records do not count, because a timer or a rejoin starts the pruning at any time.
+ */
 export const siteInventoryScript = `systemctl list-units --no-legend --plain --state=active 'cfha-global*' 'postgresql*' | awk '{ print "unit", $1 }' | grep -v cfha-global-prune
 nft list tables 2>/dev/null
-ls /var/lib/cfha 2>/dev/null | sed 's/^/state /'
+ls /var/lib/cfha 2>/dev/null | sed '/^global-archive[.]/d; s/^/state /'
 `;
