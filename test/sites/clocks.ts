@@ -31,9 +31,15 @@ async function giveClock(pair: Pair, node: string): Promise<void> {
 mkdir -p /run/systemd/system/${unitOf(node)}.service.d
 printf '[Service]\\n${given.map(([name, value]) => `Environment=${name}=${value}`).join('\\n')}\\n' >/run/systemd/system/${unitOf(node)}.service.d/clock.conf
 [ ! -e ${conf} ] || { cp -p ${conf} ${conf}.before; printf "${given.map(([name, value]) => `${name} = '${value}'`).join('\\n')}\\n" >>${conf}; }
-systemctl daemon-reload; systemctl restart ${unitOf(node)}
-grep -q libfaketime /proc/$(systemctl show -P MainPID ${unitOf(node)})/maps`,
+systemctl daemon-reload; systemctl restart ${unitOf(node)}`,
     { timeoutMs: 60_000 },
+  );
+  // systemctl returns before the program has started.
+  const hasLibrary = `grep -q libfaketime /proc/$(systemctl show -P MainPID ${unitOf(node)})/maps`;
+  await waitUntil(
+    `${node} uses libfaketime`,
+    async () => (await pair.on(node, ['sh', '-c', hasLibrary])).code === 0,
+    60,
   );
 }
 
