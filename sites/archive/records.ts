@@ -2,16 +2,24 @@
 import { createFile, exists, makeDirectory, readText, replaceFile } from '../../lib/host/files/disk.ts';
 import { stateFolder } from '../paths.ts';
 
-const usedFile = `${stateFolder}/global-archive.made`;
+export const usedFile = `${stateFolder}/global-archive.made`;
+export const mirroredFile = `${stateFolder}/global-archive.mirrored`;
 const remediesFile = `${stateFolder}/global-archive.todo`;
 const readableForAll = { uid: 0, gid: 0, mode: 0o644 };
 
 /** Whether `archive.write` has ever been writable on this host. From then on, an unwritable archive is a failure, and no configuration. */
 export const hasOwnArchive = (): boolean => exists(usedFile);
 
-export function recordOwnArchive(): void {
+export const recordOwnArchive = (): void => createRecord(usedFile);
+
+/** Whether the mirror has ever had a backup. From then on, the site prunes only while the mirror is readable. */
+export const hasMirroredBackups = (): boolean => exists(mirroredFile);
+
+export const recordMirroredBackups = (): void => createRecord(mirroredFile);
+
+function createRecord(file: string): void {
   makeDirectory(stateFolder, { ...readableForAll, mode: 0o755 });
-  createFile(usedFile, '', readableForAll);
+  createFile(file, '', readableForAll);
 }
 
 /** Returns what the last inspection of the archives has found to repair. */

@@ -14,6 +14,7 @@ import { formatSegmentRange } from '../../wal/pruning.ts';
 import type { Site } from '../config/site.ts';
 import { readArchiveContents, type SiteServer } from './contents.ts';
 import { formerFolderPrefix, listFormerFiles, moveFormerFiles } from './former-wal.ts';
+import { hasMirroredBackups, mirroredFile, recordMirroredBackups } from './records.ts';
 import { buildArchiveReport, type ArchiveReport } from './report.ts';
 import { selectSiteFilesToPrune } from './retention.ts';
 
@@ -54,10 +55,21 @@ function setFormerWalAside(site: SiteArchive, { systemId }: SiteServer): void {
     site.log(['WARNING', `The archive had WAL that the primary’s data do not descend from. That WAL is now in ${folder}`]); // prettier-ignore
 }
 
+/** Throws if the unreadable mirror has had backups, because such a backup may need old WAL of this site. */
+function requireNoMirroredBackups(mirror: string, problem: string): void {
+  if (hasMirroredBackups())
+    throw new OperationalError(
+      `${mirror}: ${problem}. The backups there may need old WAL, so nothing was removed. Mount the mirror; to give up its backups, remove ${mirroredFile}`,
+    );
+}
+
 function pruneArchive(site: SiteArchive, server: SiteServer): void {
   const { write, read, days } = site.archive;
+  const mirror = accessArchives(site, () => readArchiveContents(read));
+  if ('problem' in mirror) requireNoMirroredBackups(read, mirror.problem);
+  else if (mirror.catalog.backups.length > 0) recordMirroredBackups();
   const { remove, holds } = accessArchives(site, () => {
-    const [own, mirror] = [readArchiveContents(write), readArchiveContents(read)];
+    const own = readArchiveContents(write);
     if ('problem' in own) throw new OperationalError(`${write}: ${own.problem}`);
     const mirrored = 'problem' in mirror || mirror.systemId !== own.systemId ? [] : mirror.catalog.backups;
     const history = readServerHistory(nodeFileSystem, site.data);

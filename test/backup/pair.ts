@@ -288,6 +288,20 @@ async function pruneOldWal(world: World): Promise<void> {
   expectCommand(world, first, { run: 'prune', says: /WARNING: WAL archive: .*full in less than a day/ });
 }
 
+async function pruneWithLostMirror(world: World): Promise<void> {
+  const [first, second] = await startPair(world, 'archive_mode = on');
+  makeFolder(second.archive.write);
+  await expectJob(actAs(world, first), first, { run: 'backup take' });
+  updateMirror(first, second);
+  expectCommand(world, second, { run: 'prune', says: /Removed 0 files/ });
+  rmSync(join(`${second.archive.read}.volume`, markFileName));
+  expectCommand(world, second, {
+    run: 'prune',
+    code: 1,
+    says: /backups there may need old WAL, so nothing was removed/,
+  });
+}
+
 const onPair = (name: string, play: (world: World) => Promise<void>): Case<World> => ({
   name: `pair: ${name}`,
   core: false,
@@ -295,6 +309,7 @@ const onPair = (name: string, play: (world: World) => Promise<void>): Case<World
 });
 
 export const pairCases: readonly Case<World>[] = [
+  onPair('a site removes no WAL while a mirror with backups is unreadable', pruneWithLostMirror),
   onPair('a standby reads the WAL that its primary has removed from a mirror that appears late', catchUpFromMirror),
   onPair(
     'a second site without an archive warns; one that has lost its archive retains the WAL',
