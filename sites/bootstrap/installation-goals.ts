@@ -10,6 +10,7 @@ import {
 } from '../../bootstrap/plan/goals/nodes.ts';
 import { rootScriptArgv } from '../../lib/host/files/owner-script.ts';
 import { hashText } from '../../lib/host/files/transfer.ts';
+import { usedFile } from '../archive/records.ts';
 import { listWitnessNodes, type Installation, type PairContext } from './context.ts';
 import { getMember, joinAllHosts, listPrimaries, type PairFacts } from './facts.ts';
 
@@ -24,6 +25,10 @@ export function buildExecutablesGoal(context: PairContext): Goal<PairFacts> {
     commands: (facts) => commands(joinAllHosts(facts)),
   };
 }
+
+/** If a site has had its archive, a mount is missing. WAL in a new local directory would be hidden by the next mount. */
+const archiveFolderScript = `if [ -e "$3" ]; then echo "this site has had an archive in $1: mount it, or remove $3" >&2; exit 1; fi
+make_directory "$1" "$2" 0700`;
 
 export function buildArchiveFolderGoals(context: PairContext): Goal<PairFacts>[] {
   const { archive } = context.config;
@@ -40,7 +45,7 @@ export function buildArchiveFolderGoals(context: PairContext): Goal<PairFacts>[]
         listOpen(facts).map((on) => ({
           on,
           summary: `create ${write}, if it is missing`,
-          run: rootScriptArgv('make_directory "$1" "$2" 0700', ['archive', write, serviceUser]),
+          run: rootScriptArgv(archiveFolderScript, ['archive', write, serviceUser, usedFile]),
         })),
     },
   ];
