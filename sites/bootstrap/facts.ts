@@ -1,13 +1,12 @@
 // The facts that `cfha sites bootstrap` collects: a region's facts about the two sites, and the state of the pair on each host.
-import * as z from 'zod';
 import { getHostFacts, type Facts, type HostFacts } from '../../bootstrap/look/facts.ts';
+import type { PairStatus } from '../rules/pair-status.ts';
 
 /** The fields of `cfha sites status --json` that bootstrap reads. */
-export const siteStatusSchema = z.object({
-  here: z.object({ gate: z.string(), epoch: z.number() }),
-  witnesses: z.object({ answer: z.number(), of: z.number() }).optional(),
-  todo: z.string(),
-});
+type SiteStatus = Pick<PairStatus, 'todo'> & {
+  readonly here: { readonly gate: string; readonly epoch: number };
+  readonly witnesses?: { readonly answer: number; readonly of: number };
+};
 
 export type MemberFacts = {
   /** The content of global.yaml. */
@@ -15,7 +14,7 @@ export type MemberFacts = {
   /** The addresses of the sites in the file of a witness; none without that file. */
   readonly votesFor: readonly string[];
   /** Undefined if the site is not installed, or its status cannot be read. */
-  readonly status: z.infer<typeof siteStatusSchema> | undefined;
+  readonly status: SiteStatus | undefined;
   /** The epoch from which this site has streamed; undefined if the site has never saved a state. */
   readonly followedEpoch: number | undefined;
   /** Whether the data have standby.signal, and no rewind of them was interrupted. */

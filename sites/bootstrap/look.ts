@@ -19,7 +19,8 @@ import { standbySettingNames } from '../commands/standby-files.ts';
 import { configFile } from '../config/site-name.ts';
 import { rewindMarkFile, stateFile, witnessFile } from '../paths.ts';
 import type { PairContext } from './context.ts';
-import { siteStatusSchema, type MemberFacts, type PairFacts } from './facts.ts';
+import { parseStatus } from '../status/status-json.ts';
+import type { MemberFacts, PairFacts } from './facts.ts';
 import { installationRecordPath, serviceUnit } from './paths.ts';
 import { loginFactsScript } from './site-login.ts';
 
@@ -74,7 +75,7 @@ export function parseMemberFacts(result: Result): MemberFacts {
   return {
     config: decode('config'),
     votesFor: answer.all('votes'),
-    status: siteStatusSchema.safeParse(parseJson(decode('status'))).data,
+    status: parseStatus(decode('status') ?? ''),
     followedEpoch: state === undefined ? undefined : savedStateSchema.parse(parseJson(state)).followed,
     startsAsStandby: answer.one('signal') === 'standby',
     canArchive: answer.one('write') === 'yes',
