@@ -20,6 +20,7 @@ const goalBuilders: readonly GoalBuilder[] = [
   provision.buildStorageMountedGoals,
   nodes.buildPasswordFilesInstalledGoal,
   nodes.buildCertificatesInstalledGoals,
+  server.buildLogDirectoryGoals,
   buildSiteFirewallGoals,
   buildDistributionUnitGoal,
   provision.buildRoutesPresentGoals,

@@ -20,6 +20,12 @@ function listActingHosts(id: string, facts: PairFacts): string[] | undefined {
 }
 
 describe('the goals of a pair', () => {
+  it('create the directory of postgres.log.group before the first server starts', () => {
+    const logging = aPairContext({ postgres: { ...aSitesFile.postgres, log: { group: 'adm' } } });
+    const ids = ['postgres/log-directory', 'postgres/initialised'];
+    expect(listPairGoals(logging).flatMap(({ id }) => (ids.includes(id) ? id : []))).toEqual(ids);
+  });
+
   it('install the witnesses, then the second site, then the first, before a server starts', () => {
     const facts = bareFacts(context);
     const ids = ['postgres/initialised', 'pair/witnesses', 'pair/sites', 'pair/primary', 'postgres/cloned'];
