@@ -17,6 +17,10 @@ export function formatProblem({ path, given, expected, at }: Problem): string {
   return `${where}${path}: given ${given}; expected ${expected}`;
 }
 
+/** Returns all problems of a file as one line, for the message of an error. */
+export const formatFileProblems = (file: string, problems: readonly Problem[]): string =>
+  `${file}: ${problems.map(formatProblem).join('; ')}`;
+
 type FilePosition = NonNullable<Problem['at']>;
 type KeyPath = readonly (string | number)[];
 

@@ -1,5 +1,5 @@
 // Gives `cfha backup` its settings on a site of a pair, which has global.yaml instead of jobs.json.
-import { formatProblem } from '../../lib/config-file/yaml-file.ts';
+import { formatFileProblems } from '../../lib/config-file/yaml-file.ts';
 import { exists } from '../../lib/host/files/disk.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { backupSchema, jobSettingsFile, readJobSettings, type JobSettings } from '../../lib/jobs/settings.ts';
@@ -10,7 +10,7 @@ import { readHostConfig } from '../config/site.ts';
 export function readBackupJobSettings(): JobSettings {
   if (exists(jobSettingsFile) || !exists(configFile)) return readJobSettings(jobSettingsFile);
   const found = readHostConfig(configFile, { readsSecret: false });
-  if ('problems' in found) throw new OperationalError(`${configFile}: ${found.problems.map(formatProblem).join('; ')}`);
+  if ('problems' in found) throw new OperationalError(formatFileProblems(configFile, found.problems));
   const { postgres, archive } = found.spec;
   if (archive === undefined)
     throw new OperationalError(`${configFile} has no key archive, which backups need: see docs/sites-archive.md`);

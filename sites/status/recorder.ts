@@ -1,6 +1,6 @@
 // `cfha sites status --record`, which cfha-site-status.service runs: saves the status of the pair for the health endpoint. The recorder
 // is a process of its own, so it cannot delay the renewal of the lease, and it can report a watch that has stopped.
-import { formatProblem } from '../../lib/config-file/yaml-file.ts';
+import { formatFileProblems } from '../../lib/config-file/yaml-file.ts';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { makeDirectory, replaceFile } from '../../lib/host/files/disk.ts';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
@@ -62,7 +62,7 @@ async function recordStatus(log: (text: string) => void): Promise<void> {
 /** Reads global.yaml again for each record, so that the recorder needs no restart after a change. */
 async function readSiteSummary(log: (text: string) => void): Promise<SiteSummary> {
   const found = readHostConfig(configFile, { readsSecret: true });
-  if ('problems' in found) throw new OperationalError(`${configFile}: ${found.problems.map(formatProblem).join('; ')}`);
+  if ('problems' in found) throw new OperationalError(formatFileProblems(configFile, found.problems));
   const { spec, site } = found;
   if (site === undefined) throw new OperationalError(`${configFile} does not name this host as a site`);
   const exec = createSpawnExec();

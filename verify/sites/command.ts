@@ -11,7 +11,7 @@ import { secretInput } from '../../lib/host/secret-input.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { resolveConfiguredPath, readSmallFile } from '../../lib/host/files/transfer.ts';
 import { findPassword } from '../../lib/postgres/client/passfile.ts';
-import { formatProblem } from '../../lib/config-file/yaml-file.ts';
+import { formatFileProblems } from '../../lib/config-file/yaml-file.ts';
 import { selectPairDrills, pairDrills } from './drills.ts';
 import type { PairDrill, PairFenceDevice } from './drill-parts.ts';
 import { usesFenceDevice } from './site-loss-drills.ts';
@@ -92,7 +92,7 @@ function printRefusal({ err }: Pick<Terminal, 'err'>, text: string): 2 {
 /** Returns the fence device of global.yaml, if there is one. Throws `OperationalError` if its password cannot be read. */
 function requireFenceDevice(spec: PairSpec, config = configFile): PairFenceDevice | undefined {
   const read = readFenceDevice(spec, dirname(config), secretInput);
-  if ('problems' in read) throw new OperationalError(`${config}: ${read.problems.map(formatProblem).join('; ')}`);
+  if ('problems' in read) throw new OperationalError(formatFileProblems(config, read.problems));
   return read.device;
 }
 
