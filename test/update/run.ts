@@ -14,6 +14,10 @@ async function updateNodes(stage: Stage): Promise<void> {
   const primary = await untilPrimary(stage);
   const words = ['update', stage.region.path, '--reboot', '--yes', '--command'];
   await stage.must(primary, ['tee', '/root/region.yaml'], { input: stage.region.text.replace(/^ssh:.*$/m, '') });
+  for (const { file, secret } of Object.values(stage.region.passwords))
+    await stage.must(primary, ['sh', '-c', 'umask 077; mkdir -p "${1%/*}"; cat >"$1"', 'sh', file], {
+      input: `${secret}\n`,
+    });
   const onNode = await stage.on(primary, ['cfha', 'update', '/root/region.yaml', '--reboot', '--yes']);
   expect(onNode.code === 2 && onNode.stderr.includes(`this host is the node ${primary}`), onNode.stderr);
   await expectNoLoss(stage, 'update', async () => {
