@@ -39,15 +39,17 @@ export function readAllowedRejoinMethods({ snapshot, call }: RuleArguments): All
 
 /**
  * Returns true if the data must be compared with the primary's before a start. The comparison takes a second or two. With PGSQL.lock or a
- * rogue's data the agent always compares; in other cases the agent compares only if a rejoin is allowed and a node is promoted.
+ * rogue's data the agent always compares; in other cases the agent compares only if a rejoin is allowed, and a primary is expected.
+ * With an administrator's consent the agent always expects one, because master_ip may be the primary of another site.
  */
 export function needsDivergenceEvidence(action: string, snapshot: Snapshot, call: AgentCall): boolean {
   if (action !== 'start' || snapshot.postmaster !== undefined || isDataIncomplete(snapshot)) return false;
-  return (
-    snapshot.lock ||
-    hasRogueData({ snapshot, call }) ||
-    (readAllowedRejoinMethods({ snapshot, call }).methods.length > 0 && hasPromotedNode(snapshot))
-  );
+  return snapshot.lock || hasRogueData({ snapshot, call }) || isRejoinPossible({ snapshot, call });
+}
+
+function isRejoinPossible(context: RuleArguments): boolean {
+  const { methods, byConsent } = readAllowedRejoinMethods(context);
+  return byConsent || (methods.length > 0 && hasPromotedNode(context.snapshot));
 }
 
 /** Returns true if the data directory is empty or incomplete, is half rewound, or is about to be replaced by a base backup. */

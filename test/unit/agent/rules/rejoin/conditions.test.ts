@@ -52,6 +52,7 @@ describe('evidence', () => {
   it.each<[string, World]>([
     ['with a primary and a way to rejoin', {}],
     ['with one way', { given: { rejoin: 'clone' } }],
+    ['with a consent, although no node is promoted', { isAlone: true, values: { rejoinConsent: 'rewind' } }],
     ['with a lock', { changes: { lock: true }, given: manual }],
     ['for the data of a rogue primary', { changes: { walTimeline: 2 }, given: manual }],
   ])('is needed by a start %s', (_, world) => expect(isNeeded(world)).toBe(true));
