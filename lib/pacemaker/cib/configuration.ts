@@ -4,6 +4,7 @@ import { OperationalError } from '../../host/processes/exec.ts';
 import { normalizePropertyNames, normalizeRoleNames } from '../dialect.ts';
 import { child, children, getElementId, readNvpairs, type Element, type Values } from './element.ts';
 import { parseCib, readPrimitive } from './sections.ts';
+import { hasUpstream } from './site-role.ts';
 import { parseScore } from './values.ts';
 
 export type ConfiguredOperation = { readonly name: string; readonly interval: string } & Values;
@@ -26,6 +27,8 @@ export type Configuration = {
   readonly levels: readonly { readonly target: string; readonly index: string; readonly devices: string }[];
   readonly properties: Values;
   readonly resourceDefaults: Values;
+  /** Set if the region is the standby site of a pair. The agent's parameters then include those of `setUpstreamArgv`. */
+  readonly followsSite?: true;
 };
 
 export const emptyConfiguration: Configuration = {
@@ -66,6 +69,7 @@ export function parseCibConfiguration(xml: string): Configuration {
     }),
     properties: normalizePropertyNames(properties),
     resourceDefaults,
+    ...(hasUpstream(resources) ? { followsSite: true } : {}),
   };
 }
 

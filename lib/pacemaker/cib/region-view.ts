@@ -18,6 +18,7 @@ import {
 } from './operations.ts';
 import { readMaintenance, type Pause } from './pause.ts';
 import { readSchedule, type ScheduledSwitchover } from './schedule.ts';
+import { readSiteRole, type SiteRole } from './site-role.ts';
 import { findClientVip, type VirtualIp } from './region-vip.ts';
 import { parseCibadminOutput, readPrimitive, type Cib, type Primitive } from './sections.ts';
 import { buildCluster, type ClusterNode } from './state.ts';
@@ -81,6 +82,8 @@ export type View = {
    * restart PostgreSQL because the two agents differ.
    */
   readonly unprobedAgent?: string | undefined;
+  /** The region's role in a pair of sites; undefined if the region belongs to no pair. */
+  readonly siteRole?: SiteRole | undefined;
   /** The last scheduled switchover. */
   readonly schedule?: ScheduledSwitchover | undefined;
   /** The ids of the options `maintenance-mode` without a time rule. */
@@ -129,6 +132,7 @@ export function buildRegionView(cib: Cib, wanted: string | undefined, now = 0): 
     quorate: cluster.quorate,
     ...readEffectiveMaintenance(options, nodes, now),
     unprobedAgent: findUnprobedAgent(states, own),
+    siteRole: readSiteRole(cib),
     schedule: readSchedule(options),
     stonith: cluster.fencing,
     devices: devices.map(({ id }) => ({ id, failed: hasDeviceFailed(states, id) })),

@@ -90,7 +90,11 @@ export function wasShutDownCleanly(result: Result): boolean {
  * Returns the LSN of the shutdown checkpoint of a former primary. That checkpoint is the last record of its WAL. Undefined for a standby,
  * and after a crash.
  */
-export function findShutdownCheckpoint({ stdout }: Result): Lsn | undefined {
-  if (!/^Database cluster state:\s+shut down$/m.test(stdout)) return undefined;
+export function findShutdownCheckpoint(result: Result): Lsn | undefined {
+  return /^Database cluster state:\s+shut down$/m.test(result.stdout) ? findLastCheckpoint(result) : undefined;
+}
+
+/** Returns the LSN of the last checkpoint or restartpoint; undefined if pg_controldata has printed none. */
+export function findLastCheckpoint({ stdout }: Result): Lsn | undefined {
   return parseLsn(/^Latest checkpoint location:\s+(\S+)$/m.exec(stdout)?.[1] ?? '');
 }
