@@ -24,6 +24,7 @@ import {
   type NodeView,
   type View,
 } from '../lib/pacemaker/cib/region-view.ts';
+import { findSiteObjection } from './status/remedies.ts';
 import { quorumRemedy } from '../meta/status-problems.ts';
 
 const promotionLimitSeconds = 120;
@@ -92,14 +93,14 @@ function formatCandidateLosses(view: View): string {
 }
 
 function listFailoverRefusals(view: View, node: NodeView | undefined, to: string): (CommandPlan | undefined)[] {
-  const maintenance = findMaintenanceObjection(view);
+  const objection = findSiteObjection(view) ?? findMaintenanceObjection(view);
   return [
     refuseIf(
       node === undefined,
       `"${to}" is not a node of the cluster`,
       `the nodes are ${view.nodes.map((n) => n.name).join(', ')}`,
     ),
-    maintenance && buildRefusal(maintenance.says, maintenance.todo),
+    objection && buildRefusal(objection.says, objection.todo),
     refuseIf(!view.quorate, 'this partition of the cluster has no quorum', quorumRemedy),
     refuseIf(node?.online !== true, `${to} is not online`, `pcs cluster start ${to}`),
     refuseIf(node?.role === undefined, `PostgreSQL does not run on ${to}`, 'see cfha status for the remedy'),

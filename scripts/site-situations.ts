@@ -3,7 +3,7 @@
 import type { Facts, Step } from '../sites/rules/facts.ts';
 import { findSituation, type Situation } from '../sites/rules/classification.ts';
 import { decideSiteSteps, rulesBySituation } from '../sites/rules/situations.ts';
-import { allSay, aPrimary, aStandby, silent } from '../test/unit/sites/pretend-sites.ts';
+import { allSay, aPrimary, aPromotedNode, aStandby, aStandbyNode, silent } from '../test/unit/sites/pretend-sites.ts';
 import { formatMermaidDiagram, type Edge } from './state-diagrams.ts';
 import type { FormatTable } from './docs-faults.ts';
 
@@ -59,7 +59,39 @@ const scenariosWithoutWitnesses: readonly Scenario[] = [
   ],
 ];
 
+const promotionEvent = createEvent('Pacemaker promotes this node', {
+  server: 'primary',
+  region: { node: 'db4', role: 'leading', isPromoted: true },
+});
+const unusedEpoch = { epoch: 2, holder: 'second', renewed: false } as const;
+const scenariosOfRegions: readonly Scenario[] = [
+  [{ ...aPromotedNode, ...aStandbyNode('first', 'waiting'), other: aPrimary.other }, promotionEvent],
+  [aStandbyNode('first', 'leading'), createEvent('promoted by hand', { server: 'primary', other: aPrimary.other })],
+  [aStandbyNode('second', 'waiting'), createEvent('cfha sites rejoin', aStandbyNode('second', 'following'))],
+  [
+    aStandbyNode('second', 'following'),
+    createEvent('another node acquires an epoch', { other: silent, reports: allSay({ ...unusedEpoch, waitMs: 900 }) }),
+    createEvent('its lease ends', { reports: allSay({ ...unusedEpoch, waitMs: 0 }) }),
+    promotionEvent,
+  ],
+  [
+    { ...aStandby, region: { node: 'db4', role: 'following', isPromoted: false, isPaused: true } },
+    { ...otherLostEvent, label: 'no answer, during a pause or a switchover' },
+  ],
+  [
+    { ...aPrimary, isOtherRegion: true },
+    createEvent('the other site acquires an epoch', { reports: allSay({ ...unusedEpoch, waitMs: 900 }) }),
+  ],
+];
+
 function applyStep(facts: Facts, step: Step): Facts {
+  const { region } = facts;
+  return region !== undefined && (step.do === 'promote' || step.do === 'grant ticket')
+    ? { ...facts, region: { ...region, role: 'leading' } }
+    : applyServerStep(facts, step);
+}
+
+function applyServerStep(facts: Facts, step: Step): Facts {
   switch (step.do) {
     case 'make gate':
     case 'close gate':
@@ -116,7 +148,8 @@ const formatStepAndLogCells = (facts: Facts): readonly string[] => {
 /** Returns the text of docs/site-situations.md. Throws if a situation occurs in no scenario. */
 export function formatSituationsPage(formatTable: FormatTable): string {
   const examples = new Map<Situation, Facts>();
-  const [withWitnesses = '', without = ''] = [scenariosWithWitnesses, scenariosWithoutWitnesses].map((scenarios) =>
+  const all = [scenariosWithWitnesses, scenariosWithoutWitnesses, scenariosOfRegions];
+  const [withWitnesses = '', without = '', ofRegions = ''] = all.map((scenarios) =>
     formatMermaidDiagram(scenarios.flatMap((scenario) => simulateScenario(scenario, examples))),
   );
   const missing = Object.keys(rulesBySituation).filter((name) => !examples.has(name as Situation));
@@ -136,6 +169,11 @@ ${withWitnesses}
 ## Without witnesses
 
 ${without}
+## With a region
+
+A node of [a region](sites-region.md) has these situations in addition.
+
+${ofRegions}
 ## Steps and log lines
 
 \`db1\` is the other site. \`cfha sites watch\` logs to \`/var/log/cfha-global.log\`, except for DEBUG lines.

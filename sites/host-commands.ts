@@ -1,10 +1,12 @@
 // The commands `cfha sites install`, `remove` and `witness-secret`, and the jobs such as `cfha sites check-start`.
 import { resolve } from 'node:path';
-import { installOnHost } from './commands/installation.ts';
+import { findOwnRegion, installOnHost } from './commands/installation.ts';
+import { removeTicketRequirement } from './region/membership.ts';
 import { parseWitnessAddress } from './lease/voter-keys.ts';
 import { buildWitnessSpec, formatWitnessFile } from './witness/witness-file.ts';
 import { configFile } from './config/site-name.ts';
-import { findServiceUser } from './config/site.ts';
+import { hasRegion, isRegion } from './config/site-hosts.ts';
+import { findServiceUser, type PairHost } from './config/site.ts';
 import { jobs, type Job } from './paths.ts';
 import { runJob } from './commands/job.ts';
 import { dropRetentionSlot } from './wal-retention/slot.ts';
@@ -22,11 +24,19 @@ export async function jobCommand(
   const job = jobs.find((one): one is Job => one === name);
   const found = readPairHost({ config }, terminal, job !== 'archive-wal');
   if (found === undefined || job === undefined) return 2;
-  if (!terminal.root && job !== 'archive-wal')
-    return printRefusal(terminal, `${job} needs root: run sudo cfha sites ${job}`);
+  const refusal = findJobRefusal(job, found, terminal.root);
+  if (refusal !== undefined) return printRefusal(terminal, refusal);
   return runReportingErrors(terminal, () =>
     runJob(job, rest, { ...found, exec: createSpawnExec(), out: terminal.out }),
   );
+}
+
+/** The failback by a backup replaces the data of both sites outside Pacemaker, so it needs two single servers. */
+function findJobRefusal(job: Job, { spec, site }: PairHost, isRoot: boolean): string | undefined {
+  const isFailback = job === 'standby-release' || job === 'primary-initialize';
+  if (isFailback ? hasRegion(spec) : site !== undefined && isRegion(spec[site]))
+    return `${job} does not work on a region: use cfha sites rejoin and cfha sites switchover`;
+  return isRoot || job === 'archive-wal' ? undefined : `${job} needs root: run sudo cfha sites ${job}`;
 }
 
 export async function installCommand(
@@ -61,7 +71,10 @@ export async function removeCommand(
       if (found.site !== undefined)
         await dropRetentionSlot({ ...found, site: found.site, user: await findServiceUser(found.spec, exec) });
     };
-    const { gone, left } = await removeInstallation({ service: found.spec.postgres.service, cfha, exec, dropSlot });
+    const region = findOwnRegion({ ...found, exec });
+    const ofRegion = region === undefined ? [] : await removeTicketRequirement(region);
+    const removed = await removeInstallation({ service: found.spec.postgres.service, cfha, exec, dropSlot });
+    const [gone, left] = [removed.gone, [...removed.left, ...ofRegion]];
     terminal.out(gone.length === 0 ? 'Nothing to do.\n' : gone.map((what) => `${what}\n`).join(''));
     terminal.out(
       `${configFile} is not removed: cfha serve answers 503 as long as this file exists. /var/lib/cfha, with the epochs of this host, is not removed either.\n`,

@@ -4,6 +4,7 @@ import { pruneSiteArchive } from './archive/commands.ts';
 import { readGateState, createGate } from './gate/gate.ts';
 import { readVoterRecord, serveVoterWhenAddressExists, type VoterOptions } from './lease/voter-service.ts';
 import { openFirewallPort } from './gate/host-firewall.ts';
+import { listNodeAddresses } from './config/site-hosts.ts';
 import { findOwnVoterAddress, type Site } from './config/site.ts';
 import { createFileLog } from './log.ts';
 import { findScriptName, voterFile } from './paths.ts';
@@ -41,7 +42,8 @@ async function serveOwnVoter(options: ConfigOption, terminal: CommandTerminal): 
   const { first, second, postgres } = found.spec;
   const at = ({ address: host }: typeof first) => ({ host, port: postgres.port });
   const ports = { first: at(first), second: at(second) };
-  return serveVoterUntilStopped({ address, port: witnesses.port, secret: found.secret, ports }, terminal);
+  const nodes = listNodeAddresses(found.spec);
+  return serveVoterUntilStopped({ address, port: witnesses.port, secret: found.secret, ports, nodes }, terminal);
 }
 
 /** Runs this host's voter until the service is stopped. Returns the exit code: 2 if the voter's record is missing. */

@@ -76,6 +76,10 @@ export const preflightErrors = {
     `PostgreSQL reads ${r.config}, but a region needs its settings in ${r.wanted}`,
     `On each node, copy postgresql.conf, pg_hba.conf and pg_ident.conf to the data directory, and remove data_directory, hba_file and ident_file from the copy. Then run pcs resource update ${r.resource} config=${r.wanted}, which restarts PostgreSQL.`,
   ],
+  REGION_FOLLOWS_SITE: (_: object): MessageText => [
+    'the region is the standby site of a pair, so it has no primary on which bootstrap could apply the file',
+    'Run cfha sites switchover on a node of this region, then run this command again.',
+  ],
   ADOPT_MAINTENANCE: (r: { command: string }): MessageText => [
     'the cluster is in maintenance mode, so no failover happens; an interrupted cfha adopt may have left it there',
     `Run ${r.command} on a node: it completes an interrupted change, or prints how to end maintenance mode. Then run this command again.`,

@@ -1,6 +1,6 @@
 // The preflight compares the facts of all nodes with the region file, and returns all findings before bootstrap changes anything.
 import type { RegionContext } from '../context.ts';
-import type { Facts, HostFacts } from '../look/facts.ts';
+import { findClusterFacts, type Facts, type HostFacts } from '../look/facts.ts';
 import { listTimeoutFindings } from './findings/agent.ts';
 import { listManualAccessNotes } from './findings/access.ts';
 import { listAdoptionFindings } from './findings/adoption.ts';
@@ -66,9 +66,14 @@ export function listRegionFindings(context: RegionContext, { facts, probes, port
     ...listReplacementFindings(context, facts),
     ...listAdoptionFindings(context, facts, inUse),
     ...listManualAccessNotes(context, facts),
+    ...listFollowingSiteFindings(facts),
     ...(inUse ? [...listWrongAgentFindings(context, facts), ...listTimeoutFindings(context, facts)] : []),
   ];
 }
+
+/** Bootstrap needs a primary, and would report the parameters of a following region as drift. */
+const listFollowingSiteFindings = (facts: Facts): Message[] =>
+  findClusterFacts(facts)?.configuration.followsSite === true ? [{ code: 'REGION_FOLLOWS_SITE' }] : [];
 
 const isStorageUnmounted = ({ storage }: HostFacts): boolean => storage !== undefined && storage.mounted !== true;
 

@@ -10,6 +10,7 @@ import {
   findPrimaryNode,
   isStreaming,
   getAttribute,
+  type FailoverObjection,
   type NodeView,
   type View,
 } from '../../lib/pacemaker/cib/region-view.ts';
@@ -205,11 +206,21 @@ export function findRemedyWithoutPrimary(view: View): string | undefined {
   if (awaited.length > 0)
     return `wait: ${awaited.map(({ name, pendingOperation: what }) => `${what ?? ''} on ${name}`).join(', ')} is under way`;
   if (standbys.length === 0) return undefined;
+  const ofPair = findSiteObjection(view);
+  if (ofPair !== undefined) return `${ofPair.says}: ${ofPair.todo}`;
   const out = standbys.filter((node) => !isRecordedEligible(view, node));
   if (out.length < standbys.length)
     return `wait: an election may take several monitor intervals. To watch it: cfha explain on ${formatNames(standbys.filter((node) => !out.includes(node)))}`;
   const choices = out.map(({ name }) => `cfha failover --to ${name}`).join(' or ');
   return `no standby is promoted automatically, because their records may be out of date (${out.map((node) => `${node.name}: ${getAttribute(view, node, 'dataStatus') ?? ''}`).join(', ')}). Choose a node: ${choices} shows what would be lost, and changes nothing without --accept-loss`;
+}
+
+/** Returns why a region that is a site of a pair must have no primary; undefined if Pacemaker may promote a node. */
+export function findSiteObjection({ siteRole }: View): FailoverObjection | undefined {
+  if (siteRole === undefined || siteRole === 'leading') return undefined;
+  const state =
+    siteRole === 'following' ? 'follows the other site of its pair' : 'waits for the ticket of its pair of sites';
+  return { says: `this region ${state}, so Pacemaker promotes no node`, todo: 'cfha sites status' };
 }
 
 function formatNames(nodes: readonly NodeView[]): string {

@@ -5,13 +5,13 @@ import { toMapping } from '../../bootstrap/region-file/consistency/untyped-value
 import { regionFileSchema } from '../../bootstrap/region-file/schema.ts';
 import { key, mapping, oneOf, text } from '../../lib/config-file/values.ts';
 import { findValueAt, type Problem } from '../../lib/config-file/yaml-file.ts';
-import { pairSchema } from '../config/schema.ts';
+import { pairSchema, serverSection } from '../config/schema.ts';
 
 const { nodes, ssh, packages, tls, firewall, storage, postgres, accept } = regionFileSchema.shape;
-const { first, witnesses, failover, archive, gate, failback } = pairSchema.shape;
+const { witnesses, failover, archive, gate, failback } = pairSchema.shape;
 const { routes, tls: ownCertificate } = nodes.element.shape;
 
-const siteSchema = mapping({ ...first.shape, routes, tls: ownCertificate });
+const siteSchema = mapping({ ...serverSection.shape, routes, tls: ownCertificate });
 
 export const sitesFileSchema = mapping({
   pair: key(

@@ -1,11 +1,11 @@
 // The jobs standby-initialize, standby-release and primary-initialize, which copy data from one site to the other.
 // Each job can run again after an interruption.
-import { monotonicMs } from '../../lib/host/clock.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { exists } from '../../lib/host/files/disk.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { buildDataPaths } from '../../lib/postgres/data/data-directory.ts';
 import { prepareArchiveOfStandby } from '../archive/commands.ts';
+import { waitUntil } from '../site/programs.ts';
 import { takeStep, takeSteps } from '../site/steps.ts';
 import { sendBackup, requireBackupSpace, unpackBackup } from './failback-backup.ts';
 import { getBackupPath, readBackupDescription, removeBackup } from './failback-folder.ts';
@@ -23,15 +23,6 @@ import type { Site } from '../config/site.ts';
 async function logAndTakeSteps({ exit, log: says, steps }: Decision, site: Site): Promise<boolean> {
   says.forEach(site.log);
   return exit === 0 && steps.length > 0 && takeSteps(steps, site);
-}
-
-/** Waits at most `seconds` until `holds` returns true. Returns false after a timeout. */
-export async function waitUntil(holds: () => Promise<boolean>, seconds: number): Promise<boolean> {
-  for (const end = monotonicMs() + seconds * 1000; monotonicMs() < end;) {
-    if (await holds()) return true;
-    await new Promise((resolve) => setTimeout(resolve, 250));
-  }
-  return holds();
 }
 
 export async function isStreaming(site: Site): Promise<boolean> {
@@ -72,7 +63,7 @@ export async function confirmStreamingAndRemoveOldData(site: Site): Promise<0 | 
  * Saves the epoch of the primary from which this standby streams, so that the standby is eligible for promotion at once. Otherwise the
  * epoch would be saved only at the watch's next check.
  */
-async function saveStreamedEpoch(site: Site): Promise<void> {
+export async function saveStreamedEpoch(site: Site): Promise<void> {
   const facts = await lookAtSite(site);
   if (findSituation(facts) === 'standby') await takeSteps(decideSiteSteps(facts).steps, site);
 }

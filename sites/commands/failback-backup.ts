@@ -9,7 +9,7 @@ import { openRegularFile, hashOpenFile } from '../../lib/host/files/open-file.ts
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { remoteProgramArgv, sshArgv, buildSshTarget } from '../../lib/host/processes/ssh.ts';
 import { buildDataPaths } from '../../lib/postgres/data/data-directory.ts';
-import { runProgram } from '../site/steps.ts';
+import { runProgram } from '../site/programs.ts';
 import { findTarProblem, listTarMembersArgv } from './failback-tar-check.ts';
 import { getBackupPath, openBackup, type FailbackBackup } from './failback-folder.ts';
 import { expectSuccess } from '../../lib/postgres/client/stderr.ts';
@@ -119,7 +119,7 @@ export async function unpackBackup(site: Site, backup: FailbackBackup): Promise<
       `${file} contains a database that has another system identifier or was not shut down cleanly (${control.systemId}, ${control.state}): nothing was changed`,
     );
   removeStandbyFiles(site, copying);
-  await runProgram(site, asUserArgv(site.user, ['sync', '-f', copying]));
+  await runProgram(site, asUserArgv(site.user, ['sync', '-f', copying]), 600);
   markCopyComplete(buildDataReplacement(site));
 }
 

@@ -5,7 +5,7 @@ import type { Exec } from '../../lib/host/processes/exec.ts';
 import { isOwnAddress } from '../../lib/host/network/own-addresses.ts';
 import { createLogFile } from '../../lib/host/files/open-file.ts';
 import { probeOwnArchive } from '../archive/commands.ts';
-import { runProgram } from '../site/steps.ts';
+import { runProgram } from '../site/programs.ts';
 import { writeInitialVoterRecord } from '../lease/voter-service.ts';
 import { parseWitnessAddress } from '../lease/voter-keys.ts';
 import { openFirewallPort } from '../gate/host-firewall.ts';
@@ -17,6 +17,9 @@ import { removeHostFiles } from './removal.ts';
 import { calculateLeaseMs } from '../lease/majority.ts';
 import { listObsoleteHostFiles, listHostFiles, type HostRole, type HostFile } from '../rules/host-files.ts';
 import { formatPairPromises, listPairPromises } from '../rules/pair-promises.ts';
+import { findRegionProblems, requireTicket } from '../region/membership.ts';
+import type { RegionSite } from '../region/cluster.ts';
+import { isRegion } from '../config/site-hosts.ts';
 import { findServiceUser, type PairHost } from '../config/site.ts';
 import { readCaCertificate } from '../config/tls.ts';
 
@@ -36,6 +39,11 @@ export function findHostRole({ spec, site }: PairHost): HostRole | undefined {
   return site ?? (spec.witnesses?.hosts.some(isOwnAddress) === true ? 'witness' : undefined);
 }
 
+/** Returns this host's site if that site is a region; otherwise undefined. */
+export function findOwnRegion({ spec, site, exec }: PairHost & { exec: Exec }): RegionSite | undefined {
+  return site !== undefined && isRegion(spec[site]) ? { spec, site, exec } : undefined;
+}
+
 export async function installOnHost(options: InstallOptions): Promise<0 | 2> {
   const { out } = options;
   const host = findHostRole(options);
@@ -45,8 +53,10 @@ export async function installOnHost(options: InstallOptions): Promise<0 | 2> {
     return 2;
   }
   printWarnings(options, host);
+  const region = findOwnRegion(options);
+  if (region !== undefined) await requireTicket(region);
   const changed = await writeHostFiles(options, host);
-  if (host === 'first') await warnIfPostgresStartsAtBoot(options);
+  if (host === 'first' && region === undefined) await warnIfPostgresStartsAtBoot(options);
   out(changed.length === 0 ? 'Nothing to do.\n' : changed.map(({ path }) => `${path}\n`).join(''));
   return host === 'witness' ? 0 : openHostFirewall(options);
 }
@@ -72,7 +82,12 @@ async function findInstallProblems(options: InstallOptions, host: HostRole | und
   const ofSite =
     host === 'witness' ? [] : [...(await findSiteProblems(options)), ...findReferenceProblems(options.cfha)];
   const unfinished = host === 'second' && options.isMigrating !== true ? findUnfinishedMigration() : [];
-  return [...ofSite, ...unfinished, ...(byCron ? [problem] : [])];
+  return [
+    ...ofSite,
+    ...unfinished,
+    ...(byCron ? [problem] : []),
+    ...(await findRegionProblems(findOwnRegion(options))),
+  ];
 }
 
 /** Writes the host's files and enables its units. Returns the files that have changed. */
@@ -81,14 +96,17 @@ async function writeHostFiles(options: InstallOptions, host: HostRole): Promise<
   const hasWitnesses = spec.witnesses !== undefined;
   makeDirectory(stateFolder, { ...rootOwner, mode: 0o755 });
   if (hasWitnesses) prepareVoterRecord(calculateLeaseMs(spec.failover), options.out);
-  const wanted = { host, cfha, service: spec.postgres.service, hasWitnesses, cron };
+  const isRegionNode = findOwnRegion(options) !== undefined;
+  const wanted = { host, cfha, service: spec.postgres.service, hasWitnesses, cron, isRegionNode };
   const files = listHostFiles(wanted);
   const changed = files.filter(({ path, text }) => readText(path) !== text);
   await removeHostFiles(listObsoleteHostFiles(wanted), exec);
   for (const { path, text } of changed) replaceFile(path, text, { ...rootOwner, mode: 0o644 });
-  if (host !== 'witness') linkJobScripts(cfha);
   if (host !== 'witness') createReferenceLogs();
-  if (host !== 'witness') await prepareArchiving(options);
+  if (host !== 'witness' && !isRegionNode) {
+    linkJobScripts(cfha);
+    await prepareArchiving(options);
+  }
   await enableAndStartUnits(files, exec);
   return changed;
 }

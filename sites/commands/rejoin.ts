@@ -28,8 +28,10 @@ import {
 } from './base-backup.ts';
 import { lookAtSite } from '../site/site-facts.ts';
 import { rewindMarkFile, stateFolder } from '../paths.ts';
-import { confirmStreamingAndRemoveOldData } from './data-replacement.ts';
-import { planRejoin } from '../rules/role-change.ts';
+import { confirmStreamingAndRemoveOldData, saveStreamedEpoch } from './data-replacement.ts';
+import { listDetachedNodes, rejoinRegion } from '../region/rejoin.ts';
+import type { Facts } from '../rules/facts.ts';
+import { planRejoin, type RejoinPlan } from '../rules/role-change.ts';
 import { createUserDirectory } from './data-folders.ts';
 import type { Site } from '../config/site.ts';
 import { writeStandbyFiles } from './standby-files.ts';
@@ -57,11 +59,28 @@ function removeRewindMarks(site: Site): void {
 }
 
 export async function rejoinSite(site: Site, clone: boolean): Promise<0 | 1 | 2> {
-  const decision = planRejoin(await lookAtSite(site), { clone, interrupted: isRewindInterrupted(site) });
+  const facts = await lookAtSite(site);
+  const decision = planRejoin(facts, { clone, interrupted: isRewindInterrupted(site) });
   if ('refused' in decision) {
     site.log(['ERROR', decision.refused]);
     return 2;
   }
+  return facts.region === undefined ? rejoinServer(site, decision) : rejoinAllNodes(site, facts, clone);
+}
+
+async function rejoinAllNodes(site: Site, { other, region }: Facts, clone: boolean): Promise<0> {
+  const position = other.answers ? other.position : undefined;
+  if (region?.role === 'following' && !clone && (await listDetachedNodes(site, position)).length === 0)
+    site.log(['INFO', 'All nodes stream from the other site already: nothing to do']);
+  else {
+    await rejoinRegion(site, clone);
+    await saveStreamedEpoch(site);
+    site.log(['INFO', 'All nodes stream from the other site']);
+  }
+  return 0;
+}
+
+async function rejoinServer(site: Site, decision: Exclude<RejoinPlan, { refused: string }>): Promise<0 | 1> {
   if (decision.way === 'nothing') {
     site.log(['INFO', 'This site streams from the other site already: nothing to do']);
     return 0;

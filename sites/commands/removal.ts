@@ -3,7 +3,7 @@ import { lstatSync, readlinkSync } from 'node:fs';
 import { exists, deleteFile as removeFile } from '../../lib/host/files/disk.ts';
 import { OperationalError, type Exec, type Result } from '../../lib/host/processes/exec.ts';
 import { removeGateArgv } from '../../lib/host/network/nftables.ts';
-import { runProgram } from '../site/steps.ts';
+import { runProgram } from '../site/programs.ts';
 import { jobsByScriptName } from '../paths.ts';
 import { gateRecordFile } from '../gate/record.ts';
 import { retentionSlotName } from '../wal-retention/policy.ts';

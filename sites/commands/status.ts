@@ -10,6 +10,7 @@ import { fetchVoterReports, probeFromWitnesses } from '../lease/lease.ts';
 import { removeImplausibleReports } from '../lease/majority.ts';
 import type { Facts } from '../rules/facts.ts';
 import { calculateLagBytes, summarizePairStatus, type PairStatus } from '../rules/pair-status.ts';
+import { listHostNames } from '../config/site-hosts.ts';
 import { getOtherHost, type Site } from '../config/site.ts';
 import type { ServerStatus } from '../../lib/postgres/server/queries.ts';
 import { query } from '../../lib/postgres/client/session.ts';
@@ -58,7 +59,8 @@ export async function readPairStatus(site: Site): Promise<PairStatus> {
   const facts = await recheckSilentVoters(site, await lookAtSite(site));
   const { says } = await lookAtOwnServer(site);
   const here = findOwnWalEnd(says);
-  const sent = says?.senders.find(({ applicationName }) => applicationName === getOtherHost(site).host)?.flushed;
+  const receivers = listHostNames(getOtherHost(site));
+  const sent = says?.senders.find(({ applicationName }) => receivers.includes(applicationName))?.flushed;
   const status = summarizePairStatus(facts, {
     here: formatOptionalLsn(here),
     there: facts.other.answers ? formatOptionalLsn(facts.other.position) : undefined,

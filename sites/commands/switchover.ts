@@ -2,6 +2,7 @@
 // is promoted after it has received all WAL up to the shutdown checkpoint. The former primary then becomes a standby.
 import { OperationalError, type Result } from '../../lib/host/processes/exec.ts';
 import { execAs } from '../../lib/host/identity.ts';
+import { canConnect } from '../../lib/host/network/port-probe.ts';
 import { localExec } from '../../lib/host/processes/local.ts';
 import { remoteProgramArgv, sshArgv, buildSshTarget } from '../../lib/host/processes/ssh.ts';
 import { findShutdownCheckpoint } from '../../lib/postgres/data/controldata.ts';
@@ -9,22 +10,35 @@ import { controlDataArgv } from '../../lib/postgres/data/controldata.ts';
 import { formatLsn, parseLsn, type Lsn } from '../../lib/postgres/wal/lsn.ts';
 import { query } from '../../lib/postgres/client/session.ts';
 import { takeStep, takeSteps } from '../site/steps.ts';
-import { lookAtSite, lookAtOwnServer } from '../site/site-facts.ts';
+import { lookAtOtherHosts, lookAtSite, lookAtOwnServer } from '../site/site-facts.ts';
 import { buildLocalConnectionTarget, readLivePidFile } from '../site/local-server.ts';
-import { waitUntil } from './data-replacement.ts';
+import { waitUntil } from '../site/programs.ts';
 import { calculateLagBytes } from '../rules/pair-status.ts';
 import { findOpeningObstacle, findSwitchoverObstacle } from '../rules/role-change.ts';
 import type { Facts, Step } from '../rules/facts.ts';
 import { planEpochAcquisition } from '../rules/situations.ts';
 import { calculateNextEpoch } from '../lease/majority.ts';
 import { remoteCommand } from '../paths.ts';
+import { promoteOwnNode, readHandoverCheckpoint, withoutTakeover } from '../region/switchover.ts';
+import { isRegion, listHostAddresses } from '../config/site-hosts.ts';
 import { getOtherHost, type Site } from '../config/site.ts';
 
+/** Returns the address for ssh to the other site. For a region: that of the primary, else of a standby, else of the first node with sshd. */
+async function findOtherSiteLogin(site: Site): Promise<string> {
+  const other = getOtherHost(site);
+  if (!isRegion(other)) return other.address;
+  const { host, server } = await lookAtOtherHosts(site);
+  if (server.answers) return host.address;
+  for (const address of listHostAddresses(other))
+    if (await canConnect({ host: address, port: site.spec.ssh.port }, 3000)) return address;
+  return host.address;
+}
+
 /** Runs a `cfha sites` command on the other site, over ssh. */
-export function runOnOtherSite(site: Site, command: readonly string[], seconds: number): Promise<Result> {
+export async function runOnOtherSite(site: Site, command: readonly string[], seconds: number): Promise<Result> {
   const { ssh } = site.spec;
   const remote = remoteProgramArgv(ssh.user, [...remoteCommand, ...command]);
-  const target = buildSshTarget(getOtherHost(site).address, ssh);
+  const target = buildSshTarget(await findOtherSiteLogin(site), ssh);
   return localExec({ argv: sshArgv(target, 'none', remote), timeoutMs: seconds * 1000 });
 }
 
@@ -59,6 +73,10 @@ export async function switchOverToSite(site: Site): Promise<0 | 1 | 2> {
     site.log(['ERROR', because]);
     return 2;
   }
+  return isRegion(site.spec[site.site]) ? withoutTakeover(site, () => exchangeRoles(site)) : exchangeRoles(site);
+}
+
+async function exchangeRoles(site: Site): Promise<0 | 1 | 2> {
   const answer = await requestHandover(site);
   if (typeof answer === 'number') return answer;
   const checkpoint = parseLsn(/^checkpoint (\S+)$/m.exec(answer)?.[1] ?? '');
@@ -153,23 +171,26 @@ export async function acquireEpochAndPromote(
 ): Promise<boolean> {
   const acquired = await acquireNextEpoch(site, permits);
   if (acquired === undefined) return false;
-  const { epoch, server } = acquired;
+  if (!isRegion(site.spec[site.site])) await promoteAndOpenServer(site, acquired);
+  else if (await promoteOwnNode(site)) await takeStep({ do: 'renew lease', epoch: acquired.epoch }, site);
+  return true;
+}
+
+type AcquiredEpoch = { epoch: number; server: Facts['server'] };
+
+async function promoteAndOpenServer(site: Site, { epoch, server }: AcquiredEpoch): Promise<void> {
   if (server === 'standby') await takeStep({ do: 'promote' }, site);
   const obstacle = site.spec.failover.automatic === false ? findOpeningObstacle(await lookAtSite(site)) : undefined;
   if (obstacle !== undefined) throw new OperationalError(obstacle);
   // If this command is interrupted between the promotion and the next step, the watch opens the gate instead.
   await takeStep(site.spec.witnesses === undefined ? { do: 'open gate' } : { do: 'renew lease', epoch }, site);
-  return true;
 }
 
 /**
  * Acquires the next epoch for this site; returns undefined if that fails. This function does not promote PostgreSQL, so the caller can
  * safely try again after a failure.
  */
-async function acquireNextEpoch(
-  site: Site,
-  permits: (facts: Facts) => boolean,
-): Promise<{ epoch: number; server: Facts['server'] } | undefined> {
+async function acquireNextEpoch(site: Site, permits: (facts: Facts) => boolean): Promise<AcquiredEpoch | undefined> {
   // prettier-ignore
   try {
     const facts = await lookAtSite(site);
@@ -205,7 +226,7 @@ export async function handOverPrimary(site: Site, out: (text: string) => void): 
     site.user,
     site.exec,
   )({ argv: controlDataArgv(`${programs}/pg_ctl`, data), timeoutMs: 10_000 });
-  const checkpoint = findShutdownCheckpoint(control);
+  const checkpoint = await (facts.region === undefined ? findShutdownCheckpoint(control) : readHandoverCheckpoint(site, control)); // prettier-ignore
   if (checkpoint === undefined) throw new OperationalError('the database was not shut down cleanly: start it again');
   await takeStep({ do: 'release lease', epoch: facts.state.epoch }, site);
   out(`checkpoint ${formatLsn(checkpoint)}\n`);

@@ -3,13 +3,15 @@ import { resolveConfiguredPath, readPrivateFile } from '../../lib/host/files/tra
 import type { Problem } from '../../lib/config-file/yaml-file.ts';
 import { parseYaml, convertIssueToProblems } from '../../lib/config-file/yaml-file.ts';
 import { pairSchema, type PairSpec } from './schema.ts';
+import { hasRegion } from './site-hosts.ts';
+import { siteNames } from './site-name.ts';
 
 export function parsePairSpec(text: string): { spec: PairSpec } | { problems: readonly Problem[] } {
   const parsed = parseYaml(text);
   if ('problems' in parsed) return parsed;
   const result = pairSchema.safeParse(parsed.value);
   const problems = result.success
-    ? [...findKeyConflicts(result.data), ...findFencingConflicts(result.data)]
+    ? [...findKeyConflicts(result.data), ...findFencingConflicts(result.data), ...findRegionConflicts(result.data)]
     : result.error.issues.flatMap((issue) => convertIssueToProblems(issue, parsed.value));
   return result.success && problems.length === 0 ? { spec: result.data } : { problems: parsed.placed(problems) };
 }
@@ -58,6 +60,34 @@ function findFencingConflicts({ fencing, first, second }: PairSpec): readonly Pr
   const machines = new Set([first, second].flatMap(({ host }) => fencing.hosts[host] ?? []));
   const expected = `a different machine for each of ${first.host} and ${second.host}`;
   return machines.size === 2 ? [] : [{ path: 'fencing.hosts', given: JSON.stringify(fencing.hosts), expected }];
+}
+
+function findRegionConflicts(spec: PairSpec): readonly Problem[] {
+  if (!hasRegion(spec)) return [];
+  const { witnesses, archive, fencing } = spec;
+  const unsupported = Object.entries({ archive, fencing }).filter(([, value]) => value !== undefined);
+  return [
+    ...(witnesses === undefined ? [{ path: 'witnesses', given: 'nothing', expected: 'witnesses, because a site is a region' }] : []), // prettier-ignore
+    ...unsupported.map(([path]) => ({ path, given: 'a mapping', expected: 'no such key, because a site is a region' })),
+    ...findRepeatedNodeValues(spec),
+  ];
+}
+
+/** Returns the names and addresses of nodes that also belong to a site, a witness or an earlier node. */
+function findRepeatedNodeValues(spec: PairSpec): readonly Problem[] {
+  const taken = siteNames.flatMap((site) => [spec[site].host, spec[site].address]).concat(spec.witnesses?.hosts ?? []);
+  const values = siteNames.flatMap((site) =>
+    (spec[site].nodes ?? []).flatMap((node, index) =>
+      Object.entries(node).map(([name, value]) => ({ path: `${site}.nodes[${index}].${name}`, value })),
+    ),
+  );
+  return values
+    .filter(({ value }, index) => taken.includes(value) || values.findIndex((one) => one.value === value) < index)
+    .map(({ path, value }) => ({
+      path,
+      given: `"${value}"`,
+      expected: 'a value that no other site, node or witness has',
+    }));
 }
 
 /** Reads the voters' secret from `witnesses.secret.file`. A relative path starts at `folder`. */

@@ -22,11 +22,24 @@ const hostNameSchema = text(
 const userNameSchema = text('the name of a user', /^[a-z_][a-z0-9_.-]{0,31}$/);
 const serviceNameDescription = 'the name of a systemd service without .service';
 
-const siteSection = mapping({
+export const serverSection = mapping({
   host: key(hostNameSchema, 'name of the host'),
+  address: key(address, 'IPv4 address of the host'),
+});
+
+const siteSection = mapping({
+  host: key(hostNameSchema, 'name of the host, or of the region'),
   address: key(
     address,
-    'IPv4 address of the host; a host recognises which site it is by this address, else by its name',
+    'IPv4 address of the host, or the virtual IP of the region; a host recognises which site it is by its address, else by its name',
+  ),
+  nodes: key(
+    z
+      .array(serverSection, { error: 'a list of nodes, each { host, address }' })
+      .min(2, { error: 'at least two nodes' })
+      .optional(),
+    'the nodes of a site that is a region, with their names in Pacemaker',
+    'the site is a single server',
   ),
 });
 
@@ -63,7 +76,7 @@ const postgresSection = mapping({
     text(serviceNameDescription, /^[A-Za-z0-9_.@:\\-]{1,200}$/).refine((name) => !name.endsWith('.service'), {
       error: serviceNameDescription,
     }),
-    'systemd service of PostgreSQL; on the first site it must not start at boot',
+    'systemd service of PostgreSQL; on the first site it must not start at boot; a region ignores this key',
   ),
 });
 

@@ -9,6 +9,7 @@ import { isOwnAddress } from '../../lib/host/network/own-addresses.ts';
 import { readVoterSecret, parsePairSpec } from './pair-file.ts';
 import type { LogLine } from '../rules/facts.ts';
 import { findOtherSite, siteNames, type SiteName } from './site-name.ts';
+import { listSiteHosts, type SiteHost } from './site-hosts.ts';
 import type { PairSpec } from './schema.ts';
 
 /** What a command needs to act on this host as one of the two sites: the configuration, the site's name, the service user and a log. */
@@ -49,15 +50,29 @@ export function readHostConfig(
 }
 
 export function findOwnSite(spec: PairSpec): SiteName | undefined {
-  const name = hostname().toLowerCase();
-  return (
-    siteNames.find((site) => isOwnAddress(spec[site].address)) ?? siteNames.find((site) => spec[site].host === name)
-  );
+  const has = (matches: (host: SiteHost) => boolean) =>
+    siteNames.find((site) => listSiteHosts(spec[site]).some(matches));
+  return has(hasOwnAddress) ?? has(hasOwnName);
+}
+
+const hasOwnAddress = ({ address }: SiteHost): boolean => isOwnAddress(address);
+const hasOwnName = ({ host }: SiteHost): boolean => host === hostname().toLowerCase();
+
+/** Returns the name and address of this host: the site's own, or those of this node of a region. */
+export function findOwnHost({ spec, site }: Pick<Site, 'spec' | 'site'>): SiteHost {
+  const { nodes = [] } = spec[site];
+  return nodes.find(hasOwnAddress) ?? nodes.find(hasOwnName) ?? spec[site];
+}
+
+/** Returns the other nodes of this host's region; none for a single server. */
+export function listPeerNodes(site: Pick<Site, 'spec' | 'site'>): readonly SiteHost[] {
+  const own = findOwnHost(site);
+  return site.spec[site.site].nodes?.filter((node) => node !== own) ?? [];
 }
 
 /** Returns the address at which this host's voter listens; undefined if the host does not belong to the pair. */
 export function findOwnVoterAddress({ spec, site }: PairHost): string | undefined {
-  return site === undefined ? spec.witnesses?.hosts.find(isOwnAddress) : spec[site].address;
+  return site === undefined ? spec.witnesses?.hosts.find(isOwnAddress) : findOwnHost({ spec, site }).address;
 }
 
 /** Returns the user that runs PostgreSQL. Throws `OperationalError` if the user does not exist. */

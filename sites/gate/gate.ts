@@ -14,13 +14,15 @@ import {
 import { makeDirectory, replaceFile } from '../../lib/host/files/disk.ts';
 import { dirname } from 'node:path';
 import { gateRecordFile, type GateRecord } from './record.ts';
-import { getOtherHost, type Site } from '../config/site.ts';
+import { listHostAddresses } from '../config/site-hosts.ts';
+import { getOtherHost, listPeerNodes, type Site } from '../config/site.ts';
 
 const nftTimeoutMs = 5000;
 
-/** Returns the gate's port and the other site's address. The gate always admits that address, for replication and health checks. */
+/** Returns the gate's port, and the addresses that the gate always admits for replication and checks: all other hosts of both sites. */
 export function buildGateRules(site: Pick<Site, 'spec' | 'site'>): GateRules {
-  return { port: site.spec.postgres.port, always: [getOtherHost(site).address] };
+  const peers = listPeerNodes(site).map(({ address }) => address);
+  return { port: site.spec.postgres.port, always: [...listHostAddresses(getOtherHost(site)), ...peers] };
 }
 
 export async function readGateState(exec: Exec, port: number): Promise<GateState> {

@@ -7,8 +7,10 @@ import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { askVoter } from './voter-client.ts';
 import { deriveVoterKey, parseWitnessAddress } from './voter-keys.ts';
 import type { LeaseRequest, LyingWitnessLimit, VoterAnswer, VoterReports } from './voter.ts';
-import { getOtherHost, type Site } from '../config/site.ts';
+import { isRegion, listHostAddresses } from '../config/site-hosts.ts';
+import { findOwnHost, getOtherHost, listPeerNodes, type Site } from '../config/site.ts';
 import {
+  combineSiteAnswers,
   getDefaultLyingWitnessLimit,
   calculateHolderLeaseMs,
   isAcquisitionGranted,
@@ -43,8 +45,12 @@ export function waitForEnoughAnswers<T>(
   });
 }
 
-function groupByVoter([own, other, ...witnesses]: readonly (VoterAnswer | undefined)[]): VoterAnswers {
-  return { own, other, witnesses };
+/** `answers`: those of the own voter, the other site's `others` voters, the `witnesses` witnesses, and this region's other nodes. */
+function groupByVoter(
+  [own, ...answers]: readonly (VoterAnswer | undefined)[],
+  { others, witnesses }: { others: number; witnesses: number },
+): VoterAnswers {
+  return { own, other: combineSiteAnswers(answers.slice(0, others)), witnesses: answers.slice(others, others + witnesses) }; // prettier-ignore
 }
 
 /** The last logged problem of each voter, by host. The same problem is logged again only after the voter has answered. */
@@ -84,10 +90,13 @@ async function askVoters(
   const leaseMs = calculateLeaseMs(site.spec.failover);
   const request: LeaseRequest = { site: site.site, leaseMs, attempt: '', ...operation };
   const ask = (host: string) => askVoterAndLogProblem(site, { host, port: witnesses.port }, request);
-  const hosts = [site.spec[site.site].address, getOtherHost(site).address, ...witnesses.hosts];
-  return groupByVoter(
-    await waitForEnoughAnswers(hosts.map(ask), (answers) => enough(convertAnswersToVotes(groupByVoter(answers)))),
-  );
+  const others = listHostAddresses(getOtherHost(site));
+  // The votes of this region's other nodes do not count. Those voters only record the epoch, for a failover within the region.
+  const peers = operation.operation === 'renew' ? listPeerNodes(site).map(({ address }) => address) : [];
+  const hosts = [findOwnHost(site).address, ...others, ...witnesses.hosts, ...peers];
+  const group = (answers: readonly (VoterAnswer | undefined)[]) =>
+    groupByVoter(answers, { others: others.length, witnesses: witnesses.hosts.length });
+  return group(await waitForEnoughAnswers(hosts.map(ask), (answers) => enough(convertAnswersToVotes(group(answers)))));
 }
 
 export async function fetchVoterReports(site: Site): Promise<VoterReports | undefined> {
@@ -140,7 +149,10 @@ export async function probeFromWitnesses(site: Site): Promise<PortProbeCount | u
 export async function releaseLease(site: Site, epoch: number): Promise<void> {
   const askedMs = monotonicMs();
   const answers = await askVoters(site, { operation: 'release', epoch });
-  if (answers === undefined || [answers.own, answers.other, ...answers.witnesses].every(Boolean)) return;
+  if (answers === undefined) return;
+  // The combined answer of a region shows that all its voters have answered only if they have granted the request.
+  const hasOtherAnswered = isRegion(getOtherHost(site)) ? answers.other?.granted : answers.other;
+  if ([answers.own, hasOtherAnswered, ...answers.witnesses].every(Boolean)) return;
   // A voter that has not answered might still process the release, and thus end a lease that this site has renewed in the meantime. So this
   // site waits until the release request is too old for any voter to accept.
   await sleep(askedMs + calculateRequestLifetimeMs(calculateLeaseMs(site.spec.failover)) - monotonicMs());

@@ -4,9 +4,10 @@
 // more witness.
 // So one site's renewal and the other site's new epoch have at least one honest voter in common. That voter refuses the new epoch until the
 // renewed lease expires.
+// In a region each node has a voter. The own voter is that of the requesting node, and the other site's vote needs all nodes of that site.
 import type { SiteName } from '../config/site-name.ts';
 import type { Facts } from '../rules/facts.ts';
-import type { LyingWitnessLimit, VoterReport, VoterReports } from './voter.ts';
+import type { LyingWitnessLimit, VoterAnswer, VoterReport, VoterReports } from './voter.ts';
 
 /** Whether each voter has granted a request: the site's own voter, the other site's, and those of the witnesses. */
 export type Votes = { readonly own: boolean; readonly other: boolean; readonly witnesses: readonly boolean[] };
@@ -19,6 +20,15 @@ const countTrue = (list: readonly boolean[]): number => list.filter(Boolean).len
 
 export function isRenewalGranted({ other, witnesses }: Votes): boolean {
   return other || isMajority(countTrue(witnesses), witnesses.length);
+}
+
+/**
+ * Returns the answer of a site, from the answers of its hosts' voters; undefined if none has answered. The site grants a request only if
+ * all its voters do, because any node of a region may acquire an epoch. The report is that of the voter with the latest epoch.
+ */
+export function combineSiteAnswers(answers: readonly (VoterAnswer | undefined)[]): VoterAnswer | undefined {
+  const [latest] = answers.filter((answer) => answer !== undefined).toSorted((a, b) => b.epoch - a.epoch);
+  return latest && { ...latest, granted: answers.every((answer) => answer?.granted === true) };
 }
 
 export function isAcquisitionGranted({ own, witnesses }: Votes, lying: LyingWitnessLimit): boolean {
@@ -103,6 +113,23 @@ export function isEpochSuperseded({ witnesses }: VoterReports, site: SiteName, e
     (report) => report?.renewed === true && report.epoch > epoch && report.holder !== site,
   );
   return isMajority(later.length, witnesses.length);
+}
+
+/** Whether a majority of the witnesses has granted `site` an epoch above `after`. The witnesses may report different epochs. */
+export function isHolderByMajority({ witnesses }: VoterReports, site: SiteName, after = 0): boolean {
+  const granted = witnesses.filter((report) => report?.holder === site && report.epoch > after);
+  return isMajority(granted.length, witnesses.length);
+}
+
+/**
+ * Returns the last epoch whose lease `site` has renewed, according to its own voter or a majority of the witnesses; 0 if there is none. A
+ * renewal proves that the epoch was granted and can no longer be cancelled.
+ */
+export function findRenewedEpoch({ own, witnesses }: VoterReports, site: SiteName): number {
+  const renewed = (report: VoterReport | undefined): number => (report?.holder === site && report.renewed ? report.epoch : 0); // prettier-ignore
+  const epochs = witnesses.map(renewed);
+  const agreed = epochs.find((epoch) => isMajority(epochs.filter((one) => one === epoch).length, epochs.length));
+  return Math.max(renewed(own), agreed ?? 0);
 }
 
 /** Whether this site can no longer renew its lease, because the voters have granted a later epoch to the other site. */

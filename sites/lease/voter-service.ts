@@ -37,6 +37,8 @@ export type VoterOptions = {
   readonly secret: string;
   /** Address and PostgreSQL port of each site. For a `probe` request, the voter tests whether it can connect to that port. */
   readonly ports: Readonly<Record<SiteName, { readonly host: string; readonly port: number }>>;
+  /** The addresses of the nodes of sites that are regions. */
+  readonly nodes?: readonly string[] | undefined;
   readonly log: (text: string) => void;
 };
 
@@ -75,7 +77,7 @@ export function writeInitialVoterRecord(file: string, leaseMs: number): void {
 
 /** Starts the voter. Resolves when the voter listens. Rejects if the secret belongs to another voter, or the port cannot be opened. */
 export function serveVoter(options: VoterOptions, record: VoterRecord): Promise<Server> {
-  const { secret, address, port, ports } = options;
+  const { secret, address, port, ports, nodes = [] } = options;
   const key = deriveVoterKey(secret, address);
   if (key === undefined)
     return Promise.reject(
@@ -86,7 +88,7 @@ export function serveVoter(options: VoterOptions, record: VoterRecord): Promise<
   const voter = buildRestartedVoter(record, monotonicMs());
   const service: VoterServiceState = { ...options, key, voter, rejectedAtMs: new Map() };
   const server = createServer();
-  const pair = [ports.first.host, ports.second.host];
+  const pair = [ports.first.host, ports.second.host, ...nodes];
   limitConnections(server, { pair }, (socket, busy) => handleConnection(socket, service, busy));
   return new Promise((resolve, reject) => {
     server.once('error', reject);

@@ -102,14 +102,21 @@ function applyRequest(voter: Voter, request: LeaseRequest, nowMs: number): Voter
     case 'acquire':
       return canAcquire(voter, request, nowMs) ? grantLease(voter, request, nowMs) : undefined;
     case 'cancel':
-      return isSameAttempt(voter, request) && voter.previous !== undefined
-        ? { record: voter.previous, previous: undefined, leasedUntilMs: nowMs }
-        : undefined;
+      return isSameAttempt(voter, request) ? cancelGrant(voter, nowMs) : undefined;
     case 'release':
       return voter.record.epoch === request.epoch && voter.record.holder === request.site
         ? { ...voter, leasedUntilMs: nowMs }
         : undefined;
   }
+}
+
+/**
+ * Restores the record from before the last grant; undefined if that is no longer possible. If the same site held the earlier epoch, its lease
+ * keeps running, because another node of that region may have an open gate.
+ */
+function cancelGrant({ record, previous, leasedUntilMs }: Voter, nowMs: number): Voter | undefined {
+  if (previous === undefined) return undefined;
+  return { record: previous, previous: undefined, leasedUntilMs: previous.holder === record.holder ? leasedUntilMs : nowMs }; // prettier-ignore
 }
 
 /**

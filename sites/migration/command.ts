@@ -9,6 +9,7 @@ import { askToContinue, type Terminal } from '../../lib/host/terminal.ts';
 import { parseJson } from '../../lib/json.ts';
 import { runOnOtherSiteOrThrow } from '../commands/switchover.ts';
 import type { PairSpec } from '../config/schema.ts';
+import { hasRegion } from '../config/site-hosts.ts';
 import { configFile } from '../config/site-name.ts';
 import { lockFile } from '../paths.ts';
 import { printRefusal, runAtSite, type ConfigOption } from '../site-command.ts';
@@ -56,6 +57,11 @@ async function runAtMigratingSite(
   return runAtSite({ config: undefined }, terminal, {
     log: 'cfha-global',
     work: async (site) => {
+      if (hasRegion(site.spec))
+        return printRefusal(
+          terminal,
+          'a site is a region, which the reference’s scripts cannot run: use cfha sites install',
+        );
       const lock = await takeFileLock(migrationLockFile, 'cfha sites migrate');
       if ('holder' in lock) return printRefusal(terminal, `${lock.holder} is running: wait until it has ended`);
       return work({ ...site, cfha, exec: localExec }).finally(lock.release);

@@ -2,10 +2,12 @@
 import type { SiteName } from '../config/site-name.ts';
 import type { Facts } from './facts.ts';
 import type { VoterReports } from '../lease/voter.ts';
+import { findRegionSituation, type RegionSituation } from './region.ts';
 import { isSupersededByOtherSite, isOtherPrimaryPromotedLater } from './step-down.ts';
 import { findAgreedEpoch, isEpochGranted, calculateEpochWaitMs } from '../lease/majority.ts';
 
 export type Situation =
+  | RegionSituation
   | 'no gate'
   | 'stopped'
   | 'hung server'
@@ -26,7 +28,7 @@ export type Situation =
   | 'promotion';
 
 export function findSituation(facts: Facts): Situation {
-  return facts.gate === 'absent' ? 'no gate' : findServerSituation(facts);
+  return facts.gate === 'absent' ? 'no gate' : (findRegionSituation(facts) ?? findServerSituation(facts));
 }
 
 function findServerSituation(facts: Facts): Situation {

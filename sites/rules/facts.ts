@@ -1,4 +1,5 @@
 // The types for the facts that a site collects, and for the steps that a site can take. Facts and steps are plain data.
+import type { SiteRole } from '../../lib/pacemaker/cib/site-role.ts';
 import type { SiteName } from '../config/site-name.ts';
 import type { VoterReports } from '../lease/voter.ts';
 
@@ -30,6 +31,22 @@ export type SiteState = {
 
 export type GateStatus = 'open' | 'closed' | 'absent';
 
+/** What a node of a region reads from Pacemaker. */
+export type RegionFacts = {
+  /** The name of this node. */
+  readonly node: string;
+  /** Undefined if the CIB was not read, because the gate is open or Pacemaker does not answer. */
+  readonly role: SiteRole | undefined;
+  /** Whether Pacemaker has promoted this node. */
+  readonly isPromoted: boolean;
+  /** The name of PostgreSQL's clone resource, if that resource is disabled (target-role=Stopped). */
+  readonly disabledClone?: string | undefined;
+  /** Whether Pacemaker is in maintenance mode, and so would promote no node. */
+  readonly isPaused?: boolean;
+  /** Another node of this region, on which `cfha sites switchover` runs. */
+  readonly switchingNode?: string | undefined;
+};
+
 /** Everything that a site reads before it decides: PostgreSQL on both sites, the saved state, the voters' reports and the gate. */
 export type Facts = {
   readonly site: SiteName;
@@ -51,6 +68,9 @@ export type Facts = {
   readonly limit: number;
   /** True with `failover.automatic: false`: a gate opens without the other site only after `cfha sites confirm-off`. */
   readonly needsConfirmation?: boolean;
+  /** Undefined if this site is a single server. */
+  readonly region?: RegionFacts;
+  readonly isOtherRegion?: boolean;
   readonly passfile: 'private' | 'missing' | 'open to others';
 };
 
@@ -66,7 +86,10 @@ export type Step =
   | { readonly do: 'acquire lease'; readonly epoch: number }
   | { readonly do: 'release lease'; readonly epoch: number }
   | { readonly do: 'save state'; readonly state: Partial<SiteState> }
+  /** On a region, this step and the steps that start or stop the server act on all nodes, through Pacemaker. */
   | { readonly do: 'promote' }
+  /** Lets Pacemaker promote a node of a region that was the primary site last. */
+  | { readonly do: 'grant ticket' }
   | { readonly do: 'wait'; readonly ms: number }
   | { readonly do: 'start server' }
   | { readonly do: 'stop server' }

@@ -17,6 +17,8 @@ export type HostFileOptions = {
    * option, because nothing else opens that site's gate.
    */
   readonly cron: boolean;
+  /** On a node of a region, Pacemaker starts PostgreSQL, and the region has its own archive. */
+  readonly isRegionNode?: boolean;
 };
 
 /** A file that `cfha sites install` writes. `enable`: the name of the systemd unit to enable, if any. */
@@ -201,6 +203,8 @@ export function listPossibleHostFiles({
 /** Returns the files that a host with this role needs. */
 export function listHostFiles(wanted: HostFileOptions): readonly HostFile[] {
   if (wanted.host === 'witness') return [buildVoterUnit(wanted), logrotateFile];
+  if (wanted.isRegionNode === true)
+    return [buildGateUnit({ ...wanted, service: 'pacemaker' }), buildVoterUnit(wanted), buildWatchUnit(wanted), logrotateFile]; // prettier-ignore
   return [
     buildGateUnit(wanted),
     ...(wanted.hasWitnesses ? [buildVoterUnit(wanted)] : []),

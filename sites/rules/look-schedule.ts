@@ -31,7 +31,15 @@ export function calculateNextLookMs(
   looks: LookTimes & { /** Whether the pair has witnesses. */ hasWitnesses: boolean },
 ): number {
   const interval = failover.interval * 1000;
-  const mayHoldLease = last?.facts.server !== 'standby' || last.steps.some((step) => step.do === 'renew lease');
-  if (looks.hasWitnesses && mayHoldLease) return looks.beganMs + Math.min(interval, calculateLeaseMs(failover) / 6);
+  if (looks.hasWitnesses && mayHoldLease(last))
+    return looks.beganMs + Math.min(interval, calculateLeaseMs(failover) / 6);
   return (last === undefined ? looks.beganMs : looks.countedMs) + interval;
+}
+
+/** Pacemaker may promote a node of a region at any time, unless the region follows the other site. */
+function mayHoldLease(last: LookResult | undefined): boolean {
+  if (last?.facts.server !== 'standby') return true;
+  const { facts, steps } = last;
+  const isPromotable = facts.region !== undefined && facts.region.role !== 'following';
+  return isPromotable || steps.some((step) => step.do === 'renew lease' || step.do === 'promote');
 }

@@ -1,4 +1,5 @@
 // Summarises the status of a pair of sites for `cfha sites status`: where clients can write, the lag, and what to do.
+import type { SiteRole } from '../../lib/pacemaker/cib/site-role.ts';
 import { findOtherSite, siteNames } from '../config/site-name.ts';
 import type { Facts, GateStatus, ServerState } from './facts.ts';
 import {
@@ -8,9 +9,10 @@ import {
   type RetentionStatus,
 } from '../wal-retention/policy.ts';
 import type { VoterReports } from '../lease/voter.ts';
-import { isOtherSiteRogue, isRogue } from './step-down.ts';
+import { holdsUnusedEpoch, isOtherSiteRogue, isRogue } from './step-down.ts';
 import { isWaitingForConfirmation } from './classification.ts';
 import { formatPairPromises, listPairPromises, type PairPromises } from './pair-promises.ts';
+import { canFollowOtherSite, isRegionServing, isStandbyWithinRegion, selectRegionAction } from './region.ts';
 import { hasStreamedFromLastPrimary } from './role-change.ts';
 import {
   hasEnoughWitnessAnswers,
@@ -24,6 +26,8 @@ export type PairStatus = {
   readonly here: {
     readonly host: string;
     readonly site: string;
+    /** Only on a node of a region, where `host` is the node's name. `role` is missing if Pacemaker was not asked or does not answer. */
+    readonly region?: { readonly name: string; readonly role?: SiteRole };
     readonly server: ServerState;
     readonly gate: GateStatus;
     readonly timeline?: number | undefined;
@@ -57,8 +61,8 @@ export type PairStatus = {
   readonly kept?: RetentionStatus;
   /** What the last inspection of the WAL archives has found to repair. These findings do not change `code`. */
   readonly archive?: readonly string[];
-  /** Where clients can write: on this site, on the other site, or nowhere. */
-  readonly writable: 'here' | 'there, if its gate is open' | 'nowhere';
+  /** Where clients can write: on this host, on another node of this region, on the other site, or nowhere. */
+  readonly writable: 'here' | 'in this region' | 'there, if its gate is open' | 'nowhere';
   readonly todo: string;
   readonly code: 0 | 3 | 4;
 };
@@ -67,9 +71,10 @@ export type PairStatus = {
 type WalPositions = { readonly here: bigint | undefined; readonly sent: bigint | undefined };
 
 /** Returns how many bytes of the primary's WAL the standby has not received; undefined if unknown. */
-export function calculateLagBytes({ server, other }: Facts, { here, sent }: WalPositions): bigint | undefined {
+export function calculateLagBytes(facts: Facts, { here, sent }: WalPositions): bigint | undefined {
+  const { server, other } = facts;
   if (server === 'primary') return calculateUnreceivedBytes(here, sent);
-  return server === 'standby' && other.answers && !other.inRecovery
+  return canFollowOtherSite(facts) && other.answers && !other.inRecovery
     ? calculateUnreceivedBytes(other.position, here)
     : undefined;
 }
@@ -99,7 +104,7 @@ export function summarizePairStatus(facts: Facts, seen: Measurements): PairStatu
   const host = hosts[findOtherSite(site)];
   const lag = seen.lag === undefined ? {} : { lag: { bytes: seen.lag.toString(), seconds: seen.seconds } };
   return {
-    here: { host: hosts[site], site, server, gate, timeline, position: seen.here, epoch: state.epoch },
+    here: { ...summarizeHost(facts), site, server, gate, timeline, position: seen.here, epoch: state.epoch },
     there: other.answers
       ? { host, server: other.inRecovery ? 'standby' : 'primary', timeline: other.timeline, position: seen.there }
       : { host, server: `does not answer (${other.because})` },
@@ -109,9 +114,15 @@ export function summarizePairStatus(facts: Facts, seen: Measurements): PairStatu
       : { witnesses: summarizeWitnesses(reports, seen), lease: summarizeLease(facts, reports) }),
     ...summarizeMeasurements(seen),
     writable,
-    todo: selectNextAction(facts, seen),
+    todo: selectRegionAction(facts, seen.watch === 'stopped') ?? selectNextAction(facts, seen),
     code: selectExitCode(writable, isFailoverPossible(facts, seen)),
   };
+}
+
+function summarizeHost({ hosts, site, region }: Facts): Pick<PairStatus['here'], 'host' | 'region'> {
+  if (region === undefined) return { host: hosts[site] };
+  const { node, role } = region;
+  return { host: node, region: { name: hosts[site], ...(role && { role }) } };
 }
 
 const summarizeMeasurements = ({ outside, kept, watch }: Measurements) => ({
@@ -127,8 +138,12 @@ function summarizeLease({ hosts, site }: Facts, reports: VoterReports): NonNulla
 
 const isOwnVoterSilent = ({ reports }: Facts): boolean => reports !== undefined && reports.own === undefined;
 
+/** A standby within the primary site cannot measure the other site's lag. */
+const hasStandbySite = (facts: Facts, lag: bigint | undefined): boolean =>
+  isStandbyWithinRegion(facts) ? facts.other.answers : lag !== undefined && facts.region?.isPaused !== true;
+
 const isFailoverPossible = (facts: Facts, { lag, watch }: Measurements): boolean =>
-  lag !== undefined && watch !== 'stopped' && hasWitnessesForFailover(facts) && !isOwnVoterSilent(facts);
+  hasStandbySite(facts, lag) && watch !== 'stopped' && hasWitnessesForFailover(facts) && !isOwnVoterSilent(facts);
 
 function summarizeWitnesses(
   { witnesses, lying }: VoterReports,
@@ -156,7 +171,8 @@ function hasWitnessesForFailover({ reports }: Facts): boolean {
 function findWritableSite(facts: Facts): PairStatus['writable'] {
   const { server, gate, other } = facts;
   if (server === 'primary' && gate === 'open') return 'here';
-  if (isOtherSiteRogue(facts)) return 'nowhere';
+  if (isOtherSiteRogue(facts) || holdsUnusedEpoch(facts)) return 'nowhere';
+  if (isRegionServing(facts)) return 'in this region';
   return other.answers && !other.inRecovery ? 'there, if its gate is open' : 'nowhere';
 }
 
@@ -208,6 +224,16 @@ function selectActionBesideStandby(facts: Facts): string {
     : `start the database here (${describeStartCommand(facts)}), because ${there} is a standby; if it cannot start, run cfha sites failover on ${there}`;
 }
 
+/** Returns which database to start if neither site answers. Only witnesses can show which site was the primary last. */
+function selectActionWithoutServers({ hosts, site, reports, state, isOtherRegion }: Facts): string {
+  if (reports === undefined)
+    return `start the database of the site that was the primary last (${describeStartCommand({ hosts, site: 'first' })})`;
+  const last = isEpochSuperseded(reports, site, state.epoch) ? findOtherSite(site) : site;
+  const command =
+    last !== site && isOtherRegion === true ? 'cfha status there' : describeStartCommand({ hosts, site: last });
+  return `start the database on ${hosts[last]}, because the witnesses report no later primary (${command})`;
+}
+
 /** Whether both sites run as primaries, and this site has no lease. The witnesses may then agree on no epoch, so that neither site stops. */
 const hasTwoPrimariesWithoutLease = ({ server, gate, other, reports }: Facts): boolean =>
   reports !== undefined && server === 'primary' && gate !== 'open' && other.answers && !other.inRecovery;
@@ -224,10 +250,7 @@ const listStoppedServerHints = (facts: Facts): readonly ActionHint[] => {
       `start the database here, because this site holds the last epoch (${byJob}); then run cfha sites rejoin on ${getOtherHostName(facts)}, which was promoted without an epoch`,
     ],
     [server === 'stopped' && other.answers, `cfha sites rejoin on ${hosts[site]}`],
-    [
-      server === 'stopped',
-      `start the database of the site that was the primary last (${describeStartCommand({ hosts, site: 'first' })})`,
-    ],
+    [server === 'stopped', selectActionWithoutServers(facts)],
   ];
 };
 
@@ -255,6 +278,10 @@ function selectNextAction(facts: Facts, { lag, outside, watch }: Measurements): 
     [
       isOtherSiteRogue(facts),
       `cfha sites rejoin on ${there}: its database was promoted without an epoch, and ${hosts[site]} holds the last epoch`,
+    ],
+    [
+      holdsUnusedEpoch(facts),
+      `cfha sites switchover on ${hosts[site]}: it has acquired the last epoch without being promoted, so ${there} cannot renew its lease`,
     ],
     [watch === 'stopped', 'the watch does not run here: systemctl start cfha-global-watch'],
     [isWaitingForConfirmation(facts), describeConfirmation(facts)],
@@ -287,8 +314,11 @@ function selectNextAction(facts: Facts, { lag, outside, watch }: Measurements): 
 const formatWal = (timeline: number | undefined, position: string | undefined): string =>
   `${timeline === undefined ? '' : `, timeline ${timeline}`}${position === undefined ? '' : ` at ${position}`}`;
 
-export const formatOwnSite = ({ server, timeline, position, gate, epoch }: PairStatus['here']): string =>
-  `${server}${formatWal(timeline, position)}, gate ${gate}, epoch ${epoch}`;
+const formatRegion = (region: PairStatus['here']['region']): string =>
+  region === undefined ? '' : `, node of ${region.name}${region.role === undefined ? '' : ` (${region.role})`}`;
+
+export const formatOwnSite = ({ server, timeline, position, gate, epoch, region }: PairStatus['here']): string =>
+  `${server}${formatWal(timeline, position)}, gate ${gate}, epoch ${epoch}${formatRegion(region)}`;
 
 export function formatLag(lag: PairStatus['lag']): string {
   if (lag?.bytes === undefined) return 'unknown: no standby streams';

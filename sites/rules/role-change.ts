@@ -3,7 +3,8 @@ import { findOtherSite } from '../config/site-name.ts';
 import type { Facts } from './facts.ts';
 import { holdsLastEpoch, isRogue } from './step-down.ts';
 import { isSiteEligible } from './classification.ts';
-import { findAgreedEpoch, calculateEpochWaitMs } from '../lease/majority.ts';
+import { canFollowOtherSite, isStandbyWithinRegion } from './region.ts';
+import { findAgreedEpoch, calculateEpochWaitMs, isHolderByMajority } from '../lease/majority.ts';
 
 /** How a site becomes a standby again. `nothing`: the site already streams from the other site. */
 export type RejoinMethod = 'nothing' | 'rewind' | 'clone';
@@ -22,13 +23,17 @@ function findFirstObstacle(obstacles: readonly Obstacle[]): string | undefined {
 }
 
 export function planRejoin(facts: Facts, { clone, interrupted }: RejoinOptions): RejoinPlan {
-  const { server, streams, startsAs } = facts;
+  const { server, startsAs } = facts;
   const refused = findFirstObstacle(listRejoinObstacles(facts));
   if (refused !== undefined) return { refused };
-  if (server === 'standby' && streams && !clone) return { way: 'nothing', stopFirst: false };
+  if (isStreamingServer(facts) && !clone) return { way: 'nothing', stopFirst: false };
   const way = clone || interrupted || startsAs === 'nothing' ? 'clone' : 'rewind';
   return { way, stopFirst: server !== 'stopped' };
 }
+
+/** One streaming node does not show that a whole region streams. */
+const isStreamingServer = (facts: Facts): boolean =>
+  facts.region === undefined && facts.streams && canFollowOtherSite(facts);
 
 function listRejoinObstacles(facts: Facts): readonly Obstacle[] {
   const { other, server, startsAs, systemId, hosts, site, gate } = facts;
@@ -55,8 +60,27 @@ function listRejoinObstacles(facts: Facts): readonly Obstacle[] {
       server !== 'standby' && startsAs !== 'nothing' && holdsLastEpoch(facts),
       `this site has the last epoch, so it is the primary, and ${there} was promoted without an epoch: run cfha sites rejoin there`,
     ],
+    [
+      facts.region !== undefined && !isOtherSiteHolder(facts),
+      `no majority of the witnesses names ${there} as the primary site, so this region keeps its data: run cfha sites status`,
+    ],
   ];
 }
+
+const isOtherSiteHolder = ({ reports, site }: Facts): boolean =>
+  reports !== undefined && isHolderByMajority(reports, findOtherSite(site));
+
+/** A standby within a leading region is not the standby of the pair, and only Pacemaker promotes it. */
+const listRegionObstacles = (facts: Facts): readonly Obstacle[] => [
+  [
+    isStandbyWithinRegion(facts),
+    `${facts.hosts[facts.site]} is the primary site, or its cluster does not answer: run cfha status. Within the region, use cfha switchover or cfha failover`,
+  ],
+  [
+    facts.region?.isPaused === true,
+    `${facts.hosts[facts.site]} is paused, so Pacemaker would promote no node: run cfha resume`,
+  ],
+];
 
 /**
  * Returns why `cfha sites switchover` must not promote this standby; undefined if nothing forbids it. `lag`: the bytes of the primary's WAL
@@ -67,6 +91,7 @@ export function findSwitchoverObstacle(facts: Facts, lag: bigint | undefined): s
   const [here, there] = [hosts[site], hosts[findOtherSite(site)]];
   return findFirstObstacle([
     [server === 'primary', `${here} is the primary already`],
+    ...listRegionObstacles(facts),
     [server !== 'standby' || !streams, `${here} is not a streaming standby (${server}): run cfha sites rejoin`],
     [
       !other.answers || other.inRecovery,
@@ -111,6 +136,7 @@ function findRoleOrWalObstacle(facts: Facts, { received = 0n, acceptLoss }: Fail
   const [here, there] = [hosts[site], hosts[findOtherSite(site)]];
   return findFirstObstacle([
     [server === 'primary' && !isRogue(facts), `${here} is the primary already`],
+    ...listRegionObstacles(facts),
     [
       server !== 'standby' && server !== 'primary',
       `the database of ${here} does not run as a standby (${server}): start it first`,
@@ -120,10 +146,10 @@ function findRoleOrWalObstacle(facts: Facts, { received = 0n, acceptLoss }: Fail
       other.answers && timeline === undefined,
       `the timeline of ${here} is unknown, because its database does not answer: run this command again`,
     ],
-    [isOtherTimelineLater(facts), `${there} is on a later timeline than ${here}: run cfha sites failover there`],
+    [isOtherTimelineLater(facts), `${there} is on a later timeline than ${here}: ${describePromotionThere(facts)}`],
     [
       detectMissingWal(facts, received) === 'surely',
-      `${there} has WAL that ${here} lacks: run cfha sites failover there`,
+      `${there} has WAL that ${here} lacks: ${describePromotionThere(facts)}`,
     ],
     [
       !acceptLoss && detectMissingWal(facts, received) === 'perhaps',
@@ -131,6 +157,11 @@ function findRoleOrWalObstacle(facts: Facts, { received = 0n, acceptLoss }: Fail
     ],
   ]);
 }
+
+const describePromotionThere = ({ isOtherRegion }: Facts): string =>
+  isOtherRegion === true
+    ? 'run cfha sites status there. To give up that WAL, stop PostgreSQL on all nodes there, then run this command again'
+    : 'run cfha sites failover there';
 
 /**
  * Returns why the gate must stay closed after a promotion; undefined if the gate may open. With `failover.automatic: false`, the other site

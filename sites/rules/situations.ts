@@ -1,9 +1,10 @@
 // Decides which steps a site takes in each `Situation` (classification.ts). An interruption between two steps leaves a safe state, from
 // which the watch continues at its next check.
 import { findOtherSite } from '../config/site-name.ts';
-import { createDecision, type Decision, type Facts, type Step } from './facts.ts';
+import { createDecision, type Decision, type Facts, type LogLine, type Step } from './facts.ts';
 import { findSituation, type Situation } from './classification.ts';
 import { isOtherSiteRogue, formatOtherRogueWarning, stopForLaterEpoch, stopForLaterTimeline } from './step-down.ts';
+import { continueTakeover, isBehindRegionFailover, requestTicket, suspendTakeover, useRegionEpoch } from './region.ts';
 import { calculateEpochWaitMs, calculateNextEpoch } from '../lease/majority.ts';
 
 type SituationRule = (facts: Facts) => Decision;
@@ -29,6 +30,17 @@ export const rulesBySituation: Readonly<Record<Situation, SituationRule>> = {
   'not eligible':              waitForAdministrator,
   'waiting for a majority':    waitForMajority,
   promotion:                   promoteAtFailureLimit,
+
+  'not promoted by Pacemaker':  waitInRegion('WARNING', 'Pacemaker has not promoted this primary: its gate stays closed'),
+  'epoch of the region':        useRegionEpoch,
+  'unused epoch of the region': acquireEpochOfPrimary,
+  'standby within the region':  waitInRegion('DEBUG', 'This node is a standby within its region, nothing to do.'),
+  'region needs the ticket':    requestTicket,
+  'region must rejoin':         waitInRegion('WARNING', 'The voters do not name this region as the primary site: it has no primary. Run cfha sites status'),
+  'takeover of the region':     waitInRegion('INFO', 'This region has acquired the next epoch: waiting for its promotion'),
+  'takeover interrupted':       continueTakeover,
+  'takeover suspended':         suspendTakeover,
+  'blocked by the other region': waitInRegion('WARNING', 'The other site has acquired a later epoch: the gate stays closed. Run cfha sites status'),
 };
 
 /**
@@ -63,9 +75,14 @@ export function planEpochAcquisition(epoch: number): readonly Step[] {
   ];
 }
 
-function planPromotion({ reports }: Facts, epoch: number): readonly Step[] {
+/** In a region Pacemaker may promote another node, so the gate opens only at a later look. */
+function planPromotion({ reports, region }: Facts, epoch: number): readonly Step[] {
   const open: Step = reports === undefined ? { do: 'open gate' } : { do: 'renew lease', epoch };
-  return [{ do: 'promote' }, { do: 'save state', state: { failures: 0 } }, open];
+  return [{ do: 'promote' }, { do: 'save state', state: { failures: 0 } }, ...(region === undefined ? [open] : [])];
+}
+
+function waitInRegion(...line: LogLine): SituationRule {
+  return (facts) => createDecision(line, ...planGateClosing(facts));
 }
 
 function planGateClosing({ gate }: Facts): readonly Step[] {
@@ -94,6 +111,15 @@ function acquireFirstEpoch(facts: Facts): Decision {
   const epoch = calculateNextEpoch(facts);
   const steps: readonly Step[] = [...planEpochAcquisition(epoch), { do: 'renew lease', epoch }];
   return createDecision(['INFO', `Beginning the first epoch, ${epoch}`], ...steps);
+}
+
+function acquireEpochOfPrimary(facts: Facts): Decision {
+  const epoch = calculateNextEpoch(facts);
+  const steps: readonly Step[] = [...planEpochAcquisition(epoch), { do: 'renew lease', epoch }];
+  return createDecision(
+    ['INFO', `Another node of this region has requested an epoch: beginning epoch ${epoch}`],
+    ...steps,
+  );
 }
 
 function useGrantedEpoch({ state: { requested: epoch } }: Facts): Decision {
@@ -134,20 +160,27 @@ function followPrimary(facts: Facts): Decision {
     : createDecision(['DEBUG', `Primary ${getOtherHostName(facts)} is up, nothing to do.`], ...steps);
 }
 
-/** Returns the other site's epoch, as the other site's voter reports it. Returns undefined unless this site streams from the other site. */
-function findStreamedEpoch({ streams, reports, site }: Facts): number | undefined {
+/**
+ * Returns the other site's epoch, as the other site's voter reports it. Returns undefined unless this site streams from the other site.
+ * Returns 0 after a failover within the other site that this standby has not followed: the epoch is the same, but the data are not.
+ */
+function findStreamedEpoch(facts: Facts): number | undefined {
+  if (isBehindRegionFailover(facts)) return 0;
+  const { streams, reports, site } = facts;
   const report = reports?.other;
   return streams && report?.holder === findOtherSite(site) ? report.epoch : undefined;
 }
 
+/** A region that fails over locally answers as a standby meanwhile, so that failover moves no site. */
 function reportTwoStandbys(facts: Facts): Decision {
-  return createDecision(
-    [
-      'WARNING',
-      `${getOtherHostName(facts)} answers, but it is a standby as well. No site is the primary: run cfha sites failover on one of the two`,
-    ],
-    ...planGateClosing(facts),
-  );
+  const there = getOtherHostName(facts);
+  if (facts.isOtherRegion !== true) {
+    const text = `${there} answers, but it is a standby as well. No site is the primary: run cfha sites failover on one of the two`;
+    return createDecision(['WARNING', text], ...planGateClosing(facts));
+  }
+  const text = `${there} answers only with standbys: waiting for a failover within that region. If none follows, run cfha status there`;
+  const reset: readonly Step[] = facts.state.failures > 0 ? [{ do: 'save state', state: { failures: 0 } }] : [];
+  return createDecision(['WARNING', text], ...planGateClosing(facts), ...reset);
 }
 
 function createFailedCheckDecision(facts: Facts, text: string, ...steps: readonly Step[]): Decision {

@@ -40,7 +40,12 @@ export function holdsLastEpoch({ reports, site, state }: Facts): boolean {
 
 /** Whether the other site is a rogue: its PostgreSQL is a primary, although this site holds the last epoch. */
 export function isOtherSiteRogue(facts: Facts): boolean {
-  return holdsLastEpoch(facts) && isOtherPrimary(facts);
+  return facts.server !== 'standby' && holdsLastEpoch(facts) && isOtherPrimary(facts);
+}
+
+/** Whether this standby has acquired the last epoch and was never promoted. The other site's primary then cannot renew its lease. */
+export function holdsUnusedEpoch(facts: Facts): boolean {
+  return facts.server === 'standby' && holdsLastEpoch(facts) && isOtherPrimary(facts);
 }
 
 const stopPrimarySteps: readonly Step[] = [{ do: 'close gate' }, { do: 'end sessions' }, { do: 'stop server' }];

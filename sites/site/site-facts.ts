@@ -9,10 +9,13 @@ import { query, type QueryResult, type ConnectionTarget } from '../../lib/postgr
 import { checkPassfilePrivacy } from '../config/passfile.ts';
 import { readGateState } from '../gate/gate.ts';
 import { buildLocalConnectionTarget, calculateQueryTimeoutMs, readLivePidFile } from './local-server.ts';
-import { fetchVoterReports } from '../lease/lease.ts';
-import type { Facts, OtherServer, ServerState } from '../rules/facts.ts';
+import { fetchVoterReports, waitForEnoughAnswers } from '../lease/lease.ts';
+import type { Facts, GateStatus, OtherServer, ServerState } from '../rules/facts.ts';
+import { selectSiteServer } from '../rules/region.ts';
+import { lookAtRegion } from '../region/cluster.ts';
 import { removeImplausibleReports } from '../lease/majority.ts';
-import { getOtherHost, type Site } from '../config/site.ts';
+import { isRegion, listSiteHosts, type SiteHost } from '../config/site-hosts.ts';
+import { findOwnHost, getOtherHost, type Site } from '../config/site.ts';
 import { readState } from './saved-state.ts';
 import { selectHealthCheckTls } from '../config/tls.ts';
 
@@ -35,9 +38,9 @@ function classifyConnectionFailure(kind: string, status: PidFile['status']): Ser
   return kind === 'starting' ? 'starting' : 'hung';
 }
 
-async function queryServerStatus(
-  target: ConnectionTarget,
-): Promise<{ says: ServerStatus } | { kind: string; message: string }> {
+type StatusAnswer = { says: ServerStatus } | { kind: string; message: string };
+
+async function queryServerStatus(target: ConnectionTarget): Promise<StatusAnswer> {
   const [answer] = await query(target, (rows) => (rows.length === 0 ? serverStatusSql : undefined));
   try {
     return parseStatusResult(answer);
@@ -47,9 +50,7 @@ async function queryServerStatus(
   }
 }
 
-function parseStatusResult(
-  answer: QueryResult | undefined,
-): { says: ServerStatus } | { kind: string; message: string } {
+function parseStatusResult(answer: QueryResult | undefined): StatusAnswer {
   if (answer === undefined) return { kind: 'failed', message: 'no answer' };
   return 'rows' in answer ? { says: readServerStatus(answer.rows[0]) } : answer.failure;
 }
@@ -66,10 +67,9 @@ export function findStandbyWalEnd({
   return received > replayed ? received : replayed;
 }
 
-/** Connects to the other site's PostgreSQL as `database.user`. Returns that instance's role and WAL position, or why the check failed. */
-export async function lookAtOtherServer(site: Site): Promise<OtherServer> {
+/** Connects to PostgreSQL on a host of the pair as `database.user`. Returns that instance's status, or why the check failed. */
+export function queryHostServer(site: Site, { address: host, host: name }: SiteHost): Promise<StatusAnswer> {
   const { database, postgres } = site.spec;
-  const { address: host, host: name } = getOtherHost(site);
   const passwords = asServiceUser(site.user, () => readText(database.passfile)) ?? '';
   const wanted = { port: String(postgres.port), database: database.name, user: database.user };
   const password = findPassword(passwords, { host, ...wanted }) ?? findPassword(passwords, { host: name, ...wanted });
@@ -79,21 +79,54 @@ export async function lookAtOtherServer(site: Site): Promise<OtherServer> {
     ...selectHealthCheckTls(site.spec, site.user),
     ...{ as: { uid: 0, gid: 0 }, timeoutMs: calculateQueryTimeoutMs(site.spec) },
   };
-  const answer = await queryServerStatus(target);
+  return queryServerStatus(target);
+}
+
+async function lookAtHostServer(site: Site, host: SiteHost): Promise<OtherServer> {
+  const answer = await queryHostServer(site, host);
   if (!('says' in answer)) return { answers: false, because: answer.message };
   const { inRecovery, timeline, systemIdentifier: systemId, written } = answer.says;
   return { answers: true, inRecovery, timeline, systemId, position: written ?? findStandbyWalEnd(answer.says) };
+}
+
+/** Checks all hosts of the other site. Returns the host that represents the site, with its answer: see `selectSiteServer`. */
+export async function lookAtOtherHosts(site: Site): Promise<{ host: SiteHost; server: OtherServer }> {
+  const hosts = listSiteHosts(getOtherHost(site));
+  const checks = hosts.map((host) => lookAtHostServer(site, host));
+  const answers = await waitForEnoughAnswers(checks, (all) => all.some((one) => one?.answers === true && !one.inRecovery)); // prettier-ignore
+  const server = selectSiteServer(answers);
+  return { host: hosts[answers.indexOf(server)] ?? getOtherHost(site), server };
+}
+
+/** Returns the role and WAL position of the other site's PostgreSQL, or why the check failed. */
+export async function lookAtOtherServer(site: Site): Promise<OtherServer> {
+  return (await lookAtOtherHosts(site)).server;
+}
+
+/**
+ * Returns what only a node of a region has. The CIB is not read while the gate is open, so Pacemaker cannot delay a renewal. Each further
+ * node waits for one more failed check, so that the nodes do not request the same epoch at the same time.
+ */
+async function lookAtOwnRegion(site: Site, gate: Promise<GateStatus>): Promise<Partial<Facts>> {
+  const { nodes } = site.spec[site.site];
+  if (nodes === undefined) return {};
+  const own = findOwnHost(site);
+  const unread = { node: own.host, role: undefined, isPromoted: false };
+  const region = (await gate) === 'open' ? unread : await lookAtRegion(site, calculateQueryTimeoutMs(site.spec) * 2);
+  return { region, limit: site.spec.failover.failures + nodes.indexOf(own) };
 }
 
 /** Collects all facts for one decision of this site. Changes nothing. */
 export async function lookAtSite(site: Site): Promise<Facts> {
   const { spec } = site;
   const state = readState();
-  const [local, other, reports, gate] = await Promise.all([
+  const gateState = readGateState(site.exec, spec.postgres.port);
+  const [local, other, reports, gate, ofRegion] = await Promise.all([
     lookAtOwnServer(site),
     lookAtOtherServer(site),
     fetchVoterReports(site),
-    readGateState(site.exec, spec.postgres.port),
+    gateState,
+    lookAtOwnRegion(site, gateState),
   ]);
   return {
     site: site.site,
@@ -110,6 +143,8 @@ export async function lookAtSite(site: Site): Promise<Facts> {
     limit: spec.failover.failures,
     needsConfirmation: spec.failover.automatic === false,
     passfile: checkPassfilePrivacy(spec.database.passfile, site.user),
+    isOtherRegion: isRegion(getOtherHost(site)),
+    ...ofRegion,
   };
 }
 

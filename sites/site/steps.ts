@@ -1,8 +1,8 @@
 // Executes the steps that a site's rules have returned. After a failed step the remaining steps are skipped, and the watch decides again at
 // its next check.
 import { monotonicMs } from '../../lib/host/clock.ts';
-import { OperationalError, type Argv } from '../../lib/host/processes/exec.ts';
 import { asUserArgv } from '../../lib/host/identity.ts';
+import { grantTicketArgv } from '../../lib/pacemaker/cib/site-role.ts';
 import { promoteServerArgv } from '../../lib/postgres/server/ctl.ts';
 import { query } from '../../lib/postgres/client/session.ts';
 import { closeGate, resetClientConnections, createGate, openGate } from '../gate/gate.ts';
@@ -10,6 +10,9 @@ import { renewLease, acquireLease, releaseLease } from '../lease/lease.ts';
 import { buildLocalConnectionTarget, readLivePidFile } from './local-server.ts';
 import type { LogLine, Step } from '../rules/facts.ts';
 import type { Site } from '../config/site.ts';
+import { isRegion } from '../config/site-hosts.ts';
+import { promoteRegion, runClusterProgram, startRegion, stopRegion } from '../region/cluster.ts';
+import { runProgram } from './programs.ts';
 import { saveState } from './saved-state.ts';
 
 /** Time limit for a start or a stop of PostgreSQL, in seconds. A start may replay much WAL, and a stop may write many pages. */
@@ -39,39 +42,36 @@ export async function takeStep(step: Step, site: Site): Promise<boolean> {
     case 'save state':
       saveState(step.state);
       return true;
-    case 'promote':
-      await promoteServer(site);
-      return true;
     case 'wait':
       await new Promise((resolve) => setTimeout(resolve, step.ms));
       return true;
     default:
-      await takeSystemctlStep(step, site);
+      await (isRegion(site.spec[site.site]) ? takeRegionStep(step, site) : takeServerStep(step, site));
       return true;
   }
 }
 
-async function takeSystemctlStep(
-  step: Extract<Step, { do: 'start server' | 'stop server' | 'start at boot' }>,
-  site: Site,
-) {
-  const { service } = site.spec.postgres;
-  const unit = `${service}.service`;
-  if (step.do === 'start server') await runProgram(site, ['systemctl', 'start', unit]);
-  else if (step.do === 'stop server') await runProgram(site, ['systemctl', 'stop', unit]);
-  else await runProgram(site, ['systemctl', step.enabled ? 'enable' : 'disable', '--quiet', unit]);
+/** The steps that differ between a single server and a region. */
+type DatabaseStep = Extract<
+  Step,
+  { do: 'promote' | 'grant ticket' | 'start server' | 'stop server' | 'start at boot' }
+>;
+
+async function takeServerStep(step: DatabaseStep, site: Site): Promise<void> {
+  const unit = `${site.spec.postgres.service}.service`;
+  const systemctl = (...words: string[]) => runProgram(site, ['systemctl', ...words, unit], serverTimeoutSeconds);
+  if (step.do === 'promote') await promoteServer(site);
+  else if (step.do === 'start server') await systemctl('start');
+  else if (step.do === 'stop server') await systemctl('stop');
+  else if (step.do === 'start at boot') await systemctl(step.enabled ? 'enable' : 'disable', '--quiet');
 }
 
-/** Runs a program and returns its standard output. Throws `OperationalError` if the program fails. */
-export async function runProgram(
-  { exec }: Pick<Site, 'exec'>,
-  argv: Argv,
-  seconds = serverTimeoutSeconds,
-): Promise<string> {
-  const { code, stdout, stderr, failure } = await exec({ argv, timeoutMs: seconds * 1000 });
-  if (code === 0) return stdout;
-  const message = stderr.trim().split('\n').pop() ?? '';
-  throw new OperationalError(`${argv.join(' ')}: ${failure ?? (message === '' ? `exit code ${code}` : message)}`);
+/** `start at boot` does nothing here, because a region never starts with a primary before it has the ticket. */
+async function takeRegionStep(step: DatabaseStep, site: Site): Promise<void> {
+  if (step.do === 'promote') await promoteRegion(site);
+  else if (step.do === 'grant ticket') await runClusterProgram(site, grantTicketArgv);
+  else if (step.do === 'start server') await startRegion(site);
+  else if (step.do === 'stop server') await stopRegion(site);
 }
 
 async function renewLeaseAndOpenGate(epoch: number, site: Site): Promise<boolean> {

@@ -94,11 +94,12 @@ async function runWatchLoop(
  * opened. Returns whether the gate is open now.
  */
 async function handleGateChange(
-  { gate }: Facts,
+  { gate, region }: Facts,
   { site, wasOpen }: { site: Site; wasOpen: boolean },
 ): Promise<boolean> {
   if (wasOpen && gate === 'closed') await resetClientConnections(site);
-  if (!wasOpen && gate === 'open') reportUnreachablePort(site);
+  // A region's virtual IP starts only after the promotion, so the test would come too early.
+  if (!wasOpen && gate === 'open' && region === undefined) reportUnreachablePort(site);
   return gate === 'open';
 }
 

@@ -5,8 +5,10 @@ import { formatPairPromises } from '../rules/pair-promises.ts';
 import { formatArchiveFindings, formatLag, formatOwnSite, type PairStatus } from '../rules/pair-status.ts';
 import { listSiteProblems } from './site-problems.ts';
 
-/** The status that a site has reported, or in `silent` why there is none. */
-export type SiteReport = { readonly host: string } & ({ readonly status: PairStatus } | { readonly silent: string });
+/** The status that a site has reported, or in `silent` why there is none. A region has one report for each node. */
+export type SiteReport = { readonly host: string; readonly region?: string } & (
+  { readonly status: PairStatus } | { readonly silent: string }
+);
 
 export type PairReport = {
   /** 0: healthy. 1: unknown whether clients can write. 3: writable, but a failover would fail. 4: not writable. */
@@ -43,9 +45,11 @@ export function combineSiteReports(sites: readonly SiteReport[]): PairReport {
  * site. Only the other site's report of a standby there, or of an expired lease, proves the opposite.
  */
 function maySilentSiteServe(site: SiteReport, statuses: readonly PairStatus[]): boolean {
+  const holder = site.region ?? site.host;
+  // A report of a standby never names a node, because the other site sees a region as one site.
   const provesClosed = ({ there, lease, witnesses }: PairStatus): boolean =>
-    there.server === 'standby' ||
-    (lease !== undefined && lease.holder !== site.host && witnesses?.answer === witnesses?.of);
+    (there.host === site.host && there.server === 'standby') ||
+    (lease !== undefined && lease.holder !== holder && witnesses?.answer === witnesses?.of);
   return 'silent' in site && !statuses.some(provesClosed);
 }
 

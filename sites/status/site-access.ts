@@ -4,9 +4,9 @@ import { getOwnIdentity } from '../../lib/host/identity.ts';
 import type { Result } from '../../lib/host/processes/exec.ts';
 import { localExec, type CommandWithInputFile } from '../../lib/host/processes/local.ts';
 import { buildSshTarget, openSshConnections } from '../../lib/host/processes/ssh.ts';
-import type { PairSpec } from '../config/schema.ts';
+import { listSiteHosts, type SiteHost } from '../config/site-hosts.ts';
 import { siteNames } from '../config/site-name.ts';
-import type { PairHost } from '../config/site.ts';
+import { findOwnHost, type PairHost } from '../config/site.ts';
 import { ownStatusVariable, remoteCommand } from '../paths.ts';
 import type { SiteReport } from './pair-report.ts';
 import { parseStatus } from './status-json.ts';
@@ -16,15 +16,15 @@ export type SiteAccess = {
   readonly run: (host: string, command: CommandWithInputFile) => Promise<Result>;
 };
 
-/** Calls `work` with access to both sites. Commands run over ssh, except that root on a site runs that site's commands directly. */
+/** Calls `work` with access to all hosts of both sites. Commands run over ssh, except that root on a site runs that site's commands directly. */
 export async function withBothSites<T>(
   { spec, site: own }: Pick<PairHost, 'spec' | 'site'>,
   work: (sites: SiteAccess) => Promise<T>,
 ): Promise<T> {
   const ssh = openSshConnections({ aliveSeconds: 2, aliveCount: 5 });
-  const connect = ({ address }: PairSpec['first']) => ssh.to(buildSshTarget(address, spec.ssh)).exec;
-  const isLocal = (site: string): boolean => site === own && getOwnIdentity().uid === 0;
-  const execs = new Map(siteNames.map((site) => [spec[site].host, isLocal(site) ? localExec : connect(spec[site])]));
+  const local = own !== undefined && getOwnIdentity().uid === 0 ? findOwnHost({ spec, site: own }).host : undefined;
+  const connect = ({ host, address }: SiteHost) => (host === local ? localExec : ssh.to(buildSshTarget(address, spec.ssh)).exec); // prettier-ignore
+  const execs = new Map(siteNames.flatMap((site) => listSiteHosts(spec[site])).map((one) => [one.host, connect(one)]));
   const run: SiteAccess['run'] = (host, command) => {
     const exec = execs.get(host);
     if (exec === undefined) throw new Error(`${host} is not a site of the pair`);

@@ -63,7 +63,7 @@ export function listSiteProblems(status: PairStatus): readonly SiteProblem[] {
 export function summarizeSite(status: PairStatus, addresses: readonly string[]): SiteSummary {
   const { here, writable, lag, todo, code } = status;
   return {
-    writable: writable === 'there, if its gate is open' ? null : writable === 'here',
+    writable: writable === 'there, if its gate is open' ? null : writable !== 'nowhere',
     isFailoverReady: code === 0,
     lossBytes: lag?.bytes === undefined ? null : Number(lag.bytes),
     todo: todo === 'nothing' ? null : todo,
@@ -77,7 +77,7 @@ function summarizeVoters({ here, witnesses, lease }: PairStatus, addresses: read
   if (witnesses === undefined) return null;
   const { epoch, needed, silent = [] } = witnesses;
   return {
-    ...{ holdsLease: lease?.holder === here.host, epoch, needed },
+    ...{ holdsLease: lease?.holder === (here.region?.name ?? here.host), epoch, needed },
     witnesses: addresses.map((address) => ({ address, answers: !silent.includes(address) })),
   };
 }

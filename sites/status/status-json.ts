@@ -14,6 +14,7 @@ const wal = { timeline: count.exactOptional(), position: line.exactOptional() };
 const statusSchema = z.object({
   here: z.object({
     ...{ host: line, site: z.enum(['first', 'second']), epoch: count, ...wal },
+    region: z.object({ name: line, role: z.enum(['leading', 'waiting', 'following']).exactOptional() }).exactOptional(),
     server: z.enum(['stopped', 'starting', 'standby', 'primary', 'hung']),
     gate: z.enum(['open', 'closed', 'absent']),
   }),
@@ -30,7 +31,7 @@ const statusSchema = z.object({
     .exactOptional(),
   watch: z.enum(['runs', 'stopped', 'cron']).exactOptional(),
   archive: lines.exactOptional(),
-  writable: z.enum(['here', 'there, if its gate is open', 'nowhere']),
+  writable: z.enum(['here', 'in this region', 'there, if its gate is open', 'nowhere']),
   todo: line,
   code: z.literal([0, 3, 4]),
 });

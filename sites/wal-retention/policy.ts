@@ -139,14 +139,15 @@ export function formatRetention(status: RetentionStatus): string {
     : `${formatMegabytes(bytes)} of WAL for the other site, from ${from}; ${most}`;
 }
 
-/** Returns the query for WAL limits, checkpoints and the retention slot. `other`: application_name of the other site's WAL receiver. */
-export function buildRetentionSql(other: string): string {
+/** Returns the query for WAL limits, checkpoints and the retention slot. `others`: the application_name of each host of the other site. */
+export function buildRetentionSql(others: readonly string[]): string {
+  const names = others.map((name) => `'${name.replaceAll("'", "''")}'`).join(', ');
   return `select (select setting from pg_settings where name = 'max_slot_wal_keep_size') as limit_mb,
  (select setting from pg_settings where name = 'max_wal_size') as most_mb,
  pg_is_in_recovery() as in_recovery,
  case when pg_is_in_recovery() then pg_last_wal_replay_lsn() else pg_current_wal_lsn() end::text as wal_end,
  control.redo_lsn::text as redo, control.checkpoint_lsn::text as checkpoint,
- (select max(flush_lsn)::text from pg_stat_replication where application_name = '${other.replaceAll("'", "''")}') as flushed,
+ (select max(flush_lsn)::text from pg_stat_replication where application_name in (${names})) as flushed,
  slot.slot_name, slot.restart_lsn::text as kept_from, slot.wal_status,
  slot.slot_type <> 'physical' or slot.active as is_foreign
  from pg_control_checkpoint() control left join pg_replication_slots slot on slot_name = '${retentionSlotName}'`;

@@ -9,7 +9,7 @@ import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { findOwnExecutable } from '../../lib/host/processes/own-executable.ts';
 import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
 import { askToContinue, runReportingErrors, type Terminal } from '../../lib/host/terminal.ts';
-import { waitUntil } from '../commands/data-replacement.ts';
+import { waitUntil } from '../site/programs.ts';
 import { enableAndStartUnits, prepareVoterRecord } from '../commands/installation.ts';
 import { removeHostFiles } from '../commands/removal.ts';
 import { configFile } from '../config/site-name.ts';
@@ -63,8 +63,9 @@ function readPresentPair(): { first: string; second: string; file: string; isSit
 }
 
 async function installWitness(witness: WitnessSpec, cfha: string, { out }: CommandTerminal): Promise<void> {
-  const { address, port, first, second } = witness;
-  const unit = buildWitnessUnit(cfha, [address, first, second]);
+  const { address, port, first, second, nodes = [] } = witness;
+  const sites = [first, second, ...nodes];
+  const unit = buildWitnessUnit(cfha, [address, ...sites]);
   for (const folder of [stateFolder, dirname(witnessFile)].filter((path) => !exists(path)))
     makeDirectory(folder, { ...rootOwner, mode: 0o755 });
   prepareVoterRecord(witness.lease_ms, out);
@@ -82,7 +83,7 @@ async function installWitness(witness: WitnessSpec, cfha: string, { out }: Comma
       `the voter does not listen on ${address}:${port}, so this witness grants no vote: run journalctl -u cfha-global-keeper`,
     );
   out(
-    `The witness listens on ${address}:${port}. This host's firewall must admit ${first} and ${second} to that port.\n`,
+    `The witness listens on ${address}:${port}. This host's firewall must admit ${sites.join(' and ')} to that port.\n`,
   );
 }
 
@@ -96,9 +97,9 @@ export function runWitnessCommand(terminal: CommandTerminal): Promise<number> {
         terminal,
         `${witnessFile} is missing, invalid or open to other users, so the voter does not start: ${installHint}`,
       );
-    const { address, port, secret, first, second, postgres_port } = witness;
+    const { address, port, secret, first, second, nodes, postgres_port } = witness;
     const ports = { first: { host: first, port: postgres_port }, second: { host: second, port: postgres_port } };
-    return serveVoterUntilStopped({ address, port, secret, ports }, terminal);
+    return serveVoterUntilStopped({ address, port, secret, ports, nodes }, terminal);
   });
 }
 

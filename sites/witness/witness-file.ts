@@ -3,6 +3,7 @@ import * as z from 'zod';
 import { ipv4Address } from '../../lib/config-file/network-values.ts';
 import { parseJson } from '../../lib/json.ts';
 import type { PairSpec } from '../config/schema.ts';
+import { hasRegion, listNodeAddresses } from '../config/site-hosts.ts';
 import { calculateLeaseMs } from '../lease/majority.ts';
 import { createWitnessSecret, parseWitnessAddress } from '../lease/voter-keys.ts';
 
@@ -13,6 +14,8 @@ const witnessSchema = z
     port: portSchema,
     first: ipv4Address,
     second: ipv4Address,
+    /** The addresses of the nodes of sites that are regions. */
+    nodes: z.array(ipv4Address).max(64).optional(),
     postgres_port: portSchema,
     /** A new voter grants nothing for this time. Afterwards each request states the duration of its lease. */
     lease_ms: z.number().int().min(3000).max(30_000),
@@ -29,6 +32,7 @@ export function buildWitnessSpec(spec: PairSpec, secret: string, address: string
   if (witnesses?.hosts.includes(address) !== true) return undefined;
   return {
     ...{ address, port: witnesses.port, first: first.address, second: second.address, postgres_port: postgres.port },
+    ...(hasRegion(spec) ? { nodes: [...listNodeAddresses(spec)] } : {}),
     ...{ lease_ms: calculateLeaseMs(failover), secret: createWitnessSecret(secret, address) },
   };
 }

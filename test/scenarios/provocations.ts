@@ -219,6 +219,9 @@ export const ofAdoption = [
 /** Findings about other programs: provoked where these are installed (test/reports/cases/30-needrestart.ts). */
 export const ofPrograms = ['AUTOMATIC_UPDATES'] as const;
 
+/** Findings about a region that is a site of a pair: provoked in test/sites/region/cases.ts. */
+export const ofSites = ['REGION_FOLLOWS_SITE'] as const;
+
 /** Findings about a server with TLS: provoked in test/access/tls.ts. */
 export const ofTls = ['ACCESS_CLEAR_TEXT'] as const;
 

@@ -20,7 +20,13 @@ export const data = `/var/lib/postgresql/${version}/main`;
 export const service = `postgresql@${version}-main`;
 const passwords = { cloudforms: 'of-the-clients', replicator: 'of-the-standby' } as const;
 
-export type Options = Readonly<{ guarded: boolean; interval: number }>;
+export type Options = Readonly<{
+  guarded: boolean;
+  interval: number;
+  /** If a site is a region: its other nodes, and its virtual IP. */
+  peers?: Readonly<Record<SiteNode, readonly string[]>>;
+  addresses?: Readonly<Record<SiteNode, string>>;
+}>;
 
 export type Pair = Readonly<{
   testbed: Testbed;
@@ -179,6 +185,7 @@ export type Check = keyof typeof ports;
 
 /** As the reference's: the first site as long as something listens there. And the same with a check that asks `cfha serve`. */
 export async function setUpTrafficManager(pair: Pair): Promise<void> {
+  const [first, second] = sites.map((node) => pair.options.addresses?.[node] ?? addressOf(node));
   put(pair, {
     node: gtm,
     path: '/etc/haproxy/haproxy.cfg',
@@ -193,15 +200,15 @@ defaults
   default-server inter 500ms fall 2 rise 1 on-marked-down shutdown-sessions
 listen database
   bind *:${ports.tcp}
-  server first ${addressOf('db1')}:5432 check
-  server second ${addressOf('db2')}:5432 check backup
+  server first ${first}:5432 check
+  server second ${second}:5432 check backup
 listen by_http
   bind *:${ports.http}
   option httpchk OPTIONS /primary
   http-check expect status 200
   timeout check 1s
-  server first ${addressOf('db1')}:5432 check port 8008
-  server second ${addressOf('db2')}:5432 check port 8008 backup
+  server first ${first}:5432 check port 8008
+  server second ${second}:5432 check port 8008 backup
 `,
   });
   put(pair, { node: gtm, path: clientPassfile, text: `*:*:*:cloudforms:${passwords.cloudforms}\n`, mode: 0o600 });

@@ -1,5 +1,5 @@
 // The pair of sites on a testbed. The names of the tests begin with compare (the reference's rules and ours, side by side), cases,
-// faults, archive, verify, migration, large (5 GB), anywhere or bootstrap.
+// faults, archive, verify, migration, large (5 GB), anywhere, bootstrap or region.
 import { none, sum, type Counts } from '../run/counts.ts';
 import { say, playAll } from '../suite/case.ts';
 import { onNewTestbeds, withTestbed } from '../suite/on-testbed.ts';
@@ -15,6 +15,7 @@ import { migrations } from './migration/cases.ts';
 import { monitoringCases } from './monitoring/cases.ts';
 import { layOut, nodeCount, pairOn, setUp, untilStandby, type Pair } from './pair.ts';
 import { comparedText, play, suffer, tableText, wrongIn, type Compared, type Row } from './play.ts';
+import { regionCases } from './region/cases.ts';
 import { witnessCases } from './witnesses.ts';
 import { referenceLogs } from './logs.ts';
 import { verifications } from './verified.ts';
@@ -36,6 +37,7 @@ const entries: readonly Entry[] = [
   ...entriesOf('large', [large]),
   ...entriesOf('anywhere', monitoringCases),
   ...bootstrapCases,
+  ...regionCases,
 ];
 
 const rows: Row[] = [];
@@ -101,7 +103,7 @@ function playOnHandMadePair(chosen: readonly Entry[], { name = 'global', keep }:
 await runSuite<Entry>({
   cases: entries,
   play: async (chosen, options) => {
-    const fromBare = bootstrapCases.filter((one) => chosen.includes(one));
+    const fromBare = [...bootstrapCases, ...regionCases].filter((one) => chosen.includes(one));
     const handMade = chosen.length > fromBare.length ? await playOnHandMadePair(chosen, options) : none;
     return sum([handMade, await onNewTestbeds('global')(fromBare, options)]);
   },

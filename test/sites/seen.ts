@@ -34,10 +34,10 @@ while True:
 /** A stretch in which a site's port was open, in seconds of the clock that all share. */
 export type Stretch = readonly [from: number, to: number];
 
-const network = (node: SiteNode): string => (node === 'db1' ? '10.99.1' : '10.99.2');
+const network = (node: string): string => `10.99.${node.replace('db', '')}`;
 
 /** Makes the site's own network: it is not cut when the site's cable is. */
-export async function makeOwnNetwork(pair: Pair, node: SiteNode): Promise<void> {
+export async function makeOwnNetwork(pair: Pair, node: string): Promise<void> {
   await pair.sh(
     node,
     `ip netns list | grep -q own || {
@@ -56,7 +56,10 @@ export type Watching = { readonly end: () => Promise<Readonly<Record<SiteNode, r
 
 export async function watchGates(pair: Pair): Promise<Watching> {
   const probes = new Map<SiteNode, { child: ChildProcess; out: Promise<string> }[]>();
-  for (const node of sites) {
+  const hosts = sites.flatMap((site) => [site, ...(pair.options.peers?.[site] ?? [])].map((node) => ({ site, node })));
+  for (const { site, node } of hosts.filter(
+    ({ node }) => pair.options.peers === undefined || pair.testbed.isOn(node),
+  )) {
     await makeOwnNetwork(pair, node);
     const child = pair.testbed.start(
       node,
@@ -67,7 +70,8 @@ export async function watchGates(pair: Pair): Promise<Watching> {
     );
     child.stdin?.on('error', () => undefined);
     keepRunning(child);
-    probes.set(node, [{ child, out: child.stdout === null ? Promise.resolve('') : text(child.stdout) }]);
+    const out = child.stdout === null ? Promise.resolve('') : text(child.stdout);
+    probes.set(site, [...(probes.get(site) ?? []), { child, out }]);
   }
   return {
     end: async () => {

@@ -1,11 +1,14 @@
 // node test/sites/simulate.ts: many histories of a simulated pair, counted; or the first that breaks a rule, for rules that are known to.
 import { parseArgs } from 'node:util';
 import { play } from '../unit/sites/simulated-pair.ts';
-import { noTally, rules, variants, type Tally } from '../unit/sites/simulated-terms.ts';
+import { playRegions } from '../unit/sites/region/simulated-regions.ts';
+import { rules, variants } from '../unit/sites/simulated-terms.ts';
 
-const usage = `node test/sites/simulate.ts [--histories N] [--from SEED] [--seconds N] [--rules NAME] [--first]
+const usage = `node test/sites/simulate.ts [--histories N] [--from SEED] [--seconds N] [--rules NAME] [--regions] [--first]
 
-Plays the rules of the pair of sites against faults and lies; ends with 1 if a rule was broken. --first ends at the first one.
+Plays the rules of the pair of sites against faults and lies; ends with 1 if a rule was broken, or if no site serves at the end.
+--first ends at the first broken rule.
+--regions: one or both sites are regions; these histories last 120 s, and use our rules.
 
 ${Object.entries(variants)
   .map(([name, { what }]) => `  --rules ${name.padEnd(20)}${what}`)
@@ -17,19 +20,21 @@ const options = {
   from: { type: 'string', default: '1' },
   seconds: { type: 'string', default: '120' },
   rules: { type: 'string', default: 'ours' },
+  regions: { type: 'boolean', default: false },
   first: { type: 'boolean', default: false },
   help: { type: 'boolean', default: false },
 } as const;
 
+type Tally = Readonly<Record<string, number>>;
 type Found = { readonly broken: readonly string[]; readonly unserved: readonly number[]; readonly tally: Tally };
+type PlayHistory = (seed: number) => Readonly<{ violation: string | undefined; served: boolean; tally: Tally }>;
 
-function playAll(wanted: { from: number; histories: number; seconds: number; first: boolean; name: string }): Found {
-  const tally: Tally = { ...noTally };
+function playAll(playHistory: PlayHistory, wanted: { from: number; histories: number; first: boolean }): Found {
+  const tally: Record<string, number> = {};
   const [broken, unserved]: [string[], number[]] = [[], []];
-  const used = { ...rules, ...variants[wanted.name]?.rules };
   for (let seed = wanted.from; seed < wanted.from + wanted.histories; seed++) {
-    const end = play(seed, wanted.seconds, used);
-    for (const key of Object.keys(tally) as (keyof Tally)[]) tally[key] += end.tally[key];
+    const end = playHistory(seed);
+    for (const [key, count] of Object.entries(end.tally)) tally[key] = (tally[key] ?? 0) + count;
     if (end.violation !== undefined) broken.push(`seed ${seed}: ${end.violation}`);
     else if (!end.served) unserved.push(seed);
     if (wanted.first && broken.length > 0) break;
@@ -45,7 +50,9 @@ if (values.help || wrong || !Object.hasOwn(variants, values.rules)) {
   process.exitCode = values.help ? 0 : 2;
 } else {
   const startMs = performance.now();
-  const found = playAll({ from: from ?? 1, histories: histories ?? 1, seconds: seconds ?? 120, first: values.first, name: values.rules }); // prettier-ignore
+  const used = { ...rules, ...variants[values.rules]?.rules };
+  const playHistory: PlayHistory = values.regions ? playRegions : (seed) => play(seed, seconds ?? 120, used);
+  const found = playAll(playHistory, { from: from ?? 1, histories: histories ?? 1, first: values.first });
   const took = ((performance.now() - startMs) / 1000).toFixed(0);
   process.stdout
     .write(`${values.rules}: ${values.histories} histories of ${values.seconds} s from ${values.from}, in ${took} s
@@ -56,5 +63,5 @@ ${Object.entries(found.tally)
 broken: ${found.broken.length}
 ${found.broken.slice(0, 10).join('\n')}
 `);
-  process.exitCode = found.broken.length === 0 ? 0 : 1;
+  process.exitCode = found.broken.length + found.unserved.length === 0 ? 0 : 1;
 }

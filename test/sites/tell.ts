@@ -66,7 +66,7 @@ export async function servesWhileCut(pair: Pair, at: { node: string; to: string 
   await untilStandby(pair, 'db2');
 }
 
-type Refusal = Readonly<{ node: SiteNode; call: string; code: number; says: string }>;
+type Refusal = Readonly<{ node: string; call: string; code: number; says: string }>;
 
 /** A call that must not come to anything, for the reason that it says. */
 export async function isRefused(pair: Pair, { node, call, code, says }: Refusal): Promise<void> {

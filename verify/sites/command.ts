@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path';
 import type { PairHost } from '../../sites/config/site.ts';
 import { readPairHost } from '../../sites/site-command.ts';
 import { withBothSites } from '../../sites/status/site-access.ts';
+import { hasRegion } from '../../sites/config/site-hosts.ts';
 import { configFile } from '../../sites/config/site-name.ts';
 import type { PairSpec } from '../../sites/config/schema.ts';
 import { secretInput } from '../../lib/host/secret-input.ts';
@@ -52,6 +53,11 @@ export async function verifyPairCommand(options: VerifyPairCommandOptions, termi
     return printRefusal(terminal, `there is no drill ${drills.unknown}: run cfha sites verify --list`);
   const pair = readPairHost(options, terminal, false);
   if (pair === undefined) return 2;
+  if (hasRegion(pair.spec))
+    return printRefusal(
+      terminal,
+      'a site is a region, and these drills need two single servers: run cfha sites status --both, and cfha verify for the region',
+    );
   try {
     return await withBothSites(pair, (hosts) => runVerification(options, { ...pair, drills, hosts }, terminal));
   } catch (error) {

@@ -36,7 +36,7 @@ const questions: Readonly<Record<string, string>> = {
   'cfha status, what holds a shutdown up': shutdownBlockersSql,
   'cfha verify, records of promotions': primaryTimelineSql,
   'cfha wal': serverWalStateSql,
-  'cfha global, WAL for the other site': buildRetentionSql('db2'),
+  'cfha global, WAL for the other site': buildRetentionSql(['db2']),
 };
 
 async function sessions({ folder, user }: HostileDatabase): Promise<void> {

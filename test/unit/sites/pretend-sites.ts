@@ -1,5 +1,5 @@
 // Two sites made of data.
-import type { Facts } from '../../../sites/rules/facts.ts';
+import type { Facts, RegionFacts } from '../../../sites/rules/facts.ts';
 import type { VoterReport, VoterReports } from '../../../sites/lease/voter.ts';
 
 /** A global.yaml that is right. */
@@ -41,10 +41,24 @@ export const aPrimary: Facts = {
   gate: 'open',
 };
 
+/** The primary of the region dc1, which is the first site. Pacemaker has just promoted this node, so its gate is still closed. */
+export const aPromotedNode: Facts = {
+  ...aPrimary,
+  hosts: { first: 'dc1', second: 'db2' },
+  state: { ...aStandby.state, followed: 0 },
+  gate: 'closed',
+  region: { node: 'db4', role: 'leading', isPromoted: true },
+};
+
+/** A standby node of the region that is `site`. */
+export function aStandbyNode(site: Facts['site'], role: RegionFacts['role']): Facts {
+  return { ...aStandby, site, region: { node: 'db4', role, isPromoted: false } };
+}
+
 export const silent: Facts['other'] = { answers: false, because: 'connect ETIMEDOUT' };
 
 /** All voters say the same. */
-export function allSay(says: Omit<VoterReport, 'renewed'> | undefined): VoterReports {
+export function allSay(says: (Omit<VoterReport, 'renewed'> & { renewed?: boolean }) | undefined): VoterReports {
   const view = says && { renewed: true, ...says };
   return { own: view, other: view, witnesses: [view, view, view], lying: 1 };
 }

@@ -17,7 +17,8 @@ function readAdvice(here: SiteName, statuses: Statuses): Advice | undefined {
   const { todo } = statuses[here];
   const [, command, on] = /^cfha sites (rejoin|switchover|failover) on (first|second)/.exec(todo) ?? [];
   if (command !== undefined) return [command as Command, on as SiteName];
-  if (todo.startsWith('start the database')) return ['start', here];
+  const start = /^start the database (?:here|on (first|second))/.exec(todo);
+  if (start !== null) return ['start', (start[1] as SiteName | undefined) ?? here];
   if (todo.includes('cfha sites rejoin on the site with the lower epoch'))
     return ['rejoin', statuses.first.here.epoch < statuses.second.here.epoch ? 'first' : 'second'];
   return todo.startsWith('neither site is the primary') ? ['failover', here] : undefined;

@@ -35,7 +35,7 @@ export type Seals = {
   readonly opensForged: (request: LeaseRequest, liar: string, at: string) => boolean;
 };
 
-export const seals: Seals = {
+const computed: Seals = {
   opensElsewhere: (request, meant, at) => opens(lineOf({ request, meant }, one), at, one),
   opensAgain: (request, at) => opens(lineOf({ request, meant: at }, one), at, another),
   answersAgain: ({ site }, at) => {
@@ -51,4 +51,22 @@ export const seals: Seals = {
     const own = createWitnessSecret(secret, addresses[liar] ?? '');
     return deriveVoterKey(own, addresses[at] ?? '') !== undefined || opens(lineOf({ request, from: liar, meant: at }, one), at, one); // prettier-ignore
   },
+};
+
+/** Computes a result once for each kind of request and each route, because an HMAC costs more than the rest of a simulated message. */
+function memoize<Hosts extends string[]>(check: (request: LeaseRequest, ...hosts: Hosts) => boolean): typeof check {
+  const results = new Map<string, boolean>();
+  return (request, ...hosts) => {
+    const key = `${request.operation} ${request.site} ${hosts.join(' ')}`;
+    const result = results.get(key) ?? check(request, ...hosts);
+    results.set(key, result);
+    return result;
+  };
+}
+
+export const seals: Seals = {
+  opensElsewhere: memoize(computed.opensElsewhere),
+  opensAgain: memoize(computed.opensAgain),
+  answersAgain: memoize(computed.answersAgain),
+  opensForged: memoize(computed.opensForged),
 };

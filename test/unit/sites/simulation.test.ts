@@ -18,7 +18,8 @@ describe('no moment with two open gates', () => {
     expect(ends.flatMap(({ served }, n) => (served ? [] : [`seed ${n + 1}`]))).toEqual([]);
   });
   // 726, 2434: a switchover was interrupted, and the witnesses disagree. 4267: two primaries. 7710: a standby has an epoch that it never used.
-  it.each([726, 2434, 4267, 7710])('also after the rare faults of seed %d', (seed) => {
+  // 5141: both databases are stopped. 8444: as 7710, with the first site as that standby.
+  it.each([726, 2434, 4267, 5141, 7710, 8444])('also after the rare faults of seed %d', (seed) => {
     expect(play(seed, seconds)).toMatchObject({ violation: undefined, served: true });
   });
   it('though much has happened', () => {

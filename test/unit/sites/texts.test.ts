@@ -122,7 +122,7 @@ describe('status', () => {
       { ...seen, lag: undefined },
       4,
       'nowhere',
-      'that was the primary last',
+      'the witnesses report no later primary',
     ],
     [{ ...aStandby, other: silent }, { ...seen, lag: undefined }, 4, 'nowhere', 'wait for the promotion here'],
     [

@@ -7,9 +7,10 @@ import { findSituation, type Situation } from '../../../../sites/rules/classific
 import { decideSiteSteps, rulesBySituation } from '../../../../sites/rules/situations.ts';
 import { calculateLeaseMs, calculateHolderLeaseMs } from '../../../../sites/lease/majority.ts';
 import type { VoterReports } from '../../../../sites/lease/voter.ts';
-import { allSay, aPrimary, aStandby, silent } from '../pretend-sites.ts';
+import { allSay, aPrimary, aPromotedNode, aStandby, aStandbyNode, silent } from '../pretend-sites.ts';
 
 const free = { epoch: 1, holder: 'first', renewed: true, waitMs: 0 } as const;
+const taken = { epoch: 2, holder: 'second', renewed: false, waitMs: 0 } as const;
 const down: Facts = { ...aStandby, other: silent, streams: false, state: { ...aStandby.state, failures: 1 }, reports: allSay(free) }; // prettier-ignore
 const steps = (facts: Facts) => decideSiteSteps(facts).steps.map((step) => step.do);
 
@@ -51,6 +52,19 @@ const examples: Readonly<Record<Situation, readonly [Facts, readonly string[]]>>
   'not eligible': [{ ...down, state: { ...down.state, followed: 0 } }, []],
   'waiting for a majority': [{ ...down, reports: allSay({ ...free, waitMs: 5000 }) }, ['save state']],
   promotion: [down, ['save state', 'acquire lease', 'save state', 'promote', 'save state', 'renew lease']],
+  'not promoted by Pacemaker': [{ ...aStandbyNode('first', 'leading'), server: 'primary' }, []],
+  'epoch of the region': [aPromotedNode, ['save state', 'renew lease']],
+  'unused epoch of the region': [
+    { ...aPromotedNode, reports: allSay({ ...free, renewed: false }) },
+    ['save state', 'acquire lease', 'save state', 'renew lease'],
+  ],
+  'standby within the region': [{ ...aStandbyNode('first', 'leading'), gate: 'open' }, ['close gate', 'end sessions']],
+  'region needs the ticket': [aStandbyNode('first', 'waiting'), ['grant ticket']],
+  'region must rejoin': [aStandbyNode('second', 'waiting'), []],
+  'takeover of the region': [{ ...aStandbyNode('second', 'following'), reports: allSay({ ...taken, waitMs: 9 }) }, []],
+  'takeover interrupted': [{ ...aStandbyNode('second', 'following'), reports: allSay(taken) }, ['promote']],
+  'takeover suspended': [{ ...down, region: { node: 'db4', role: 'following', isPromoted: false, switchingNode: 'db5' } }, []], // prettier-ignore
+  'blocked by the other region': [{ ...aPrimary, isOtherRegion: true, gate: 'closed', reports: allSay(taken) }, []],
 };
 
 describe('each situation', () => {

@@ -101,7 +101,8 @@ describe('the question', () => {
       expect(() => parseRetainedWal({ ...row, [name]: undefined })).toThrow(OperationalError);
     expect(() => parseRetainedWal(undefined)).toThrow(OperationalError);
   });
-  it('quotes the name of the other site', () => expect(buildRetentionSql("o'brien")).toContain("= 'o''brien'"));
+  it('quotes the names of the other site', () =>
+    expect(buildRetentionSql(["o'brien", 'db3'])).toContain("in ('o''brien', 'db3')"));
   it('creates a slot that retains WAL at once, and drops it', () => {
     expect(formatSlotSql({ do: 'make slot' })).toBe("select pg_create_physical_replication_slot('cfha_global', true)");
     expect(formatSlotSql({ do: 'drop slot' })).toBe("select pg_drop_replication_slot('cfha_global')");

@@ -1,0 +1,62 @@
+// Makes a region a site of the pair, for `cfha sites install`, and releases it again, for `cfha sites remove`.
+import { OperationalError } from '../../lib/host/processes/exec.ts';
+import { findNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import { deleteTicketConstraintArgv, grantTicketArgv, requireTicketArgv } from '../../lib/pacemaker/cib/site-role.ts';
+import { selectPromotedRoleName } from '../../lib/pacemaker/dialect.ts';
+import { listSiteHosts } from '../config/site-hosts.ts';
+import type { Site } from '../config/site.ts';
+import { readRegionView, runClusterProgram, type RegionSite } from './cluster.ts';
+
+/** Returns how the running region differs from global.yaml, or why that cannot be checked. Returns nothing without a region. */
+export async function findRegionProblems(site: RegionSite | undefined): Promise<readonly string[]> {
+  if (site === undefined) return [];
+  try {
+    return listRegionDifferences(await readRegionView(site), site);
+  } catch (error) {
+    if (!(error instanceof OperationalError)) throw error;
+    return [`${site.site}.nodes makes this site a region, but its cluster does not answer (${error.message}): run cfha status`]; // prettier-ignore
+  }
+}
+
+export function listRegionDifferences(view: View, { spec, site }: Pick<Site, 'spec' | 'site'>): readonly string[] {
+  const { address } = spec[site];
+  const nodes = listSiteHosts(spec[site]);
+  const { master_ip: masterIp, pgdata } = view.parameters;
+  const vip = view.vip?.address ?? 'none';
+  const names = view.nodes.map(({ name }) => name).join(', ');
+  const differences: readonly (readonly [differs: boolean, text: string])[] = [
+    [
+      nodes.length !== view.nodes.length || nodes.some(({ host }) => findNode(view, host) === undefined),
+      `${site}.nodes differs from the nodes of the cluster, so a node would have no gate: list ${names}`,
+    ],
+    [
+      view.siteRole !== 'following' && (masterIp !== address || vip !== address),
+      `${site}.address is ${address}, but the region has master_ip=${masterIp} and the virtual IP ${vip}: all three must be equal`,
+    ],
+    [
+      pgdata !== spec.postgres.data,
+      `postgres.data is ${spec.postgres.data}, but the region has pgdata=${pgdata}: both sites need the same data directory`,
+    ],
+  ];
+  return differences.filter(([differs]) => differs).map(([, text]) => text);
+}
+
+/** Makes a promotion depend on the ticket. The first site gets the ticket, and keeps its primary. Pacemaker demotes the second site's. */
+export async function requireTicket(site: RegionSite): Promise<void> {
+  const view = await readRegionView(site);
+  if (view.siteRole !== undefined) return;
+  if (site.site === 'first') await runClusterProgram(site, grantTicketArgv);
+  await runClusterProgram(site, requireTicketArgv(view.clone, selectPromotedRoleName(view.featureSet)));
+}
+
+/**
+ * Lets a leading region promote without the ticket. Any other region keeps the constraint, because it would become a second primary.
+ * Returns what remains for an administrator to do.
+ */
+export async function removeTicketRequirement(site: RegionSite): Promise<readonly string[]> {
+  const { siteRole } = await readRegionView(site);
+  if (siteRole === 'leading') await runClusterProgram(site, deleteTicketConstraintArgv);
+  return siteRole === undefined || siteRole === 'leading'
+    ? []
+    : ['the ticket constraint, which keeps this region from becoming a second primary: see docs/sites-region.md'];
+}

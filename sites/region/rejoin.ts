@@ -1,0 +1,88 @@
+// `cfha sites rejoin` on a region: makes every node a standby of the other site. The agent compares each node's WAL with the other site's,
+// and rewinds or clones the node, as it does within a region.
+import { monotonicMs } from '../../lib/host/clock.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
+import { getAttribute, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import { setUpstreamArgv } from '../../lib/pacemaker/cib/site-role.ts';
+import { listSiteHosts } from '../config/site-hosts.ts';
+import { getOtherHost, type Site } from '../config/site.ts';
+import { waitUntil } from '../site/programs.ts';
+import { queryHostServer } from '../site/site-facts.ts';
+import {
+  cloneResourceArgv,
+  expectUnpaused,
+  readRegionView,
+  runClusterProgram,
+  setNodeAttributes,
+  startRegion,
+  stopRegion,
+} from './cluster.ts';
+import { requireTicket } from './membership.ts';
+
+/** How long a node may neither stream nor rewind or clone, in ms. */
+const maxIdleMs = 300_000;
+/** Time limit for the whole rejoin, in seconds. A node may need a base backup. */
+const rejoinTimeoutSeconds = 24 * 3600;
+
+/** Returns the nodes of this region that have no WAL receiver, or have not received the WAL up to `position`. */
+export async function listDetachedNodes(site: Site, position = 0n): Promise<readonly string[]> {
+  const nodes = listSiteHosts(site.spec[site.site]);
+  const answers = await Promise.all(nodes.map((node) => queryHostServer(site, node)));
+  const streams = (answer: (typeof answers)[number] | undefined): boolean =>
+    answer !== undefined && 'says' in answer && answer.says.walReceiver && (answer.says.received ?? 0n) >= position;
+  return nodes.filter((_, index) => !streams(answers[index])).map(({ host }) => host);
+}
+
+/** Returns when all nodes stream from the other site. Throws `OperationalError` if a node is absent, or cannot follow. */
+export async function rejoinRegion(site: Site, clone: boolean): Promise<void> {
+  expectAllNodesPresent(await readRegionView(site));
+  // `cfha sites remove` on one node deletes the constraint of the whole region.
+  await requireTicket(site);
+  site.log(['INFO', 'Stopping PostgreSQL on all nodes of the region']);
+  await stopRegion(site);
+  const view = await readRegionView(site);
+  await runClusterProgram(site, setUpstreamArgv(view.resource, getOtherHost(site).address));
+  // The records of promotions describe the region's former data. With DISCONNECT, the nodes hold no elections while they follow.
+  const records = { timeline: undefined, promoting: undefined, handover: undefined, dataStatus: 'DISCONNECT' };
+  await setNodeAttributes(site, view, () => ({ ...records, rejoinConsent: clone ? 'clone' : 'rewind,clone' }));
+  await runClusterProgram(site, cloneResourceArgv(view, '--cleanup'));
+  site.log(['INFO', 'Starting the nodes as standbys of the other site. cfha status shows the progress of a rewind or clone']); // prettier-ignore
+  await startRegion(site);
+  await waitUntilAllStream(site);
+}
+
+/** An absent node would return with data that the agent has not compared with the other site's. */
+function expectAllNodesPresent(view: View): void {
+  expectUnpaused(view);
+  const absent = view.nodes.find(({ online, standby }) => !online || standby);
+  if (absent !== undefined)
+    throw new OperationalError(
+      `${absent.name} is ${absent.online ? 'in standby mode' : 'not in the cluster'}, so its data cannot be compared with the other site’s: run pcs ${absent.online ? 'node unstandby' : 'cluster start'} ${absent.name}`,
+    );
+}
+
+async function waitUntilAllStream(site: Site): Promise<void> {
+  let activeMs = monotonicMs();
+  const hasEnded = async (): Promise<boolean> => {
+    const detached = await listDetachedNodes(site);
+    const view = await readRegionView(site);
+    if (view.nodes.some((node) => getAttribute(view, node, 'rejoin') !== undefined)) activeMs = monotonicMs();
+    else if (detached.length > 0) throwIfStuck(view, { detached, idleMs: monotonicMs() - activeMs });
+    return detached.length === 0 && view.nodes.every(({ role }) => role === 'Unpromoted');
+  };
+  if (!(await waitUntil(hasEnded, rejoinTimeoutSeconds)))
+    throw new OperationalError('the nodes do not stream after 24 hours: run cfha status');
+}
+
+function throwIfStuck(view: View, { detached, idleMs }: { detached: readonly string[]; idleMs: number }): void {
+  const hasGivenUp = (node: NodeView): boolean => node.failures === Infinity && node.role === undefined;
+  const failed = view.nodes.find(hasGivenUp);
+  if (failed !== undefined)
+    throw new OperationalError(
+      `${failed.name} does not start as a standby of the other site (${failed.reason ?? 'see cfha status'}): repair that, then run cfha sites rejoin again`,
+    );
+  if (idleMs > maxIdleMs)
+    throw new OperationalError(
+      `no stream reaches ${detached.join(', ')} after ${maxIdleMs / 1000} s: check PostgreSQL’s log there, then run cfha sites rejoin again`,
+    );
+}

@@ -1,0 +1,54 @@
+// The parts of `cfha sites switchover` and `cfha sites failover` that differ for a region.
+import { OperationalError, type Result } from '../../lib/host/processes/exec.ts';
+import { findNode, findPrimaryNode, getAttribute, isPrimary } from '../../lib/pacemaker/cib/region-view.ts';
+import { writeAttributeArgv } from '../../lib/pacemaker/attributes.ts';
+import { switchoverAttribute } from '../../lib/pacemaker/cib/site-role.ts';
+import { findLastCheckpoint, wasShutDownCleanly } from '../../lib/postgres/data/controldata.ts';
+import type { Lsn } from '../../lib/postgres/wal/lsn.ts';
+import { findOwnHost } from '../config/site.ts';
+import { waitUntil } from '../site/programs.ts';
+import { promoteRegion, readRegionView, runClusterProgram, type RegionSite } from './cluster.ts';
+
+/** Time limit for the restart of the standbys and the promotion, in seconds. */
+const promotionTimeoutSeconds = 600;
+
+/**
+ * Runs `work` while the other nodes of this region do not take over. Those nodes would otherwise treat the stopped primary as lost, and
+ * promote the region before the last WAL has arrived. On this node, the site's lock has the same effect.
+ */
+export async function withoutTakeover<T>(site: RegionSite, work: () => Promise<T>): Promise<T> {
+  const node = findNode(await readRegionView(site), findOwnHost(site).host)?.name ?? '';
+  const mark = (value?: string) => runClusterProgram(site, writeAttributeArgv({ node, ...switchoverAttribute, value }));
+  await mark('yes');
+  try {
+    return await work();
+  } finally {
+    await mark();
+  }
+}
+
+/**
+ * Lets Pacemaker promote the region, and waits for its primary. A following region promotes this node, whose WAL the command has checked.
+ * Returns whether this node is the primary. Throws `OperationalError` if the region has no primary in time.
+ */
+export async function promoteOwnNode(site: RegionSite): Promise<boolean> {
+  const { host } = findOwnHost(site);
+  await promoteRegion(site, host);
+  const hasPrimary = () => readRegionView(site).then((view) => isPrimary(view, findPrimaryNode(view)));
+  if (!(await waitUntil(hasPrimary, promotionTimeoutSeconds)))
+    throw new OperationalError(
+      `this region has the next epoch, but Pacemaker has promoted no node within ${promotionTimeoutSeconds} s: run cfha status`,
+    );
+  const view = await readRegionView(site);
+  return isPrimary(view, findNode(view, host));
+}
+
+/**
+ * Returns the LSN of the shutdown checkpoint of a stopped region; undefined unless this node was its last primary and has shut down cleanly.
+ * `control`: the output of pg_controldata on this node. The node may have run as a standby between its demotion and its stop.
+ */
+export async function readHandoverCheckpoint(site: RegionSite, control: Result): Promise<Lsn | undefined> {
+  const view = await readRegionView(site);
+  const wasLastPrimary = getAttribute(view, findNode(view, findOwnHost(site).host), 'dataStatus') === 'LATEST';
+  return wasLastPrimary && wasShutDownCleanly(control) ? findLastCheckpoint(control) : undefined;
+}

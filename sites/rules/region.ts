@@ -1,0 +1,191 @@
+// Decides what the watch does on a node of a region. Pacemaker chooses the region's primary. These rules decide only whether the region is
+// allowed to have a primary, and which epoch that primary renews. docs/sites-region.md.
+import { findOtherSite } from '../config/site-name.ts';
+import { findRenewedEpoch, hasEnoughWitnessAnswers, isHolderByMajority, isLeaseRunning } from '../lease/majority.ts';
+import type { VoterReports } from '../lease/voter.ts';
+import { createDecision, type Decision, type Facts, type OtherServer, type RegionFacts } from './facts.ts';
+import { isSupersededByOtherSite } from './step-down.ts';
+
+export type RegionSituation =
+  | 'not promoted by Pacemaker'
+  | 'epoch of the region'
+  | 'unused epoch of the region'
+  | 'standby within the region'
+  | 'region needs the ticket'
+  | 'region must rejoin'
+  | 'takeover of the region'
+  | 'takeover interrupted'
+  | 'takeover suspended'
+  | 'blocked by the other region';
+
+/** Returns the situation of a region's node; undefined if the rules for a single server apply. */
+export function findRegionSituation(facts: Facts): RegionSituation | 'primary' | undefined {
+  const { region, reports, server } = facts;
+  if (isBlockedByOtherRegion(facts)) return 'blocked by the other region';
+  if (region === undefined || reports === undefined) return undefined;
+  if (server === 'standby') return findStandbySituation(facts, region, reports);
+  return server === 'primary' && !isSupersededByOtherSite(facts)
+    ? findPrimarySituation(facts, region, reports)
+    : undefined;
+}
+
+/**
+ * Whether the other site is a region that has acquired a later epoch. This primary then requests no renewal. A node there that has missed
+ * the epoch would grant every request, and could therefore never acquire an epoch itself.
+ */
+function isBlockedByOtherRegion(facts: Facts): boolean {
+  const { isOtherRegion, server, reports, site, state } = facts;
+  if (isOtherRegion !== true || server !== 'primary' || reports === undefined) return false;
+  return isHolderByMajority(reports, findOtherSite(site), state.epoch) && reports.other?.holder === findOtherSite(site) && !isSupersededByOtherSite(facts); // prettier-ignore
+}
+
+function findPrimarySituation(
+  { site, state }: Facts,
+  { role, isPromoted }: RegionFacts,
+  reports: VoterReports,
+): RegionSituation | 'primary' | undefined {
+  // Without the CIB, a primary only renews the epoch that it has saved.
+  if (role === undefined) return 'primary';
+  if (role !== 'leading' || !isPromoted) return 'not promoted by Pacemaker';
+  if (findRenewedEpoch(reports, site) > state.epoch) return 'epoch of the region';
+  // Another node has requested that epoch, and might still cancel its request. So this node acquires an epoch of its own.
+  return isHolderByMajority(reports, site, state.epoch) ? 'unused epoch of the region' : undefined;
+}
+
+function findStandbySituation(facts: Facts, region: RegionFacts, reports: VoterReports): RegionSituation | undefined {
+  const { role } = region;
+  if (role === 'waiting') return mayRegionLead(facts, reports) ? 'region needs the ticket' : 'region must rejoin';
+  if (role !== 'following') return 'standby within the region';
+  return isTakeoverSuspended(facts, region) ? 'takeover suspended' : findTakeoverSituation(facts, reports);
+}
+
+/** A paused region could not use an epoch, and that epoch would block the other site. A switchover has stopped the other site on purpose. */
+function isTakeoverSuspended({ other }: Facts, { isPaused, switchingNode }: RegionFacts): boolean {
+  return !other.answers && (isPaused === true || switchingNode !== undefined);
+}
+
+function findTakeoverSituation(facts: Facts, reports: VoterReports): RegionSituation | undefined {
+  if (reports.own?.holder !== facts.site || !isHolderByMajority(reports, facts.site)) return undefined;
+  // The node that has acquired the epoch has the duration of one lease to start the promotion.
+  return reports.own.waitMs > 0 ? 'takeover of the region' : 'takeover interrupted';
+}
+
+/** Whether the voters that could renew this region's lease name no other holder. The first epoch belongs to the first site. */
+function mayRegionLead({ site }: Facts, reports: VoterReports): boolean {
+  if (isHolderByMajority(reports, findOtherSite(site))) return false;
+  const holder = isHolderByMajority(reports, site) ? site : reports.other?.holder;
+  return holder === site || (site === 'first' && reports.witnesses.every((report) => report?.epoch === 0));
+}
+
+/** Returns the answer that represents a site: that of its primary, else that of its standby with the most WAL, else the first failure. */
+export function selectSiteServer(answers: readonly (OtherServer | undefined)[]): OtherServer {
+  const running = answers.filter((one) => one?.answers === true);
+  const [best] = running.toSorted(
+    (a, b) =>
+      Number(a.inRecovery) - Number(b.inRecovery) ||
+      b.timeline - a.timeline ||
+      Number((b.position ?? 0n) - (a.position ?? 0n)),
+  );
+  return best ?? answers[0] ?? { answers: false, because: 'no answer' };
+}
+
+/** Whether this host is a standby of its own region's primary, or might be one because the CIB cannot be read. */
+export function isStandbyWithinRegion({ server, region }: Facts): boolean {
+  return server === 'standby' && region !== undefined && (region.role ?? 'leading') === 'leading';
+}
+
+/** Whether the other site is a region whose primary is on a timeline that this standby has not reached. */
+export function isBehindRegionFailover({ isOtherRegion, other, timeline }: Facts): boolean {
+  return isOtherRegion === true && other.answers && !other.inRecovery && other.timeline > (timeline ?? Infinity);
+}
+
+/** Whether this host is a standby that is set to stream from the other site, and has not missed a failover there. */
+export function canFollowOtherSite(facts: Facts): boolean {
+  const { server, region } = facts;
+  return (
+    server === 'standby' && (region === undefined || region.role === 'following') && !isBehindRegionFailover(facts)
+  );
+}
+
+/** Whether another node of this region renews the lease, and so accepts clients. */
+export function isRegionServing(facts: Facts): boolean {
+  const { reports, site } = facts;
+  return isStandbyWithinRegion(facts) && reports !== undefined && isLeaseRunning(reports, site, site);
+}
+
+/** Returns what an administrator should do next about a region; undefined if the advice for single servers applies. */
+export function selectRegionAction(facts: Facts, isWatchStopped: boolean): string | undefined {
+  if (isWatchStopped) return undefined;
+  const hints = [...listOwnRegionHints(facts), ...listOtherRegionHints(facts)];
+  return hints.find(([applies]) => applies)?.[1];
+}
+
+type ActionHint = readonly [applies: boolean, action: string];
+
+const isOtherSiteLeading = ({ other, site }: Facts, reports: VoterReports): boolean =>
+  other.answers && !other.inRecovery && isHolderByMajority(reports, findOtherSite(site));
+
+function listOwnRegionHints(facts: Facts): readonly ActionHint[] {
+  const { region, reports, server, site, hosts } = facts;
+  if (region === undefined || reports === undefined) return [];
+  const { node, role, disabledClone } = region;
+  const isFollowing = role === 'following' && disabledClone === undefined;
+  return [
+    [isOtherSiteLeading(facts, reports) && !isFollowing && server !== 'primary', `cfha sites rejoin on ${node}`],
+    [disabledClone !== undefined, `start the region here, which is disabled: pcs resource enable ${disabledClone}`],
+    [server === 'stopped', `cfha status shows why PostgreSQL does not run on ${node}`],
+    [isRegionServing(facts), selectActionBesidePrimary(facts, reports)],
+    [region.isPaused === true && role === 'following', 'cfha resume: a paused region does not take over'],
+    [isStandbyWithinRegion(facts), `no node of ${hosts[site]} renews the lease: run cfha status, and cfha sites status on the primary`], // prettier-ignore
+  ];
+}
+
+function selectActionBesidePrimary({ other }: Facts, reports: VoterReports): string {
+  const isReady = other.answers && reports.own !== undefined && hasEnoughWitnessAnswers(reports);
+  return isReady ? 'nothing' : 'the other site or a voter does not answer: run cfha sites status --both';
+}
+
+function listOtherRegionHints(facts: Facts): readonly ActionHint[] {
+  const { isOtherRegion, reports, server, other, site, hosts } = facts;
+  if (isOtherRegion !== true || reports === undefined || server !== 'standby') return [];
+  const there = hosts[findOtherSite(site)];
+  return [
+    [
+      isBehindRegionFailover(facts),
+      `cfha sites rejoin on ${hosts[site]}, if this lasts: ${there} has failed over locally, and this site does not follow its new primary`,
+    ],
+    [
+      other.answers && other.inRecovery && isHolderByMajority(reports, findOtherSite(site)),
+      `wait for the failover within ${there}, and run cfha status there. If it has a primary that this host cannot reach, run cfha switchover there; if no promotion is possible, run cfha sites failover here`,
+    ],
+  ];
+}
+
+/** The rule for a primary that Pacemaker has just promoted: the region's epoch stays the same. */
+export function useRegionEpoch({ reports, site }: Facts): Decision {
+  const epoch = reports === undefined ? 0 : findRenewedEpoch(reports, site);
+  return createDecision(
+    ['INFO', `This node is the primary of its region now: continuing with epoch ${epoch}`],
+    { do: 'save state', state: { epoch } },
+    { do: 'renew lease', epoch },
+  );
+}
+
+export function requestTicket(): Decision {
+  return createDecision(['INFO', 'No other site has been promoted: granting the ticket to this region'], {
+    do: 'grant ticket',
+  });
+}
+
+export function continueTakeover(): Decision {
+  return createDecision(['INFO', 'Continuing the interrupted takeover of this region'], { do: 'promote' });
+}
+
+export function suspendTakeover({ region }: Facts): Decision {
+  const node = region?.switchingNode;
+  const cause =
+    node === undefined
+      ? 'the region is paused; to end the pause, run cfha resume'
+      : `cfha sites switchover runs on ${node}`;
+  return createDecision(['WARNING', `The other site does not answer, but this node does not take over: ${cause}`]);
+}

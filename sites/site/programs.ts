@@ -1,0 +1,20 @@
+// Runs the programs that the commands of a site need, and waits for their effects.
+import { monotonicMs } from '../../lib/host/clock.ts';
+import { OperationalError, type Argv, type Exec } from '../../lib/host/processes/exec.ts';
+
+/** Runs a program for at most `seconds`, and returns its standard output. Throws `OperationalError` if the program fails. */
+export async function runProgram({ exec }: { readonly exec: Exec }, argv: Argv, seconds: number): Promise<string> {
+  const { code, stdout, stderr, failure } = await exec({ argv, timeoutMs: seconds * 1000 });
+  if (code === 0) return stdout;
+  const message = stderr.trim().split('\n').pop() ?? '';
+  throw new OperationalError(`${argv.join(' ')}: ${failure ?? (message === '' ? `exit code ${code}` : message)}`);
+}
+
+/** Waits at most `seconds` until `holds` returns true. Returns false after a timeout. */
+export async function waitUntil(holds: () => Promise<boolean>, seconds: number): Promise<boolean> {
+  for (const end = monotonicMs() + seconds * 1000; monotonicMs() < end;) {
+    if (await holds()) return true;
+    await new Promise((resolve) => setTimeout(resolve, 250));
+  }
+  return holds();
+}

@@ -1,0 +1,145 @@
+import { describe, expect, it } from '@jest/globals';
+import { combineSiteAnswers, findRenewedEpoch } from '../../../../sites/lease/majority.ts';
+import { buildRestartedVoter, decideLeaseRequest, emptyVoterRecord, type LeaseRequest } from '../../../../sites/lease/voter.ts'; // prettier-ignore
+import { findSituation } from '../../../../sites/rules/classification.ts';
+import type { Facts } from '../../../../sites/rules/facts.ts';
+import { calculateLagBytes, summarizePairStatus } from '../../../../sites/rules/pair-status.ts';
+import { selectSiteServer } from '../../../../sites/rules/region.ts';
+import { findFailoverObstacle, findSwitchoverObstacle, planRejoin } from '../../../../sites/rules/role-change.ts';
+import { decideSiteSteps } from '../../../../sites/rules/situations.ts';
+import { combineSiteReports } from '../../../../sites/status/pair-report.ts';
+import { parseStatus } from '../../../../sites/status/status-json.ts';
+import { allSay, aPrimary, aPromotedNode, aStandby, aStandbyNode, silent } from '../pretend-sites.ts';
+
+const expired = { epoch: 1, holder: 'first', renewed: true, waitMs: 0 } as const;
+const aServer = { answers: true, inRecovery: true, timeline: 1, systemId: '7', position: 100n } as const;
+const summarize = (facts: Facts) => summarizePairStatus(facts, { here: undefined, there: undefined, lag: undefined, seconds: undefined }); // prettier-ignore
+
+describe('the answer of a region', () => {
+  const [primary, ahead, later] = [{ inRecovery: false }, { position: 200n }, { timeline: 2 }].map((more) => ({ ...aServer, ...more })); // prettier-ignore
+  it('is that of its primary, else of the standby with the most WAL, else a failure', () => {
+    expect(selectSiteServer([later, primary, silent])).toBe(primary);
+    expect(selectSiteServer([ahead, later])).toBe(later);
+    expect(selectSiteServer([silent, aServer, ahead])).toBe(ahead);
+    expect(selectSiteServer([silent, undefined])).toBe(silent);
+  });
+
+  it('grants a request only if all voters do, and reports the latest epoch', () => {
+    const yes = { ...expired, granted: true };
+    expect(combineSiteAnswers([yes, yes])?.granted).toBe(true);
+    expect(combineSiteAnswers([yes, undefined])?.granted).toBe(false);
+    expect(combineSiteAnswers([yes, { ...yes, epoch: 2, granted: false }])).toMatchObject({ epoch: 2, granted: false });
+    expect(combineSiteAnswers([undefined, undefined])).toBeUndefined();
+  });
+});
+
+describe('a failover within a region', () => {
+  it('keeps the epoch', () => {
+    expect(decideSiteSteps(aPromotedNode).steps).toContainEqual({ do: 'renew lease', epoch: 1 });
+  });
+
+  it('takes the epoch from the own voter or a majority, and not from one witness', () => {
+    const nothing = allSay(undefined);
+    expect(findRenewedEpoch({ ...nothing, own: expired }, 'first')).toBe(1);
+    expect(findRenewedEpoch({ ...nothing, witnesses: [expired, undefined, expired] }, 'first')).toBe(1);
+    expect(findRenewedEpoch({ ...nothing, witnesses: [expired, undefined, undefined] }, 'first')).toBe(0);
+    expect(findRenewedEpoch(allSay(expired), 'second')).toBe(0);
+  });
+
+  it('takes no epoch while the CIB cannot be read', () => {
+    const { steps } = decideSiteSteps({
+      ...aPromotedNode,
+      region: { node: 'db4', role: undefined, isPromoted: false },
+    });
+    expect(steps).toEqual([{ do: 'renew lease', epoch: 0 }]);
+  });
+
+  const follower: Facts = { ...aStandby, isOtherRegion: true, streams: false, reports: allSay(expired) };
+
+  it('promotes no other site, although the lease has expired', () => {
+    const { steps } = decideSiteSteps({ ...follower, other: aServer, state: { ...aStandby.state, failures: 5 } });
+    expect(steps).toEqual([{ do: 'save state', state: { failures: 0 } }]);
+  });
+
+  it('makes a site ineligible until it follows the new primary', () => {
+    const behind = { ...follower, other: { ...aServer, inRecovery: false, timeline: 2 } };
+    expect(decideSiteSteps(behind).steps).toEqual([{ do: 'save state', state: { followed: 0 } }]);
+    expect(planRejoin({ ...behind, streams: true }, { clone: false, interrupted: false })).toMatchObject({
+      way: 'rewind',
+    });
+    expect(calculateLagBytes(behind, { here: 100n, sent: undefined })).toBeUndefined();
+    expect(summarize(behind)).toMatchObject({ code: 3, todo: expect.stringMatching(/^cfha sites rejoin on db2/) });
+  });
+});
+
+describe('a takeover by a region', () => {
+  it('does not open the gate of the node that has acquired the epoch', () => {
+    const state = { ...aStandby.state, failures: 1 };
+    const { steps } = decideSiteSteps({ ...aStandbyNode('second', 'following'), other: silent, state, reports: allSay(expired) }); // prettier-ignore
+    expect(steps.map((step) => step.do)).toEqual([
+      'save state',
+      'acquire lease',
+      'save state',
+      'promote',
+      'save state',
+    ]);
+  });
+
+  it('is refused while the region is paused', () => {
+    const paused: Facts = {
+      ...aStandby,
+      region: { node: 'db4', role: 'following', isPromoted: false, isPaused: true },
+    };
+    const lost = { ...paused, other: silent, state: { ...aStandby.state, failures: 5 }, reports: allSay(expired) };
+    expect(decideSiteSteps(lost).steps).toEqual([]);
+    expect(findSwitchoverObstacle(paused, 0n)).toContain('cfha resume');
+    expect(findFailoverObstacle(lost, { received: 100n, acceptLoss: true })).toContain('cfha resume');
+    expect(summarize(paused)).toMatchObject({ code: 3, todo: expect.stringContaining('cfha resume') });
+  });
+
+  it('keeps the lease of an open gate if another node cancels its request', () => {
+    const request = { site: 'second', leaseMs: 3000, attempt: 'a' } as const;
+    const requests: readonly LeaseRequest[] = [
+      { ...request, operation: 'renew', epoch: 2 },
+      { ...request, operation: 'acquire', epoch: 3 },
+      { ...request, operation: 'cancel', epoch: 3 },
+    ];
+    const voter = requests.reduce((now, one) => decideLeaseRequest(now, one, 0).voter, buildRestartedVoter(emptyVoterRecord, 0)); // prettier-ignore
+    expect(decideLeaseRequest(voter, { ...request, site: 'first', operation: 'acquire', epoch: 4 }, 1).answer.granted).toBe(false); // prettier-ignore
+  });
+});
+
+describe('a region without the ticket', () => {
+  it.each([
+    ['first', allSay({ epoch: 0, holder: undefined, waitMs: 0 }), 'region needs the ticket'],
+    ['second', allSay({ epoch: 0, holder: undefined, waitMs: 0 }), 'region must rejoin'],
+    ['first', { ...allSay(undefined), other: expired }, 'region needs the ticket'],
+    ['first', allSay(undefined), 'region must rejoin'],
+    ['first', { ...allSay({ ...expired, epoch: 2, holder: 'second' }), other: expired }, 'region must rejoin'],
+  ] as const)('%#: as the %s site', (site, reports, situation) => {
+    expect(findSituation({ ...aStandbyNode(site, 'waiting'), reports })).toBe(situation);
+  });
+});
+
+describe('the commands on a standby within the primary site', () => {
+  const node = { ...aStandbyNode('first', 'leading'), other: aPrimary.other };
+  it('are refused', () => {
+    expect(findSwitchoverObstacle(node, 0n)).toContain('use cfha switchover');
+    expect(findFailoverObstacle(node, { received: 100n, acceptLoss: true })).toContain('use cfha switchover');
+    const rogueThere = { ...node, other: aStandby.other };
+    expect(planRejoin(rogueThere, { clone: true, interrupted: false })).toEqual({ refused: expect.stringContaining('keeps its data') }); // prettier-ignore
+  });
+
+  it('report a healthy pair while another node renews the lease', () => {
+    const status = summarize(node);
+    expect(status).toMatchObject({ writable: 'in this region', code: 0, todo: 'nothing', here: { host: 'db4' } });
+    expect(parseStatus(JSON.stringify(status))?.here.region).toEqual({ name: 'db1', role: 'leading' });
+    expect(summarize({ ...node, other: silent })).toMatchObject({ code: 3, todo: expect.stringContaining('--both') });
+    expect(summarize({ ...node, reports: allSay(expired) })).toMatchObject({ writable: 'nowhere', code: 4 });
+  });
+
+  it('do not report an outage if only the primary’s status is missing', () => {
+    const { writable } = combineSiteReports([{ host: 'db5', region: 'db1', silent: 'no ssh' }, { host: 'db4', status: summarize(node) }]); // prettier-ignore
+    expect(writable).toBeNull();
+  });
+});

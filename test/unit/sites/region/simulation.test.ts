@@ -1,0 +1,40 @@
+import { describe, expect, it } from '@jest/globals';
+import { combineSiteAnswers } from '../../../../sites/lease/majority.ts';
+import { rules, type Rules } from './simulated-hosts.ts';
+import { playRegions, type RegionEnd } from './simulated-regions.ts';
+
+const histories = 60;
+const seeds = Array.from({ length: histories }, (_, index) => index + 1);
+const listFailures = (ends: readonly RegionEnd[]) => ends.filter(({ violation, served }) => violation !== undefined || !served); // prettier-ignore
+const sum = (ends: readonly RegionEnd[], key: keyof RegionEnd['tally']) => ends.reduce((all, { tally }) => all + tally[key], 0); // prettier-ignore
+
+describe('a pair with regions', () => {
+  it('never has two open gates, and serves after the faults', () => {
+    const ends = seeds.map((seed) => playRegions(seed));
+    expect(listFailures(ends)).toEqual([]);
+    for (const key of ['sitePromotions', 'localPromotions', 'rejoins'] as const)
+      expect(sum(ends, key)).toBeGreaterThan(histories / 3);
+    expect(sum(ends, 'switchovers')).toBeGreaterThan(0);
+  });
+
+  it('does not move the site when only the region fails over', () => {
+    const ends = seeds.map((seed) => playRegions(seed, { local: true }));
+    expect(listFailures(ends)).toEqual([]);
+    expect(sum(ends, 'localPromotions')).toBeGreaterThan(histories);
+  });
+
+  // 184, 261: the promoted node's voter has missed the takeover. 280: a switchover has left the region disabled.
+  it.each([184, 261, 280])('serves after the rare faults of seed %d', (seed) => {
+    expect(listFailures([playRegions(seed)])).toEqual([]);
+  });
+});
+
+it('finds two open gates if one node’s voter can renew the other site’s lease', () => {
+  const used: Rules = {
+    ...rules,
+    combineSiteAnswers: (answers) => answers.find((one) => one?.granted) ?? combineSiteAnswers(answers),
+  };
+  let found: string | undefined;
+  for (let seed = 1; seed < 1000 && found === undefined; seed++) found = playRegions(seed, { used }).violation;
+  expect(found).toContain('both gates are open');
+});
