@@ -11,12 +11,14 @@ import { readArchiveMark, readSystemIdentifier, type ArchiveMark } from '../../w
 import { nodeFileSystem } from '../../wal/disk.ts';
 import { formatError } from '../../wal/outcome.ts';
 import { formatSegmentRange } from '../../wal/pruning.ts';
+import { findOtherSite } from '../config/site-name.ts';
 import type { Site } from '../config/site.ts';
 import { readArchiveContents, type SiteServer } from './contents.ts';
 import { formerFolderPrefix, listFormerFiles, moveFormerFiles } from './former-wal.ts';
 import { hasMirroredBackups, mirroredFile, recordMirroredBackups } from './records.ts';
 import { buildArchiveReport, type ArchiveReport } from './report.ts';
 import { selectSiteFilesToPrune } from './retention.ts';
+import { hasArchivedInto } from './writers.ts';
 
 export type SiteArchive = Pick<Site, 'site' | 'user' | 'log'> & {
   readonly archive: NonNullable<Site['spec']['archive']>;
@@ -34,8 +36,9 @@ export function maintainArchive(site: SiteArchive, server: SiteServer): void {
   if (!server.inRecovery || !isSharedArchive(site, mark)) pruneArchive(site, server);
 }
 
-/** Returns true if `archive.read` leads to the site's own archive, which has this mark. */
+/** Returns true if the other site has archived into the site's own archive, which has this mark, or if `archive.read` leads there. */
 function isSharedArchive(site: SiteArchive, { id }: ArchiveMark): boolean {
+  if (accessArchives(site, () => hasArchivedInto(site.archive.write, findOtherSite(site.site)))) return true;
   try {
     return accessArchives(site, () => readArchiveMark(nodeFileSystem, site.archive.read)).id === id;
   } catch {

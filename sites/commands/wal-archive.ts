@@ -12,6 +12,7 @@ import { nodeFileSystem } from '../../wal/disk.ts';
 import { formatError } from '../../wal/outcome.ts';
 import { withRenameForLink } from '../archive/file-system.ts';
 import { hasOwnArchive } from '../archive/records.ts';
+import { recordWriter } from '../archive/writers.ts';
 import type { LogLine } from '../rules/facts.ts';
 import type { PairHost } from '../config/site.ts';
 
@@ -28,7 +29,7 @@ export function archiveWalFile(options: ArchiveOptions, [path, name]: readonly s
   const problem =
     path === undefined || name === undefined
       ? 'archive-wal needs two arguments: %p %f'
-      : copyToArchive(spec, { path, name });
+      : copyToArchive(options, { path, name });
   if (problem !== undefined) say(['ERROR', problem]);
   return problem === undefined ? 0 : 1;
 }
@@ -46,12 +47,13 @@ const describeUnwritable = (directory: string): string =>
   `${directory} is missing or not writable: mount it, or change its owner to PostgreSQL’s user`;
 
 /** Returns why the copy failed; undefined if the archive has the file. The first file makes a writable directory the site's archive. */
-function copyToArchive({ archive, postgres }: PairHost['spec'], file: { path: string; name: string }) {
+function copyToArchive({ spec: { archive, postgres }, site }: ArchiveOptions, file: { path: string; name: string }) {
   if (archive === undefined) return 'archive.write is not set in global.yaml';
   const directory = archive.write;
   if (!isWritableDirectory(directory)) return describeUnwritable(directory);
   try {
     if (!exists(join(directory, markFileName))) initArchive(directory, postgres.data);
+    if (site !== undefined) recordWriter(directory, site);
   } catch (error) {
     return `${directory} cannot become the archive: ${formatError(error)}`;
   }
