@@ -2,6 +2,7 @@
 // After a failover, a restore needs a backup and WAL from one archive, and the later WAL from the other.
 import { join } from 'node:path';
 import { replaceWithSymlink } from '../../lib/host/files/disk.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { getInvokedPath } from '../../lib/host/processes/own-executable.ts';
 import type { Job } from '../../lib/jobs/job.ts';
 import { readBackupCatalog, type Backup } from '../../wal/archive-contents/backups.ts';
@@ -21,10 +22,10 @@ export function openMirroredArchive(job: Job, archive: MirroredArchive): BackupT
   const { directory, keepDays } = archive;
   const open = (one: string): BackupTool => openPgBasebackup(job, { directory: one, keepDays });
   const readable = listReadableArchives(job, archive);
-  const [first = directory, last = first] = readable;
+  const last = readable.at(-1) ?? directory;
   const findArchive = ({ id }: Backup): string =>
-    readBackupCatalog(first).backups.some((one) => one.id === id) ? first : last;
-  const { checkBackups } = open(first);
+    readBackupCatalog(directory).backups.some((one) => one.id === id) ? directory : last;
+  const { checkBackups } = open(directory);
   return {
     checkBackups,
     list: () => Promise.resolve(mergeBackups(readable.flatMap((one) => readBackupCatalog(one).backups))),
@@ -36,25 +37,31 @@ export function openMirroredArchive(job: Job, archive: MirroredArchive): BackupT
         return checkArchivedWal(job, { directory: folder, backup, lineage, label: readable.join(' with ') });
       }),
     fetch: (backup, into) => open(findArchive(backup)).fetch(backup, into),
-    fetchWalArgv: (name, path) => [getInvokedPath(), 'wal', 'restore', name, path, `--directory=${first}`, `--mirror=${last}`], // prettier-ignore
+    fetchWalArgv: (name, path) => [getInvokedPath(), 'wal', 'restore', name, path, `--directory=${directory}`, `--mirror=${last}`], // prettier-ignore
   };
 }
 
-/** Returns the archives that can be read and belong to one database cluster, the site's own first. Reports the others. */
-function listReadableArchives({ progress }: Job, { directory, mirror }: MirroredArchive): readonly string[] {
-  const marked = [...new Set([directory, mirror])].flatMap((path) => {
-    try {
-      return { path, systemId: readArchiveMark(nodeFileSystem, path).systemId };
-    } catch (error) {
-      progress(`continuing without ${path}, which is no readable archive: ${formatError(error)}`);
-      return [];
-    }
-  });
-  return marked.flatMap(({ path, systemId }) => {
-    if (systemId === marked[0]?.systemId) return path;
-    progress(`continuing without ${path}, which is the archive of system ${systemId}`);
-    return [];
-  });
+/** Returns the site's own archive, then the mirror if it can be read and belongs to the same database cluster. Reports an unusable mirror. */
+function listReadableArchives(job: Job, { directory, mirror }: MirroredArchive): readonly string[] {
+  const own = readOwnSystemId(job, directory);
+  try {
+    const { systemId } = readArchiveMark(nodeFileSystem, mirror);
+    if (systemId === own) return [...new Set([directory, mirror])];
+    job.progress(`continuing without ${mirror}, which is the archive of system ${systemId}`);
+  } catch (error) {
+    job.progress(`continuing without ${mirror}, which is no readable archive: ${formatError(error)}`);
+  }
+  return [directory];
+}
+
+function readOwnSystemId({ settings: { data } }: Job, directory: string): string {
+  try {
+    return readArchiveMark(nodeFileSystem, directory).systemId;
+  } catch (error) {
+    throw new OperationalError(
+      `${formatError(error)}. The mirror alone may lack the latest commits, so mount this site’s archive. If that archive is lost, run cfha wal init --directory ${directory} --data ${data}`,
+    );
+  }
 }
 
 /** Returns each backup once, the oldest first. Both paths may lead to the same directory. */

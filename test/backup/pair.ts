@@ -302,6 +302,26 @@ async function pruneWithLostMirror(world: World): Promise<void> {
   });
 }
 
+async function pruneSharedDirectoryWithoutMirror(world: World): Promise<void> {
+  const [first, second] = await startPair(world, 'archive_mode = on', world.archive);
+  await archiveSegment(first);
+  writeFileSync(second.config, readFileSync(second.config, 'utf8').replace(/read: .*/, 'read: /nowhere'));
+  expectCommand(world, second, { run: 'prune', says: /^(?![^]*Removed)/ });
+}
+
+async function restoreWithoutOwnArchive(world: World): Promise<void> {
+  const [first, second] = await startPair(world, 'archive_mode = on');
+  await expectJob(actAs(world, first), first, { run: 'backup take' });
+  const point = await archiveSegment(first);
+  updateMirror(first, second);
+  const there = actAs(world, second);
+  for (const run of ['backup list', 'backup check', 'backup restore --to latest --temporary'])
+    await expectJob(there, second, { run, code: 1, says: /mirror alone may lack the latest commits/ });
+  makeFolder(second.archive.write);
+  execFileSync(world.cfha, ['wal', 'init', '--directory', second.archive.write, '--data', second.data]);
+  await expectRestore(there, second, point);
+}
+
 const onPair = (name: string, play: (world: World) => Promise<void>): Case<World> => ({
   name: `pair: ${name}`,
   core: false,
@@ -322,6 +342,11 @@ export const pairCases: readonly Case<World>[] = [
   onPair('with archive_mode = always, a site restores across a failover without a mirror', restoreWithoutMirror),
   onPair('the timeline of a rogue is moved aside, and misleads neither site', rejoinRogue),
   onPair('both sites archive into one directory, and restore across a failover', failOverInSharedDirectory),
+  onPair(
+    'a standby does not prune a shared directory while archive.read is missing',
+    pruneSharedDirectoryWithoutMirror,
+  ),
+  onPair('cfha backup refuses the mirror alone, until the site has an archive', restoreWithoutOwnArchive),
   onPair('the archive of an earlier version is read and continued', continueUnmarkedArchive),
   onPair('old WAL stays for a slot, and a filling archive is reported', pruneOldWal),
 ];
