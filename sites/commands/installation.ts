@@ -4,7 +4,7 @@ import { exists, makeDirectory, readText, replaceFile } from '../../lib/host/fil
 import type { Exec } from '../../lib/host/processes/exec.ts';
 import { isOwnAddress } from '../../lib/host/network/own-addresses.ts';
 import { createLogFile } from '../../lib/host/files/open-file.ts';
-import { probeOwnArchive } from '../archive/commands.ts';
+import { findOwnArchiveProblem } from '../archive/commands.ts';
 import { runProgram } from '../site/programs.ts';
 import { writeInitialVoterRecord } from '../lease/voter-service.ts';
 import { parseWitnessAddress } from '../lease/voter-keys.ts';
@@ -145,11 +145,8 @@ async function warnIfPostgresStartsAtBoot({ spec: { postgres }, exec, out }: Ins
 async function prepareArchiving({ spec, exec, out }: InstallOptions): Promise<void> {
   const user = await findServiceUser(spec, exec);
   createLogFile(`${logFolder}/${findScriptName('archive-wal')}.log`, user);
-  const write = spec.archive?.write;
-  if (write !== undefined && !(await probeOwnArchive(write, { user, exec }).catch(() => false)))
-    out(
-      `${write} is missing or not writable for ${user.name}, so this site cannot archive WAL as the primary: mount or create it\n`,
-    );
+  const problem = spec.archive && (await findOwnArchiveProblem(spec.archive.write, { user, exec }));
+  if (problem !== undefined) out(`${problem}\n`);
 }
 
 function describeHostOutsidePair({ spec }: PairHost): string {
