@@ -30,6 +30,10 @@ export const siteProblems = {
     'the second site is the primary, and the first site is never promoted automatically',
     'Run `cfha sites rejoin`, then `cfha sites switchover`, on the first site.',
   ],
+  SITE_ARCHIVE: [
+    'the WAL archive of a site, or its mirror, needs repair',
+    'Run `cfha sites archive` on that site, which names the repair. Run the command again afterwards, which ends this problem.',
+  ],
   SITE_STATUS_MISSING: [
     'the endpoint of a site gets no status of the pair',
     'Run `systemctl status cfha-site-status` and `cfha sites status` on that site.',

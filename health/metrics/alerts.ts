@@ -204,6 +204,7 @@ const siteAlertSettings: Readonly<Record<SiteProblemCode, readonly [seconds: num
   VOTERS_TOO_FEW: [30, 'systemctl stop cfha-global-keeper on the standby'],
   WITNESS_SILENT: [60, 'systemctl stop cfha-global-keeper on a witness'],
   FAILBACK_PENDING: [60, 'cfha sites switchover on the second site'],
+  SITE_ARCHIVE: [60, 'unmount archive.read on the second site, then run cfha sites archive'],
   SITE_STATUS_MISSING: [30, 'systemctl stop cfha-site-status'],
 };
 

@@ -53,8 +53,17 @@ function listVoterRules({ here: { host }, witnesses, lease }: PairStatus): reado
   ];
 }
 
+function buildArchiveRule({ here: { host }, archive = [] }: PairStatus): ProblemRule {
+  return [
+    'SITE_ARCHIVE',
+    archive.length > 0,
+    `the WAL archives of ${host} need repair`,
+    `cfha sites archive, on ${host}`,
+  ];
+}
+
 export function listSiteProblems(status: PairStatus): readonly SiteProblem[] {
-  return [...listServerRules(status), ...listVoterRules(status)]
+  return [...listServerRules(status), ...listVoterRules(status), buildArchiveRule(status)]
     .filter(([, applies]) => applies)
     .map(([code, , says, todo]) => ({ code, node: status.here.host, says, todo }));
 }

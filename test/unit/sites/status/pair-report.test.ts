@@ -71,6 +71,11 @@ describe('the problems of a site', () => {
     expect(listSiteProblems(statusOf(facts, more)).map(({ code }) => code)).toEqual(codes),
   );
 
+  it('include the findings about the archives, as one problem', () => {
+    const { problems } = summarizeSite({ ...statusOf(aStandby), archive: ['mount a', 'mount b'] }, witnessAddresses);
+    expect(problems).toMatchObject([{ code: 'SITE_ARCHIVE', todo: expect.stringContaining('cfha sites archive') }]);
+  });
+
   it('go to the endpoint with the lease and each witness', () => {
     const summaryOf = (facts: Facts) => summarizeSite(statusOf(facts), witnessAddresses);
     expect(summaryOf({ ...aPrimary, reports: twoOfThree })).toMatchObject({
