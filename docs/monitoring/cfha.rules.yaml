@@ -434,6 +434,14 @@ groups:
           summary: "{{ $labels.region }} {{ $labels.instance }}: the second site is the primary, and the first site is never promoted automatically"
           description: "Run cfha sites status. The remedy: cfha explain FAILBACK_PENDING"
           runbook: docs/messages.md#FAILBACK_PENDING
+      - alert: CfhaProblemSiteArchive
+        expr: "cfha_site_problem{code=\"SITE_ARCHIVE\"} == 1"
+        for: 60s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }} {{ $labels.instance }}: the WAL archive of a site, or its mirror, needs repair"
+          description: "Run cfha sites status. The remedy: cfha explain SITE_ARCHIVE"
+          runbook: docs/messages.md#SITE_ARCHIVE
       - alert: CfhaProblemSiteStatusMissing
         expr: "cfha_site_problem{code=\"SITE_STATUS_MISSING\"} == 1"
         for: 30s

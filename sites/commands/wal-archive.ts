@@ -20,7 +20,7 @@ type ArchiveOptions = Pick<PairHost, 'spec' | 'site'> & { readonly say: (line: L
 
 /** Archives one WAL file. Returns the exit code for PostgreSQL: 0 allows PostgreSQL to remove the file, 1 makes PostgreSQL try again. */
 export function archiveWalFile(options: ArchiveOptions, [path, name]: readonly string[]): 0 | 1 {
-  const { spec, say } = options;
+  const { say } = options;
   const excuse = findReasonNotToArchive(options);
   if (excuse !== undefined) {
     say(excuse);
