@@ -3,16 +3,9 @@
 import { addressOf } from '../testbed/layout.ts';
 import { expect, staysWhile, waitUntil } from '../scenarios/waiting.ts';
 import { sleep } from '../testbed/processes.ts';
-import {
-  lookEvery,
-  service,
-  statusOf,
-  untilServing,
-  untilStandby,
-  type Check,
-  type Pair,
-  type SiteNode,
-} from './pair.ts';
+import { lookEvery } from './bootstrap/built-pair.ts';
+import { failBackByOldNames } from './bootstrap/procedures.ts';
+import { statusOf, untilServing, untilStandby, type Check, type Pair, type SiteNode } from './pair.ts';
 import { backToFirst, cfha, failBack, freeze, servesWhileCut, serverStopped, serves, stopServer, thaw, thereAndBack } from './tell.ts'; // prettier-ignore
 
 export type Case = Readonly<{
@@ -171,7 +164,7 @@ export const cases: readonly Case[] = [
       await untilServing(pair, 'db1');
       await pair.testbed.power('on', 'db2');
       await waitUntil('the second gives way', async () => (await gaveWay(pair)) > before, 90).catch(async (error: unknown) => {
-        throw new Error(`${String(error)}\n${await pair.sh('db2', `cfha global status || true; systemctl status --no-pager ${service} cfha-global-gate cfha-global-watch || true; tail -20 /var/log/cfha-global.log`)}`);
+        throw new Error(`${String(error)}\n${await pair.sh('db2', `cfha global status || true; systemctl status --no-pager ${pair.service} cfha-global-gate cfha-global-watch || true; tail -20 /var/log/cfha-global.log`)}`);
       }); // prettier-ignore
       await serverStopped(pair, 'db2');
       pair.say(await cfha(pair, 'db2', 'rejoin --yes'));
@@ -194,18 +187,10 @@ export const cases: readonly Case[] = [
     },
   },
   {
-    name: 'failback by the two-step copy (5.1.3.5, 5.1.3.6)',
-    core: false,
+    name: 'every procedure by its old name, with the failback by the two-step copy (5.1.3.1 to 5.1.3.7)',
+    core: true,
     lossless: true,
     person: 'release, initialize twice',
-    play: async (pair) => {
-      await stopServer(pair, 'db1');
-      await untilServing(pair, 'db2');
-      pair.say(await pair.sh('db2', 'pgsql-standby-release', { timeoutMs: 180_000 }));
-      pair.say(await pair.sh('db1', 'pgsql-primary-initialize', { timeoutMs: 180_000 }));
-      await untilServing(pair, 'db1');
-      pair.say(await pair.sh('db2', 'pgsql-standby-initialize', { timeoutMs: 180_000 }));
-      await untilStandby(pair, 'db2');
-    },
+    play: failBackByOldNames,
   },
 ];

@@ -19,7 +19,12 @@ const environment = {
   FAKETIME_DONT_FAKE_MONOTONIC: '1',
   NO_FAKE_STAT: '1',
 };
-const conf = '/etc/postgresql/15/main/environment';
+
+/** The files that give the clock to the units of a node: to PostgreSQL's as well, on a site. */
+const listDropIns = (pair: Pair, node: string): string =>
+  [unitOf(node), ...(node === witness ? [] : [pair.service])]
+    .map((unit) => `/run/systemd/system/${unit}.service.d/clock.conf`)
+    .join(' ');
 
 async function giveClock(pair: Pair, node: string): Promise<void> {
   const { layout } = pair.testbed;
@@ -28,9 +33,8 @@ async function giveClock(pair: Pair, node: string): Promise<void> {
   await pair.sh(
     node,
     `dpkg -i /srv/packages/libfaketime_*.deb >/dev/null; [ -e ${library} ]; echo +0 >${clock}; chmod 644 ${clock}
-mkdir -p /run/systemd/system/${unitOf(node)}.service.d
-printf '[Service]\\n${given.map(([name, value]) => `Environment=${name}=${value}`).join('\\n')}\\n' >/run/systemd/system/${unitOf(node)}.service.d/clock.conf
-[ ! -e ${conf} ] || { cp -p ${conf} ${conf}.before; printf "${given.map(([name, value]) => `${name} = '${value}'`).join('\\n')}\\n" >>${conf}; }
+mkdir -p $(dirname ${listDropIns(pair, node)})
+printf '[Service]\\n${given.map(([name, value]) => `Environment=${name}=${value}`).join('\\n')}\\n' | tee ${listDropIns(pair, node)}
 systemctl daemon-reload; systemctl restart ${unitOf(node)}`,
     { timeoutMs: 60_000 },
   );
@@ -44,11 +48,7 @@ systemctl daemon-reload; systemctl restart ${unitOf(node)}`,
 }
 
 async function takeClockAway(pair: Pair, node: string): Promise<void> {
-  await pair.sh(
-    node,
-    `rm /run/systemd/system/${unitOf(node)}.service.d/clock.conf; [ ! -e ${conf}.before ] || mv ${conf}.before ${conf}
-systemctl daemon-reload; systemctl restart ${unitOf(node)}`,
-  );
+  await pair.sh(node, `rm ${listDropIns(pair, node)}; systemctl daemon-reload; systemctl restart ${unitOf(node)}`);
 }
 
 /** Hours that the database's clock is ahead of this machine's. */

@@ -1,12 +1,15 @@
 // A pair whose sites admit each other only with TLS.
-import { expect } from '../scenarios/waiting.ts';
+import { expect, waitUntil } from '../scenarios/waiting.ts';
 import { addressOf } from '../testbed/layout.ts';
+import { home } from './archive/mirror.ts';
+import { editConfig, readConfig, restoreConfig } from './bootstrap/built-pair.ts';
+import { ask } from './bootstrap/stage.ts';
 import type { Case } from './cases.ts';
-import { lookEvery, put, service, sites, untilStandby, type Pair } from './pair.ts';
+import { data, put, sites, statusOf, untilStandby, type Pair } from './pair.ts';
 import { cfha, thereAndBack } from './tell.ts';
 
-const folder = '/etc/postgresql/15/main';
-const ca = `${folder}/pair.pem`;
+const ca = `${home}/pair.pem`;
+const settings = Object.entries({ ssl_cert_file: ca, ssl_key_file: ca, ssl: 'on' });
 
 /** Gives both servers one self-signed certificate, and refuses the other site in clear text. */
 async function demandTls(pair: Pair): Promise<void> {
@@ -17,18 +20,34 @@ async function demandTls(pair: Pair): Promise<void> {
   );
   for (const node of sites) {
     put(pair, { node, path: ca, text, mode: 0o600 });
-    put(pair, {
-      node,
-      path: `${folder}/conf.d/tls.conf`,
-      text: `ssl = on\nssl_cert_file = '${ca}'\nssl_key_file = '${ca}'\n`,
-    });
-    await pair.sh(node, `chown postgres ${ca}; systemctl reload ${service}`);
+    await pair.sh(node, `chown postgres ${ca}`);
+    for (const [name, value] of settings) await ask(pair, node, `alter system set ${name} = '${value}'`);
+    await pair.sh(node, `systemctl reload ${pair.service}`);
   }
-  for (const node of sites)
-    await pair.sh(node, `sed -i '/^database:/a\\  ca: ${ca}' /etc/cfha/global.yaml; cfha sites install`);
+  for (const node of sites) {
+    await editConfig(pair, node, { database: { ...(await readConfig(pair, node))['database'], ca } });
+    await cfha(pair, node, 'install');
+  }
   const refusals = sites.map((node) => `-e '1i hostnossl all,replication all ${addressOf(node)}/32 reject'`).join(' ');
   for (const node of sites)
-    await pair.sh(node, `sed -i ${refusals} ${folder}/pg_hba.conf; systemctl reload ${service}`);
+    await pair.sh(node, `sed -i ${refusals} ${data}/pg_hba.conf; systemctl reload ${pair.service}`);
+}
+
+/** The switchovers give the standby a connection without TLS. Only then can the servers give up their certificate. */
+async function giveUpTls(pair: Pair): Promise<void> {
+  for (const node of sites)
+    await pair.sh(node, `sed -i /^hostnossl/d ${data}/pg_hba.conf; systemctl reload ${pair.service}`);
+  for (const node of sites) {
+    await restoreConfig(pair, node);
+    await cfha(pair, node, 'install');
+  }
+  for (const node of sites)
+    await waitUntil(`the voters answer ${node}`, async () => (await statusOf(pair, node))?.code === 0, 180);
+  await thereAndBack(pair);
+  for (const node of sites) {
+    for (const [name] of settings) await ask(pair, node, `alter system reset ${name}`);
+    await pair.sh(node, `systemctl reload ${pair.service}`);
+  }
 }
 
 export const encrypted: Case = {
@@ -46,8 +65,6 @@ export const encrypted: Case = {
       `runuser -u postgres -- psql -XAtqc 'select conninfo from pg_stat_wal_receiver'`,
     );
     expect(conninfo.includes('sslmode=verify-full'), `the standby does not verify its primary: ${conninfo}`);
-    for (const node of sites)
-      await pair.sh(node, `sed -i /^hostnossl/d ${folder}/pg_hba.conf; systemctl reload ${service}`);
-    await lookEvery(pair, pair.options.interval);
+    await giveUpTls(pair);
   },
 };

@@ -1,24 +1,27 @@
 // Bad input and faults while the client writes: errors of an administrator, a disk or the other site. Each message names the problem,
 // and nothing is lost.
+import { passfilePath } from '../../sites/bootstrap/paths.ts';
 import { addressOf } from '../testbed/layout.ts';
 import { offerPackages } from '../testbed/packages.ts';
 import { sleep } from '../testbed/processes.ts';
 import { expect, staysWhile, waitUntil } from '../scenarios/waiting.ts';
+import { archive, home } from './archive/mirror.ts';
+import { editConfig, restoreConfig } from './bootstrap/built-pair.ts';
 import type { Case } from './cases.ts';
 import { clockJumps } from './clocks.ts';
-import { data, service, sites, statusOf, untilServing, untilStandby, type Pair } from './pair.ts';
+import { data, sites, statusOf, untilServing, untilStandby, type Pair } from './pair.ts';
 import { backToFirst, cfha, failBack, servesWhileCut, isRefused, serves, stopServer } from './tell.ts';
 
 /** The client must not notice: the longest gap is that of a busy machine. */
 const unnoticed = { core: false, gap: 10, lossless: true, person: '' } as const;
 const parent = data.replace(/\/main$/, '');
-const passfile = '/var/lib/postgresql/.pgpass';
+const passfile = passfilePath({ home });
 
 /** With the standby's server stopped, and whatever was done to it undone before it is started again. */
 async function withoutStandby(pair: Pair, work: () => Promise<void>): Promise<void> {
   await stopServer(pair, 'db2');
   await work();
-  await pair.sh('db2', `systemctl start ${service}`);
+  await pair.sh('db2', `systemctl start ${pair.service}`);
   await untilStandby(pair, 'db2');
 }
 
@@ -51,14 +54,13 @@ async function reached(pair: Pair): Promise<number | undefined> {
 // The sites' own list of packages is torn, for those of a cluster were removed by force: apt would mend that first.
 /** Connected clients notice nothing; new clients are rejected until cfha has opened the port there. */
 function behind(firewall: 'iptables' | 'firewalld'): Case {
-  const file = '/etc/cfha/global.yaml';
   return {
     ...{ name: `behind ${firewall} that drops all but ssh`, core: false, gap: 20, lossless: true, person: 'install' },
     play: async (pair) => {
       if (firewall === 'firewalld') await offerPackages(pair.testbed.layout, 'db1', { suite: 'bookworm', names: ['firewalld'], beside: pair.testbed.definition()?.rootfs });
       await pair.sh('db1', strict[firewall], { timeoutMs: 300_000 });
       await waitUntil('no witness reaches the port', async () => (await reached(pair)) === 0, 30);
-      await pair.sh('db1', `cp -p ${file} ${file}.before; printf 'gate: { firewall: ${firewall} }\\n' >>${file}`);
+      await editConfig(pair, 'db1', { gate: { firewall } });
       pair.say(`   ${(await pair.sh('db1', 'cfha global install')).trim()}`);
       await waitUntil('all witnesses reach it', async () => (await reached(pair)) === 3, 30);
       await pair.sh('db1', reload[firewall]);
@@ -67,7 +69,8 @@ function behind(firewall: 'iptables' | 'firewalld'): Case {
       await waitUntil('the gate is closed for all when its lease is not renewed', async () => (await reached(pair)) === 0, 30);
       await pair.sh('db1', 'systemctl start cfha-global-watch');
       await waitUntil('and open again', async () => (await reached(pair)) === 3, 30);
-      await pair.sh('db1', `mv ${file}.before ${file}; ${lenient[firewall]}`);
+      await restoreConfig(pair, 'db1');
+      await pair.sh('db1', lenient[firewall]);
     },
   };
 } // prettier-ignore
@@ -215,7 +218,7 @@ export const faults: readonly Case[] = [
       await sql('alter system set wal_keep_size = 0; alter system set max_wal_size = 64; alter system set min_wal_size = 32; select pg_reload_conf();'); // prettier-ignore
       await pair.sh('db2', 'pkill -STOP -f walreceive[r]');
       await sleep(1000); // what the first site acknowledges now, the second never gets
-      await pair.sh('db1', 'pkill -KILL -u postgres postgres; systemctl stop postgresql@15-main || true');
+      await pair.sh('db1', `pkill -KILL -u postgres postgres; systemctl stop ${pair.service} || true`);
       await pair.sh('db2', 'pkill -CONT -f walreceive[r]');
       await untilServing(pair, 'db2');
       const fork = await sql('select pg_walfile_name(pg_current_wal_lsn())');
@@ -245,7 +248,7 @@ export const faults: readonly Case[] = [
       pair.say(await cfha(pair, 'db2', 'remove --yes'));
       const left = await pair.sh('db2', `ls /etc/systemd/system /etc/cron.d | grep cfha-global || true; nft list tables | grep cfha_global || true; ls /usr/sbin | grep pgsql- || true; su -c "psql -XAtqc 'select slot_name from pg_replication_slots'" postgres`); // prettier-ignore
       expect(left.trim() === '', `this is left: ${left}`);
-      await pair.sh('db2', `systemctl is-active ${service}`);
+      await pair.sh('db2', `systemctl is-active ${pair.service}`);
       expect((await cfha(pair, 'db2', 'remove --yes')).startsWith('Nothing to do.'), 'it was done');
       pair.say(await cfha(pair, 'db2', 'install'));
       await pair.sh('db2', 'nft delete table inet shut');
@@ -274,12 +277,11 @@ export const faults: readonly Case[] = [
     ...unnoticed,
     name: 'the archive full for 10 s',
     play: async (pair) => {
-      const archive = '/var/lib/postgresql/archive';
       const sql = async (text: string) => (await pair.sh('db1', `su -c "psql -XAtqc \\"${text}\\"" postgres`)).trim();
       await pair.sh('db1', `mount -t tmpfs -o size=4m,mode=700 none ${archive}; chown postgres: ${archive}`);
       await sql('select pg_switch_wal()');
       await waitUntil('a WAL file is refused', async () => Number(await sql('select failed_count from pg_stat_archiver')) > 0, 30); // prettier-ignore
-      const log = await pair.sh('db1', 'cat /var/log/pgsql-primary-archive-wal.log /var/log/postgresql/*.log 2>/dev/null || true'); // prettier-ignore
+      const log = await pair.sh('db1', 'cat /var/log/pgsql-primary-archive-wal.log');
       expect(log.includes(`the copy to ${archive} failed: the file system is full`), 'it says that it is full');
       await sleep(10_000);
       await pair.sh('db1', `umount ${archive}`);

@@ -12,11 +12,12 @@ export const sites = ['db1', 'db2'] as const;
 export type SiteNode = (typeof sites)[number];
 /** The traffic manager's node is a witness as well. */
 export const gtm = 'db3';
-const witnesses = ['db3', 'db4', 'db5'] as const;
+export const witnesses = ['db3', 'db4', 'db5'] as const;
 export const nodeCount = 5;
 
 const version = 15;
 export const data = `/var/lib/postgresql/${version}/main`;
+/** PostgreSQL's service on a hand-made pair. */
 export const service = `postgresql@${version}-main`;
 const passwords = { cloudforms: 'of-the-clients', replicator: 'of-the-standby' } as const;
 
@@ -31,6 +32,8 @@ export type Options = Readonly<{
 export type Pair = Readonly<{
   testbed: Testbed;
   options: Options;
+  /** PostgreSQL's service on both sites. */
+  service: string;
   passwordFile: string;
   on: (node: string, argv: readonly string[], options?: RunOptions) => Promise<Outcome>;
   /** A shell script that has to succeed; its output. */
@@ -46,7 +49,7 @@ export function pairOn(testbed: Testbed, options: Options, say: (line: string) =
     return stdout;
   };
   const passwordFile = join(testbed.layout.dir, 'cloudforms.password');
-  return { testbed, options, passwordFile, on, sh, say };
+  return { testbed, options, service, passwordFile, on, sh, say };
 }
 
 type File = Readonly<{ node: string; path: string; text: string; mode?: number }>;
@@ -79,23 +82,16 @@ export async function layOut(pair: Pair): Promise<void> {
   for (const node of nodes) placeExecutable(pair, node);
   configure(pair);
   await Promise.all(sites.map((node) => makeServer(pair, node)));
-  await trust(pair);
+  await trust(pair, [...sites, gtm]);
   await pair.sh('db1', `systemctl start ${service}; ${as('postgres', `psql -Xq <<'E'\n${roles}\nE`)}`);
   await pair.sh('db2', `rm -rf ${data}`);
-}
-
-/** Sets failover.interval, and restarts the services that read it. */
-export async function lookEvery(pair: Pair, interval: number): Promise<void> {
-  configure({ ...pair, options: { ...pair.options, interval } });
-  for (const node of pair.testbed.nodes())
-    await pair.sh(node, 'systemctl restart cfha-global-keeper; systemctl try-restart cfha-global-watch || true');
 }
 
 const secret = 'a secret of the testbed';
 const secretOf = (node: string): string =>
   sites.some((site) => site === node) ? secret : createWitnessSecret(secret, addressOf(node));
 
-export function configure(pair: Pair): void {
+function configure(pair: Pair): void {
   for (const node of pair.testbed.nodes()) {
     put(pair, { node, path: '/etc/cfha/global.yaml', text: configText(pair.options) });
     put(pair, { node, path: '/etc/cfha/witness.secret', text: `${secretOf(node)}\n`, mode: 0o600 });
@@ -152,16 +148,12 @@ archive_command = 'cfha global archive-wal %p %f'
   );
 }
 
-/** root of each site may log in to the other, and root of the traffic manager's host to both. */
-async function trust(pair: Pair): Promise<void> {
-  for (const [from, to] of [
-    ['db1', 'db2'],
-    ['db2', 'db1'],
-    [gtm, 'db1'],
-    [gtm, 'db2'],
-  ] as const) {
+/** Lets root of these hosts log in to the sites. */
+export async function trust(pair: Pair, hosts: readonly string[]): Promise<void> {
+  for (const from of hosts) {
     const key = await pair.sh(from, 'mkdir -p -m 700 .ssh root/.ssh; [ -e root/.ssh/id_ed25519 ] || ssh-keygen -qt ed25519 -N "" -f root/.ssh/id_ed25519; cat root/.ssh/id_ed25519.pub'); // prettier-ignore
-    await pair.sh(to, `mkdir -p -m 700 root/.ssh; echo '${key.trim()}' >> root/.ssh/authorized_keys`);
+    for (const to of sites.filter((site) => site !== from))
+      await pair.sh(to, `mkdir -p -m 700 root/.ssh; echo '${key.trim()}' >> root/.ssh/authorized_keys`);
   }
 }
 

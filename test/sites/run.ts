@@ -1,10 +1,11 @@
 // The pair of sites on a testbed. The names of the tests begin with compare (the reference's rules and ours, side by side), cases,
-// faults, archive, verify, migration, large (5 GB), anywhere, bootstrap or region.
+// faults, archive, verify, migration, large (5 GB), anywhere, bootstrap or region. Only compare and migration run on a hand-made pair.
 import { none, sum, type Counts } from '../run/counts.ts';
 import { say, playAll } from '../suite/case.ts';
 import { onNewTestbeds, withTestbed } from '../suite/on-testbed.ts';
 import type { Options } from '../suite/options.ts';
 import { runSuite } from '../suite/suite.ts';
+import { buildPair } from './bootstrap/built-pair.ts';
 import { bootstrapCases } from './bootstrap/cases.ts';
 import { archiveCases } from './archive/cases.ts';
 import { cases, type Case } from './cases.ts';
@@ -77,15 +78,33 @@ async function compare(pair: Pair, list: readonly Misfortune[]): Promise<Counts>
   return { passed: Math.max(0, list.length - wrong.length), failed: wrong.length };
 }
 
-async function playTest(pair: Pair, test: Case): Promise<readonly string[]> {
-  // A new test would start with the remains of the one before.
-  if (rows.at(-1)?.ended === false) return ['not played: the test before it has not ended'];
-  const row = await play(pair, test);
-  rows.push(row);
-  return row.wrong;
+function playTests(pair: Pair, chosen: readonly Entry[]): Promise<Counts> {
+  let last: Row | undefined;
+  return playAll(
+    chosen.flatMap(({ test }) => test ?? []),
+    1,
+    async (test) => {
+      // A new test would start with the remains of the one before.
+      if (last?.ended === false) return ['not played: the test before it has not ended'];
+      last = await play(pair, test);
+      rows.push(last);
+      return last.wrong;
+    },
+  );
 }
 
-function playOnHandMadePair(chosen: readonly Entry[], { name = 'global', keep }: Options): Promise<Counts> {
+async function playOnBuiltPair(chosen: readonly Entry[], { name = 'global', keep }: Options): Promise<Counts> {
+  if (chosen.length === 0) return none;
+  return withTestbed({ name, keep }, async (testbed) => {
+    await testbed.down({ wipe: true });
+    return playTests(await buildPair(testbed), chosen);
+  });
+}
+
+const needsHandMadePair = ({ name }: Entry): boolean => /^(compare|migration):/.test(name);
+
+async function playOnHandMadePair(chosen: readonly Entry[], { name = 'global', keep }: Options): Promise<Counts> {
+  if (chosen.length === 0) return none;
   return withTestbed({ name, keep }, async (testbed) => {
     await testbed.down({ wipe: true });
     await testbed.up({ nodes: nodeCount, say });
@@ -95,8 +114,7 @@ function playOnHandMadePair(chosen: readonly Entry[], { name = 'global', keep }:
       pair,
       chosen.flatMap(({ misfortune }) => misfortune ?? []),
     );
-    const tests = chosen.flatMap(({ test }) => test ?? []);
-    return sum([compared, await playAll(tests, 1, (test) => playTest(pair, test))]);
+    return sum([compared, await playTests(pair, chosen)]);
   });
 }
 
@@ -104,8 +122,13 @@ await runSuite<Entry>({
   cases: entries,
   play: async (chosen, options) => {
     const fromBare = [...bootstrapCases, ...regionCases].filter((one) => chosen.includes(one));
-    const handMade = chosen.length > fromBare.length ? await playOnHandMadePair(chosen, options) : none;
-    return sum([handMade, await onNewTestbeds('global')(fromBare, options)]);
+    const handMade = await playOnHandMadePair(chosen.filter(needsHandMadePair), options);
+    const onBuiltPair = chosen.filter((one) => one.test !== undefined && !needsHandMadePair(one));
+    return sum([
+      handMade,
+      await playOnBuiltPair(onBuiltPair, options),
+      await onNewTestbeds('global')(fromBare, options),
+    ]);
   },
   summary: () => (rows.length > 0 ? tableText(rows) : ''),
 });

@@ -1,7 +1,7 @@
 // The functions that the cases share.
 import { expect, staysWhile, waitUntil } from '../scenarios/waiting.ts';
 import { sleep } from '../testbed/processes.ts';
-import { service, statusOf, untilServing, untilStandby, type Pair, type SiteNode } from './pair.ts';
+import { statusOf, untilServing, untilStandby, type Pair, type SiteNode } from './pair.ts';
 
 export async function cfha(pair: Pair, node: SiteNode, ...args: readonly string[]): Promise<string> {
   return pair.sh(node, `cfha global ${args.join(' ')} 2>&1`, { timeoutMs: 180_000 });
@@ -31,7 +31,7 @@ export async function thereAndBack(pair: Pair): Promise<void> {
 export const serverStopped = (pair: Pair, node: SiteNode) =>
   waitUntil(`${node} has stopped by itself`, async () => (await statusOf(pair, node))?.here.server === 'stopped', 30);
 
-export const stopServer = (pair: Pair, node: SiteNode) => pair.sh(node, `systemctl stop ${service}`);
+export const stopServer = (pair: Pair, node: SiteNode) => pair.sh(node, `systemctl stop ${pair.service}`);
 
 /** Everything that listens stays as it is, and nothing answers any more. */
 export const freeze = (pair: Pair, node: SiteNode) => pair.sh(node, 'pkill -STOP -u postgres postgres');

@@ -2,9 +2,10 @@
 import { pairDrills } from '../../verify/sites/drills.ts';
 import { usesFenceDevice } from '../../verify/sites/site-loss-drills.ts';
 import { expect, waitUntil } from '../scenarios/waiting.ts';
+import { formatConfigCopy } from './bootstrap/built-pair.ts';
 import type { Case } from './cases.ts';
 import { passSignal } from '../testbed/processes.ts';
-import { gtm, untilStandby, type Pair } from './pair.ts';
+import { gtm, put, untilStandby, type Pair } from './pair.ts';
 
 type Report = Readonly<{
   verdict: { code: number; says: string };
@@ -13,8 +14,15 @@ type Report = Readonly<{
   changed: readonly string[] | null;
 }>; // prettier-ignore
 
+/** Gives the traffic manager's host a copy of global.yaml, and returns its path. */
+export async function copyConfigToWitness(pair: Pair): Promise<string> {
+  const path = '/root/global.yaml';
+  put(pair, { node: gtm, path, text: await formatConfigCopy(pair) });
+  return path;
+}
+
 async function verified(pair: Pair, more: string): Promise<Report> {
-  const { code, stdout, stderr } = await pair.on(gtm, ['sh', '-c', `cd /root; cfha global verify --json ${more}`], { timeoutMs: 1_500_000 }); // prettier-ignore
+  const { code, stdout, stderr } = await pair.on(gtm, ['sh', '-c', `cd /root; cfha global verify --config ${await copyConfigToWitness(pair)} --json ${more}`], { timeoutMs: 1_500_000 }); // prettier-ignore
   pair.say(stderr.trim());
   expect(stdout.startsWith('{'), `exit code ${code}, and no report: ${stdout}${stderr}`);
   const report = JSON.parse(stdout) as Report;
@@ -67,7 +75,7 @@ export const verifications: readonly Case[] = [
     ...{ name: 'cfha global verify is interrupted while the line is cut: it is mended', core: false, gap: 10, lossless: true, person: '' },
     play: async (pair) => {
       await untilStandby(pair, 'db2');
-      const child = pair.testbed.start(gtm, ['cfha', 'global', 'verify', '--yes', '--only', 'line'], { stdio: ['ignore', 'ignore', 'pipe'] }); // prettier-ignore
+      const child = pair.testbed.start(gtm, ['cfha', 'global', 'verify', '--config', await copyConfigToWitness(pair), '--yes', '--only', 'line'], { stdio: ['ignore', 'ignore', 'pipe'] }); // prettier-ignore
       const ended = new Promise<number | null>((resolve) => child.once('close', resolve));
       let text = '';
       child.stderr?.setEncoding('utf8').on('data', (more: string) => (text += more));

@@ -2,8 +2,9 @@
 import { expect, staysWhile, waitUntil } from '../scenarios/waiting.ts';
 import { addressOf } from '../testbed/layout.ts';
 import { sleep } from '../testbed/processes.ts';
+import { editConfig, formatConfigCopy, restoreConfig } from './bootstrap/built-pair.ts';
 import type { Case } from './cases.ts';
-import { configText, configure, gtm, put, service, statusOf, untilServing, untilStandby, type Pair, type SiteNode } from './pair.ts'; // prettier-ignore
+import { gtm, put, statusOf, untilServing, untilStandby, type Pair, type SiteNode } from './pair.ts';
 import { cfha, cutLine, failBack, freeze, isRefused, mendLine, serverStopped, serves, stopServer, thaw, thereAndBack } from './tell.ts'; // prettier-ignore
 
 const voterUnit = 'cfha-global-keeper';
@@ -17,11 +18,22 @@ async function installWitness(pair: Pair, node: string, fileOf = node): Promise<
   return { code, text: stdout };
 }
 
+/** Installs a witness by hand, with global.yaml and its own secret. */
+async function installWithConfig(pair: Pair, node: string): Promise<void> {
+  const secret = await pair.sh('db1', `cfha sites witness-secret ${addressOf(node)}`);
+  put(pair, { node, path: '/etc/cfha/witness.secret', text: secret, mode: 0o600 });
+  put(pair, { node, path: '/etc/cfha/global.yaml', text: await formatConfigCopy(pair) });
+  await pair.sh(node, 'cfha sites install');
+}
+
 const oneFile: Case = {
   ...{ name: 'witnesses with one file', core: false, gap: 10, lossless: true, person: 'witness install' },
   play: async (pair) => {
     // db4 becomes a bare host, and db5 is converted.
-    await pair.sh('db4', 'cfha sites remove --yes; rm -r /etc/cfha /var/lib/cfha');
+    for (const node of ['db4', 'db5'])
+      await pair.sh(node, `cfha sites witness remove --yes; if systemctl -q is-active ${voterUnit}; then exit 1; fi`);
+    await pair.sh('db4', 'rm -r /etc/cfha /var/lib/cfha');
+    await installWithConfig(pair, 'db5');
     expect((await installWitness(pair, 'db4', 'db5')).code === 2, 'the file of another witness is refused');
     for (const node of ['db4', 'db5']) expect((await installWitness(pair, node)).code === 0, `${node} is installed`);
     expect((await installWitness(pair, 'db4')).text.startsWith('The witness listens'), 'a second run changes no file');
@@ -36,9 +48,7 @@ const oneFile: Case = {
     const status = await cfha(pair, 'db1', 'status');
     expect(status.includes('2 of 2 witnesses reach'), `the witnesses test the port: ${status}`);
     await pair.sh(gtm, `systemctl start ${voterUnit}`);
-    configure(pair);
-    for (const node of ['db4', 'db5'])
-      await pair.sh(node, `cfha sites witness remove --yes; if systemctl -q is-active ${voterUnit}; then exit 1; fi; cfha sites install`); // prettier-ignore
+    await pair.sh('db5', 'rm /etc/cfha/global.yaml /etc/cfha/witness.secret');
   },
 };
 
@@ -67,7 +77,7 @@ const withWitnesses: Case = {
     await staysWhile('no site serves while the lease expires', isClosed, () => sleep(3000));
     await confirmOff(pair, 'db1', 'db2');
     await pair.testbed.power('on', 'db2');
-    const isDisabled = async () => (await pair.on('db2', ['systemctl', '-q', 'is-enabled', service])).code !== 0;
+    const isDisabled = async () => (await pair.on('db2', ['systemctl', '-q', 'is-enabled', pair.service])).code !== 0;
     await waitUntil('db2 gives way', isDisabled, 90);
     pair.say(await cfha(pair, 'db2', 'rejoin --yes'));
     await untilStandby(pair, 'db2');
@@ -75,12 +85,9 @@ const withWitnesses: Case = {
 };
 
 async function installWithoutWitnesses(pair: Pair): Promise<void> {
-  const text = configText({ ...pair.options, guarded: false }).replace(
-    'failover:\n',
-    'failover:\n  automatic: false\n',
-  );
+  const failover = { failures: 2, interval: pair.options.interval, automatic: false };
   for (const node of ['db2', 'db1'] as const) {
-    put(pair, { node, path: '/etc/cfha/global.yaml', text });
+    await editConfig(pair, node, { witnesses: undefined, failover });
     const printed = await cfha(pair, node, 'install');
     expect(printed.includes('not promised   a takeover without an administrator'), `install prints: ${printed}`);
   }
@@ -126,14 +133,14 @@ const withoutWitnesses: Case = {
     // A confirmation counts once. The host of db1 runs now, and reports its stopped database over ssh.
     await stopServer(pair, 'db2');
     await waitUntil('the gate closes', async () => (await statusOf(pair, 'db2'))?.here.gate === 'closed', 30);
-    await pair.sh('db2', `systemctl start ${service}`);
+    await pair.sh('db2', `systemctl start ${pair.service}`);
     await staysClosed(pair, 'db2', 'primary');
     await pair.sh('db1', 'mv /root/.ssh /root/.ssh.away');
     await refuseConfirmation(pair, 'db1 runs, and does not report');
     await pair.sh('db1', 'mv /root/.ssh.away /root/.ssh');
     await confirmOff(pair, 'db2', 'db1');
     await failBack(pair);
-    configure(pair);
+    for (const node of ['db1', 'db2'] as const) await restoreConfig(pair, node);
     for (const node of ['db1', 'db2'] as const) await cfha(pair, node, 'install');
     await untilServing(pair, 'db1');
     await untilStandby(pair, 'db2');

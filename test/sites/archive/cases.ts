@@ -1,15 +1,14 @@
-// The archives of both sites through a failover and a failback. A mirror is a read-only mount of a folder that rsync fills on demand.
-import { execFile } from 'node:child_process';
-import { join } from 'node:path';
-import { promisify } from 'node:util';
+// The archives of both sites through a failover and a failback. Here a mirror is a read-only mount of the folder that rsync fills.
+import { mirroredFile } from '../../../sites/archive/records.ts';
+import type { ArchiveReport } from '../../../sites/archive/report.ts';
 import { expect, waitUntil } from '../../scenarios/waiting.ts';
-import { nodeFiles } from '../../testbed/layout.ts';
 import type { Case } from '../cases.ts';
-import { untilServing, type Pair, type SiteNode } from '../pair.ts';
-import { cfha, failBack } from '../tell.ts';
+import { sites, untilServing, type Pair, type SiteNode } from '../pair.ts';
+import { failBack } from '../tell.ts';
+import { archive, copyArchive, home, mirror } from './mirror.ts';
 
-const home = '/var/lib/postgresql';
-const [archive, mirror, volume] = [`${home}/archive`, `${home}/archive-of-other`, `${home}/mirror-volume`];
+const volume = `${home}/mirror-volume`;
+const hourMs = 3_600_000;
 const startLog = '/var/log/pgsql-primary-check-start.log';
 const slowly = { timeoutMs: 600_000 };
 
@@ -29,11 +28,36 @@ async function addRow(pair: Pair, node: SiteNode, name: string): Promise<string>
   return time;
 }
 
-async function updateMirror(pair: Pair, from: SiteNode, to: SiteNode): Promise<void> {
-  const locate = (node: SiteNode, path: string) => `${join(nodeFiles(pair.testbed.layout, node).root, path)}/`;
-  const options = ['-a', '--numeric-ids', '--delete', '--exclude=.*.cfha-new'];
-  await promisify(execFile)('rsync', [...options, locate(from, archive), locate(to, volume)]);
-  await pair.sh(to, `mountpoint -q ${mirror} || mount --bind -o ro ${volume} ${mirror}`);
+async function updateMirror(pair: Pair, node: SiteNode): Promise<void> {
+  await copyArchive(pair, node, volume);
+  await pair.sh(node, `mountpoint -q ${mirror} || mount --bind -o ro ${volume} ${mirror}`);
+}
+
+/** Gives db2 the last update of its mirror, with files that db1 has archived an hour ago. Returns the name of the newest segment. */
+async function deliverHourOldMirror(pair: Pair): Promise<string> {
+  const segments = `find ${archive} -maxdepth 1 -type f -size +1M`;
+  await pair.sh('db1', `${segments} -exec touch -r {} -d '-1 hour' {} ';'`);
+  await updateMirror(pair, 'db2');
+  return (await pair.sh('db1', `${segments} -printf '%f\\n' | sort | tail -1`)).trim();
+}
+
+/** `cfha sites archive` on db2 must report `last` as the mirror's newest file, an hour old. Returns the report and the exit code. */
+async function expectLateMirror(pair: Pair, last: string): Promise<ArchiveReport & { code: unknown }> {
+  const { code, stdout } = await pair.on('db2', ['cfha', 'sites', 'archive', '--json'], slowly);
+  const report = JSON.parse(stdout) as ArchiveReport;
+  const newest = 'newest' in report.mirror ? report.mirror.newest : undefined;
+  const hours = Math.floor((Date.now() - Date.parse(newest?.at ?? '')) / hourMs);
+  expect(newest?.name === last && hours === 1, `the mirror does not end an hour ago with ${last}: ${stdout}`);
+  return { ...report, code };
+}
+
+/** After the takeover, neither archive has the WAL that db2 has streamed since the mirror's last update. */
+async function expectGapReported(pair: Pair, last: string): Promise<void> {
+  const { code, gaps } = await expectLateMirror(pair, last);
+  expect(code === 3 && gaps.at(-1)?.after === last, `exit code ${String(code)}, gaps ${JSON.stringify(gaps)}`);
+  const { stdout } = await pair.on('db2', ['cfha', 'sites', 'status']);
+  expect(stdout.includes('both archives lack WAL after the newest backup'), `status omits the gap: ${stdout}`);
+  pair.say(stdout);
 }
 
 /** `options`: of cfha backup restore. */
@@ -57,9 +81,11 @@ async function restoreAroundFailover(pair: Pair): Promise<void> {
   await query(pair, 'db1', 'create table story (n serial, name text)');
   await pair.sh('db1', 'cfha backup take', slowly);
   const before = await addRow(pair, 'db1', 'mirrored');
-  await updateMirror(pair, 'db1', 'db2');
+  const last = await deliverHourOldMirror(pair);
   await addRow(pair, 'db1', 'streamed');
   await waitUntil('db2 has the row', async () => (await query(pair, 'db2', rowsSql)).endsWith('streamed'), 180);
+  const { gaps } = await expectLateMirror(pair, last);
+  expect(!gaps.some(({ after }) => after === last), 'the report of a standby takes a late mirror for a gap');
 
   await pair.testbed.net('cut', 'db1');
   const during = await addRow(pair, 'db1', 'abandoned');
@@ -67,6 +93,7 @@ async function restoreAroundFailover(pair: Pair): Promise<void> {
   await pair.sh('db1', `: > ${startLog}`);
   await pair.testbed.power('off', 'db1');
   const after = await addRow(pair, 'db2', 'promoted');
+  await expectGapReported(pair, last);
   const points = [
     { options: `--to '${before}'`, rows: 'mirrored' },
     { options: `--to '${during}'`, rows: 'mirrored streamed' },
@@ -80,19 +107,20 @@ async function restoreAroundFailover(pair: Pair): Promise<void> {
   await waitUntil('db1 has booted', hasBooted, 180);
   await failBack(pair);
   await addRow(pair, 'db1', 'returned');
-  pair.say(await cfha(pair, 'db2', 'archive'));
-  await updateMirror(pair, 'db2', 'db1');
+  await expectLateMirror(pair, last);
+  await updateMirror(pair, 'db1');
   const latest = { options: '--to latest', rows: 'mirrored streamed promoted returned' };
   const lost = { options: `--to latest --timeline ${timeline}`, rows: 'mirrored streamed abandoned' };
   for (const point of [...points, latest, lost]) await expectRows(pair, 'db1', point);
-  pair.say(await cfha(pair, 'db1', 'archive'));
+  pair.say((await pair.on('db1', ['cfha', 'sites', 'archive'])).stdout);
   await query(pair, 'db1', 'drop table story');
-  for (const node of ['db1', 'db2']) await pair.sh(node, `umount ${mirror}`);
+  for (const node of sites)
+    await pair.sh(node, `umount ${mirror}; rm -rf ${volume} ${archive}/backups ${mirroredFile}`);
 }
 
 export const archiveCases: readonly Case[] = [
   {
-    name: 'a cut, a lost site and its return while the mirror is late; restores to before, during and after',
+    name: 'a cut, a lost site and its return while the mirror is an hour late; restores to before, during and after',
     ...{ core: false, lossless: false, person: 'rejoin, switchover' },
     play: restoreAroundFailover,
   },

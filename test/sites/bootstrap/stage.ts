@@ -4,6 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { stringify } from 'yaml';
+import { serviceName } from '../../../sites/bootstrap/paths.ts';
 import { expect, waitUntil } from '../../scenarios/waiting.ts';
 import { say } from '../../suite/case.ts';
 import { addressOf } from '../../testbed/layout.ts';
@@ -17,17 +18,17 @@ const commandOf = (pair: Pair) => [built, 'sites', 'bootstrap', pathOf(pair, 'si
 export const writeSecret = (pair: Pair, name: string, text: string): void =>
   writeFileSync(pathOf(pair, name), `${text}\n`, { mode: 0o600 });
 
-/** Boots three hosts that have PostgreSQL's packages, and neither an instance, cfha nor the cluster software. */
-export async function bootBareHosts(testbed: Testbed): Promise<Pair> {
-  await testbed.up({ nodes: 3, say });
-  const pair = pairOn(testbed, { guarded: true, interval: 5 }, (line) => say(line.trimEnd()));
+/** Boots hosts that have PostgreSQL's packages, and neither an instance, cfha nor the cluster software. */
+export async function bootBareHosts(testbed: Testbed, { nodes = 3, interval = 5 } = {}): Promise<Pair> {
+  await testbed.up({ nodes, say });
+  const pair = pairOn(testbed, { guarded: true, interval }, (line) => say(line.trimEnd()));
   const purge = `systemctl stop pcsd
     dpkg --purge --force-all pacemaker pacemaker-cli-utils corosync pcs resource-agents fence-agents >/dev/null 2>&1`;
   await Promise.all(testbed.nodes().map((node) => pair.sh(node, purge, { timeoutMs: 600_000 })));
   writeSecret(pair, 'cloudforms.password', 'of-the-clients');
   writeSecret(pair, 'replicator.password', 'of:the\\standby');
   writeSecret(pair, 'witness.secret', 'a secret of the testbed');
-  return pair;
+  return { ...pair, service: serviceName };
 }
 
 export type Keys = Readonly<Record<string, unknown>> & { readonly postgres?: object };

@@ -3,6 +3,7 @@ import type { ChildProcess } from 'node:child_process';
 import { startPrometheus, untilFits } from '../../daytwo/stage.ts';
 import { expect } from '../../scenarios/waiting.ts';
 import { addressOf } from '../../testbed/layout.ts';
+import { mirror } from '../archive/mirror.ts';
 import type { Case } from '../cases.ts';
 import { built, sites, statusOf, untilStandby, type Pair, type SiteNode } from '../pair.ts';
 import { backToFirst, cfha } from '../tell.ts';
@@ -81,6 +82,13 @@ async function provokePrimaryAlerts(pair: Pair, evaluate: Evaluate): Promise<voi
   );
 }
 
+/** The findings are those of the last `cfha sites prune` or `cfha sites archive`. */
+async function provokeArchiveAlert(pair: Pair, evaluate: Evaluate): Promise<void> {
+  await pair.sh('db2', `mv ${mirror} ${mirror}.away; systemctl start cfha-global-prune`);
+  await untilTrue(evaluate, [fires('CfhaProblemSiteArchive', 'db2')]);
+  await pair.sh('db2', `mv ${mirror}.away ${mirror}; cfha sites archive`);
+}
+
 export const endpointCases: readonly Case[] = [
   {
     ...{ name: 'metrics and alerts of both sites in Prometheus', core: false, lossless: true },
@@ -90,6 +98,7 @@ export const endpointCases: readonly Case[] = [
         await untilPrimary(pair, evaluate, ['db1', 'db2']);
         await untilEndpointsReport(pair, 0, '"primary":"db1"');
         await provokeStandbyAlerts(pair, evaluate);
+        await provokeArchiveAlert(pair, evaluate);
         await provokePrimaryAlerts(pair, evaluate);
         await untilPrimary(pair, evaluate, ['db1', 'db2']);
         pair.say(await cfha(pair, 'db2', 'switchover --yes'));

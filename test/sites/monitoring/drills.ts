@@ -1,6 +1,6 @@
 // The drills in which the first site is lost, from the administrator's host with the simulated vCenter; and drills from a site.
 import { expect } from '../../scenarios/waiting.ts';
-import { addressOf, switchAddress } from '../../testbed/layout.ts';
+import { switchAddress } from '../../testbed/layout.ts';
 import { machinesOf } from '../../testbed/vcenter/inventory.ts';
 import type { Case } from '../cases.ts';
 import { built, gtm, clientPassfile, untilServing, untilStandby, type Pair, type SiteNode } from '../pair.ts';
@@ -40,8 +40,9 @@ async function verify(
 
 /** Returns the command for the administrator's host. `machines`: the nodes whose machines the file gives for db1 and db2. */
 async function prepareAdmin(pair: Pair, machines: readonly [SiteNode, SiteNode]): Promise<[string, ...string[]]> {
-  // The sites of the testbed have no packages of a cluster, so the second gets the agent of another node.
-  await pair.sh(gtm, `tar -c usr/sbin/fence_vmware_soap usr/share/fence | ssh -o StrictHostKeyChecking=accept-new ${addressOf('db2')} tar -xC /`); // prettier-ignore
+  // The hosts have no packages of a cluster, so the second site gets the agent from the testbed's image.
+  const image = pair.testbed.definition()?.rootfs ?? '';
+  await pair.sh('admin', `tar -cC ${image} usr/sbin/fence_vmware_soap usr/share/fence | ssh db2 tar -xC /`);
   const { layout } = pair.testbed;
   const [db1, db2] = machines.map((node) => machinesOf(layout).find((one) => one.node === node)?.name);
   const options = { ip: switchAddress, username: 'cfha', ssl_insecure: 1 };
@@ -49,7 +50,8 @@ async function prepareAdmin(pair: Pair, machines: readonly [SiteNode, SiteNode])
   const fencing = { agent: 'fence_vmware_soap', options, password, hosts: { db1, db2 } };
   const passfile = writeAdminFile(pair, 'pgpass', await pair.sh(gtm, `cat ${clientPassfile}`));
   await untilStandby(pair, 'db2');
-  return ['admin', built, 'sites', 'verify', '--config', writeAdminConfig(pair, { fencing }), '--passfile', passfile];
+  const config = await writeAdminConfig(pair, { fencing });
+  return ['admin', built, 'sites', 'verify', '--config', config, '--passfile', passfile];
 }
 
 const readDevicePassword = async (pair: Pair): Promise<string> =>

@@ -1,13 +1,14 @@
 // The status of a pair from the administrator's host, which has the file but not the voters' secret.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { stringify } from 'yaml';
 import type { PairReport } from '../../../sites/status/pair-report.ts';
 import { expect, waitUntil } from '../../scenarios/waiting.ts';
 import { addressOf } from '../../testbed/layout.ts';
+import { formatConfigCopy } from '../bootstrap/built-pair.ts';
 import type { Case } from '../cases.ts';
-import { built, configText, gtm, untilServing, untilStandby, type Pair } from '../pair.ts';
+import { built, gtm, untilServing, untilStandby, type Pair } from '../pair.ts';
 import { backToFirst, cfha, isRefused, stopServer } from '../tell.ts';
+import { copyConfigToWitness } from '../verified.ts';
 
 /** Writes a file on the administrator's host, and returns its path. */
 export function writeAdminFile(pair: Pair, name: string, text: string): string {
@@ -17,11 +18,13 @@ export function writeAdminFile(pair: Pair, name: string, text: string): string {
 }
 
 /** Writes global.yaml on the administrator's host, with further keys, and returns its path. */
-export const writeAdminConfig = (pair: Pair, more?: object): string =>
-  writeAdminFile(pair, 'global.yaml', configText(pair.options) + (more === undefined ? '' : stringify(more)));
+export const writeAdminConfig = async (pair: Pair, more?: object): Promise<string> =>
+  writeAdminFile(pair, 'global.yaml', await formatConfigCopy(pair, more));
 
-const askFromAdmin = (pair: Pair, ...options: readonly string[]) =>
-  pair.on('admin', [built, 'sites', 'status', '--config', writeAdminConfig(pair), ...options], { timeoutMs: 90_000 });
+const askFromAdmin = async (pair: Pair, ...options: readonly string[]) =>
+  pair.on('admin', [built, 'sites', 'status', '--config', await writeAdminConfig(pair), ...options], {
+    timeoutMs: 90_000,
+  });
 
 /** Waits until the command has this exit code and reports exactly these problems, as `CODE on HOST`. Returns the report. */
 async function untilReported(pair: Pair, code: number, problems: readonly string[]): Promise<PairReport> {
@@ -58,7 +61,8 @@ export const statusCases: readonly Case[] = [
       const healthy = await untilReported(pair, 0, []);
       expect(healthy.serving.join() === 'db1' && healthy.todo.length === 0, 'db1 serves, and nothing is to do');
       await waitUntil('a site reports both', async () => (await cfha(pair, 'db2', 'status --both').catch(() => '')).startsWith('writable   db1\n'), 90); // prettier-ignore
-      const asked = await pair.on(gtm, ['env', 'CFHA_OWN_STATUS=1', 'cfha', 'sites', 'status']);
+      const config = await copyConfigToWitness(pair);
+      const asked = await pair.on(gtm, ['env', 'CFHA_OWN_STATUS=1', 'cfha', 'sites', 'status', '--config', config]);
       expect(asked.code === 2, 'a host that is asked as a site, but is none, asks no further host');
       const call = 'runuser -u nobody -- cfha sites status --record';
       await isRefused(pair, { node: 'db2', call, code: 2, says: 'needs root' });
