@@ -1,7 +1,7 @@
 // The commands `cfha sites archive` and `cfha sites prune`, and what other commands of a site do about its archive.
 import { asUserArgv } from '../../lib/host/identity.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
-import { formatError } from '../../wal/outcome.ts';
+import { describeError } from '../../lib/jobs/job.ts';
 import type { Site } from '../config/site.ts';
 import { pruneUnitName } from '../rules/host-files.ts';
 import { runAtSite, type CommandTerminal, type ConfigOption } from '../site-command.ts';
@@ -58,7 +58,7 @@ async function openSiteArchive(site: Site): Promise<SiteArchive | undefined> {
     return { ...site, archive, data: postgres.data, isWritable: await probeOwnArchive(archive.write, site) };
   } catch (error) {
     // No inspection follows, so the former findings would stay.
-    recordArchiveRemedies([formatError(error)]);
+    recordArchiveRemedies([describeError(error)]);
     throw error;
   }
 }
@@ -66,7 +66,7 @@ async function openSiteArchive(site: Site): Promise<SiteArchive | undefined> {
 /** Returns why the site cannot archive WAL; undefined if the service user can write the site's own archive. */
 export function findOwnArchiveProblem(write: string, site: Pick<Site, 'user' | 'exec'>): Promise<string | undefined> {
   const missing = `${write} is missing or not writable for ${site.user.name}, so this site cannot archive WAL as the primary: mount or create it`;
-  return probeOwnArchive(write, site).then((isWritable) => (isWritable ? undefined : missing), formatError);
+  return probeOwnArchive(write, site).then((isWritable) => (isWritable ? undefined : missing), describeError);
 }
 
 /** Returns whether the service user can write the site's own archive, and records a success. Throws if the file system does not answer. */

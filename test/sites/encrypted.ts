@@ -33,7 +33,7 @@ async function demandTls(pair: Pair): Promise<void> {
     await pair.sh(node, `sed -i ${refusals} ${data}/pg_hba.conf; systemctl reload ${pair.service}`);
 }
 
-/** The switchovers give the standby a connection without TLS. Only then can the servers give up their certificate. */
+/** After the switchovers, the standby demands no certificate. Only then can the servers give up TLS. */
 async function giveUpTls(pair: Pair): Promise<void> {
   for (const node of sites)
     await pair.sh(node, `sed -i /^hostnossl/d ${data}/pg_hba.conf; systemctl reload ${pair.service}`);
