@@ -41,23 +41,14 @@ async function deliverHourOldMirror(pair: Pair): Promise<string> {
   return (await pair.sh('db1', `${segments} -printf '%f\\n' | sort | tail -1`)).trim();
 }
 
-/** `cfha sites archive` on db2 must report `last` as the mirror's newest file, an hour old. Returns the report and the exit code. */
-async function expectLateMirror(pair: Pair, last: string): Promise<ArchiveReport & { code: unknown }> {
-  const { code, stdout } = await pair.on('db2', ['cfha', 'sites', 'archive', '--json'], slowly);
-  const report = JSON.parse(stdout) as ArchiveReport;
-  const newest = 'newest' in report.mirror ? report.mirror.newest : undefined;
+/** `cfha sites archive` on db2 must report `last` as the mirror's newest file, an hour old, and no gap after that file. */
+async function expectLateMirror(pair: Pair, last: string): Promise<void> {
+  const { stdout } = await pair.on('db2', ['cfha', 'sites', 'archive', '--json'], slowly);
+  const { mirror: found, gaps } = JSON.parse(stdout) as ArchiveReport;
+  const newest = 'newest' in found ? found.newest : undefined;
   const hours = Math.floor((Date.now() - Date.parse(newest?.at ?? '')) / hourMs);
   expect(newest?.name === last && hours === 1, `the mirror does not end an hour ago with ${last}: ${stdout}`);
-  return { ...report, code };
-}
-
-/** After the takeover, neither archive has the WAL that db2 has streamed since the mirror's last update. */
-async function expectGapReported(pair: Pair, last: string): Promise<void> {
-  const { code, gaps } = await expectLateMirror(pair, last);
-  expect(code === 3 && gaps.at(-1)?.after === last, `exit code ${String(code)}, gaps ${JSON.stringify(gaps)}`);
-  const { stdout } = await pair.on('db2', ['cfha', 'sites', 'status']);
-  expect(stdout.includes('both archives lack WAL after the newest backup'), `status omits the gap: ${stdout}`);
-  pair.say(stdout);
+  expect(!gaps.some(({ after }) => after === last), `WAL is missing after the mirror's newest file: ${stdout}`);
 }
 
 /** `options`: of cfha backup restore. */
@@ -84,8 +75,7 @@ async function restoreAroundFailover(pair: Pair): Promise<void> {
   const last = await deliverHourOldMirror(pair);
   await addRow(pair, 'db1', 'streamed');
   await waitUntil('db2 has the row', async () => (await query(pair, 'db2', rowsSql)).endsWith('streamed'), 180);
-  const { gaps } = await expectLateMirror(pair, last);
-  expect(!gaps.some(({ after }) => after === last), 'the report of a standby takes a late mirror for a gap');
+  await expectLateMirror(pair, last);
 
   await pair.testbed.net('cut', 'db1');
   const during = await addRow(pair, 'db1', 'abandoned');
@@ -93,7 +83,8 @@ async function restoreAroundFailover(pair: Pair): Promise<void> {
   await pair.sh('db1', `: > ${startLog}`);
   await pair.testbed.power('off', 'db1');
   const after = await addRow(pair, 'db2', 'promoted');
-  await expectGapReported(pair, last);
+  // db2 has streamed the WAL that its mirror lacks, and has archived that WAL at its promotion.
+  await expectLateMirror(pair, last);
   const points = [
     { options: `--to '${before}'`, rows: 'mirrored' },
     { options: `--to '${during}'`, rows: 'mirrored streamed' },
