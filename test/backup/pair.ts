@@ -313,6 +313,7 @@ async function restoreWithoutOwnArchive(world: World): Promise<void> {
   const [first, second] = await startPair(world, 'archive_mode = on');
   await expectJob(actAs(world, first), first, { run: 'backup take' });
   const point = await archiveSegment(first);
+  await archiveSegment(first);
   updateMirror(first, second);
   const there = actAs(world, second);
   for (const run of ['backup list', 'backup check', 'backup restore --to latest --temporary'])
