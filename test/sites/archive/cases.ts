@@ -58,7 +58,7 @@ async function expectRows(pair: Pair, node: SiteNode, { options, rows }: { optio
   await pair.sh(node, `cfha backup restore ${options} --into ${copy}`, slowly);
   const found = await pair.sh(
     node,
-    `echo 'local all postgres peer' > ${copy}/pg_hba.conf; touch ${copy}/postgresql.conf; ${pgctl} -l ${copy}/log start
+    `echo 'local all postgres peer' > ${copy}/pg_hba.conf; touch ${copy}/postgresql.conf; ${pgctl} -l ${copy}/start.log start
      runuser -u postgres -- psql -p 5439 -XAtqc "${rowsSql}"; ${pgctl} -m immediate stop; rm -r ${copy}`,
     slowly,
   );
