@@ -52,7 +52,9 @@ for file in postgresql.conf pg_ident.conf; do
   # one that an administrator wrote as root
   [ -O "$file" ] || { cp -- "$file" "$file.cfha-new"; mv -fT -- "$file.cfha-new" "$file"; }
   chmod 0600 -- "$file"
-done`;
+done
+# a source under Pacemaker includes files of its agent, which are not copied
+! grep -q '# added by pgsql RA$' postgresql.conf || sed -i '/# added by pgsql RA$/d' postgresql.conf`;
 
 /**
  * Returns the command that prepares another server's data directory for the region: the settings stay, and files such as standby.signal are

@@ -90,6 +90,16 @@ describe('what is done to a data directory', () => {
     expect([owner, mode & 0o777]).toEqual([uid, 0o600]);
   });
 
+  asRoot('drops the lines with which the source’s agent includes its own files', async () => {
+    await asNobody(
+      'printf "$2" >"$1/postgresql.conf"',
+      data,
+      "a = 1\\ninclude '/tmp/recovery.conf' # added by pgsql RA\\n",
+    );
+    expect(await run(adaptForeignDataArgv(data, 0, user))).toMatchObject({ code: 0, stderr: '' });
+    expect(readFileSync(join(data, 'postgresql.conf'), 'utf8')).toBe('a = 1\n');
+  });
+
   asRoot('before a file is replaced: its content is copied, a changed file is refused', async () => {
     const path = join(data, 'pg_hba.conf');
     const keep = (known: string) => run(checkUnchangedArgv(path, { known, copies: true }, user));
