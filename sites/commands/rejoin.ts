@@ -26,7 +26,7 @@ import {
   replaceSiteData,
   withOtherSiteClient,
 } from './base-backup.ts';
-import { lookAtSite } from '../site/site-facts.ts';
+import { lookAtSiteForCommand } from '../site/site-facts.ts';
 import { rewindMarkFile, stateFolder } from '../paths.ts';
 import { confirmStreamingAndRemoveOldData, saveStreamedEpoch } from './data-replacement.ts';
 import { listDetachedNodes, rejoinRegion } from '../region/rejoin.ts';
@@ -59,7 +59,7 @@ function removeRewindMarks(site: Site): void {
 }
 
 export async function rejoinSite(site: Site, clone: boolean): Promise<0 | 1 | 2> {
-  const facts = await lookAtSite(site);
+  const facts = await lookAtSiteForCommand(site);
   const decision = planRejoin(facts, { clone, interrupted: isRewindInterrupted(site) });
   if ('refused' in decision) {
     site.log(['ERROR', decision.refused]);

@@ -5,10 +5,8 @@ import { isUnitActive } from '../../lib/host/processes/systemd.ts';
 import { readArchiveRemedies } from '../archive/records.ts';
 import { cronFile, watchUnitName } from '../rules/host-files.ts';
 import { queryRetainedWal } from '../wal-retention/slot.ts';
-import { findStandbyWalEnd, lookAtSite, lookAtOwnServer } from '../site/site-facts.ts';
-import { fetchVoterReports, probeFromWitnesses } from '../lease/lease.ts';
-import { removeImplausibleReports } from '../lease/majority.ts';
-import type { Facts } from '../rules/facts.ts';
+import { findStandbyWalEnd, lookAtSiteForCommand, lookAtOwnServer } from '../site/site-facts.ts';
+import { probeFromWitnesses } from '../lease/lease.ts';
 import { calculateLagBytes, summarizePairStatus, type PairStatus } from '../rules/pair-status.ts';
 import { listHostNames } from '../config/site-hosts.ts';
 import { getOtherHost, type Site } from '../config/site.ts';
@@ -43,20 +41,8 @@ async function readWatchState({ exec }: Site): Promise<PairStatus['watch']> {
   return isUnitActive(answer) && answer.stdout.trim() !== 'activating' ? 'runs' : 'stopped';
 }
 
-/**
- * Asks the voters a second time if one has not answered. A voter has at most a second to answer. On a busy host, a program that has just
- * started can spend that second on its connections to PostgreSQL, and would then report every voter as silent.
- */
-async function recheckSilentVoters(site: Site, facts: Facts): Promise<Facts> {
-  if (facts.reports === undefined) return facts;
-  const { own, witnesses } = facts.reports;
-  if ([own, ...witnesses].every(Boolean)) return facts;
-  const reports = await fetchVoterReports(site);
-  return { ...facts, reports: reports && removeImplausibleReports(reports, facts.state) };
-}
-
 export async function readPairStatus(site: Site): Promise<PairStatus> {
-  const facts = await recheckSilentVoters(site, await lookAtSite(site));
+  const facts = await lookAtSiteForCommand(site);
   const { says } = await lookAtOwnServer(site);
   const here = findOwnWalEnd(says);
   const receivers = listHostNames(getOtherHost(site));

@@ -10,7 +10,7 @@ import { controlDataArgv } from '../../lib/postgres/data/controldata.ts';
 import { formatLsn, parseLsn, type Lsn } from '../../lib/postgres/wal/lsn.ts';
 import { query } from '../../lib/postgres/client/session.ts';
 import { takeStep, takeSteps } from '../site/steps.ts';
-import { lookAtOtherHosts, lookAtSite, lookAtOwnServer } from '../site/site-facts.ts';
+import { lookAtOtherHosts, lookAtSite, lookAtSiteForCommand, lookAtOwnServer } from '../site/site-facts.ts';
 import { buildLocalConnectionTarget, readLivePidFile } from '../site/local-server.ts';
 import { waitUntil } from '../site/programs.ts';
 import { calculateLagBytes } from '../rules/pair-status.ts';
@@ -62,7 +62,7 @@ const gateClosingMarker = 'closing';
 const findLastLine = (text: string): string => text.trim().split('\n').pop() ?? '';
 
 async function findCurrentSwitchoverObstacle(site: Site): Promise<string | undefined> {
-  const facts = await lookAtSite(site);
+  const facts = await lookAtSiteForCommand(site);
   const { says } = await lookAtOwnServer(site);
   return findSwitchoverObstacle(facts, calculateLagBytes(facts, { here: says?.received, sent: undefined }));
 }

@@ -148,6 +148,16 @@ export async function lookAtSite(site: Site): Promise<Facts> {
   };
 }
 
+/**
+ * Collects the facts for an administrator's command, and looks a second time if a voter or the other site has not answered. The timeouts are
+ * as short as the watch's. On a busy host, a program that has just started can exceed them, and would then report healthy hosts as silent.
+ */
+export async function lookAtSiteForCommand(site: Site): Promise<Facts> {
+  const facts = await lookAtSite(site);
+  const voters = facts.reports === undefined ? [] : [facts.reports.own, ...facts.reports.witnesses];
+  return facts.other.answers && voters.every(Boolean) ? facts : lookAtSite(site);
+}
+
 function findStartRole(data: string): Facts['startsAs'] {
   if (!exists(`${data}/PG_VERSION`)) return 'nothing';
   return exists(`${data}/standby.signal`) || exists(`${data}/recovery.signal`) ? 'standby' : 'primary';

@@ -37,8 +37,8 @@ export async function withBothSites<T>(
   }
 }
 
-/** If its PostgreSQL hangs, a site needs up to three query timeouts of 5 s. This time limit adds a margin for the voters and ssh. */
-const statusTimeoutMs = 30_000;
+/** If its PostgreSQL hangs, a site needs up to four query timeouts of 5 s. This time limit adds a margin for the voters and ssh. */
+const statusTimeoutMs = 35_000;
 const maxStatusChars = 64 * 1024;
 
 /** Returns the status that a site reports, or why there is none. */
