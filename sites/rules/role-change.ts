@@ -216,11 +216,14 @@ function calculateOtherLeaseMs({ reports, site }: Facts): number {
 function findTemporaryObstacle(facts: Facts, { acceptLoss }: FailoverOptions): string | undefined {
   const { hosts, site, reports } = facts;
   const [here, there] = [hosts[site], hosts[findOtherSite(site)]];
+  const remedy = facts.other.answers
+    ? `Both sites are standbys: compare both databases. --accept-loss promotes ${here} anyway`
+    : `Start ${there} again; if ${there} is lost permanently, use --accept-loss`;
   return findFirstObstacle([
     [reports !== undefined && calculateEpochWaitMs(reports, site) === undefined, tooFewVotersText],
     [
       !acceptLoss && !hasStreamedFromLastPrimary(facts),
-      `${here} may lack changes: it has not streamed from the last primary, or the witnesses do not agree which site that was. Start ${there} again; if ${there} is lost permanently, use --accept-loss`,
+      `${here} may lack changes: it has not streamed from the last primary, or the witnesses do not agree which site that was. ${remedy}`,
     ],
   ]);
 }

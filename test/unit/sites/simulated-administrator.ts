@@ -24,6 +24,12 @@ function readAdvice(here: SiteName, statuses: Statuses): Advice | undefined {
   return todo.startsWith('neither site is the primary') ? ['failover', here] : undefined;
 }
 
+/** Whether `cfha sites failover` proceeds. If its refusal advises a comparison of both databases, the administrator accepts the loss. */
+export function permitsFailover(facts: Facts): boolean {
+  const refuse = (acceptLoss: boolean) => findFailoverObstacle(facts, { received: 0n, acceptLoss });
+  return refuse(refuse(false)?.includes('compare both databases') === true) === undefined;
+}
+
 export class AdvisedWorld extends World {
   /** Both sites must be on, and stay on. */
   protected *followAdvice(): Process {
@@ -46,8 +52,7 @@ export class AdvisedWorld extends World {
     const facts = yield* this.look(site);
     if (command === 'start') this.start(site, facts);
     else if (command === 'rejoin') this.rejoin(site, facts);
-    else if (command === 'failover')
-      yield* this.promoteIf(site, (now) => findFailoverObstacle(now, { received: 0n, acceptLoss: false }) === undefined); // prettier-ignore
+    else if (command === 'failover') yield* this.promoteIf(site, permitsFailover);
     else if (findSwitchoverObstacle(facts, 0n) === undefined) yield* this.switchOver(other, site);
     site.busy = false;
   }

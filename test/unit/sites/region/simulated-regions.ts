@@ -4,8 +4,9 @@ import { calculateNextEpoch } from '../../../../sites/lease/majority.ts';
 import { buildRestartedVoter } from '../../../../sites/lease/voter.ts';
 import type { Facts } from '../../../../sites/rules/facts.ts';
 import { summarizePairStatus } from '../../../../sites/rules/pair-status.ts';
-import { findFailoverObstacle, findSwitchoverObstacle, planRejoin } from '../../../../sites/rules/role-change.ts';
+import { findSwitchoverObstacle, planRejoin } from '../../../../sites/rules/role-change.ts';
 import { planEpochAcquisition } from '../../../../sites/rules/situations.ts';
+import { permitsFailover } from '../simulated-administrator.ts';
 import { between, chance, pick } from '../../../simulation/random.ts';
 import { RegionWorld, rules, type Cluster, type Host, type Machine, type Process, type Rules } from './simulated-hosts.ts'; // prettier-ignore
 
@@ -195,7 +196,7 @@ class RegionHistory extends RegionWorld {
   }
 
   private *failover(host: Host, facts: Facts): Process {
-    if (findFailoverObstacle(facts, { received: 0n, acceptLoss: false }) === undefined) yield* this.takeOver(host);
+    if (permitsFailover(facts)) yield* this.takeOver(host);
   }
 
   private *switchover(host: Host, facts: Facts): Process {

@@ -242,6 +242,7 @@ describe('a change of roles', () => {
   it('names both sites in its reasons', () => {
     const why = (facts: Partial<Facts>) => findFailoverObstacle({ ...down, ...facts }, { received: 100n, acceptLoss: false });
     expect(why({ state: state(0) })).toMatch(/^db2 may lack changes.* Start db1 again/);
+    expect(why({ state: state(0), other: aPrimary.other })).toMatch(/^db2 may lack changes.* compare both databases/);
     expect(why({ other: promoted })).toMatch(/^db1 is the primary/);
     expect(why({})).toBeUndefined();
   });
