@@ -155,7 +155,7 @@ function listOtherRegionHints(facts: Facts): readonly ActionHint[] {
       `cfha sites rejoin on ${hosts[site]}, if this lasts: ${there} has failed over locally, and this site does not follow its new primary`,
     ],
     [
-      other.answers && other.inRecovery && isHolderByMajority(reports, findOtherSite(site)),
+      other.answers && other.inRecovery && findRenewedEpoch(reports, findOtherSite(site)) > 0,
       `wait for the failover within ${there}, and run cfha status there. If it has a primary that this host cannot reach, run cfha switchover there; if no promotion is possible, run cfha sites failover here`,
     ],
   ];
