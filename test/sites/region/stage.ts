@@ -78,7 +78,7 @@ function formatConfig(pair: Pair): string {
     second: isSecondRegion(pair) ? { host: 'dc2', address: secondVip, nodes: toNodes(listSecondNodes(pair)) } : server,
     database: { name: 'vmdb_production', user: 'cloudforms', passfile },
     postgres: { programs: '/usr/lib/postgresql/15/bin', data: '/var/lib/postgresql/15/main', service: 'postgresql@15-main' }, // prettier-ignore
-    failover: { failures: 3, interval: pair.options.interval },
+    failover: { failures: 2, interval: pair.options.interval },
     ssh: { identity: '/etc/cfha/site.key' },
     witnesses: { secret: { file: 'witness.secret' }, hosts: [addressOf(gtm)] },
   });
