@@ -105,7 +105,7 @@ function linkUnlessTargetExists(disk: FileSystem, from: string, to: string): boo
 
 /**
  * Returns true if the archive already has this file with the same content. That happens if an earlier call was killed before PostgreSQL
- * received its result. Throws `ExpectedError` if the content differs.
+ * received its result. Throws `ExpectedError` if the content differs, except for a partial segment.
  */
 function isArchivedAlready(
   { path, name, directory }: ArchiveCommandArguments,
@@ -122,6 +122,9 @@ function isArchivedAlready(
     throw new ExpectedError(
       `${target} exists and has only the first ${theirs} of its ${ours} bytes: an interrupted copy by another program. Remove that file`,
     );
+  // Two promotions within one segment give their partial segments the same name. Recovery never reads such a file, and the first segment
+  // of the new timeline has the same WAL. A refusal would block the archiving of all later files.
+  if (name.endsWith('.partial')) return true;
   const where = header === undefined ? `from byte ${at} on` : `from ${formatLsn(header.address + BigInt(at))} on`;
   const bytes = ours === theirs ? '' : ` (${theirs} bytes there, ${ours} here)`;
   throw new ExpectedError(

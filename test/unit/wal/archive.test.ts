@@ -43,6 +43,13 @@ describe('a file that is archived', () => {
     expect(synced[1]).toBeGreaterThan(names.indexOf('linkSync'));
   });
 
+  it('may be a partial segment of which an abandoned promotion has archived another version, which stays', () => {
+    put(at.directory, `${first}.partial`, segment('a'));
+    put(at.data, `${first}.partial`, segment('b'));
+    expect(archived(`${first}.partial`)).toEqual({ code: 0 });
+    expect(readFileSync(join(at.directory, `${first}.partial`)).equals(segment('a'))).toBe(true);
+  });
+
   it('may be there already, if it is the same', () => {
     archived();
     expect(archived()).toEqual({ code: 0 });
