@@ -1,7 +1,13 @@
 // Decides what the watch does on a node of a region. Pacemaker chooses the region's primary. These rules decide only whether the region is
 // allowed to have a primary, and which epoch that primary renews. docs/sites-region.md.
 import { findOtherSite } from '../config/site-name.ts';
-import { findRenewedEpoch, hasEnoughWitnessAnswers, isHolderByMajority, isLeaseRunning } from '../lease/majority.ts';
+import {
+  findRenewedEpoch,
+  hasEnoughWitnessAnswers,
+  isHolderByMajority,
+  isLeaseRunning,
+  isRenewalBlocked,
+} from '../lease/majority.ts';
 import type { VoterReports } from '../lease/voter.ts';
 import { createDecision, type Decision, type Facts, type OtherServer, type RegionFacts } from './facts.ts';
 import { isSupersededByOtherSite } from './step-down.ts';
@@ -116,6 +122,8 @@ export function isRegionServing(facts: Facts): boolean {
 /** Returns what an administrator should do next about a region; undefined if the advice for single servers applies. */
 export function selectRegionAction(facts: Facts, isWatchStopped: boolean): string | undefined {
   if (isWatchStopped) return undefined;
+  if (needsNewEpoch(facts))
+    return `cfha sites failover on ${facts.region?.node ?? facts.hosts[facts.site]}: the voters refuse the epoch of this primary, and the other site has no primary`;
   const hints = [...listOwnRegionHints(facts), ...listOtherRegionHints(facts)];
   return hints.find(([applies]) => applies)?.[1];
 }
@@ -145,6 +153,20 @@ function selectActionBesidePrimary({ other }: Facts, reports: VoterReports): str
   return isReady ? 'nothing' : 'the other site or a voter does not answer: run cfha sites status --both';
 }
 
+/** Whether the other site holds the last epoch, and has used it. */
+const hasOtherSiteLed = (site: Facts['site'], reports: VoterReports): boolean =>
+  isHolderByMajority(reports, findOtherSite(site)) && findRenewedEpoch(reports, findOtherSite(site)) > 0;
+
+/**
+ * Whether this primary cannot renew its epoch, while the other site is a region without a primary that has not acquired a later one. Such a
+ * region waits for a rejoin, so only a new epoch of this site ends the outage.
+ */
+export function needsNewEpoch({ isOtherRegion, server, other, reports, site, state }: Facts): boolean {
+  if (isOtherRegion !== true || server !== 'primary' || reports === undefined) return false;
+  const isBlocked = isRenewalBlocked(reports, site, state.epoch) && !isHolderByMajority(reports, findOtherSite(site));
+  return isBlocked && other.answers && other.inRecovery;
+}
+
 function listOtherRegionHints(facts: Facts): readonly ActionHint[] {
   const { isOtherRegion, reports, server, other, site, hosts } = facts;
   if (isOtherRegion !== true || reports === undefined || server !== 'standby') return [];
@@ -155,7 +177,7 @@ function listOtherRegionHints(facts: Facts): readonly ActionHint[] {
       `cfha sites rejoin on ${hosts[site]}, if this lasts: ${there} has failed over locally, and this site does not follow its new primary`,
     ],
     [
-      other.answers && other.inRecovery && findRenewedEpoch(reports, findOtherSite(site)) > 0,
+      other.answers && other.inRecovery && hasOtherSiteLed(site, reports),
       `wait for the failover within ${there}, and run cfha status there. If it has a primary that this host cannot reach, run cfha switchover there; if no promotion is possible, run cfha sites failover here`,
     ],
   ];

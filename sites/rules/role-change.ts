@@ -3,7 +3,7 @@ import { findOtherSite } from '../config/site-name.ts';
 import type { Facts } from './facts.ts';
 import { holdsLastEpoch, isRogue } from './step-down.ts';
 import { isSiteEligible } from './classification.ts';
-import { canFollowOtherSite, isStandbyWithinRegion } from './region.ts';
+import { canFollowOtherSite, isStandbyWithinRegion, needsNewEpoch } from './region.ts';
 import { findAgreedEpoch, calculateEpochWaitMs, isHolderByMajority } from '../lease/majority.ts';
 
 /** How a site becomes a standby again. `nothing`: the site already streams from the other site. */
@@ -131,11 +131,14 @@ export function findPermanentObstacle(facts: Facts, options: FailoverOptions): s
   return facts.server === 'primary' ? undefined : findRoleOrWalObstacle(facts, options);
 }
 
+const isLegitimatePrimary = (facts: Facts): boolean =>
+  facts.server === 'primary' && !isRogue(facts) && !needsNewEpoch(facts);
+
 function findRoleOrWalObstacle(facts: Facts, { received = 0n, acceptLoss }: FailoverOptions): string | undefined {
   const { other, server, hosts, site, timeline } = facts;
   const [here, there] = [hosts[site], hosts[findOtherSite(site)]];
   return findFirstObstacle([
-    [server === 'primary' && !isRogue(facts), `${here} is the primary already`],
+    [isLegitimatePrimary(facts), `${here} is the primary already`],
     ...listRegionObstacles(facts),
     [
       server !== 'standby' && server !== 'primary',
