@@ -39,7 +39,7 @@ export type Stage = Readonly<{
   /** `cfha bootstrap` with more arguments, on the administrator's host. */
   bootstrap: (...more: readonly string[]) => Promise<Outcome>;
   /** Starts the client as the database's owner. */
-  client: (seconds: number, more?: Pick<ClientOptions, 'addresses' | 'ca' | 'host'>) => RunningClient;
+  client: (seconds: number, more?: Pick<ClientOptions, 'addresses' | 'ca' | 'everyMs' | 'host'>) => RunningClient;
   /** The other one of two nodes; of three, the first other one. */
   otherThan: (node: string) => string;
 }>;

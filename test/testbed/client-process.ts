@@ -9,6 +9,8 @@ import { text } from 'node:stream/consumers';
 
 export type ClientOptions = Readonly<{
   seconds: number;
+  /** The time between two inserts. */
+  everyMs?: number;
   host?: string;
   port?: number;
   database?: string;
@@ -24,6 +26,7 @@ export type ClientOptions = Readonly<{
 export type RunningClient = Readonly<{ report: Promise<Report>; stop: () => Promise<Report> }>;
 
 export const clientDefaults = {
+  everyMs: 20,
   host: vipAddress,
   port: 5432,
   database: 'vmdb_production',
@@ -46,6 +49,7 @@ export function clientArguments(options: ClientOptions): readonly string[] {
     user,
     '--password-file',
     passwordFile,
+    ...(options.everyMs === undefined ? [] : ['--every-ms', options.everyMs]),
     ...(ca === undefined ? [] : ['--ca', ca]),
     ...(addresses.length === 0 ? [] : ['--lists-at', addresses.join(',')]),
   ].map(String);

@@ -108,7 +108,7 @@ export const commands: Readonly<Record<string, Shape>> = {
     usage: 'run-client',
     about: '',
     examples: [],
-    options: { seconds: text, json: flag, 'lists-at': text, ...target },
+    options: { seconds: text, json: flag, 'lists-at': text, 'every-ms': text, ...target },
     hidden: true,
     ...words(0),
   },

@@ -1,4 +1,4 @@
-// The client: inserts a new number about every 20 ms for the given time, whatever happens to the server.
+// The client: inserts a new number at a steady pace for the given time, whatever happens to the server.
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { connect } from 'node:net';
@@ -7,7 +7,6 @@ import { sleep } from './processes.ts';
 import { watchBeats } from './stalls.ts';
 import { openDrillSession, type Session, type DatabaseTarget } from '../../verify/client/session.ts';
 
-const everyMs = 20;
 const pauseMs = 100; // between attempts to connect
 const handshakeMs = 100;
 const patienceMs = 60_000; // for reading back, after the run
@@ -15,6 +14,7 @@ const patienceMs = 60_000; // for reading back, after the run
 export type InsertOptions = Readonly<{
   target: DatabaseTarget;
   seconds: number;
+  everyMs: number;
   stop: AbortSignal;
   say: (line: string) => void;
   /** On the disk that the nodes' data are on. */
@@ -99,7 +99,7 @@ async function insertAll(line: Line, options: InsertOptions, { run, now }: Clock
   const acknowledgedAt = new Map<number, number>();
   let n = 0;
   while (now() < options.seconds * 1000 && !options.stop.aborted) {
-    const due = now() + everyMs;
+    const due = now() + options.everyMs;
     const done = await line.use((session) => {
       n++; // never used again, even after an error: the number may be in the table
       return session.query('insert into public.cfha_client (run, n) values ($1, $2)', [run, n]);

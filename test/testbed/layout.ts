@@ -47,6 +47,9 @@ export function nodeFiles(layout: Layout, node: string) {
     disk: `${dir}/disk.json`,
     console: `${dir}/console.log`,
     cut: `${dir}/cut`,
+    /** Of a node with its own kernel: the files for qemu, and the socket of the ssh connection. */
+    machine: `${dir}/root/machine`,
+    socket: `${dir}/ssh.sock`,
   } as const;
 }
 

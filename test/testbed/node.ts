@@ -10,6 +10,7 @@ import {
   prefixLength,
   type Layout,
 } from './layout.ts';
+import { commandOnMachine, isMachine } from './machine/access.ts';
 import { unplug } from './network.ts';
 import { run, start, until, type Command } from './processes.ts';
 import { Refusal } from './refusal.ts';
@@ -36,10 +37,12 @@ export async function powerOn(layout: Layout, node: string, firmwareSeconds = 0)
     ADDRESS6: `${ipv6Of(addressOf(node))}/${ipv6PrefixLength}`,
     FIRMWARE: String(firmwareSeconds),
     GROUPS_OF_NODE: createGroups(layout, node).join(' '),
+    ...{ MACHINE: files.machine, SOCKET: files.socket, KEY: layout.key, KNOWN_HOSTS: layout.knownHosts },
   };
+  const supervisor = isMachine(layout, node) ? 'machine/supervise-machine.sh' : 'supervise-node.sh';
   const console = openSync(files.console, 'w');
   const lead = start(
-    { file: `${import.meta.dirname}/supervise-node.sh`, args: [] },
+    { file: `${import.meta.dirname}/${supervisor}`, args: [] },
     { detached: true, env, cwd: '/', stdio: ['ignore', console, console] },
   );
   closeSync(console);
@@ -81,8 +84,8 @@ systemctl poweroff
 
 /** Asks the node to shut down in order; pulls the plug if it has not in time. */
 export async function shutDown(layout: Layout, node: string, seconds: number): Promise<void> {
-  const init = initOf(layout, node);
-  if (init !== undefined) await run(enter(init, ['sh', '-c', orderlyPowerOff]), { timeoutMs: 10_000 });
+  const command = findCommand(layout, node, ['sh', '-c', orderlyPowerOff]);
+  if (command !== undefined) await run(command, { timeoutMs: seconds * 1000 });
   await until(() => !isOn(layout, node), { seconds, everyMs: 100 });
   await powerOff(layout, node);
 }
@@ -102,14 +105,17 @@ export async function waitUntilUp(layout: Layout, node: string): Promise<void> {
 }
 
 async function hasBooted(layout: Layout, node: string): Promise<boolean> {
-  const init = initOf(layout, node);
-  if (init === undefined) return false;
-  const { stdout } = await run(enter(init, ['systemctl', 'is-system-running']), { timeoutMs: 5000 });
+  // Each question takes the time of an emulated processor, so a machine is asked once.
+  const [wait, timeoutMs] = isMachine(layout, node) ? [['--wait'], 300_000] : [[], 5000];
+  const command = findCommand(layout, node, ['systemctl', 'is-system-running', ...wait]);
+  if (command === undefined) return false;
+  const { stdout } = await run(command, { timeoutMs });
   return ['running', 'degraded'].includes(stdout.trim());
 }
 
 /** Asked from the node's own namespace, so that a node whose network is cut, or has IPv6 alone, can be up. */
 async function answersSsh(layout: Layout, node: string): Promise<boolean> {
+  if (isMachine(layout, node)) return true; // `hasBooted` has asked through ssh
   const ask = `exec 3<>/dev/tcp/127.0.0.1/22 && read -r -t 2 line <&3 && [[ $line == SSH-* ]]`;
   const args = [`--net=/run/netns/${layout.netns(node)}`, 'bash', '-c', ask];
   return (await run({ file: 'nsenter', args }, { timeoutMs: 3000 })).code === 0;
@@ -132,7 +138,8 @@ function isNodesSystemd(pid: number): boolean {
   }
 }
 
-function enter(init: number, argv: readonly string[]): Command {
+/** Returns undefined if the node cannot run a command yet, or is off. */
+function findCommand(layout: Layout, node: string, argv: readonly string[]): Command | undefined {
   const terminal = process.env['TERM'] ?? 'dumb';
   const env = [
     `PATH=${rootPath}`,
@@ -143,14 +150,18 @@ function enter(init: number, argv: readonly string[]): Command {
     'LANG=C.UTF-8',
     `TERM=${terminal}`,
   ];
+  const clean = ['env', '-i', '-C', '/root', ...env, ...argv];
+  if (isMachine(layout, node)) return isOn(layout, node) ? commandOnMachine(layout, node, clean) : undefined;
+  const init = initOf(layout, node);
+  if (init === undefined) return undefined;
   const args = ['--target', String(init), '--mount', '--uts', '--ipc', '--net', '--pid', '--cgroup', '--'];
-  return { file: 'nsenter', args: [...args, 'env', '-i', '-C', '/root', ...env, ...argv] };
+  return { file: 'nsenter', args: [...args, ...clean] };
 }
 
 /** The command that runs `argv` on the node, as root, with a clean environment. */
 export function commandOnNode(layout: Layout, node: string, argv: readonly string[]): Command {
-  const init = initOf(layout, node);
-  if (init !== undefined) return enter(init, argv);
+  const command = findCommand(layout, node, argv);
+  if (command !== undefined) return command;
   throw new Refusal(`${node} is off: scripts/testbed power on ${node} --name ${layout.name}`, 255);
 }
 
