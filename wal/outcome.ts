@@ -1,4 +1,5 @@
 // Defines the result of a command on one WAL file: its exit code and its error message.
+import { constants } from 'node:os';
 
 /** The result of a command. `says`: a message of one line, if there is any. */
 export type WalOutcome = { readonly code: number; readonly says?: string };
@@ -22,7 +23,8 @@ const fileErrorTexts: Readonly<Record<string, string>> = {
 /** Returns the message of an error in one line. */
 export function formatError(error: unknown): string {
   if (error instanceof ExpectedError) return error.message;
-  const { code = '', path, syscall, message } = error as NodeJS.ErrnoException;
+  const { path, syscall, message } = error as NodeJS.ErrnoException;
+  const code = getErrorCode(error) ?? '';
   if (code === '') return `internal error: ${message.replaceAll('\n', ' ')}`;
   const where = path === undefined ? '' : ` ${path}`;
   return `${fileErrorTexts[code] ?? message} (${code}, ${syscall ?? ''}${where})`;
@@ -30,5 +32,8 @@ export function formatError(error: unknown): string {
 
 /** Returns the code of a file system error, such as ENOENT; undefined for other errors. */
 export function getErrorCode(error: unknown): string | undefined {
-  return (error as NodeJS.ErrnoException).code;
+  const { code, errno = 0 } = error as NodeJS.ErrnoException;
+  // Node.js has no name for some errors of NFS, such as EDQUOT: the code is then "Unknown system error -122".
+  if (code?.startsWith('Unknown system error') !== true) return code;
+  return Object.entries(constants.errno).find(([, number]) => number === -errno)?.[0] ?? code;
 }

@@ -26,6 +26,14 @@ const put = (name: string, content: string | Buffer): string => {
   return join(at.directory, name);
 };
 
+it.each([
+  [-122, 'the quota is used up (EDQUOT, fsync)'],
+  [-116, 'the NFS file handle is stale'],
+])('the error %i of NFS, for which Node.js has no name, is explained', (errno, text) => {
+  const code = `Unknown system error ${errno}`;
+  expect(formatError(Object.assign(new Error(code), { code, errno, syscall: 'fsync' }))).toContain(text);
+});
+
 it('an error is one line, with its cause and place', () => {
   expect(formatError(new ExpectedError('no'))).toBe('no');
   expect(formatError(new Error('a\nb'))).toBe('internal error: a b');
