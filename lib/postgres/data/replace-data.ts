@@ -47,6 +47,7 @@ export async function takeVerifiedBackup(
   const canVerify = await checkVerifyBackupSupport(replacement);
   const unfinished = createUnfinishedCopy(replacement);
   try {
+    await copySelinuxLabel(replacement);
     const copied = await run(baseBackupArgv(replacement.pgctl, 'replication', unfinished));
     const failed =
       copied.code !== 0
@@ -60,6 +61,15 @@ export async function takeVerifiedBackup(
     removeUnfinishedCopy(replacement);
     throw error;
   }
+}
+
+/**
+ * Gives the empty directory of the copy the SELinux label of the data, which its files then inherit. With the label of the parent
+ * directory, PostgreSQL could be denied access. The exit code is ignored, because a file system that is mounted with one label refuses chcon.
+ */
+async function copySelinuxLabel({ paths, user, exec }: DataReplacement): Promise<void> {
+  if (!exists('/sys/fs/selinux/enforce')) return;
+  await execAs(user, exec)({ argv: ['chcon', `--reference=${paths.data}`, '--', paths.unfinished], timeoutMs: 10_000 });
 }
 
 /**
