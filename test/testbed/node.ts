@@ -92,7 +92,7 @@ export async function shutDown(layout: Layout, node: string, seconds: number): P
 
 /** Waits until the node has booted and answers to ssh. */
 export async function waitUntilUp(layout: Layout, node: string): Promise<void> {
-  const seconds = 300; // a machine with other work boots slowly
+  const seconds = isMachine(layout, node) ? 900 : 300; // a host with other work boots slowly
   const up = await until(
     async () => !isOn(layout, node) || ((await hasBooted(layout, node)) && (await answersSsh(layout, node))),
     { seconds, everyMs: 200 },

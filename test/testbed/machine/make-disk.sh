@@ -8,11 +8,13 @@ contexts=/etc/selinux/default/contexts/files/file_contexts
 trap 'rm -f "$image"' EXIT
 
 rm -rf "$image" "$root/srv/packages"
+find "$root/tmp" -mindepth 1 -delete # setfiles labels nothing there
 mkfs.ext4 -q -E lazy_itable_init=0 -d "$root" "$image" 6G
 if [ -e "$root$contexts" ]; then
   mount -o loop "$image" /mnt
-  chroot /mnt setfiles -F -m "$contexts" /
-  umount /mnt
+  mount -t proc proc /mnt/proc
+  chroot /mnt setfiles -F -m -e /proc "$contexts" /
+  umount -R /mnt
   echo 'security=selinux enforcing=1'
 fi >"$root/machine/parameters"
 
