@@ -80,25 +80,39 @@ ${mkfs} "$target"
 `;
 }
 
+// `stat -f` always asks the file server, whereas other calls may be answered from the cache. A hard mount would wait forever.
+const mountFaultFunction = `
+mount_fault() {
+  said=$(LC_ALL=C timeout -s KILL 20 stat -f -- "$1" 2>&1)
+  case $?:$said in 137:*) echo silent ;; *'Stale file handle'*) echo stale ;; esac
+} 2>/dev/null
+`;
+
 // The mount is refused if a user other than root can write to a directory above the mount point. That user could make root mount the file
-// system elsewhere at each boot.
-const mountProgram = `roots_alone "$1" || {
+// system elsewhere at each boot. `fg` overrides `bg` of /etc/fstab, with which a failed mount would exit with 0.
+const mountProgram = `${mountFaultFunction}roots_alone "$1" || {
   echo "$1 is in a directory that users other than root can write to: choose a mount point that only root can change" >&2
   exit 1
 }
 awk -v at="$1" '$1 !~ /^#/ && $2 == at { found = 1 } END { exit !found }' /etc/fstab ||
   printf '%s %s %s %s 0 %s\\n' "$2" "$1" "$3" "$4" "$5" >>/etc/fstab
 systemctl daemon-reload
+[ "$(set +e; mount_fault "$1")" != stale ] || umount -l "$1"
 mkdir -p -- "$1"
-mountpoint -q -- "$1" || mount "$1"`;
+mountpoint -q -- "$1" || case $3 in nfs*) mount -o fg "$1" ;; *) mount "$1" ;; esac`;
 
-/** Returns the command that adds a mount to /etc/fstab and mounts it. The command changes no line that /etc/fstab has already. */
+/**
+ * Returns the command that adds a mount to /etc/fstab and mounts it, or replaces a mount with a stale NFS handle. The command changes no
+ * line that /etc/fstab has already.
+ */
 export function mountArgv({ at, from, type, options, pass }: Mount): Argv {
   return rootScriptArgv(mountProgram, ['mount', at, from, type, options, pass]);
 }
 
+// chmod succeeds only for the owner, and asks the file server. After a change on the file server, stat prints the old owner for a minute.
 const changeOwnerProgram = `roots_alone "$1" || { echo "$1 is in a directory that users other than root can write to, so cfha does not change its owner" >&2; exit 1; }
-[ "$(stat -c %U -- "$1")" = "$3" ] || chown -h -- "$3:" "$1" || {
+as_user "$3" chmod -- "$2" "$1" 2>/dev/null && exit 0
+chown -h -- "$3:" "$1" || {
   echo "root cannot change the owner of $1 to $3, perhaps because of root_squash. On the file server, change the owner of that directory to uid $(id -u "$3")" >&2
   exit 1
 }
@@ -114,14 +128,16 @@ export function changeOwnerArgv(at: string, mode: string, user = serviceUser): A
 
 // findmnt prints the kernel's device name, and /etc/fstab may have a link, UUID= or LABEL=. Therefore both names are resolved to a device
 // before they are compared.
-const printMountFunction = `
+const printMountFunction = `${mountFaultFunction}
 place() {
-  source=$(findmnt -n -o SOURCE --mountpoint "$1" | head -n 1)
+  fault=$(mount_fault "$1")
+  source=$(timeout -s KILL 20 findmnt -n -o SOURCE --mountpoint "$1" | head -n 1)
   wanted=$(findfs "$2" 2>/dev/null) || wanted=$2
   if [ -b "$wanted" ] && [ "$(readlink -f "$wanted")" = "$(readlink -f "$source")" ]; then source=$2; fi
   echo "mount $1 $source"
   echo "fstab $1 $(awk -v at="$1" '$1 !~ /^#/ && $2 == at { print $1 }' /etc/fstab | head -n 1)"
-  echo "folder $1 $(stat -c '%U 0%a' "$1" 2>/dev/null)"
+  echo "fault $1 $fault"
+  echo "folder $1 $([ -n "$fault" ] || stat -c '%U 0%a' "$1" 2>/dev/null)"
 }
 `;
 

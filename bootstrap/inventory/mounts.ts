@@ -11,7 +11,17 @@ export type Mount = {
   readonly mode: string;
 };
 
-const defaultNfsOptions = 'nofail,_netdev,soft,timeo=100,retrans=3';
+/**
+ * The mount option that lets PostgreSQL write to NFS under SELinux, where all files of a mount have one label. Without SELinux, mount(8)
+ * ignores the option.
+ */
+export const nfsLabelOption = 'context=system_u:object_r:postgresql_db_t:s0';
+
+/**
+ * `bg`: a node that boots while the NFS server is down retries the mount until the server is back. `nosharecache`: another mount of the
+ * same export may have another label.
+ */
+const defaultNfsOptions = `nofail,_netdev,bg,soft,timeo=100,retrans=3,nosharecache,${nfsLabelOption}`;
 
 /** Returns the mount of the WAL archive; undefined without `postgres.archive.mount`. */
 export function findArchiveMount({ postgres: { archive } }: RegionSpec): Mount | undefined {

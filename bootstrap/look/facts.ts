@@ -79,6 +79,8 @@ export type CorosyncFacts = CorosyncConf;
 export type MountPointFacts = {
   readonly from?: string;
   readonly fstab?: string;
+  /** `silent`: the file server does not answer. `stale`: the file server no longer knows the handle of the mounted directory. */
+  readonly fault?: 'silent' | 'stale';
   readonly owner: string;
   readonly mode: string;
 };

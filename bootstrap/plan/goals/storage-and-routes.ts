@@ -73,7 +73,10 @@ function buildFileSystemMountedGoal(context: RegionContext, id: string, of: (nam
     const mount = of(name);
     return mount === undefined ? [] : findMountProblems(mount, host);
   };
-  const open = (facts: Facts) => all.filter((name) => lacking(getHostFacts(facts, name), name).length > 0);
+  // Any command on a mount whose server does not answer could block forever.
+  const isRepairable = (host: HostFacts, name: string) =>
+    lacking(host, name).length > 0 && host.folders?.[of(name)?.at ?? '']?.fault !== 'silent';
+  const open = (facts: Facts) => all.filter((name) => isRepairable(getHostFacts(facts, name), name));
   return {
     id,
     title: `${first?.at ?? ''} is mounted on all nodes, now and at boot, and belongs to postgres`,
@@ -82,8 +85,10 @@ function buildFileSystemMountedGoal(context: RegionContext, id: string, of: (nam
   };
 }
 
-function findMountProblems({ at, mode }: Mount, { folders = {} }: HostFacts): string[] {
+function findMountProblems({ at, from, mode }: Mount, { folders = {} }: HostFacts): string[] {
   const found = folders[at] ?? { owner: '', mode: '' };
+  if (found.fault === 'silent') return [`${at} does not answer: check the file server of ${from}, and the network`];
+  if (found.fault === 'stale') return [`${at} has a stale NFS file handle`];
   const lacks: readonly (readonly [boolean, string])[] = [
     [found.fstab === undefined, `${at} is not in /etc/fstab`],
     [found.from === undefined, `${at} is not mounted`],

@@ -57,6 +57,6 @@ export const mountSchema = mapping({
   options: key(
     buildFstabFieldSchema('mount options with commas between them').optional(),
     'mount options',
-    'for NFS `nofail,_netdev,soft,timeo=100,retrans=3` (if the NFS server is not reachable, archiving fails and PostgreSQL retries; neither a boot nor a stop hangs), else `nofail`',
+    'for NFS `nofail,_netdev,bg,soft,timeo=100,retrans=3,nosharecache,context=system_u:object_r:postgresql_db_t:s0` ([why](wal.md#nfs)), else `nofail`',
   ),
 });

@@ -58,6 +58,7 @@ describe('a region whose nodes are prepared', () => {
     ['a route that is gone', (h) => void (h.host('db2').routes = []), ['db2: reload systemd', 'db2: enable the routes', 'db2: add the routes']],
     ['an archive that is not mounted', (h) => void (h.host('db1').folders = { ...h.host('db1').folders, '/srv/wal': { fstab: mount.from, owner: 'root', mode: '0755' } }), ['db1: mount filer:/vol/wal at /srv/wal, at every boot', 'db1: change the owner of /srv/wal to postgres']],
     ['an archive that others may read', (h) => void (h.host('db1').folders = { ...h.host('db1').folders, '/srv/wal': { from: mount.from, fstab: mount.from, owner: 'postgres', mode: '0755' } }), ['db1: mount filer:/vol/wal at /srv/wal, at every boot', 'db1: change the owner of /srv/wal to postgres']],
+    ['an archive with a stale handle', (h) => void (h.host('db1').folders = { ...h.host('db1').folders, '/srv/wal': { from: mount.from, fstab: mount.from, fault: 'stale', owner: '', mode: '' } }), ['db1: mount filer:/vol/wal at /srv/wal, at every boot', 'db1: change the owner of /srv/wal to postgres']],
     ['an edited logrotate file', (h) => h.change('db1', '/etc/logrotate.d/cfha-postgresql'), ['db1: write /etc/logrotate.d/cfha-postgresql, the log rotation of PostgreSQL']],
   ])('gets %s back, and nothing else', async (_, drift, expected) => {
     const hosts = await made();
@@ -65,6 +66,14 @@ describe('a region whose nodes are prepared', () => {
     expect(await run(hosts)).toMatchObject({ ended: 'done' });
     expect(hosts.story).toEqual(expected);
   }); // prettier-ignore
+
+  it('runs no command on a mount whose server does not answer', async () => {
+    const hosts = await made();
+    const silent = { from: mount.from, fstab: mount.from, fault: 'silent', owner: '', mode: '' } as const;
+    hosts.host('db1').folders = { ...hosts.host('db1').folders, '/srv/wal': silent };
+    expect(JSON.stringify(await run(hosts))).toContain('db1: /srv/wal does not answer');
+    expect(hosts.story).toEqual([]);
+  });
 
   it('is left alone in all of it unless the file asks for it', () => {
     const ids = listGoals(aContext()).map(({ id }) => id);
@@ -92,7 +101,7 @@ describe('before anything is changed', () => {
 
 describe('what is prepared', () => {
   it('has mount options that let neither a boot nor a stop hang on a filer', () => {
-    expect(findArchiveMount(spec)).toMatchObject({ type: 'nfs', options: 'nofail,_netdev,soft,timeo=100,retrans=3' });
+    expect(findArchiveMount(spec)).toMatchObject({ type: 'nfs', options: expect.stringMatching(/^nofail,_netdev,bg,soft,.*,context=.*:postgresql_db_t:/) as unknown }); // prettier-ignore
     const local = aSpec({ postgres: { ...aFile.postgres, archive: { directory: '/srv/wal', mount: { from: '/dev/sdc1', type: 'ext4', options: 'noatime' } } } }); // prettier-ignore
     expect(findArchiveMount(local)).toMatchObject({ type: 'ext4', options: 'noatime' });
   });
