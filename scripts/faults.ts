@@ -157,7 +157,7 @@ const storageFaults: readonly Fault[] = [
       check('ARCHIVE_WORKS'),
       test('unit/agent/rules/settings/recovery-archive.test.ts', 'restarts a server without its archive'),
     ],
-    'a hanging restore_command is tested, a hanging NFS is not',
+    'a hanging NFS is tested with stop and start, but not with a promotion',
   ),
   fault(
     40,

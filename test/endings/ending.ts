@@ -63,8 +63,9 @@ async function configure(stage: Stage, node: string, parameters: readonly string
   await waitUntil(`all nodes stream with ${parameters.join(' ')}`, both, 60);
 }
 
-async function playWithClient(stage: Stage, ending: Ending, pair: Pair): Promise<Row> {
-  const client = stage.client(900, clientsOf(stage, ending));
+/** Plays an ending on the region as it is. */
+export async function playWithClient(stage: Stage, ending: Ending, pair: Pair): Promise<Row> {
+  const client = stage.client(3600, clientsOf(stage, ending));
   try {
     await untilMoreRows(stage, pair.primary, 50);
     await ending.disrupt(stage, pair);
@@ -108,7 +109,7 @@ export async function healthyPair(stage: Stage): Promise<Pair> {
   return readPair(stage);
 }
 
-async function readPair(stage: Stage): Promise<Pair> {
+export async function readPair(stage: Stage): Promise<Pair> {
   const primary = primaryOf((await stage.look()) ?? noObservation);
   if (primary === undefined) throw new Error('the healthy region has no primary');
   return { primary, standby: stage.otherThan(primary) };

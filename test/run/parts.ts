@@ -208,6 +208,14 @@ export const parts: readonly Part[] = [
     minutes: [0, 60],
     shared: true,
   }),
+  suite('machines', 'a node with its own kernel, in qemu: panic, lost cache, hang, clock, reboot', {
+    minutes: [0, 180],
+    nodes: true,
+  }),
+  suite('nfs', 'the WAL archive on the kernel’s NFS server, in qemu: root_squash, full, stale, dead; SELinux', {
+    minutes: [0, 120],
+    nodes: true,
+  }),
   suite('cron', 'a pair of sites with the reference’s cron job, and with an ssh user who may only run sudo cfha', {
     minutes: [0, 40],
     nodes: true,

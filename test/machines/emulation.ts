@@ -1,0 +1,118 @@
+// A region with nodes whose processors are emulated: longer timeouts, fewer questions, and saved states.
+import { createHash } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { allStream, playWithClient, readPair, type Ending } from '../endings/ending.ts';
+import { rowCase } from '../endings/play.ts';
+import { pcs } from '../endings/words.ts';
+import { readCrmMon } from '../scenarios/seen.ts';
+import { withRegionFile, type Stage } from '../scenarios/stage.ts';
+import { expect, waitUntil } from '../scenarios/waiting.ts';
+import type { RegionCase } from '../suite/on-testbed.ts';
+import { sleep } from '../testbed/processes.ts';
+import { ask, patience, pauseMs } from './waits.ts';
+
+/** Returns the stage for emulated nodes. `edit` changes the text of the region file. */
+export function withEmulation(stage: Stage, name: string, edit = (text: string) => text): Stage {
+  const text = stage.region.text
+    .replace('failover: safe', '$&, token: 15000')
+    .replace('fence_vmware_soap', 'fence_vmware_rest')
+    .replace('ssl_insecure: 1', '$&, pcmk_monitor_timeout: 120, pcmk_reboot_timeout: 180')
+    .replace('agent:\n', '$&  intervals: { primary: 15, standby: 16 }\n')
+    .replace('agent:\n', '$&  timeouts: { start: 120, stop: 90, promote: 120, demote: 90 }\n');
+  const client: Stage['client'] = (seconds) => stage.client(seconds, { everyMs: 100 });
+  return withRegionFile({ ...stage, client, look: () => look(stage) }, `${name}.yaml`, edit(text));
+}
+
+async function look(stage: Stage): ReturnType<Stage['look']> {
+  await sleep(pauseMs);
+  for (const node of stage.nodes) {
+    const text = await ask(stage, node, 'crm_mon -Afr -1');
+    if (text !== undefined) return readCrmMon(text);
+  }
+  return undefined;
+}
+
+const countFencings = ({ testbed }: Stage): number =>
+  testbed.fenceLog().filter(({ operation }) => operation === 'PowerOffVM_Task').length;
+
+export async function expectFencings(stage: Stage, count: number, work: () => Promise<unknown>): Promise<void> {
+  const before = countFencings(stage);
+  await work();
+  const found = countFencings(stage) - before;
+  expect(found === count, `the fence device has cut the power ${found} times, not ${count}`);
+}
+
+export async function waitUntilAllStream(stage: Stage): Promise<void> {
+  const streams = async () => {
+    const seen = await stage.look();
+    return seen !== undefined && allStream(stage, seen);
+  };
+  await waitUntil('all nodes stream', streams, patience);
+}
+
+/** `cfha switchover` waits 60 s for the new standby, which may be too short here. So the state decides, not the exit code. */
+export async function makePrimary(stage: Stage, node: string): Promise<void> {
+  const { primary } = await readPair(stage);
+  if (primary === node) return;
+  const { stdout, stderr } = await stage.on(stage.nodes[0], ['cfha', 'switchover', '--to', node, '--yes']);
+  await waitUntilAllStream(stage);
+  expect((await readPair(stage)).primary === node, `${node} was not promoted:\n${stdout}${stderr}`);
+}
+
+/** The region file has no keys for these timeouts. After a stop that has timed out, Pacemaker would fence the node. */
+export async function extendVipTimeouts(stage: Stage): Promise<void> {
+  await pcs(
+    stage,
+    stage.nodes[0],
+    'resource',
+    'update',
+    'pgvip',
+    'op',
+    'start',
+    'timeout=120s',
+    'stop',
+    'timeout=120s',
+  );
+}
+
+/** pcsd takes two thirds of a machine's boot, and only `cfha bootstrap` and `cfha verify` need it. */
+export async function turnPcsd(stage: Stage, node: string, turn: 'enable' | 'disable'): Promise<void> {
+  await stage.must(node, ['systemctl', '--quiet', turn, '--now', 'pcsd', 'pcsd-ruby']);
+}
+
+/** Loads the state of this region file and executable, or makes and saves that state. */
+export async function beginSaved(stage: Stage, make: () => Promise<void>): Promise<void> {
+  const { testbed, cfha, region } = stage;
+  const save = `emulated-${createHash('sha256').update(readFileSync(cfha)).update(region.text).digest('hex').slice(0, 12)}`;
+  if (testbed.status().saves.includes(save)) await testbed.load(save);
+  else await make().then(() => testbed.save(save));
+  await waitUntilAllStream(stage);
+}
+
+export type Fault = Readonly<{
+  name: string;
+  /** The node that is the primary before the fault; any node if left out. */
+  primary?: string;
+  disrupt: Ending['disrupt'];
+}>;
+
+/** `adapt` returns the stage of the region; `begin` gives the nodes a state in which all stream. */
+export type Setting = Readonly<{ adapt: (stage: Stage) => Stage; begin: (stage: Stage) => Promise<void> }>;
+
+/** The setting that the last test has left in good order. */
+let present: Setting | undefined;
+
+/** Returns the test that a region recovers from a fault by itself, and loses no acknowledged row. */
+export function buildFaultCase(setting: Setting, { name, primary, disrupt }: Fault): RegionCase {
+  return rowCase({ name, core: false }, async (plain) => {
+    const stage = setting.adapt(plain);
+    const isReady = present === setting;
+    present = undefined;
+    if (!isReady) await setting.begin(stage);
+    if (primary !== undefined) await makePrimary(stage, primary);
+    const pair = await readPair(stage);
+    const row = await playWithClient(stage, { name, core: false, disrupt, seconds: patience }, pair);
+    if (row.wrong.length === 0) present = setting;
+    return row;
+  });
+}

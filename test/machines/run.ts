@@ -1,0 +1,12 @@
+// Regions with a node that has its own kernel: panic, lost cache, hang, clock and reboot. docs/testbed.md describes such a node.
+import { summary } from '../endings/play.ts';
+import { onTestbed, type RegionCase } from '../suite/on-testbed.ts';
+import { runSuite } from '../suite/suite.ts';
+import { buildFaultCase } from './emulation.ts';
+import { kernelFaults, mixedRegion } from './kernel-faults.ts';
+
+await runSuite<RegionCase>({
+  cases: kernelFaults.map((fault) => buildFaultCase(mixedRegion, fault)),
+  play: onTestbed({ name: 'machines', mode: 'sync' }),
+  summary,
+});

@@ -1,0 +1,83 @@
+// What the tests do on the NFS client: bootstrap's goal for the mount, the agent's actions, and archiving.
+import { formatStorageAndRoutesScript } from '../../bootstrap/files/storage.ts';
+import { parseHostFacts } from '../../bootstrap/look/facts-reader.ts';
+import { buildArchiveMountedGoals } from '../../bootstrap/plan/goals/storage-and-routes.ts';
+import { shell, sql } from '../endings/words.ts';
+import { waitForSuccess } from '../machines/waits.ts';
+import type { Stage } from '../scenarios/stage.ts';
+import { expect } from '../scenarios/waiting.ts';
+import { addressOf } from '../testbed/layout.ts';
+import { aContext, aFile, aSpec, PretendHosts } from '../unit/bootstrap/pretend-hosts.ts';
+import { archive, client, exported, filer } from './machines.ts';
+
+export const asPostgres = 'cd /; runuser -u postgres --';
+const serverLog = '/var/log/postgresql/server.log';
+
+const mount = { from: `${addressOf(filer)}:${exported}` };
+export const context = aContext(aSpec({ postgres: { ...aFile.postgres, archive: { directory: archive, mount } } }));
+
+/** Returns what the goal `archive/mounted` finds on the client, and the commands that the goal would run there. */
+export async function inspectMount(stage: Stage) {
+  const script = `${formatStorageAndRoutesScript(context.spec, context.layout, client)}\necho 'data absent'; echo end`;
+  const { host } = parseHostFacts(await stage.on(client, ['sh', '-c', script], { timeoutMs: 300_000 }), 'postgresql');
+  const { facts } = new PretendHosts(context);
+  const real = { ...facts, hosts: { ...facts.hosts, [client]: host } };
+  const goals = buildArchiveMountedGoals(context);
+  return {
+    problems: goals.flatMap((goal) => goal.lacks(real)).filter((line) => line.startsWith(client)),
+    commands: goals.flatMap((goal) => goal.commands(real)).filter(({ on }) => on === client),
+  };
+}
+
+/** Runs the commands of the goal, as bootstrap does. Throws unless the goal holds afterwards. */
+export async function reachMountGoal(stage: Stage): Promise<void> {
+  for (const command of (await inspectMount(stage)).commands) await stage.must(client, command.run);
+  const { problems } = await inspectMount(stage);
+  expect(problems.length === 0, problems.join('\n'));
+}
+
+/**
+ * Runs an action of the agent with a timeout of 120 s, and returns its log. The action is a service, so that PostgreSQL is confined as
+ * under Pacemaker.
+ */
+export async function runAgent(stage: Stage, action: string, more: object = {}): Promise<string> {
+  const { programs, data, home } = stage.paths;
+  const parameters = {
+    ...{ pgctl: `${programs}/pg_ctl`, psql: `${programs}/psql`, pgdata: data, tmpdir: `${home}/tmp` },
+    ...{ logfile: serverLog, CRM_meta_timeout: 120_000, ...more },
+  };
+  const variables = Object.entries(parameters).map(([name, value]) => `--setenv=OCF_RESKEY_${name}=${String(value)}`);
+  const service = ['systemd-run', '--wait', '--quiet', '--collect', '--property=KillMode=process', ...variables];
+  const agent = `exec -a cfpgsql /usr/sbin/cfha ${action} >/run/agent.log 2>&1`;
+  const { code } = await stage.on(client, [
+    ...service,
+    '--setenv=OCF_RESOURCE_INSTANCE=postgresql',
+    'bash',
+    '-c',
+    agent,
+  ]);
+  const log = await stage.must(client, ['cat', '/run/agent.log']);
+  expect(code === 0, `${action}: exit code ${code}\n${log}`);
+  return log;
+}
+
+/** Completes a WAL segment, and returns its name. */
+export async function switchWal(stage: Stage): Promise<string> {
+  await sql(stage, client, 'select pg_current_xact_id()');
+  return (await sql(stage, client, 'select pg_walfile_name(pg_switch_wal())')).trim();
+}
+
+/** Fails unless a new segment reaches the filer, and `cfha wal restore` returns the same bytes. */
+export async function expectArchiving(stage: Stage): Promise<void> {
+  const segment = await switchWal(stage);
+  await waitForSuccess(stage, filer, `test -e ${exported}/${segment}`);
+  const restored = await shell(stage, client, `${asPostgres} cfha wal restore ${segment} /tmp/wal; md5sum </tmp/wal`);
+  expect(restored === (await shell(stage, filer, `md5sum <${exported}/${segment}`)), `${segment} differs`);
+}
+
+/** Waits until the server's log explains why a segment is not archived. `words` is an extended regular expression. */
+export async function expectArchiveError(stage: Stage, words: string): Promise<void> {
+  await shell(stage, client, `${asPostgres} truncate --size=0 ${serverLog}`);
+  await switchWal(stage);
+  await waitForSuccess(stage, client, `grep -aqE 'cfha wal.*(${words})' ${serverLog}`);
+}

@@ -1,0 +1,32 @@
+// The WAL archive on a real NFS server that squashes root, fills up, dies and hangs. The client enforces SELinux, and has no cluster.
+import type { Stage } from '../scenarios/stage.ts';
+import { onTestbed, type RegionCase } from '../suite/on-testbed.ts';
+import { runSuite } from '../suite/suite.ts';
+import { expectArchiving } from './client.ts';
+import { faults, startArchiving } from './faults.ts';
+import { buildMachines } from './machines.ts';
+
+/** Whether the last test has left a server that archives. */
+let isArchiving = false;
+
+async function begin(stage: Stage): Promise<void> {
+  const { testbed } = stage;
+  if (testbed.status().saves.includes('nfs')) await testbed.load('nfs');
+  else await buildMachines(stage).then(() => testbed.save('nfs'));
+  await startArchiving(stage);
+  await expectArchiving(stage);
+}
+
+const buildCase = ({ name, play }: (typeof faults)[number]): RegionCase => ({
+  name,
+  core: false,
+  play: async (stage) => {
+    if (!isArchiving) await begin(stage);
+    isArchiving = false;
+    await play(stage);
+    await expectArchiving(stage);
+    isArchiving = true;
+  },
+});
+
+await runSuite<RegionCase>({ cases: faults.map(buildCase), play: onTestbed({ name: 'nfs' }) });
