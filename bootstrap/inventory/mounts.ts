@@ -15,7 +15,7 @@ export type Mount = {
  * The mount option that lets PostgreSQL write to NFS under SELinux, where all files of a mount have one label. Without SELinux, mount(8)
  * ignores the option.
  */
-export const nfsLabelOption = 'context=system_u:object_r:postgresql_db_t:s0';
+const nfsLabelOption = 'context=system_u:object_r:postgresql_db_t:s0';
 
 /**
  * `bg`: a node that boots while the NFS server is down retries the mount until the server is back. `nosharecache`: another mount of the

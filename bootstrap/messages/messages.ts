@@ -12,7 +12,6 @@
 //   look       look/look-script.ts    the state that goals change: files, units, data directory, cluster. Runs again after each goal.
 //   probe      look/probe.ts          slow checks that only the preflight needs: virtual IP, disk space, fence devices.
 // preflight/findings/ compares the facts with the region file and returns the messages.
-import { nfsLabelOption } from '../inventory/mounts.ts';
 
 /** `text`: the problem, without a full stop. `remedy`: whole sentences, with the command to run. */
 export type MessageText = readonly [text: string, remedy: string];
@@ -509,7 +508,7 @@ export const preflightNotes = {
   ],
   SELINUX_ENFORCES: (r: HostDetails & { port: string }): MessageText => [
     'SELinux is enforcing',
-    `cfha labels the data (semanage, restorecon). If PostgreSQL’s port is not 5432, run semanage port -a -t postgresql_port_t -p tcp ${r.port}. An archive on NFS needs the mount option ${nfsLabelOption}, which is in cfha’s default options. Debian’s policy needs two changes first (docs/bootstrap.md, SELinux).`,
+    `cfha labels the data (semanage, restorecon). If PostgreSQL’s port is not 5432, run semanage port -a -t postgresql_port_t -p tcp ${r.port}. An archive on NFS needs the mount option context= of cfha’s default options (docs/wal.md, NFS). Debian’s policy needs two changes first (docs/bootstrap.md, SELinux).`,
   ],
   FENCING_UNCHECKED_TLS: (_: object): MessageText => [
     'fencing.options has ssl_insecure: the certificate of the fence device is not checked',
