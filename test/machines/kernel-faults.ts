@@ -64,7 +64,7 @@ async function freezeFileSystem(stage: Stage): Promise<void> {
   await expectFencings(stage, 1, () => expectReboot(stage, machine, freeze));
 }
 
-/** Sets the clock of the primary, which must go on serving without a restart. */
+/** Sets the clock of the primary, which must keep serving without a restart. */
 async function shiftClock(stage: Stage, shift: string): Promise<void> {
   const started = await sql(stage, machine, 'select pg_postmaster_start_time()');
   await stage.must(machine, ['date', '--set', shift]);
@@ -88,7 +88,10 @@ async function reboot(stage: Stage): Promise<void> {
   await expectFencings(stage, 0, () => expectReboot(stage, machine, () => stage.on(machine, ['systemctl', 'reboot'])));
   expect((await readPair(stage)).primary === container, `${container} was not promoted`);
   const log = await shell(stage, machine, 'journalctl --boot -1 --unit pacemaker --output cat');
-  expect(/Result of demote operation for postgresql on db2: ok/.test(log), `no demotion before the reboot:\n${log}`);
+  expect(
+    log.includes('Result of demote operation for postgresql on db2: ok'),
+    `no demotion before the reboot:\n${log}`,
+  );
   expect(!/Result of .*: (error|not running|Timed Out)/.test(log.slice(log.lastIndexOf('Stopping pacemaker'))), log);
 }
 

@@ -9,7 +9,7 @@ import { text } from 'node:stream/consumers';
 
 export type ClientOptions = Readonly<{
   seconds: number;
-  /** The time between two inserts. */
+  /** The time between two inserts; 20 by default. */
   everyMs?: number;
   host?: string;
   port?: number;
@@ -26,7 +26,6 @@ export type ClientOptions = Readonly<{
 export type RunningClient = Readonly<{ report: Promise<Report>; stop: () => Promise<Report> }>;
 
 export const clientDefaults = {
-  everyMs: 20,
   host: vipAddress,
   port: 5432,
   database: 'vmdb_production',

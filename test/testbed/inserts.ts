@@ -7,6 +7,7 @@ import { sleep } from './processes.ts';
 import { watchBeats } from './stalls.ts';
 import { openDrillSession, type Session, type DatabaseTarget } from '../../verify/client/session.ts';
 
+const defaultEveryMs = 20;
 const pauseMs = 100; // between attempts to connect
 const handshakeMs = 100;
 const patienceMs = 60_000; // for reading back, after the run
@@ -14,7 +15,7 @@ const patienceMs = 60_000; // for reading back, after the run
 export type InsertOptions = Readonly<{
   target: DatabaseTarget;
   seconds: number;
-  everyMs: number;
+  everyMs?: number | undefined;
   stop: AbortSignal;
   say: (line: string) => void;
   /** On the disk that the nodes' data are on. */
@@ -99,7 +100,7 @@ async function insertAll(line: Line, options: InsertOptions, { run, now }: Clock
   const acknowledgedAt = new Map<number, number>();
   let n = 0;
   while (now() < options.seconds * 1000 && !options.stop.aborted) {
-    const due = now() + options.everyMs;
+    const due = now() + (options.everyMs ?? defaultEveryMs);
     const done = await line.use((session) => {
       n++; // never used again, even after an error: the number may be in the table
       return session.query('insert into public.cfha_client (run, n) values ($1, $2)', [run, n]);

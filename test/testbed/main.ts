@@ -139,7 +139,6 @@ async function runClient(folder: string, options: Request['options']): Promise<n
   const { clientDefaults } = await import('./client-process.ts');
   const { host, port, database, user, passwordFile, ca, seconds } = { ...clientDefaults, ...clientOptions(options) };
   const password = existsSync(passwordFile) ? readFileSync(passwordFile, 'utf8').trim() : undefined;
-  const everyMs = numberOption(options, 'every-ms') ?? clientDefaults.everyMs;
   const stop = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => stop.abort());
   // A region built by hand, as the reference has it, takes md5.
@@ -149,7 +148,14 @@ async function runClient(folder: string, options: Request['options']): Promise<n
     ...(ca !== undefined && { ca: readFileSync(ca, 'utf8') }),
   };
   const [report, lists] = await Promise.all([
-    insertNumbers({ target, seconds, everyMs, stop: stop.signal, say: tell, folder }),
+    insertNumbers({
+      target,
+      seconds,
+      everyMs: numberOption(options, 'every-ms'),
+      stop: stop.signal,
+      say: tell,
+      folder,
+    }),
     keptLists({ target, addresses: textOption(options, 'lists-at'), seconds, stop: stop.signal }),
   ]);
   if (!report) return 2;
