@@ -24,6 +24,8 @@ export type Voter = {
    * cancelled.
    */
   readonly previous: VoterRecord | undefined;
+  /** When the lease of `previous` expires. */
+  readonly previousUntilMs?: number;
   /** Until this time (the voter's monotonic clock, ms) the voter grants only requests of the holder. */
   readonly leasedUntilMs: number;
 };
@@ -111,12 +113,11 @@ function applyRequest(voter: Voter, request: LeaseRequest, nowMs: number): Voter
 }
 
 /**
- * Restores the record from before the last grant; undefined if that is no longer possible. If the same site held the earlier epoch, its lease
- * keeps running, because another node of that region may have an open gate.
+ * Restores the record and the lease from before the last grant; undefined if that is no longer possible. The earlier lease may still run,
+ * because one node of a region can request an epoch while another node has an open gate.
  */
-function cancelGrant({ record, previous, leasedUntilMs }: Voter, nowMs: number): Voter | undefined {
-  if (previous === undefined) return undefined;
-  return { record: previous, previous: undefined, leasedUntilMs: previous.holder === record.holder ? leasedUntilMs : nowMs }; // prettier-ignore
+function cancelGrant({ previous, previousUntilMs = 0 }: Voter, nowMs: number): Voter | undefined {
+  return previous && { record: previous, previous: undefined, leasedUntilMs: Math.max(nowMs, previousUntilMs) };
 }
 
 /**
@@ -149,11 +150,17 @@ function grantLease(voter: Voter, { operation, site, epoch, attempt, leaseMs }: 
     const longest = Math.max(record.leaseMs, leaseMs);
     const renewed = record.renewed || isRenewal;
     return {
+      ...voter,
       record: { ...record, renewed, leaseMs: longest },
       previous: renewed ? undefined : previous,
       leasedUntilMs,
     };
   }
   const acquired = { epoch, holder: site, attempt: isRenewal ? '' : attempt, renewed: isRenewal, leaseMs };
-  return { record: acquired, previous: isRenewal ? undefined : record, leasedUntilMs };
+  return {
+    record: acquired,
+    previous: isRenewal ? undefined : record,
+    previousUntilMs: voter.leasedUntilMs,
+    leasedUntilMs,
+  };
 }

@@ -236,7 +236,7 @@ function waitForMajority(facts: Facts): Decision {
   const reason =
     waitMs === undefined
       ? 'but too few witnesses answer, or this site’s own voter does not: not promoting myself'
-      : `waiting ${waitMs} ms until the other site’s lease has expired`;
+      : `waiting ${Math.ceil(waitMs)} ms until the other site’s lease has expired`;
   return createFailedCheckDecision(facts, `${limit} failures reached, ${reason}`, planFailureIncrement(facts));
 }
 

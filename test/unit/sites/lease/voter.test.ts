@@ -90,8 +90,8 @@ describe('after a grant', () => {
 
   it('a new epoch has its holder, and its attempt if it was acquired', () => {
     const record = { epoch: 3, holder: 'second', leaseMs } as const;
-    expect(after(ask('acquire', 'second', 3), voter(), 6000)).toEqual({ record: { ...record, attempt: 'b', renewed: false }, previous: held, leasedUntilMs: 9000 });
-    expect(after(ask('renew', 'second', 3), voter(), 6000)).toEqual({ record: { ...record, attempt: '', renewed: true }, previous: undefined, leasedUntilMs: 9000 });
+    expect(after(ask('acquire', 'second', 3), voter(), 6000)).toEqual({ record: { ...record, attempt: 'b', renewed: false }, previous: held, previousUntilMs: 5000, leasedUntilMs: 9000 });
+    expect(after(ask('renew', 'second', 3), voter(), 6000)).toEqual({ record: { ...record, attempt: '', renewed: true }, previous: undefined, previousUntilMs: 5000, leasedUntilMs: 9000 });
     expect(after(ask('renew', 'second', 3), voter({}, 5000), 5000).leasedUntilMs).toBe(8000);
   });
 

@@ -26,7 +26,8 @@ describe('a pair with regions', () => {
   // 184, 261: the promoted node's voter has missed the takeover. 280: a switchover has left the region disabled.
   // 3768, 8064, 28376: both sites are standbys, and neither has proof that its data are the latest.
   // 52449: as those, with a node that was promoted by hand. 69157: a primary without an epoch, and witnesses that disagree.
-  it.each([184, 261, 280, 3768, 8064, 28376, 52449, 69157])('serves after the rare faults of seed %d', (seed) => {
+  // 99133: cancelled requests of both sites must not prolong a lease.
+  it.each([184, 261, 280, 3768, 8064, 28376, 52449, 69157, 99133])('serves after the rare faults of seed %d', (seed) => {
     expect(listFailures([playRegions(seed)])).toEqual([]);
   });
 });
