@@ -10,6 +10,7 @@ import {
   getAttribute,
   type View,
 } from '../lib/pacemaker/cib/region-view.ts';
+import { cloneResourceArgv } from '../lib/pacemaker/clone-resource.ts';
 import { attributes, type AttributeKey } from '../meta/attributes.ts';
 import { readAgentParameters } from '../operate/status/agent-parameters.ts';
 import { formatRejoinProgress, listRejoins } from '../operate/status/rejoin-progress.ts';
@@ -37,12 +38,6 @@ export function expectOnlineAndUnpaused({ nodes, maintenance }: View): void {
 
 const isRegionStopped = ({ nodes }: View): boolean =>
   nodes.every(({ online, role, pendingOperation }) => online && role === undefined && pendingOperation === undefined);
-/** Returns a `crm_resource` command for Pacemaker's clone resource of PostgreSQL. */
-const cloneResourceArgv = ({ clone }: View, ...options: readonly string[]): Argv => [
-  'crm_resource',
-  `--resource=${clone}`,
-  ...options,
-];
 
 export function createRegionStopStep(region: ConnectedRegion, on: string): Step {
   return createStep('stop PostgreSQL on all nodes: clients are disconnected', async () => {

@@ -10,6 +10,7 @@ import {
   switchoverAttribute,
 } from '../../lib/pacemaker/cib/site-role.ts';
 import { queryCibArgv } from '../../lib/pacemaker/cib/state.ts';
+import { cloneResourceArgv } from '../../lib/pacemaker/clone-resource.ts';
 import { attributes, type AttributeKey } from '../../meta/attributes.ts';
 import { findOwnHost, type Site } from '../config/site.ts';
 import type { RegionFacts } from '../rules/facts.ts';
@@ -69,12 +70,6 @@ export async function setNodeAttributes(
         await runClusterProgram(site, writeAttributeArgv({ node: node.name, name: name(view.resource), lifetime, value })); // prettier-ignore
     }
 }
-
-export const cloneResourceArgv = ({ clone }: View, ...options: readonly string[]): Argv => [
-  'crm_resource',
-  `--resource=${clone}`,
-  ...options,
-];
 
 /** Throws `OperationalError` if Pacemaker would not act on a change of the region. */
 export function expectUnpaused({ maintenance }: View): void {

@@ -4,12 +4,12 @@ import { monotonicMs } from '../../lib/host/clock.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { getAttribute, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { setUpstreamArgv } from '../../lib/pacemaker/cib/site-role.ts';
+import { cloneResourceArgv } from '../../lib/pacemaker/clone-resource.ts';
 import { listSiteHosts } from '../config/site-hosts.ts';
 import { getOtherHost, type Site } from '../config/site.ts';
 import { waitUntil } from '../site/programs.ts';
 import { queryHostServer } from '../site/site-facts.ts';
 import {
-  cloneResourceArgv,
   expectUnpaused,
   readRegionView,
   runClusterProgram,
