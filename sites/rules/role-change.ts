@@ -149,7 +149,7 @@ function findRoleOrWalObstacle(facts: Facts, { received = 0n, acceptLoss }: Fail
       other.answers && timeline === undefined,
       `the timeline of ${here} is unknown, because its database does not answer: run this command again`,
     ],
-    [isOtherTimelineLater(facts), `${there} is on a later timeline than ${here}: ${describePromotionThere(facts)}`],
+    checkOtherTimeline(facts, acceptLoss),
     [
       detectMissingWal(facts, received) === 'surely',
       `${there} has WAL that ${here} lacks: ${describePromotionThere(facts)}`,
@@ -159,6 +159,20 @@ function findRoleOrWalObstacle(facts: Facts, { received = 0n, acceptLoss }: Fail
       `${there} may have WAL that ${here} lacks, on an older timeline: compare both databases. --accept-loss promotes ${here} without this WAL`,
     ],
   ]);
+}
+
+/**
+ * A site on a later timeline must be promoted instead of this site. The exception is a region that waits for a rejoin (`needsNewEpoch`):
+ * that region cannot take over from a running primary, so an administrator may give up its timeline.
+ */
+function checkOtherTimeline(facts: Facts, acceptLoss: boolean): Obstacle {
+  const here = facts.hosts[facts.site];
+  const problem = `${facts.hosts[findOtherSite(facts.site)]} is on a later timeline than ${here}`;
+  if (!needsNewEpoch(facts)) return [isOtherTimelineLater(facts), `${problem}: ${describePromotionThere(facts)}`];
+  return [
+    isOtherTimelineLater(facts) && !acceptLoss,
+    `${problem}: compare both databases. --accept-loss keeps ${here} as the primary, without that timeline`,
+  ];
 }
 
 const describePromotionThere = ({ isOtherRegion }: Facts): string =>

@@ -121,6 +121,26 @@ describe('a region without the ticket', () => {
   });
 });
 
+describe('a primary without an epoch, beside a region with a standby on a later timeline', () => {
+  const own = { epoch: 2, holder: 'first', renewed: false, waitMs: 0 } as const;
+  const blocked: Facts = {
+    ...{ ...aPrimary, gate: 'closed', isOtherRegion: true, other: { ...aServer, timeline: 3 } },
+    reports: allSay(own),
+  };
+  const refuse = (facts: Facts, acceptLoss: boolean) => findFailoverObstacle(facts, { received: 100n, acceptLoss });
+
+  it('gets the next epoch only with consent', () => {
+    expect(summarize(blocked).todo).toMatch(/^cfha sites failover on db1/);
+    expect(refuse(blocked, false)).toMatch(/later timeline than db1: compare both databases. --accept-loss/);
+    expect(refuse(blocked, true)).toBeUndefined();
+  });
+
+  it('is the only case in which consent overrides a later timeline', () => {
+    const standby: Facts = { ...blocked, server: 'standby', startsAs: 'standby' };
+    expect(refuse(standby, true)).toContain('stop PostgreSQL on all nodes there');
+  });
+});
+
 describe('the commands on a standby within the primary site', () => {
   const node = { ...aStandbyNode('first', 'leading'), other: aPrimary.other };
   it('are refused', () => {
