@@ -12,7 +12,13 @@ import type { VoterReports } from '../lease/voter.ts';
 import { holdsUnusedEpoch, isOtherSiteRogue, isRogue } from './step-down.ts';
 import { isWaitingForConfirmation } from './classification.ts';
 import { formatPairPromises, listPairPromises, type PairPromises } from './pair-promises.ts';
-import { canFollowOtherSite, isRegionServing, isStandbyWithinRegion, selectRegionAction } from './region.ts';
+import {
+  canFollowOtherSite,
+  isRegionServing,
+  isStandbyWithinRegion,
+  selectRegionAction,
+  type ActionHint,
+} from './region.ts';
 import { hasStreamedFromLastPrimary } from './role-change.ts';
 import {
   hasEnoughWitnessAnswers,
@@ -202,8 +208,6 @@ function selectActionWithoutPrimary(facts: Facts): string {
     ? `wait for the promotion here, or bring ${there} back`
     : `bring ${there} back; if it is lost, run cfha sites failover here: the first site is never promoted automatically`;
 }
-
-type ActionHint = readonly [applies: boolean, action: string];
 
 const getOtherHostName = ({ hosts, site }: Facts): string => hosts[findOtherSite(site)];
 const isOtherSiteStandby = ({ other }: Facts): boolean => other.answers && other.inRecovery;

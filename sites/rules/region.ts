@@ -128,7 +128,8 @@ export function selectRegionAction(facts: Facts, isWatchStopped: boolean): strin
   return hints.find(([applies]) => applies)?.[1];
 }
 
-type ActionHint = readonly [applies: boolean, action: string];
+/** One row of a table of advice. The first row that applies is the next action in `cfha sites status`. */
+export type ActionHint = readonly [applies: boolean, action: string];
 
 const isOtherSiteLeading = ({ other, site }: Facts, reports: VoterReports): boolean =>
   other.answers && !other.inRecovery && isHolderByMajority(reports, findOtherSite(site));

@@ -17,7 +17,7 @@ export const rulesBySituation: Readonly<Record<Situation, SituationRule>> = {
   'hung server':               skipLeaseRenewal,
   'later timeline there':      stopForLaterTimeline,
   'later epoch there':         stopForLaterEpoch,
-  'first epoch':               acquireFirstEpoch,
+  'first epoch':               beginEpoch('Beginning the first epoch,'),
   'epoch granted':             useGrantedEpoch,
   primary:                     renewLeaseOfPrimary,
   'primary without witnesses': openGateWithoutWitnesses,
@@ -33,7 +33,7 @@ export const rulesBySituation: Readonly<Record<Situation, SituationRule>> = {
 
   'not promoted by Pacemaker':  waitInRegion('WARNING', 'Pacemaker has not promoted this primary: its gate stays closed'),
   'epoch of the region':        useRegionEpoch,
-  'unused epoch of the region': acquireEpochOfPrimary,
+  'unused epoch of the region': beginEpoch('Another node of this region has requested an epoch: beginning epoch'),
   'standby within the region':  waitInRegion('DEBUG', 'This node is a standby within its region, nothing to do.'),
   'region needs the ticket':    requestTicket,
   'region must rejoin':         waitInRegion('WARNING', 'The voters do not name this region as the primary site: it has no primary. Run cfha sites status'),
@@ -107,19 +107,12 @@ function skipLeaseRenewal({ reports }: Facts): Decision {
   return createDecision(['WARNING', `The local database does not answer${renewal}`]);
 }
 
-function acquireFirstEpoch(facts: Facts): Decision {
-  const epoch = calculateNextEpoch(facts);
-  const steps: readonly Step[] = [...planEpochAcquisition(epoch), { do: 'renew lease', epoch }];
-  return createDecision(['INFO', `Beginning the first epoch, ${epoch}`], ...steps);
-}
-
-function acquireEpochOfPrimary(facts: Facts): Decision {
-  const epoch = calculateNextEpoch(facts);
-  const steps: readonly Step[] = [...planEpochAcquisition(epoch), { do: 'renew lease', epoch }];
-  return createDecision(
-    ['INFO', `Another node of this region has requested an epoch: beginning epoch ${epoch}`],
-    ...steps,
-  );
+/** Returns the rule for a running primary that needs a new epoch. The log line is `text`, followed by the epoch. */
+function beginEpoch(text: string): SituationRule {
+  return (facts) => {
+    const epoch = calculateNextEpoch(facts);
+    return createDecision(['INFO', `${text} ${epoch}`], ...planEpochAcquisition(epoch), { do: 'renew lease', epoch });
+  };
 }
 
 function useGrantedEpoch({ state: { requested: epoch } }: Facts): Decision {
