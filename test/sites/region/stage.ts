@@ -55,7 +55,16 @@ async function bootstrapRegion(pair: Pair, template: RegionFile, { name, nodes, 
   writeFileSync(locateRegionFile(pair, name), stringify(file));
   const { code, stdout, stderr } = await pair.on('admin', [built, 'bootstrap', locateRegionFile(pair, name)], { timeoutMs: 1_200_000 }); // prettier-ignore
   expect(code === 0, `cfha bootstrap ${name}.yaml: exit code ${code}\n${stdout}${stderr}`);
+  await turnOffThrottling(pair, nodes[0] ?? '');
   say(`the region ${name} runs`);
+}
+
+/**
+ * All hosts of a testbed report the load average of the one machine. Pacemaker would treat an idle node as overloaded, and run only one
+ * action at a time.
+ */
+async function turnOffThrottling(pair: Pair, node: string): Promise<void> {
+  await pair.sh(node, 'crm_attribute --name load-threshold --update 10000%');
 }
 
 /** Debian keeps the configuration outside the data directory, so a copy of the region's data does not replace it. */
