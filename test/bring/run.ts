@@ -1,6 +1,4 @@
 // Databases of PostgreSQL 13 and 9.5 become those of a new region with 17, by the goals of cfha bootstrap: dumped, restored and upgraded.
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Command } from '../../bootstrap/plan/goal.ts';
@@ -8,32 +6,12 @@ import { must } from '../access/server.ts';
 import type { Case } from '../suite/case.ts';
 import { onServers } from '../suite/on-servers.ts';
 import { runSuite } from '../suite/suite.ts';
-import { until } from '../testbed/processes.ts';
 import { findCollationsOfCopy, findCollationsOfUpgrade, findMissingParts, physicalCopies } from './findings.ts';
-import { bring, dumped, expectEqual, refusal, startRegion, upgraded, type Source } from './goals.ts';
+import { bring, dumped, expectEqual, refusal, startRegion, upgraded } from './goals.ts';
+import { interrupt, interruptAfterEachCommand } from './interruptions.ts';
+import { bringLargeDatabase } from './large.ts';
 import { byDumpOfOldServer, byFileOfOldProgram, byUpgradeOfOldData } from './old-versions.ts';
 import { ask, createSource, describeContent, endMove, makeMove, startSource, stopSource, type Move } from './source.ts';
-
-/** Kills a command, with all processes of its group, as soon as the file is there. */
-async function killWhen({ run: [program, ...args], input }: Command, file: string): Promise<void> {
-  const child = spawn(program, args, { cwd: '/', detached: true, stdio: ['pipe', 'ignore', 'ignore'] });
-  child.stdin.end(input ?? '');
-  const ended = once(child, 'close');
-  if (!(await until(() => existsSync(file) || child.exitCode !== null, { seconds: 600, everyMs: 5 })) || child.exitCode !== null)
-    throw new Error(`the command ended without ${file}`);
-  process.kill(-(child.pid ?? 0), 'SIGKILL');
-  await ended;
-  throw new Error('killed');
-} // prettier-ignore
-
-/** Kills the run at this command, when the file is there. The path starts in the directory of the unfinished data. */
-async function interrupt(move: Move, source: Source, { at, file }: { at: RegExp; file: string }): Promise<void> {
-  const path = join(move.to.root, 'main.cfha-new', file);
-  const killed = await bring(move, source, (command) =>
-    at.test(command.summary) ? killWhen(command, path) : Promise.resolve(),
-  ).then(() => 'not killed', String); // prettier-ignore
-  expectEqual(killed, 'Error: killed', `interrupted at ${file}`);
-}
 
 async function byDump(move: Move): Promise<void> {
   await createSource(move);
@@ -104,6 +82,11 @@ await runSuite<BringCase>({
     bringCase('rows that are written to the source meanwhile are reported', false, byDumpOfBusyServer),
     bringCase('a file of pg_dump becomes the database of the region’s owner', false, byFile),
     bringCase('old data are upgraded, also after killed runs, and stay complete', true, byUpgrade),
+    bringCase('dump: interrupted after each command', false, (move) => interruptAfterEachCommand(move, dumped(move))),
+    bringCase('upgrade: interrupted after each command', false, (move) =>
+      interruptAfterEachCommand(move, upgraded(move)),
+    ),
+    bringCase('10 GB are dumped, and upgraded, each after a killed run', false, bringLargeDatabase),
     bringCase('9.5: a running server is dumped', false, byDumpOfOldServer),
     bringCase('9.5: old data are upgraded, and their hash indexes are valid', false, byUpgradeOfOldData),
     bringCase('9.5: a file of the old pg_dump is restored', false, byFileOfOldProgram),
