@@ -5,7 +5,7 @@ import { quoted } from '../../lib/host/processes/shell.ts';
 import { findWalArchive } from './wal-archive.ts';
 import { serviceUser } from './data-directory.ts';
 import type { NodeLayout } from '../inventory/node-layout.ts';
-import { findArchiveMount } from '../inventory/mounts.ts';
+import { listArchiveMounts } from '../inventory/mounts.ts';
 import { groupLogDirectory } from '../inventory/paths.ts';
 import { deriveNodeStorage } from './storage.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
@@ -19,11 +19,17 @@ export const postgresLabelType = 'postgresql_db_t';
  */
 export function listLabelledFolders(spec: RegionSpec, layout: NodeLayout, node: string): readonly string[] {
   const storage = deriveNodeStorage(spec, layout, node);
-  const archive = findWalArchive(spec);
-  const ownArchive =
-    archive?.by === 'cfha' && !findArchiveMount(spec)?.type.startsWith('nfs') ? [archive.directory] : [];
+  const archives = listLocalArchives(spec, node);
   const log = spec.postgres.log.group === undefined ? [] : [groupLogDirectory];
-  return [...new Set([...(storage === undefined ? [] : [storage.mount.at]), layout.data, ...ownArchive, ...log])];
+  return [...new Set([...(storage === undefined ? [] : [storage.mount.at]), layout.data, ...archives, ...log])];
+}
+
+/** Returns the directory into which the node archives, unless that directory is an NFS mount. */
+function listLocalArchives(spec: RegionSpec, node: string): readonly string[] {
+  const archive = findWalArchive(spec);
+  const directory = archive?.by === 'cfha' ? archive.directory : spec.pair?.archives?.write;
+  const isOnNfs = listArchiveMounts(spec, node).some(({ at, type }) => at === directory && type.startsWith('nfs'));
+  return directory === undefined || isOnNfs ? [] : [directory];
 }
 
 /** Returns the part of the look script that prints the SELinux type of each directory, in the policy and on the disk. */

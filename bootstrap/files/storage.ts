@@ -5,7 +5,7 @@ import { rootScriptArgv } from '../../lib/host/files/owner-script.ts';
 import { formatAssignments, quoted } from '../../lib/host/processes/shell.ts';
 import { serviceUser } from './data-directory.ts';
 import type { NodeLayout } from '../inventory/node-layout.ts';
-import { findArchiveMount, type Mount } from '../inventory/mounts.ts';
+import { listArchiveMounts, type Mount } from '../inventory/mounts.ts';
 import { routesScriptPath, routesUnitPath } from '../inventory/paths.ts';
 import type { Node, RegionSpec } from '../region-file/schema.ts';
 
@@ -163,11 +163,10 @@ fi
 `;
 }
 
-/** Returns the mounts that the region file defines for a node: its storage, then the WAL archive. */
+/** Returns the mounts that the region file defines for a node: its storage, then the WAL archives. */
 export function listMounts(spec: RegionSpec, layout: NodeLayout, node: string): readonly Mount[] {
   const storage = deriveNodeStorage(spec, layout, node);
-  const archive = findArchiveMount(spec);
-  return [...(storage === undefined ? [] : [storage.mount]), ...(archive === undefined ? [] : [archive])];
+  return [...(storage === undefined ? [] : [storage.mount]), ...listArchiveMounts(spec, node)];
 }
 
 /**

@@ -1,5 +1,6 @@
-// The mount of the WAL archive, with the fields of /etc/fstab.
-import type { RegionSpec } from '../region-file/schema.ts';
+// The mounts of the WAL archives, with the fields of /etc/fstab.
+import type { ByArchive, RegionSpec } from '../region-file/schema.ts';
+import type { MountKeys } from '../region-file/schema/storage.ts';
 
 export type Mount = {
   readonly at: string;
@@ -8,7 +9,8 @@ export type Mount = {
   readonly options: string;
   /** The last field of /etc/fstab: 2 if fsck checks the file system at boot, else 0. */
   readonly pass: '0' | '2';
-  readonly mode: string;
+  /** The mode of the mount point, which must belong to the service user. Undefined for a read-only mount, where neither can be changed. */
+  readonly mode: string | undefined;
 };
 
 /**
@@ -23,11 +25,27 @@ const nfsLabelOption = 'context=system_u:object_r:postgresql_db_t:s0';
  */
 const defaultNfsOptions = `nofail,_netdev,bg,soft,timeo=100,retrans=3,nosharecache,${nfsLabelOption}`;
 
-/** Returns the mount of the WAL archive; undefined without `postgres.archive.mount`. */
-export function findArchiveMount({ postgres: { archive } }: RegionSpec): Mount | undefined {
-  const { directory, mount } = archive ?? {};
-  if (directory === undefined || mount === undefined) return undefined;
+function describeMount(at: string, mount: MountKeys, isReadOnly = false): Mount {
   const type = mount.type ?? (mount.from.includes(':/') ? 'nfs' : 'auto');
   const options = mount.options ?? (type.startsWith('nfs') ? defaultNfsOptions : 'nofail');
-  return { at: directory, from: mount.from, type, options, pass: '0', mode: '0700' };
+  const access = isReadOnly ? { options: `${options},ro`, mode: undefined } : { options, mode: '0700' };
+  return { at, from: mount.from, type, pass: '0', ...access };
+}
+
+/** Returns the mount of a region's WAL archive; undefined without `postgres.archive.mount`. */
+export function findArchiveMount({ postgres: { archive } }: RegionSpec): Mount | undefined {
+  const { directory, mount } = archive ?? {};
+  return directory === undefined || mount === undefined ? undefined : describeMount(directory, mount);
+}
+
+/** Returns the mount of one WAL archive on a site of a pair; undefined without that key in the site's `mounts`. */
+export function findSiteMount({ pair }: RegionSpec, site: string, archive: keyof ByArchive<never>): Mount | undefined {
+  const mount = pair?.archives?.mounts[site]?.[archive];
+  return pair?.archives && mount && describeMount(pair.archives[archive], mount, archive === 'read');
+}
+
+/** Returns the mounts of all WAL archives on a node of a region, or on a site. */
+export function listArchiveMounts(spec: RegionSpec, node: string): readonly Mount[] {
+  const mounts = [findArchiveMount(spec), findSiteMount(spec, node, 'write'), findSiteMount(spec, node, 'read')];
+  return mounts.filter((mount) => mount !== undefined);
 }

@@ -4,7 +4,7 @@ import type { Result } from '../../lib/host/processes/exec.ts';
 import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
 import { listPackagings, requiredServerPrograms } from '../../lib/postgres/packagings.ts';
 import { firewallPrograms } from '../files/firewall.ts';
-import { findArchiveMount } from './mounts.ts';
+import { listArchiveMounts } from './mounts.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
 import { decodeBase64, parseScriptOutput, type ScriptOutput } from './script-output.ts';
 import { listFenceAgents } from './fence-devices.ts';
@@ -83,11 +83,12 @@ export function listRequiredPrograms(spec: RegionSpec): string[] {
 
 /** Returns the programs that the region file's keys for storage, NFS and log rotation require. */
 function listStorageAndLogPrograms(spec: RegionSpec): string[] {
-  const { storage, postgres } = spec;
+  const { storage, postgres, nodes } = spec;
+  const mounts = nodes.flatMap(({ name }) => listArchiveMounts(spec, name));
   return [
     ...(storage === undefined ? [] : [`mkfs.${storage.filesystem}`]),
     ...(storage?.lvm === undefined ? [] : ['vgcreate']),
-    ...(findArchiveMount(spec)?.type.startsWith('nfs') === true ? ['mount.nfs'] : []),
+    ...(mounts.some(({ type }) => type.startsWith('nfs')) ? ['mount.nfs'] : []),
     ...(postgres.log.rotate === 'logrotate' ? ['logrotate'] : []),
   ];
 }

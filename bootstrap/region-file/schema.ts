@@ -19,7 +19,7 @@ import {
 } from '../../lib/config-file/values.ts';
 import { postgresSchema } from './schema/postgres.ts';
 import { resourcesSchema } from './schema/resources.ts';
-import { routeSchema, storageSchema } from './schema/storage.ts';
+import { routeSchema, storageSchema, type MountKeys } from './schema/storage.ts';
 import { nodeTlsSchema, tlsSchema } from './schema/tls.ts';
 import { monitoringSchema } from './schema/monitoring.ts';
 import { poolersSchema } from './schema/poolers.ts';
@@ -289,8 +289,14 @@ export type RegionSpec = Omit<RegionFileSpec, 'vip'> & {
     readonly name: string;
     /** The addresses of the witnesses, and the port of all voters. */
     readonly witnesses?: { readonly hosts: readonly string[]; readonly port: number } | undefined;
+    /** The directories of the two WAL archives, and by site the file systems that bootstrap mounts there. */
+    readonly archives?: (ByArchive<string> & { readonly mounts: Readonly<Record<string, SiteMounts>> }) | undefined;
   };
 };
+
+/** `write`: the site's own WAL archive. `read`: the other site's archive, or a mirror of it. */
+export type ByArchive<T> = Readonly<Record<'write' | 'read', T>>;
+type SiteMounts = Partial<ByArchive<MountKeys | undefined>> | undefined;
 
 /** Returns the subject of bootstrap's messages, such as `region dc1` or `pair global`. */
 export function describeRegion({ region, pair }: RegionSpec): string {

@@ -24,6 +24,7 @@ const goalBuilders: readonly GoalBuilder[] = [
   buildSiteFirewallGoals,
   buildDistributionUnitGoal,
   provision.buildRoutesPresentGoals,
+  provision.buildSiteArchivesMountedGoals,
   installation.buildArchiveFolderGoals,
   buildFirstInstanceGoal,
   buildSiteSettingsGoal,

@@ -3,6 +3,7 @@
 import type * as z from 'zod';
 import { toMapping } from '../../bootstrap/region-file/consistency/untyped-values.ts';
 import { regionFileSchema } from '../../bootstrap/region-file/schema.ts';
+import { mountSchema } from '../../bootstrap/region-file/schema/storage.ts';
 import { key, mapping, oneOf, text } from '../../lib/config-file/values.ts';
 import { findValueAt, type Problem } from '../../lib/config-file/yaml-file.ts';
 import { pairSchema, serverSection } from '../config/schema.ts';
@@ -11,7 +12,15 @@ const { nodes, ssh, packages, tls, firewall, storage, postgres, accept } = regio
 const { witnesses, failover, archive, gate, failback } = pairSchema.shape;
 const { routes, tls: ownCertificate } = nodes.element.shape;
 
-const siteSchema = mapping({ ...serverSection.shape, routes, tls: ownCertificate });
+const mountsSchema = mapping({
+  write: key(mountSchema.optional(), 'file system that cfha mounts at `archive.write`', 'cfha mounts nothing'),
+  read: key(mountSchema.optional(), 'file system that cfha mounts read-only at `archive.read`', 'cfha mounts nothing'),
+});
+
+const siteSchema = mapping({
+  ...{ ...serverSection.shape, routes, tls: ownCertificate },
+  mounts: key(mountsSchema.optional(), 'the file systems of the WAL archives on this site', 'cfha mounts nothing'),
+});
 
 export const sitesFileSchema = mapping({
   pair: key(
@@ -33,9 +42,11 @@ export const sitesFileSchema = mapping({
 export type SitesFileKeys = z.infer<typeof sitesFileSchema>;
 
 const asynchronousText = 'a pair replicates asynchronously';
+const needsArchiveText = 'the key archive must name the mount points';
 
-/** The keys of a region that a pair does not support, besides those that `sitesFileSchema` omits, each with the reason. */
+/** The keys of a region that a pair refuses for a particular reason. */
 const reasonsByRefusedKey: Readonly<Record<string, string>> = {
+  fencing: 'only the power drills use a fence device, so add this key to the copy of global.yaml from which they run',
   'postgres.archive': 'a pair has the key archive, beside postgres',
   'postgres.parameters': 'a pair has no resource agent',
   'postgres.replication.synchronous_standbys': asynchronousText,
@@ -47,11 +58,12 @@ const reasonsByRefusedKey: Readonly<Record<string, string>> = {
 export function findUnsupportedKeys(file: unknown): Problem[] {
   const at = (path: string) => findValueAt(file, path.split('.'));
   const omitted = Object.keys(regionFileSchema.shape).filter((name) => !(name in sitesFileSchema.shape));
-  const reasons = [
-    ...omitted.map((name) => [name, 'only a region has this key'] as const),
-    ...Object.entries(reasonsByRefusedKey),
-    ...(at('firewall') === undefined ? [] : [['gate', 'the key firewall opens the ports'] as const]),
-  ];
+  const reasons = Object.entries({
+    ...Object.fromEntries(omitted.map((name) => [name, 'only a region has this key'])),
+    ...reasonsByRefusedKey,
+    ...(at('firewall') === undefined ? {} : { gate: 'the key firewall opens the ports' }),
+    ...(at('archive') === undefined ? { 'first.mounts': needsArchiveText, 'second.mounts': needsArchiveText } : {}),
+  });
   const replication = toMapping(at('postgres.replication'));
   const values = [
     ['mode', 'sync', `async: ${asynchronousText}`],

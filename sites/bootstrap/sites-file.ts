@@ -61,12 +61,14 @@ function deriveRegionSpec(keys: SitesFileKeys): PairRegionSpec {
   const { pair, witnesses, archive, ssh, packages, tls, firewall, storage, postgres, accept } = keys;
   const command = `${executablePath} sites archive-wal %p %f`;
   const archiving = archive === undefined ? {} : { archive_mode: 'on', archive_command: command };
+  const sites = siteNames.map((site) => keys[site]);
+  const mounts = Object.fromEntries(sites.map((site) => [site.host, site.mounts]));
   return {
     ...regionFileSchema.pick({ cluster: true, agent: true, verify: true }).parse({}),
     // No region has a dot in its name, so `cfha bootstrap` never takes the data of a pair for those of a region.
     region: `${pair}.pair`,
-    pair: { name: pair, witnesses },
-    nodes: siteNames.map((site) => keys[site]).map(({ host, ...site }) => ({ name: host, ...site })),
+    pair: { name: pair, witnesses, archives: archive && { write: archive.write, read: archive.read, mounts } },
+    nodes: sites.map(({ host, ...site }) => ({ name: host, ...site })),
     fencing: { ...fencingSchema.parse({}), devices: [] },
     postgres: { ...postgres, settings: { ...postgres.settings, ...archiving } },
     ...{ ssh, packages, tls, firewall, storage, accept, keys },

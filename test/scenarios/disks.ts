@@ -2,7 +2,8 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { must } from '../testbed/processes.ts';
-import type { Stage } from './stage.ts';
+import type { Testbed } from '../testbed/testbed.ts';
+import { expect } from './waiting.ts';
 
 export type Disk = Readonly<{ device: string; file: string }>;
 
@@ -18,10 +19,11 @@ export type Disks = Readonly<{
 const attaching = '[ -b "$1" ] || mknod "$1" b "$2" "$3"; ln -sfn "$1" "/dev/$4"';
 
 /** Plays with disks; at the end the nodes that had them are without power, and the disks are gone. */
-export async function withDisks(stage: Stage, play: (disks: Disks) => Promise<void>): Promise<void> {
-  const folder = join(stage.region.folder, 'disks');
+export async function withDisks(testbed: Testbed, play: (disks: Disks) => Promise<void>): Promise<void> {
+  const folder = join(testbed.layout.dir, 'disks');
   mkdirSync(folder, { recursive: true });
   const made: string[] = [];
+  const nodes = new Set<string>();
   const make: Disks['make'] = async ({ name, size, filesystem }) => {
     const file = join(folder, name);
     await must('truncate', ['-s', size, file]);
@@ -32,13 +34,15 @@ export async function withDisks(stage: Stage, play: (disks: Disks) => Promise<vo
   };
   const attach: Disks['attach'] = async (node, { device }, name) => {
     const numbers = (await must('stat', ['-c', '%Hr %Lr', device])).trim().split(' ');
-    await stage.must(node, ['sh', '-euc', attaching, 'attach', device, ...numbers, name]);
+    const { code, stderr } = await testbed.exec(node, ['sh', '-euc', attaching, 'attach', device, ...numbers, name]);
+    expect(code === 0, `${node}: ${device} was not attached: ${stderr}`);
+    nodes.add(node);
   };
   try {
     await play({ make, attach });
   } finally {
     // What is mounted in a node is so until its namespaces are gone.
-    for (const node of stage.nodes) await stage.testbed.power('off', node);
+    for (const node of nodes) await testbed.power('off', node);
     for (const device of made) await must('losetup', ['--detach', device]);
     rmSync(folder, { recursive: true });
   }

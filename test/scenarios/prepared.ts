@@ -66,7 +66,7 @@ async function isPrepared(stage: Stage): Promise<void> {
 
 async function play(stage: Stage): Promise<void> {
   const [first, second] = stage.nodes;
-  await withDisks(stage, async ({ make, attach }) => {
+  await withDisks(stage.testbed, async ({ make, attach }) => {
     const text = prepared(stage.region.text);
     const somebodys = await make({ name: 'somebodys', size: '3G', filesystem: ['-L', 'precious'] });
     await attach(first, await make({ name: 'data1', size: '3G' }), 'data');

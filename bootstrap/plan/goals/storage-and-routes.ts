@@ -7,7 +7,7 @@ import { labelDirectoryArgv, postgresLabelType } from '../../files/selinux.ts';
 import { formatCapacityScript, parseCapacity } from '../../inventory/capacity.ts';
 import { listArchiveRoomFindings } from '../../preflight/findings/sizing.ts';
 import { routesUnit } from '../../inventory/paths.ts';
-import { findArchiveMount, type Mount } from '../../inventory/mounts.ts';
+import { findArchiveMount, findSiteMount, type Mount } from '../../inventory/mounts.ts';
 import { mountArgv, changeOwnerArgv, deriveNodeStorage, formatStorageScript } from '../../files/storage.ts';
 import { isFileUpToDate, listMissingOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
 
@@ -52,6 +52,17 @@ export function buildArchiveMountedGoals(context: RegionContext): Goal[] {
   return [{ ...goal, commands: (facts) => [...goal.commands(facts), ...listArchiveRoomCommands(context)] }];
 }
 
+/** Returns the goals that the sites of a pair have the file systems of their key `mounts`. */
+export function buildSiteArchivesMountedGoals(context: RegionContext): Goal[] {
+  return (['write', 'read'] as const).flatMap((archive) => {
+    const findMount = (site: string) => findSiteMount(context.spec, site, archive);
+    const sites = listNodeNames(context).filter((site) => findMount(site) !== undefined);
+    const title = `archive.${archive} is mounted on ${sites.join(' and ')}, now and at boot`;
+    const goal = buildFileSystemMountedGoal(context, `archive/${archive}-mounted`, findMount);
+    return sites.length === 0 ? [] : [{ ...goal, title }];
+  });
+}
+
 /** The preflight cannot measure an archive that is not mounted yet, so bootstrap measures the archive after the mount. */
 function listArchiveRoomCommands({ spec, layout: { first } }: RegionContext): Command[] {
   if (spec.postgres.archive?.space === undefined) return [];
@@ -92,7 +103,10 @@ function findMountProblems({ at, from, mode }: Mount, { folders = {} }: HostFact
   const lacks: readonly (readonly [boolean, string])[] = [
     [found.fstab === undefined, `${at} is not in /etc/fstab`],
     [found.from === undefined, `${at} is not mounted`],
-    [found.owner !== 'postgres' || found.mode !== mode, `${at} does not belong to postgres with mode ${mode}`],
+    [
+      mode !== undefined && (found.owner !== 'postgres' || found.mode !== mode),
+      `${at} does not belong to postgres with mode ${mode ?? ''}`,
+    ],
   ];
   return lacks.flatMap(([is, what]) => (is ? [what] : []));
 }
@@ -100,10 +114,9 @@ function findMountProblems({ at, from, mode }: Mount, { folders = {} }: HostFact
 function listMountCommands(name: string, mount: Mount | undefined): Command[] {
   if (mount === undefined) return [];
   const { at, from, mode } = mount;
-  return [
-    { on: name, summary: `mount ${from} at ${at}, at every boot`, run: mountArgv(mount) },
-    { on: name, summary: `change the owner of ${at} to postgres`, run: changeOwnerArgv(at, mode) },
-  ];
+  const mounting = { on: name, summary: `mount ${from} at ${at}, at every boot`, run: mountArgv(mount) };
+  if (mode === undefined) return [mounting];
+  return [mounting, { on: name, summary: `change the owner of ${at} to postgres`, run: changeOwnerArgv(at, mode) }];
 }
 
 /** The goal that PostgreSQL's directories have the SELinux type that lets PostgreSQL use them. */

@@ -1,4 +1,5 @@
 // Declares the region-file keys for the storage device, static routes and the mount of the WAL archive.
+import type * as z from 'zod';
 import { address, network } from '../../../lib/config-file/network-values.ts';
 import { absolutePath, key, mapping, oneOf, text } from '../../../lib/config-file/values.ts';
 
@@ -60,3 +61,5 @@ export const mountSchema = mapping({
     'for NFS `nofail,_netdev,bg,soft,timeo=100,retrans=3,nosharecache,context=system_u:object_r:postgresql_db_t:s0` ([why](wal.md#nfs)), else `nofail`',
   ),
 });
+
+export type MountKeys = z.infer<typeof mountSchema>;

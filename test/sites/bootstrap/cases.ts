@@ -6,6 +6,7 @@ import type { Testbed } from '../../testbed/testbed.ts';
 import { data, gtm, setUpTrafficManager, statusOf, untilServing, untilStandby, type Pair } from '../pair.ts';
 import { play } from '../play.ts';
 import { backToFirst, cfha } from '../tell.ts';
+import { provisionPair } from './provisioned.ts';
 import {
   ask,
   bootBareHosts,
@@ -157,5 +158,10 @@ export const bootstrapCases: readonly Case<Testbed>[] = [
       await raiseLimit(pair, keys);
       await hideData(pair);
     },
+  },
+  {
+    name: 'bootstrap: hosts without PostgreSQL get packages, disks, a route and the mounts of both archives',
+    core: false,
+    play: provisionPair,
   },
 ];

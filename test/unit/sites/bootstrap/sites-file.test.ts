@@ -1,12 +1,15 @@
 import { describe, expect, it } from '@jest/globals';
 import { formatNewAccessFile } from '../../../../bootstrap/access/region-rules.ts';
 import { formatFirewallScript, listPortOpenings } from '../../../../bootstrap/files/firewall.ts';
+import { listLabelledFolders } from '../../../../bootstrap/files/selinux.ts';
+import { listMounts } from '../../../../bootstrap/files/storage.ts';
 import { listRequiredPrograms } from '../../../../bootstrap/inventory/survey.ts';
 import { regionFileSchema } from '../../../../bootstrap/region-file/schema.ts';
 import { findPassword } from '../../../../lib/postgres/client/passfile.ts';
 import { aPairContext, aSitesFile, readSitesFile } from './pretend-pair.ts';
 
 const { postgres, first, witnesses } = aSitesFile;
+const archive = { write: '/srv/wal', read: '/srv/mirror' };
 
 function listProblems(changes: object) {
   const read = readSitesFile(changes);
@@ -26,6 +29,8 @@ describe('a sites file', () => {
     ['witnesses.hosts[0]', { witnesses: { ...witnesses, hosts: [first.address] } }],
     ['witnesses.secret.file', { witnesses: { ...witnesses, secret: { file: 'missing' } } }],
     ['first.routes[0].via', { first: { ...first, routes: [{ to: '10.1.0.0/16', via: 'fd00::1' }] } }],
+    ['first.mounts', { archive: undefined, first: { ...first, mounts: {} } }],
+    ['first.mounts.read.from', { archive, first: { ...first, mounts: { read: { from: 'a b' } } } }],
     ['postgres.settings.fsync', { postgres: { ...postgres, settings: { fsync: 'off' } } }],
   ])('is refused for %s, with the position of that key', (path, changes) => {
     expect(listProblems(changes)).toMatchObject([{ path, at: { line: expect.any(Number) } }]);
@@ -33,6 +38,20 @@ describe('a sites file', () => {
 
   it('says why it refuses a key of a region', () => {
     expect(listProblems({ monitoring: {} })[0]?.expected).toBe('nothing: only a region has this key');
+    expect(listProblems({ fencing: {} })).toMatchObject([{ expected: expect.stringContaining('power drills') }]);
+  });
+
+  it('mounts the own archive for writing, and the other site’s read-only', () => {
+    const mounts = { write: { from: 'filer:/wal' }, read: { from: 'filer:/mirror', options: 'hard' } };
+    const { spec, layout } = aPairContext({ archive, first: { ...first, mounts } });
+    expect(listMounts(spec, layout, 'db1')).toMatchObject([
+      { at: '/srv/wal', from: 'filer:/wal', type: 'nfs', mode: '0700' },
+      { at: '/srv/mirror', options: 'hard,ro', mode: undefined },
+    ]);
+    expect(listMounts(spec, layout, 'db2')).toEqual([]);
+    expect(listRequiredPrograms(spec)).toContain('mount.nfs');
+    const isLabelled = (site: string) => listLabelledFolders(spec, layout, site).includes('/srv/wal');
+    expect(['db1', 'db2'].map(isLabelled)).toEqual([false, true]);
   });
 
   it('gives global.yaml the paths of the sites, and no path of the administrator’s host', () => {
