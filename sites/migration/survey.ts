@@ -42,6 +42,7 @@ export async function surveySite(site: Site, cfha: string): Promise<Survey> {
     problems: [
       ...tangledCalls,
       ...(await findSiteProblems(site)),
+      ...findStartConfProblems(site),
       ...findAccessProblems(site, facts),
       ...(await findVoterProblems(site, facts)),
       ...(toRetire.length === 0 ? [] : findSettingProblems(site.spec, await readReferenceSettings(site))),
@@ -76,6 +77,13 @@ function isReady({ server, gate, reports, state, needsConfirmation }: Facts): bo
 export async function hasWrongBootState(site: Site): Promise<boolean> {
   const state = await readOutput(site, ['systemctl', 'is-enabled', `${site.spec.postgres.service}.service`]);
   return state === (site.site === 'first' ? 'enabled' : 'disabled');
+}
+
+/** Debian's generator enables an instance at each boot, unless start.conf forbids it. `systemctl disable` does not change that. */
+function findStartConfProblems({ site, spec: { postgres } }: Site): readonly string[] {
+  const isGenerated = exists(`/run/systemd/generator/postgresql.service.wants/${postgres.service}.service`);
+  const problem = `Debian starts ${postgres.service} at boot, without the job check-start: write manual into its start.conf below /etc/postgresql, then run systemctl daemon-reload`;
+  return site === 'first' && isGenerated ? [problem] : [];
 }
 
 async function readOutput({ exec }: Site, argv: readonly [string, ...string[]]): Promise<string> {

@@ -30,7 +30,11 @@ async function prepare(pair: Pair): Promise<void> {
     );
 }
 
+const writeStartConf = (pair: Pair, value: 'auto' | 'manual') =>
+  pair.sh('db1', `echo ${value} >/etc/postgresql/15/main/start.conf; systemctl daemon-reload`);
+
 async function expectRefusals(pair: Pair): Promise<void> {
+  await writeStartConf(pair, 'auto');
   const before = await describeSites(pair);
   const imported = await pair.sh('db2', 'cfha sites import');
   for (const line of ['read: /var/lib/postgresql/archive-of-other', 'firewall: iptables'])
@@ -38,9 +42,15 @@ async function expectRefusals(pair: Pair): Promise<void> {
   await isRefused(pair, { node: 'db2', call: 'cfha sites install', code: 2, says: 'Run cfha sites migrate' });
   await isRefused(pair, { node: 'db1', call: 'cfha sites migrate --yes', code: 2, says: 'run the command on db2' });
   const { code, stdout } = await pair.on('db2', ['cfha', 'sites', 'migrate', '--yes'], { timeoutMs: 120_000 });
-  for (const problem of ['too few witnesses answer', 'blocks port 5480 of db1', 'db2: iptables blocks port 5432'])
+  for (const problem of [
+    'too few witnesses answer',
+    'blocks port 5480 of db1',
+    'db2: iptables blocks port 5432',
+    'db1: Debian starts',
+  ])
     expect(code === 2 && stdout.includes(problem), `exit code ${code}, without "${problem}": ${stdout}`);
   expect((await describeSites(pair)) === before, 'a refusal has changed something');
+  await writeStartConf(pair, 'manual');
 }
 
 /** A script that has started before the migration could still promote the second site, so cfha must not start before that script ends. */
@@ -154,7 +164,9 @@ export const migrations: readonly Case[] = [
     play: async (pair) => {
       await layOutScripts(pair);
       await prepare(pair);
+      await pair.sh('db1', `systemctl --quiet enable ${service}`);
       await migrateWithInterruption(pair);
+      await pair.sh('db1', `test "$(systemctl is-enabled ${service})" = disabled`);
       await stopServer(pair, 'db1');
       await untilServing(pair, 'db2');
       expect(await isReachable(pair, 'db2'), 'iptables blocks the clients of the second site');
