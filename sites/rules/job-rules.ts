@@ -44,9 +44,10 @@ function decidePrimaryStart(facts: Facts): Decision {
   const runs = other.answers && !other.inRecovery;
   // With witnesses, PostgreSQL may start even if the other site claims to be the primary, because that claim could be forged. The start is
   // safe: this site's gate stays closed without a lease.
-  if (reports === undefined && runs)
+  const isSuperseded = reports !== undefined && isEpochSuperseded(reports, site, state.epoch);
+  if (runs && (reports === undefined || isSuperseded))
     return createDecision(['INFO', `${getOtherHostName(facts)} is running as primary, not starting local database`]);
-  if (reports !== undefined && isEpochSuperseded(reports, site, state.epoch))
+  if (isSuperseded)
     return createDecision([
       'INFO',
       `${getOtherHostName(facts)} has been promoted, according to the witnesses: not starting local database`,

@@ -28,6 +28,7 @@ describe('check-start', () => {
       [1, 'This site has no data directory. If the other site is the primary, run cfha sites rejoin --clone'],
     ],
     [{ other: primaryThere, reports: undefined }, [0, 'db2 is running as primary, not starting local database']],
+    [{ other: primaryThere, reports: promoted }, [0, 'db2 is running as primary, not starting local database']],
     [
       { other: silent, reports: promoted },
       [0, 'db2 has been promoted, according to the witnesses: not starting local database'],
