@@ -51,10 +51,15 @@ export async function requireTicket(site: RegionSite): Promise<void> {
 
 /**
  * Lets a leading region promote without the ticket. Any other region keeps the constraint, because it would become a second primary.
- * Returns what remains for an administrator to do.
+ * Returns what remains for an administrator to do. Throws `OperationalError` if the cluster does not answer.
  */
 export async function removeTicketRequirement(site: RegionSite): Promise<readonly string[]> {
-  const { siteRole } = await readRegionView(site);
+  const { siteRole } = await readRegionView(site).catch((error: unknown) => {
+    if (!(error instanceof OperationalError)) throw error;
+    throw new OperationalError(
+      `the cluster does not answer (${error.message}), and without the watch its ticket constraint could forbid every promotion: run pcs cluster start, then this command again`,
+    );
+  });
   if (siteRole === 'leading') await runClusterProgram(site, deleteTicketConstraintArgv);
   return siteRole === undefined || siteRole === 'leading'
     ? []

@@ -8,7 +8,7 @@ import { requireTicketArgv, setUpstreamArgv } from '../../../../lib/pacemaker/ci
 import { parsePairSpec } from '../../../../sites/config/pair-file.ts';
 import { pairSchema } from '../../../../sites/config/schema.ts';
 import { summarizeRegion } from '../../../../sites/region/cluster.ts';
-import { listRegionDifferences } from '../../../../sites/region/membership.ts';
+import { listRegionDifferences, removeTicketRequirement } from '../../../../sites/region/membership.ts';
 import { aGlobalFile } from '../pretend-sites.ts';
 
 const nodes = [{ host: 'db1', address: '10.77.0.11' }, { host: 'db2', address: '10.77.0.12' }]; // prettier-ignore
@@ -63,4 +63,10 @@ describe('the CIB of a region', () => {
       expect.stringContaining('pgdata=/var/lib/postgresql/15/main'),
     ]);
   });
+});
+
+it('a node without its cluster is not removed from the pair', async () => {
+  const exec = () => Promise.resolve({ code: 102, stdout: '', stderr: 'Signon to CIB failed' });
+  const removal = removeTicketRequirement({ site: 'first', spec: pairSchema.parse(file), exec });
+  await expect(removal).rejects.toThrow('run pcs cluster start, then this command again');
 });
