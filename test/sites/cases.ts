@@ -24,6 +24,8 @@ export type Case = Readonly<{
   /** The actions of the administrator. */
   person: string;
   play: (pair: Pair) => Promise<void>;
+  /** Changes the pair before the client starts, and back after its end. A restart of the watch may close the gate. */
+  setting?: Readonly<Record<'apply' | 'undo', (pair: Pair) => Promise<void>>>;
 }>;
 
 const aWreck = (name: string, check: Check): Case => ({
@@ -174,16 +176,20 @@ export const cases: readonly Case[] = [
   {
     ...{ name: 'switchover there and back, looking every 60 s', core: false, gap: 10, lossless: true },
     ...{ openings: { db1: 2, db2: 1 }, person: 'switchover twice' },
+    setting: {
+      apply: (pair) => lookEvery(pair, 60),
+      undo: async (pair) => {
+        await lookEvery(pair, 1);
+        // The lease of 30 s has to end, or the next case would wait for it.
+        await staysWhile('the first site continues to serve', serves(pair, 'db1'), () => sleep(32_000));
+      },
+    },
     play: async (pair) => {
-      await lookEvery(pair, 60);
       pair.say(await cfha(pair, 'db2', 'switchover --yes'));
       await untilServing(pair, 'db2');
-      await staysWhile('its loan is renewed in time', serves(pair, 'db2'), () => sleep(40_000));
+      await staysWhile('its lease is renewed in time', serves(pair, 'db2'), () => sleep(40_000));
       await untilStandby(pair, 'db1');
       await backToFirst(pair);
-      await lookEvery(pair, 1);
-      // What was lent for 30 s has to end, or the next case would wait for it.
-      await staysWhile('the first site continues to serve', serves(pair, 'db1'), () => sleep(32_000));
     },
   },
   {

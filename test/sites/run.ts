@@ -86,8 +86,10 @@ function playTests(pair: Pair, chosen: readonly Entry[]): Promise<Counts> {
     async (test) => {
       // A new test would start with the remains of the one before.
       if (last?.ended === false) return ['not played: the test before it has not ended'];
+      await test.setting?.apply(pair);
       last = await play(pair, test);
       rows.push(last);
+      if (last.ended) await test.setting?.undo(pair);
       return last.wrong;
     },
   );
