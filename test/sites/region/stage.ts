@@ -4,6 +4,7 @@ import { copyFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
 import { writeRegionFile, type RegionFile } from '../../scenarios/region-file.ts';
+import { turnOffThrottling } from '../../scenarios/throttling.ts';
 import { expect } from '../../scenarios/waiting.ts';
 import { say } from '../../suite/case.ts';
 import { addressOf, nodeFiles, vipAddress } from '../../testbed/layout.ts';
@@ -55,16 +56,8 @@ async function bootstrapRegion(pair: Pair, template: RegionFile, { name, nodes, 
   writeFileSync(locateRegionFile(pair, name), stringify(file));
   const { code, stdout, stderr } = await pair.on('admin', [built, 'bootstrap', locateRegionFile(pair, name)], { timeoutMs: 1_200_000 }); // prettier-ignore
   expect(code === 0, `cfha bootstrap ${name}.yaml: exit code ${code}\n${stdout}${stderr}`);
-  await turnOffThrottling(pair, nodes[0] ?? '');
+  await turnOffThrottling(pair.testbed, nodes[0] ?? '');
   say(`the region ${name} runs`);
-}
-
-/**
- * All hosts of a testbed report the load average of the one machine. Pacemaker would treat an idle node as overloaded, and run only one
- * action at a time.
- */
-async function turnOffThrottling(pair: Pair, node: string): Promise<void> {
-  await pair.sh(node, 'crm_attribute --name load-threshold --update 10000%');
 }
 
 /** Debian keeps the configuration outside the data directory, so a copy of the region's data does not replace it. */
