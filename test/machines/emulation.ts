@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { allStream, playWithClient, readPair, type Ending } from '../endings/ending.ts';
 import { rowCase } from '../endings/play.ts';
-import { pcs } from '../endings/words.ts';
+import { pcs, shell } from '../endings/words.ts';
 import { readCrmMon } from '../scenarios/seen.ts';
 import { withRegionFile, type Stage } from '../scenarios/stage.ts';
 import { expect, waitUntil } from '../scenarios/waiting.ts';
@@ -18,7 +18,10 @@ export function withEmulation(stage: Stage, name: string, edit = (text: string) 
     .replace('fence_vmware_soap', 'fence_vmware_rest')
     .replace('ssl_insecure: 1', '$&, pcmk_monitor_timeout: 120, pcmk_reboot_timeout: 180')
     .replace('agent:\n', '$&  intervals: { primary: 15, standby: 16 }\n')
-    .replace('agent:\n', '$&  timeouts: { start: 120, stop: 90, promote: 120, demote: 90 }\n');
+    .replace(
+      'agent:\n',
+      '$&  timeouts: { start: 120, stop: 90, promote: 120, demote: 90, monitor: 120, notify: 120 }\n',
+    );
   const client: Stage['client'] = (seconds) => stage.client(seconds, { everyMs: 100 });
   return withRegionFile({ ...stage, client, look: () => look(stage) }, `${name}.yaml`, edit(text));
 }
@@ -75,9 +78,17 @@ export async function extendVipTimeouts(stage: Stage): Promise<void> {
   );
 }
 
-/** pcsd takes two thirds of a machine's boot, and only `cfha bootstrap` and `cfha verify` need it. */
-export async function turnPcsd(stage: Stage, node: string, turn: 'enable' | 'disable'): Promise<void> {
-  await stage.must(node, ['systemctl', '--quiet', turn, '--now', 'pcsd', 'pcsd-ruby']);
+const pcsdUnits = ['pcsd', 'pcsd-ruby'];
+const pcsdMark = '/run/pcsd-wanted';
+
+/** pcsd takes two thirds of a machine's boot, and only `cfha bootstrap` and `cfha verify` need it. The units stay enabled. */
+export async function skipPcsdAtBoot(stage: Stage, node: string): Promise<void> {
+  for (const folder of pcsdUnits.map((unit) => `/etc/systemd/system/${unit}.service.d`))
+    await shell(stage, node, `mkdir -p ${folder}; printf '[Unit]\\nConditionPathExists=${pcsdMark}\\n' >${folder}/wanted.conf`); // prettier-ignore
+}
+
+export async function startPcsd(stage: Stage, node: string): Promise<void> {
+  await shell(stage, node, `touch ${pcsdMark}; systemctl start ${pcsdUnits.join(' ')}`);
 }
 
 /** Loads the state of this region file and executable, or makes and saves that state. */

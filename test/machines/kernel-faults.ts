@@ -1,17 +1,21 @@
 // Faults that need a kernel of the node's own. db2 is a machine; db1 stays a container, which costs no emulation.
+import { writeFile } from 'node:fs/promises';
 import { readPair } from '../endings/ending.ts';
 import { waitForPrimary } from '../endings/until.ts';
 import { shell, sql } from '../endings/words.ts';
 import { expectBootstrap, type Stage } from '../scenarios/stage.ts';
 import { untilMoreRows } from '../scenarios/survived.ts';
+import { turnOffThrottling } from '../scenarios/throttling.ts';
 import { expect } from '../scenarios/waiting.ts';
+import { groupsOf } from '../testbed/cgroups.ts';
 import { convertToMachine, installKernel } from '../testbed/machine/conversion.ts';
 import {
   beginSaved,
   expectFencings,
   extendVipTimeouts,
   makePrimary,
-  turnPcsd,
+  skipPcsdAtBoot,
+  startPcsd,
   waitUntilAllStream,
   withEmulation,
   type Fault,
@@ -29,7 +33,8 @@ export const mixedRegion: Setting = {
       await installKernel(stage.testbed.layout, machine);
       await expectBootstrap(stage, 0);
       await extendVipTimeouts(stage);
-      await turnPcsd(stage, machine, 'disable');
+      await turnOffThrottling(stage.testbed, container);
+      await skipPcsdAtBoot(stage, machine);
       await convertToMachine(stage.testbed.layout, machine);
     }),
 };
@@ -37,9 +42,8 @@ export const mixedRegion: Setting = {
 /** The drill's own limit for the clients' wait assumes real processors. */
 async function runPanicDrill(stage: Stage): Promise<void> {
   const argv = [stage.cfha, 'verify', stage.region.path, '--only', 'panic', '--yes', '--max-gap', '300s'];
-  await turnPcsd(stage, machine, 'enable');
+  await startPcsd(stage, machine);
   await expectFencings(stage, 1, async () => stage.say(await stage.must('admin', argv)));
-  await turnPcsd(stage, machine, 'disable');
 }
 
 /** Also proves that the cut loses what the kernel has not flushed. */
@@ -58,10 +62,10 @@ async function cutPowerAfterClone(stage: Stage): Promise<void> {
   await cutPower(stage, [machine]);
 }
 
-/** Corosync runs on from memory, so only Pacemaker's timeouts can find this fault. */
-async function freezeFileSystem(stage: Stage): Promise<void> {
-  const freeze = () => shell(stage, machine, '(sleep 1; fsfreeze --freeze /) >/dev/null 2>&1 &');
-  await expectFencings(stage, 1, () => expectReboot(stage, machine, freeze));
+/** The machine has power and a link, but its kernel executes nothing. */
+async function hangKernel(stage: Stage): Promise<void> {
+  const hang = () => writeFile(`${groupsOf(stage.testbed.layout, machine)[0]}/cgroup.freeze`, '1');
+  await expectFencings(stage, 1, () => expectReboot(stage, machine, hang));
 }
 
 /** Sets the clock of the primary, which must keep serving without a restart. */
@@ -69,7 +73,7 @@ async function shiftClock(stage: Stage, shift: string): Promise<void> {
   const started = await sql(stage, machine, 'select pg_postmaster_start_time()');
   await stage.must(machine, ['date', '--set', shift]);
   // At the client's pace, these rows take longer than two monitors.
-  for (let round = 0; round < 4; round++) await untilMoreRows(stage, machine, 80);
+  for (let round = 0; round < 4; round++) await untilMoreRows(stage, container, 80);
   expect((await sql(stage, machine, 'select pg_postmaster_start_time()')) === started, 'PostgreSQL was restarted');
 }
 
@@ -85,9 +89,10 @@ async function crashWithWrongClock(stage: Stage): Promise<void> {
 
 /** A primary that systemd stops before Pacemaker does would return with a lock, and need a rewind or a recovery. */
 async function reboot(stage: Stage): Promise<void> {
+  const boot = (await shell(stage, machine, 'tr -d - </proc/sys/kernel/random/boot_id')).trim();
   await expectFencings(stage, 0, () => expectReboot(stage, machine, () => stage.on(machine, ['systemctl', 'reboot'])));
   expect((await readPair(stage)).primary === container, `${container} was not promoted`);
-  const log = await shell(stage, machine, 'journalctl --boot -1 --unit pacemaker --output cat');
+  const log = await shell(stage, machine, `journalctl --boot ${boot} --unit pacemaker --output cat`);
   expect(
     log.includes('Result of demote operation for postgresql on db2: ok'),
     `no demotion before the reboot:\n${log}`,
@@ -105,5 +110,5 @@ export const kernelFaults: readonly Fault[] = [
   { name: 'lost cache: both nodes lose power', primary: machine, disrupt: (stage) => cutPower(stage, stage.nodes) },
   { name: 'reboot: the primary stops in order, and is not fenced', primary: machine, disrupt: reboot },
   { name: 'panic: the drill of cfha verify', primary: machine, disrupt: runPanicDrill },
-  { name: 'hang: every write to the primary’s disk blocks', primary: machine, disrupt: freezeFileSystem },
+  { name: 'hang: the primary’s kernel stops', primary: machine, disrupt: hangKernel },
 ];

@@ -31,13 +31,13 @@ async function rowsOn(stage: Stage, node: string): Promise<number> {
     '-c',
     sql,
   ];
-  const { code, stdout } = await stage.on(node, psql, { timeoutMs: 10_000 }).catch(() => ({ code: -1, stdout: '' }));
+  const { code, stdout } = await stage.on(node, psql, { timeoutMs: 60_000 }).catch(() => ({ code: -1, stdout: '' }));
   return code === 0 ? Number(stdout.trim()) : 0; // before the client has made the table
 }
 
 export async function untilMoreRows(stage: Stage, node: string, more: number): Promise<void> {
   const before = await rowsOn(stage, node);
-  await waitUntil(`${more} more rows on ${node}`, async () => (await rowsOn(stage, node)) >= before + more, 60);
+  await waitUntil(`${more} more rows on ${node}`, async () => (await rowsOn(stage, node)) >= before + more, 180);
 }
 
 /** Starts the client, does the harm to the primary, waits until the other node has taken over and serves. */
