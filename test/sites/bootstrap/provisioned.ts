@@ -24,7 +24,6 @@ function writeFile(pair: Pair, mountsOfFirst: object): void {
 }
 
 async function prepareSite(pair: Pair, site: string, { make, attach }: Disks): Promise<void> {
-  await pair.sh(site, strip, { timeoutMs: 600_000 });
   await offerPackages(pair.testbed.layout, site, { suite: 'bookworm', names: ['postgresql-15'] });
   await attach(site, await make({ name: `data-${site}`, size: '3G' }), 'data');
   for (const name of ['archive', 'mirror'])
@@ -43,7 +42,7 @@ async function expectProvisions(pair: Pair): Promise<void> {
 }
 
 export async function provisionPair(testbed: Testbed): Promise<void> {
-  const pair = await bootBareHosts(testbed);
+  const pair = await bootBareHosts(testbed, { purge: strip });
   await withDisks(testbed, async (disks) => {
     for (const site of sites) await prepareSite(pair, site, disks);
     writeFile(pair, { write: mounts.write });

@@ -18,12 +18,16 @@ const commandOf = (pair: Pair) => [built, 'sites', 'bootstrap', pathOf(pair, 'si
 export const writeSecret = (pair: Pair, name: string, text: string): void =>
   writeFileSync(pathOf(pair, name), `${text}\n`, { mode: 0o600 });
 
-/** Boots hosts that have PostgreSQL's packages, and neither an instance, cfha nor the cluster software. */
-export async function bootBareHosts(testbed: Testbed, { nodes = 3, interval = 5 } = {}): Promise<Pair> {
+const purgeClusterSoftware = `systemctl stop pcsd
+dpkg --purge --force-all pacemaker pacemaker-cli-utils corosync pcs resource-agents fence-agents >/dev/null 2>&1`;
+
+/** Boots hosts that have neither an instance, cfha nor the cluster software. `purge`: the script that removes packages. */
+export async function bootBareHosts(
+  testbed: Testbed,
+  { nodes = 3, interval = 5, purge = purgeClusterSoftware } = {},
+): Promise<Pair> {
   await testbed.up({ nodes, say });
   const pair = pairOn(testbed, { guarded: true, interval }, (line) => say(line.trimEnd()));
-  const purge = `systemctl stop pcsd
-    dpkg --purge --force-all pacemaker pacemaker-cli-utils corosync pcs resource-agents fence-agents >/dev/null 2>&1`;
   await Promise.all(testbed.nodes().map((node) => pair.sh(node, purge, { timeoutMs: 600_000 })));
   writeSecret(pair, 'cloudforms.password', 'of-the-clients');
   writeSecret(pair, 'replicator.password', 'of:the\\standby');
