@@ -94,6 +94,10 @@ const mountProgram = `${mountFaultFunction}roots_alone "$1" || {
   echo "$1 is in a directory that users other than root can write to: choose a mount point that only root can change" >&2
   exit 1
 }
+if [ "$6" = empty ] && ! mountpoint -q -- "$1" && [ -n "$(find "$1" -mindepth 1 -print -quit 2>/dev/null)" ]; then
+  echo "$1 has files, which the mount would hide: move them to $2, then run the same command again" >&2
+  exit 1
+fi
 awk -v at="$1" '$1 !~ /^#/ && $2 == at { found = 1 } END { exit !found }' /etc/fstab ||
   printf '%s %s %s %s 0 %s\\n' "$2" "$1" "$3" "$4" "$5" >>/etc/fstab
 systemctl daemon-reload
@@ -105,8 +109,9 @@ mountpoint -q -- "$1" || case $3 in nfs*) mount -o fg "$1" ;; *) mount "$1" ;; e
  * Returns the command that adds a mount to /etc/fstab and mounts it, or replaces a mount with a stale NFS handle. The command changes no
  * line that /etc/fstab has already.
  */
-export function mountArgv({ at, from, type, options, pass }: Mount): Argv {
-  return rootScriptArgv(mountProgram, ['mount', at, from, type, options, pass]);
+export function mountArgv({ at, from, type, options, pass, needsEmptyDirectory }: Mount): Argv {
+  const content = needsEmptyDirectory === true ? 'empty' : 'any';
+  return rootScriptArgv(mountProgram, ['mount', at, from, type, options, pass, content]);
 }
 
 // chmod succeeds only for the owner, and asks the file server. After a change on the file server, stat prints the old owner for a minute.

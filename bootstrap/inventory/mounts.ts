@@ -11,6 +11,8 @@ export type Mount = {
   readonly pass: '0' | '2';
   /** The mode of the mount point, which must belong to the service user. Undefined for a read-only mount, where neither can be changed. */
   readonly mode: string | undefined;
+  /** Whether files at the mount point forbid the mount, which would hide them. */
+  readonly needsEmptyDirectory?: true;
 };
 
 /**
@@ -29,7 +31,7 @@ function describeMount(at: string, mount: MountKeys, isReadOnly = false): Mount 
   const type = mount.type ?? (mount.from.includes(':/') ? 'nfs' : 'auto');
   const options = mount.options ?? (type.startsWith('nfs') ? defaultNfsOptions : 'nofail');
   const access = isReadOnly ? { options: `${options},ro`, mode: undefined } : { options, mode: '0700' };
-  return { at, from: mount.from, type, pass: '0', ...access };
+  return { at, from: mount.from, type, pass: '0', needsEmptyDirectory: true, ...access };
 }
 
 /** Returns the mount of a region's WAL archive; undefined without `postgres.archive.mount`. */

@@ -187,6 +187,16 @@ describe('a place of mounting', () => {
     expect([readFileSync('/etc/fstab', 'utf8'), victim()]).toEqual([fstab, untouched]);
   });
 
+  asRoot('of an archive is refused if the mount would hide files', async () => {
+    const at = join(folder, 'archive');
+    mkdirSync(join(at, 'wal'), { recursive: true });
+    const fstab = readFileSync('/etc/fstab', 'utf8');
+    const mount = { at, from: 'none', type: 'tmpfs', options: 'noauto', pass: '0', mode: '0700' } as const;
+    const found = await run(mountArgv({ ...mount, needsEmptyDirectory: true }));
+    expect(found).toMatchObject({ code: 1, stderr: expect.stringContaining('the mount would hide') as unknown });
+    expect(readFileSync('/etc/fstab', 'utf8')).toBe(fstab);
+  });
+
   asRoot('of root’s is given to the user', async () => {
     mkdirSync(join(folder, 'archive'));
     expect(await run(changeOwnerArgv(join(folder, 'archive'), '0700', user))).toMatchObject({ code: 0, stderr: '' });
