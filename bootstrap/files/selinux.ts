@@ -5,7 +5,7 @@ import { quoted } from '../../lib/host/processes/shell.ts';
 import { findWalArchive } from './wal-archive.ts';
 import { serviceUser } from './data-directory.ts';
 import type { NodeLayout } from '../inventory/node-layout.ts';
-import { listArchiveMounts } from '../inventory/mounts.ts';
+import { findArchiveMount, findSiteMount } from '../inventory/mounts.ts';
 import { groupLogDirectory } from '../inventory/paths.ts';
 import { deriveNodeStorage } from './storage.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
@@ -24,12 +24,12 @@ export function listLabelledFolders(spec: RegionSpec, layout: NodeLayout, node: 
   return [...new Set([...(storage === undefined ? [] : [storage.mount.at]), layout.data, ...archives, ...log])];
 }
 
-/** Returns the directory into which the node archives, unless that directory is an NFS mount. */
+/** Returns the directory into which the node archives, unless it is on NFS. On a site, only a key in `mounts` shows that it is not. */
 function listLocalArchives(spec: RegionSpec, node: string): readonly string[] {
   const archive = findWalArchive(spec);
-  const directory = archive?.by === 'cfha' ? archive.directory : spec.pair?.archives?.write;
-  const isOnNfs = listArchiveMounts(spec, node).some(({ at, type }) => at === directory && type.startsWith('nfs'));
-  return directory === undefined || isOnNfs ? [] : [directory];
+  const mount = findArchiveMount(spec) ?? findSiteMount(spec, node, 'write');
+  const directory = archive?.by === 'cfha' ? archive.directory : mount?.at;
+  return directory === undefined || mount?.type.startsWith('nfs') === true ? [] : [directory];
 }
 
 /** Returns the part of the look script that prints the SELinux type of each directory, in the policy and on the disk. */

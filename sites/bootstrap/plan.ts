@@ -24,7 +24,7 @@ const goalBuilders: readonly GoalBuilder[] = [
   buildSiteFirewallGoals,
   buildDistributionUnitGoal,
   provision.buildRoutesPresentGoals,
-  provision.buildSiteArchivesMountedGoals,
+  (context) => provision.buildSiteArchiveMountedGoals(context, 'write'),
   installation.buildArchiveFolderGoals,
   buildFirstInstanceGoal,
   buildSiteSettingsGoal,
@@ -40,6 +40,8 @@ const goalBuilders: readonly GoalBuilder[] = [
   roles.buildStandbyRunningGoal,
   roles.buildBootGoal,
   roles.buildPairHealthyGoal,
+  // A mirror that is late or does not answer must not prevent the repair of the pair.
+  (context) => provision.buildSiteArchiveMountedGoals(context, 'read'),
   roles.buildSettingsInForceGoal,
 ];
 

@@ -1,4 +1,5 @@
 // Parses a sites file, and derives from it the two descriptions that a run needs: a region of two servers, and global.yaml.
+import { join } from 'node:path';
 import { stringify } from 'yaml';
 import { authorityFilePath, executablePath } from '../../bootstrap/inventory/paths.ts';
 import type { NodeLayout } from '../../bootstrap/inventory/node-layout.ts';
@@ -53,8 +54,18 @@ function convertToSiteKey({ path, given, expected }: Problem): Problem {
 function checkPairKeys(spec: PairRegionSpec | undefined, folder: string): Problems & { secret?: string | undefined } {
   if (spec === undefined) return { problems: [] };
   const read = readVoterSecret(spec.keys, folder);
-  const conflicts = findKeyConflicts(spec.keys);
+  const conflicts = [...findKeyConflicts(spec.keys), ...findMountConflicts(spec.keys)];
   return 'problems' in read ? { problems: [...conflicts, ...read.problems] } : { ...read, problems: conflicts };
+}
+
+/** A mount at one archive's directory would cover the other archive. */
+function findMountConflicts({ archive, first, second }: SitesFileKeys): readonly Problem[] {
+  if (archive === undefined || (first.mounts ?? second.mounts) === undefined) return [];
+  const contains = (outer: string, inner: string): boolean => join(inner, '/').startsWith(join(outer, '/'));
+  const expected = 'a directory that neither contains archive.write nor is in it, because a site has mounts';
+  return contains(archive.write, archive.read) || contains(archive.read, archive.write)
+    ? [{ path: 'archive.read', given: `"${archive.read}"`, expected }]
+    : [];
 }
 
 function deriveRegionSpec(keys: SitesFileKeys): PairRegionSpec {

@@ -52,15 +52,13 @@ export function buildArchiveMountedGoals(context: RegionContext): Goal[] {
   return [{ ...goal, commands: (facts) => [...goal.commands(facts), ...listArchiveRoomCommands(context)] }];
 }
 
-/** Returns the goals that the sites of a pair have the file systems of their key `mounts`. */
-export function buildSiteArchivesMountedGoals(context: RegionContext): Goal[] {
-  return (['write', 'read'] as const).flatMap((archive) => {
-    const findMount = (site: string) => findSiteMount(context.spec, site, archive);
-    const sites = listNodeNames(context).filter((site) => findMount(site) !== undefined);
-    const title = `archive.${archive} is mounted on ${sites.join(' and ')}, now and at boot`;
-    const goal = buildFileSystemMountedGoal(context, `archive/${archive}-mounted`, findMount);
-    return sites.length === 0 ? [] : [{ ...goal, title }];
-  });
+/** Returns the goal that the sites of a pair have mounted one of their archives; none if no site has that key in `mounts`. */
+export function buildSiteArchiveMountedGoals(context: RegionContext, archive: 'write' | 'read'): Goal[] {
+  const findMount = (site: string) => findSiteMount(context.spec, site, archive);
+  const sites = listNodeNames(context).filter((site) => findMount(site) !== undefined);
+  if (sites.length === 0) return [];
+  const title = `archive.${archive} is mounted on ${sites.join(' and ')}, now and at boot`;
+  return [{ ...buildFileSystemMountedGoal(context, `archive/${archive}-mounted`, findMount), title }];
 }
 
 /** The preflight cannot measure an archive that is not mounted yet, so bootstrap measures the archive after the mount. */

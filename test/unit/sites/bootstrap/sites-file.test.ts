@@ -31,6 +31,7 @@ describe('a sites file', () => {
     ['first.routes[0].via', { first: { ...first, routes: [{ to: '10.1.0.0/16', via: 'fd00::1' }] } }],
     ['first.mounts', { archive: undefined, first: { ...first, mounts: {} } }],
     ['first.mounts.read.from', { archive, first: { ...first, mounts: { read: { from: 'a b' } } } }],
+    ['archive.read', { archive: { ...archive, read: '/srv' }, first: { ...first, mounts: {} } }],
     ['postgres.settings.fsync', { postgres: { ...postgres, settings: { fsync: 'off' } } }],
   ])('is refused for %s, with the position of that key', (path, changes) => {
     expect(listProblems(changes)).toMatchObject([{ path, at: { line: expect.any(Number) } }]);
@@ -50,8 +51,15 @@ describe('a sites file', () => {
     ]);
     expect(listMounts(spec, layout, 'db2')).toEqual([]);
     expect(listRequiredPrograms(spec)).toContain('mount.nfs');
-    const isLabelled = (site: string) => listLabelledFolders(spec, layout, site).includes('/srv/wal');
-    expect(['db1', 'db2'].map(isLabelled)).toEqual([false, true]);
+  });
+
+  it.each([
+    [undefined, false],
+    [{ from: 'filer:/wal' }, false],
+    [{ from: '/dev/sdc' }, true],
+  ])('labels for SELinux only an archive that is known to be local: %j', (write, isLabelled) => {
+    const { spec, layout } = aPairContext({ archive, first: { ...first, mounts: { write } } });
+    expect(listLabelledFolders(spec, layout, 'db1').includes('/srv/wal')).toBe(isLabelled);
   });
 
   it('gives global.yaml the paths of the sites, and no path of the administrator’s host', () => {
