@@ -62,7 +62,7 @@ export async function failoverCommand(
   terminal: RoleCommandTerminal,
 ): Promise<number> {
   const choice = { acceptLoss, stopping: terminal.stopping };
-  const what = `This standby becomes the primary. Changes that the other site has not sent are lost.
+  const what = `This site becomes the primary. Changes that the other site has not sent are lost.
 Without witnesses, first make sure that the other site is off. If the other site still runs, both sites will be primaries.`;
   return (await askToContinue(yes, terminal, what))
     ? runAtSite(options, terminal, {

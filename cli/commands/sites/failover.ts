@@ -9,7 +9,7 @@ const declareConsent = (command: Argv) =>
     .option('accept-loss', {
       type: 'boolean',
       default: false,
-      describe: 'Promote this site even if it has not replicated from the last primary',
+      describe: 'Promote this site even if the other site may have WAL that this site lacks',
     })
     .option('yes', { type: 'boolean', default: false, describe: 'Do not ask for confirmation' })
     .epilogue(formatExitCodes({ 0: 'this site is the primary', 1: 'failed', 2: 'refused; nothing was changed' }));
