@@ -32,9 +32,9 @@ export async function interrupt(move: Move, source: Source, { at, file }: { at: 
 /** Ends a run after `count` commands. Returns false if the run has no more commands, and so has completed. */
 async function endAfter(move: Move, source: Source, count: number): Promise<boolean> {
   const end = new Error('ended');
-  let begun = 0;
+  let started = 0;
   try {
-    await bring(move, source, () => (begun++ === count ? Promise.reject(end) : Promise.resolve()));
+    await bring(move, source, () => (started++ === count ? Promise.reject(end) : Promise.resolve()));
     return false;
   } catch (error) {
     if (error !== end) throw error;
