@@ -45,14 +45,16 @@ function decidePrimaryStart(facts: Facts): Decision {
   // With witnesses, PostgreSQL may start even if the other site claims to be the primary, because that claim could be forged. The start is
   // safe: this site's gate stays closed without a lease.
   const isSuperseded = reports !== undefined && isEpochSuperseded(reports, site, state.epoch);
-  if (runs && (reports === undefined || isSuperseded))
-    return createDecision(['INFO', `${getOtherHostName(facts)} is running as primary, not starting local database`]);
-  if (isSuperseded)
-    return createDecision([
-      'INFO',
-      `${getOtherHostName(facts)} has been promoted, according to the witnesses: not starting local database`,
-    ]);
-  if (runs)
+  if (isSuperseded || (reports === undefined && runs)) {
+    const reason = runs ? 'is running as primary,' : 'has been promoted, according to the witnesses:';
+    return createDecision(['INFO', `${getOtherHostName(facts)} ${reason} not starting local database`]);
+  }
+  return startPrimary(facts, runs);
+}
+
+/** `isOtherPrimary`: whether the other site answers as a primary. */
+function startPrimary(facts: Facts, isOtherPrimary: boolean): Decision {
+  if (isOtherPrimary)
     return createDecision(
       [
         'WARNING',
@@ -60,7 +62,7 @@ function decidePrimaryStart(facts: Facts): Decision {
       ],
       startServerStep,
     );
-  const why = other.answers
+  const why = facts.other.answers
     ? `${getOtherHostName(facts)} is a standby`
     : `Cannot connect to ${getOtherHostName(facts)}`;
   return createDecision(['INFO', `${why}, starting local database`], startServerStep);
