@@ -1,6 +1,6 @@
 // The suites on real servers, played with every major version of PostgreSQL; a table shows what passed with which.
 import { majorVersions, ensureInstallation, type MajorVersion } from '../postgres/installations.ts';
-import { countsOfOutput, judged, type Counts } from '../run/counts.ts';
+import { countsOfOutput, findFailures, judged, type Counts } from '../run/counts.ts';
 import { root } from '../run/perform.ts';
 import { playHere, say, type Case } from '../suite/case.ts';
 import { runSuite } from '../suite/suite.ts';
@@ -40,9 +40,12 @@ async function playSuite(major: MajorVersion, { what, suite, options }: Played):
   rows.set(major, row);
   const args = [`test/${suite}/run.ts`, '--postgres', String(major), ...options];
   const { code, stdout, stderr } = await run({ file: process.execPath, args }, { cwd: root });
-  const counts = judged(countsOfOutput(stdout.split('\n')), code);
+  const lines = stdout.split('\n');
+  const counts = judged(countsOfOutput(lines), code);
   row.cells.set(what, counts);
-  return counts.failed === 0 ? [] : [`scripts/test ${suite} ${args.slice(1).join(' ')}`, stdout, stderr];
+  const command = `scripts/test ${suite} ${args.slice(1).join(' ')}`;
+  // The run's summary repeats only the first lines, so the failed tests precede the whole output.
+  return counts.failed === 0 ? [] : [command, ...findFailures(lines), stdout, stderr];
 }
 
 const cell = (counts: Counts | undefined): string => {
