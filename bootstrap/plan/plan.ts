@@ -33,7 +33,7 @@ export function listGoals(context: RegionContext): Goal[] {
     nodes.buildNamesResolvedGoal,
     provision.buildStorageMountedGoals,
     nodes.buildPasswordFilesInstalledGoal,
-    nodes.buildCertificatesInstalledGoals,
+    server.buildCertificatesInstalledGoals,
     server.buildLogDirectoryGoals,
     buildRolesAdoptedGoals,
     buildDataAdoptedGoals,

@@ -19,7 +19,7 @@ const goalBuilders: readonly GoalBuilder[] = [
   installation.buildExecutablesGoal,
   provision.buildStorageMountedGoals,
   nodes.buildPasswordFilesInstalledGoal,
-  nodes.buildCertificatesInstalledGoals,
+  server.buildCertificatesInstalledGoals,
   server.buildLogDirectoryGoals,
   buildSiteFirewallGoals,
   buildDistributionUnitGoal,

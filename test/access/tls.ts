@@ -7,14 +7,13 @@ import { buildRegionContext, type RegionContext } from '../../bootstrap/context.
 import { buildDesiredConfiguration } from '../../bootstrap/plan/cib/desired-configuration.ts';
 import type { Goal } from '../../bootstrap/plan/goal.ts';
 import { buildAccessWrittenGoal } from '../../bootstrap/plan/goals/access.ts';
-import { buildCertificatesInstalledGoals } from '../../bootstrap/plan/goals/nodes.ts';
 import { buildInstanceInitialisedGoal } from '../../bootstrap/plan/goals/data/first-instance.ts';
 import {
   asServiceUserArgv,
   buildStandbysClonedGoal,
   startServerArgv,
 } from '../../bootstrap/plan/goals/data/standby-data.ts';
-import { buildSettingsWrittenGoal } from '../../bootstrap/plan/goals/server.ts';
+import { buildCertificatesInstalledGoals, buildSettingsWrittenGoal } from '../../bootstrap/plan/goals/server.ts';
 import { probeWithStartupMessage } from '../../lib/postgres/server/ssl-probe.ts';
 import { waitForSocketEvent, upgradeToTls } from '../../lib/postgres/client/tls-upgrade.ts';
 import { openDrillSession } from '../../verify/client/session.ts';

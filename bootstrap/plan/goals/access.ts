@@ -8,7 +8,7 @@ import { hashText } from '../../../lib/host/files/transfer.ts';
 import { getHostFacts, type HostFacts } from '../../look/facts.ts';
 import type { Command, Goal } from '../goal.ts';
 import { listMissingOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
-import { asServiceUserArgv } from './data/standby-data.ts';
+import { reloadCommand } from './data/standby-data.ts';
 
 /** Returns the new content of a host's pg_hba.conf, with the added, removed and remaining lines. */
 export function mergeHostAccess({ spec, removeForeign = false }: RegionContext, host: HostFacts): AccessMergeResult {
@@ -46,14 +46,13 @@ function findAccessDifferences(context: RegionContext, host: HostFacts): readonl
 }
 
 export function buildAccessWrittenGoal(context: RegionContext): Goal {
-  const { accessFile, layout } = context;
+  const { accessFile } = context;
   const all = listNodeNames(context);
   const commands = (on: string, host: HostFacts): Command[] => {
     const { text, removed } = mergeHostAccess(context, host);
     const copies = removed.length > 0;
     const copyNote = copies ? `, and keep a copy: ${accessFile.path}.before-cfha` : '';
     const known = host.access === undefined ? '' : hashText(host.access);
-    const reload = asServiceUserArgv(`${layout.bindir}/pg_ctl`, '-D', layout.data, 'reload');
     return [
       {
         on,
@@ -61,7 +60,7 @@ export function buildAccessWrittenGoal(context: RegionContext): Goal {
         run: checkUnchangedArgv(accessFile.path, { known, copies }),
       },
       writeFileCommand(on, { ...accessFile, content: text, bytes: Buffer.byteLength(text) }),
-      ...(host.server.state === 'stopped' ? [] : [{ on, summary: 'reload PostgreSQL', run: reload }]),
+      ...(host.server.state === 'stopped' ? [] : [reloadCommand(context, on)]),
     ];
   };
   return {

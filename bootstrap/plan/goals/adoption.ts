@@ -21,7 +21,7 @@ import { buildDesiredConfiguration, postgresAgent } from '../cib/desired-configu
 import type { Command, Goal } from '../goal.ts';
 import { buildDatabasesPresentGoal } from './data/databases.ts';
 import { listMissingOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
-import { asServiceUserArgv } from './data/standby-data.ts';
+import { reloadCommand } from './data/standby-data.ts';
 import { isOwnAgent, ownAgent } from '../../../meta/agent-names.ts';
 
 /**
@@ -62,11 +62,7 @@ export function buildDataAdoptedGoals(context: RegionContext): Goal[] {
           .flatMap((name) => [
             { on: name, summary: 'include cfha.conf in postgresql.conf', run: includeCfhaConfArgv(layout.data) },
             ...serverFiles.map((file) => writeFileCommand(name, file)),
-            {
-              on: name,
-              summary: 'reload PostgreSQL',
-              run: asServiceUserArgv(`${layout.bindir}/pg_ctl`, '-D', layout.data, 'reload'),
-            },
+            reloadCommand(context, name),
           ]),
     },
   ];

@@ -111,27 +111,6 @@ export function buildPasswordFilesInstalledGoal(context: RegionContext): Goal {
   };
 }
 
-/** The goal that each node has its TLS files. PostgreSQL loads changed files at the reload in the goal `postgres/settings`. */
-export function buildCertificatesInstalledGoals(context: RegionContext): Goal[] {
-  const { certificateFiles } = context;
-  const all = listNodeNames(context);
-  if (Object.keys(certificateFiles).length === 0) return [];
-  const missing = (host: HostFacts, name: string) =>
-    (certificateFiles[name] ?? []).filter((file) => !isFileUpToDate(file, host));
-  return [
-    {
-      id: 'nodes/certificates',
-      title: 'each node has its own certificate and the CA certificate',
-      lacks: (facts) =>
-        listMissingOnNodes(all, facts, (host, name) =>
-          missing(host, name).map(({ path }) => `${path} is missing or differs`),
-        ),
-      commands: (facts) =>
-        all.flatMap((name) => missing(getHostFacts(facts, name), name).map((file) => writeFileCommand(name, file))),
-    },
-  ];
-}
-
 export function buildPostgresUnitDisabledGoal(context: RegionContext): Goal {
   const { unit } = context.layout;
   const all = listNodeNames(context);

@@ -7,7 +7,7 @@ import type { Command, Goal } from '../goal.ts';
 import { formatLogDirectoryRights, formatLogDirectoryRule } from '../../files/server-log.ts';
 import { formatRegionMarkerLine } from '../../files/server-settings.ts';
 import { isFileUpToDate, listMissingOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
-import { asServiceUserArgv, isManagedByPacemaker } from './data/standby-data.ts';
+import { reloadCommand, isManagedByPacemaker } from './data/standby-data.ts';
 import { standbyLimitNames, parseIntegerSetting } from '../../../lib/postgres/settings/standby-limits.ts';
 import { commentOutSettingsArgv } from '../../files/data-directory.ts';
 import { listSettingsToRemove } from '../foreign-settings.ts';
@@ -45,13 +45,8 @@ export function buildSettingsWrittenGoal(context: RegionContext): Goal {
           ...missing(host).map((file) => writeFileCommand(name, file)),
           ...listSettingRemovalCommands(context, name, host),
         ];
-        const reload = {
-          on: name,
-          summary: 'reload PostgreSQL',
-          run: asServiceUserArgv(`${layout.bindir}/pg_ctl`, '-D', layout.data, 'reload'),
-        };
         const needsReload = files.length > 0 || unloadedFiles.length > 0;
-        return needsReload && server.state !== 'stopped' ? [...files, reload] : files;
+        return needsReload && server.state !== 'stopped' ? [...files, reloadCommand(context, name)] : files;
       }),
   };
 }
@@ -63,6 +58,35 @@ function listSettingRemovalCommands(context: RegionContext, on: string, host: Ho
     const summary = `remove ${lines.map(({ name }) => name).join(', ')} from ${file}, and keep a copy: ${file}.before-cfha`;
     return { on, summary, run: commentOutSettingsArgv(context.layout.data, file, lines) };
   });
+}
+
+/**
+ * The goal that each node has its TLS files. The goal reloads a running server itself. `unloadedFiles` can miss the new files, because
+ * pg_stat_file() reports whole seconds.
+ */
+export function buildCertificatesInstalledGoals(context: RegionContext): Goal[] {
+  const { certificateFiles } = context;
+  const all = listNodeNames(context);
+  if (Object.keys(certificateFiles).length === 0) return [];
+  const missing = (host: HostFacts, name: string) =>
+    (certificateFiles[name] ?? []).filter((file) => !isFileUpToDate(file, host));
+  return [
+    {
+      id: 'nodes/certificates',
+      title: 'each node has its own certificate and the CA certificate',
+      lacks: (facts) =>
+        listMissingOnNodes(all, facts, (host, name) =>
+          missing(host, name).map(({ path }) => `${path} is missing or differs`),
+        ),
+      commands: (facts) =>
+        all.flatMap((name) => {
+          const host = getHostFacts(facts, name);
+          const files = missing(host, name).map((file) => writeFileCommand(name, file));
+          const needsReload = files.length > 0 && host.data.state === 'ours' && host.server.state !== 'stopped';
+          return needsReload ? [...files, reloadCommand(context, name)] : files;
+        }),
+    },
+  ];
 }
 
 /** The goal that the directory for `postgres.log.group` exists. Without that directory, no server with the region's settings starts. */

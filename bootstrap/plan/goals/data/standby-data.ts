@@ -39,6 +39,11 @@ export function stopServerArgv({ layout }: RegionContext, data: string): Argv {
   return asServiceUserArgv(`${layout.bindir}/pg_ctl`, '-w', '-t', '300', '-m', 'fast', '-D', data, 'stop');
 }
 
+export function reloadCommand({ layout }: RegionContext, name: string): Command {
+  const run = asServiceUserArgv(`${layout.bindir}/pg_ctl`, '-D', layout.data, 'reload');
+  return { on: name, summary: 'reload PostgreSQL', run };
+}
+
 export function prepareDirectoryCommand({ layout }: RegionContext, name: string): Command {
   return {
     on: name,

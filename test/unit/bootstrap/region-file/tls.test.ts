@@ -9,7 +9,7 @@ import { buildDesiredConfiguration } from '../../../../bootstrap/plan/cib/desire
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 import { parseRegionFile } from '../../../../bootstrap/region-file/region-file.ts';
 import { parseConfigText } from '../../../../lib/postgres/settings/config-text.ts';
-import { aContext, aFile, aSpec } from '../pretend-hosts.ts';
+import { aContext, aFile, aSpec, PretendHosts } from '../pretend-hosts.ts';
 
 let folder: string;
 beforeAll(() => {
@@ -73,6 +73,17 @@ describe('a region with TLS', () => {
     expect(settings).toMatchObject({ ssl: 'on', ssl_cert_file: pem, ssl_key_file: pem, ssl_ca_file: ca });
     const postgres = buildDesiredConfiguration(spec, context.layout).resources.find(({ id }) => id === 'postgresql');
     expect(postgres?.attributes['primary_conninfo_opt']).toMatch(new RegExp(` sslmode=verify-full sslrootcert=${ca}$`));
+  });
+
+  it('reloads a running server after a new certificate, even if the server reports no unloaded file', () => {
+    const hosts = new PretendHosts(context);
+    Object.assign(hosts.host('db1'), {
+      data: { state: 'ours', region: spec.region, version: 15, systemId: '1' },
+      server: { state: 'standby' },
+    });
+    const goal = listGoals(context).find(({ id }) => id === 'nodes/certificates');
+    const verbs = goal?.commands(hosts.facts).map(({ on, summary }) => `${on} ${summary.split(' ')[0] ?? ''}`);
+    expect(verbs).toEqual(['db1 write', 'db1 write', 'db1 reload', 'db2 write', 'db2 write']);
   });
 
   it('gets the certificates before a server needs them', () => {
