@@ -142,7 +142,8 @@ export function formatProbeScript({ spec, layout, passwords }: RegionContext): s
     ownerShellFunctions +
     tarFunctions +
     probeProgram +
-    listFenceDevices(spec)
+    // fence_sbd fails on a blank disk, so the look script reads the disks of sbd.
+    (spec.fencing.sbd === undefined ? listFenceDevices(spec) : [])
       .map((device) => formatFenceCall(device, passwords.fencing[device.name]))
       .join('') +
     `rm -f "$errors"\n${findStartersScript}\n${automaticUpdatesScript}echo end\n`
