@@ -8,8 +8,8 @@ import { listVirtualIps } from '../inventory/virtual-ips.ts';
 import type { RegionContext } from '../context.ts';
 import { listFenceDevices, type FenceDevice } from '../inventory/fence-devices.ts';
 import { serviceUser } from '../files/data-directory.ts';
-import { tarFunctions, tarVariables } from '../files/source-tar.ts';
-import { checkUpgradableProgram, type UpgradeSource } from '../files/source-upgrade.ts';
+import { tarFunctions, tarVariables } from '../files/source/tar.ts';
+import { checkUpgradableProgram, type UpgradeSource } from '../files/source/upgrade.ts';
 import { parseStarters, findStartersScript, starterVariables, type PostgresStarter } from './postgres-starters.ts';
 import { automaticUpdatesScript, parseAutomaticUpdates, type AutomaticUpdates } from './automatic-updates.ts';
 

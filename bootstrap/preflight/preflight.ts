@@ -12,7 +12,7 @@ import {
   listWrongAgentFindings,
 } from './findings/cluster.ts';
 import { listReplacementFindings } from './findings/replacement.ts';
-import { listSbdFindings } from './findings/sbd.ts';
+import { listSbdFindings } from './findings/fencing/sbd.ts';
 import { listDatabaseFindings } from './findings/databases.ts';
 import { listDataFindings, listSpaceFindings } from './findings/data.ts';
 import { listNameAndAddressFindings, listPortFindings, listProbeFindings } from './findings/network.ts';

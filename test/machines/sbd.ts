@@ -7,7 +7,14 @@ import { turnOffThrottling } from '../scenarios/throttling.ts';
 import { expect } from '../scenarios/waiting.ts';
 import type { RegionCase } from '../suite/on-testbed.ts';
 import { convertToMachine, installKernel } from '../testbed/machine/conversion.ts';
-import { buildFaultCase, extendPcsTimeout, extendVipTimeouts, skipPcsdAtBoot, waitUntilAllStream, withEmulation } from './emulation.ts';
+import {
+  buildFaultCase,
+  extendPcsTimeout,
+  extendVipTimeouts,
+  skipPcsdAtBoot,
+  waitUntilAllStream,
+  withEmulation,
+} from './emulation.ts';
 import type { Fault, Setting } from './emulation.ts';
 import { expectReboot, waitForSuccess } from './waits.ts';
 

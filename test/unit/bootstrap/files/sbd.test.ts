@@ -1,9 +1,9 @@
 import { describe, expect, it } from '@jest/globals';
 import type { HostFacts, SbdDiskFacts } from '../../../../bootstrap/look/facts.ts';
 import { buildDesiredConfiguration } from '../../../../bootstrap/plan/cib/desired-configuration.ts';
-import { buildSbdGoals, buildSbdSettingsFile } from '../../../../bootstrap/plan/goals/sbd.ts';
+import { buildSbdGoals, buildSbdSettingsFile } from '../../../../bootstrap/plan/goals/corosync/sbd.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
-import { listSbdFindings } from '../../../../bootstrap/preflight/findings/sbd.ts';
+import { listSbdFindings } from '../../../../bootstrap/preflight/findings/fencing/sbd.ts';
 import { findConsistencyProblems } from '../../../../bootstrap/region-file/consistency.ts';
 import { aContext, aFile, aSpec, PretendHosts } from '../pretend-hosts.ts';
 

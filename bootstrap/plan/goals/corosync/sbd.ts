@@ -1,17 +1,15 @@
 // The goals of `fencing.sbd`. Both precede the cluster's first start, because sbd can start only together with Corosync.
-import { withSizeAndHash, type RegionContext, type WantedFile } from '../../context.ts';
-import { createSbdDiskArgv, formatSbdSettings, sbdSettingsPath, sbdUnit } from '../../files/sbd.ts';
-import { getHostFacts, type Facts } from '../../look/facts.ts';
-import type { SbdSpec } from '../../region-file/schema/fencing.ts';
-import type { Command, Goal } from '../goal.ts';
-import { isFileUpToDate, listMissingOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
+import { withSizeAndHash, type RegionContext, type WantedFile } from '../../../context.ts';
+import { createSbdDiskArgv, formatSbdSettings, sbdSettingsPath, sbdUnit } from '../../../files/sbd.ts';
+import { getHostFacts, type Facts } from '../../../look/facts.ts';
+import type { SbdSpec } from '../../../region-file/schema/fencing.ts';
+import type { Command, Goal } from '../../goal.ts';
+import { isFileUpToDate, listMissingOnNodes, listNodeNames, writeFileCommand } from '../nodes.ts';
 
 export function buildSbdGoals(context: RegionContext): Goal[] {
   const { sbd } = context.spec.fencing;
   if (sbd === undefined) return [];
-  return [buildDisksSharedGoal(context, sbd),
-    buildServiceEnabledGoal(context, sbd),
-  ];
+  return [buildDisksSharedGoal(context, sbd), buildServiceEnabledGoal(context, sbd)];
 }
 
 export function buildSbdSettingsFile({ layout }: RegionContext, sbd: SbdSpec, node: string): WantedFile {
