@@ -4,10 +4,9 @@ import { onTestbed, type RegionCase } from '../suite/on-testbed.ts';
 import { runSuite } from '../suite/suite.ts';
 import { buildFaultCase } from './emulation.ts';
 import { kernelFaults, mixedRegion } from './kernel-faults.ts';
-import { sbdCases } from './sbd.ts';
 
 await runSuite<RegionCase>({
-  cases: [...kernelFaults.map((fault) => buildFaultCase(mixedRegion, fault)), ...sbdCases],
+  cases: kernelFaults.map((fault) => buildFaultCase(mixedRegion, fault)),
   play: onTestbed({ name: 'machines', mode: 'sync' }),
   summary,
 });

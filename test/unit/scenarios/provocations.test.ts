@@ -4,7 +4,6 @@ import { isSentence } from '../../scenarios/findings.ts';
 import {
   ofAdoption,
   ofDisks,
-  ofSbd,
   ofPrograms,
   ofReplacement,
   ofSites,
@@ -19,7 +18,6 @@ describe('what the preflight may find', () => {
     const provoked = [
       ...provocations.flatMap(({ all }) => all.map(({ code }) => code)),
       ...ofDisks,
-      ...ofSbd,
       ...ofAdoption,
       ...ofPrograms,
       ...ofReplacement,
