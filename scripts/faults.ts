@@ -57,7 +57,7 @@ const processFaults: readonly Fault[] = [
     [],
     'Pacemaker’s cts tests that (ComponentFail); fault 14 covers the effect on the agent',
   ),
-  fault(12, 'sbd is killed', [], 'bootstrap sets up no sbd'),
+  fault(12, 'sbd is killed', [test('machines/sbd.ts', 'sbd hangs')], 'the test stops sbd with a signal'),
   fault(13, 'the agent is killed during an action', [
     drill('agent'),
     simulationTest('agent killed'),
@@ -82,7 +82,7 @@ const nodeFaults: readonly Fault[] = [
     drill('restart'),
     test('sync/drills.ts', 'both plugs pulled'),
   ]),
-  fault(18, 'kernel panic', [drill('panic')], 'needs nodes with their own kernel; the testbed’s nodes share one'),
+  fault(18, 'kernel panic', [drill('panic'), test('machines/sbd.ts', 'kernel panics')]),
   fault(
     19,
     'a node is frozen, and continues after its resources have moved',

@@ -1,6 +1,6 @@
 // The steps of a major upgrade. pg_upgrade runs with --link on a standby. Linking takes seconds for a database of any size, and makes that
 // standby's old data directory unusable. The primary's data stay intact.
-import { upgradeArgv } from '../bootstrap/files/source-upgrade.ts';
+import { upgradeArgv } from '../bootstrap/files/source/upgrade.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import type { ControlData } from '../lib/postgres/data/controldata.ts';
 import { listStartAndCloneSteps, createStepWhileStopped } from './cluster-steps.ts';

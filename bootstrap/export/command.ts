@@ -11,11 +11,17 @@ import { readFileWithoutPasswords } from '../region-file/file-without-passwords.
 import { listHaClusterVariables } from './ha-cluster-variables.ts';
 import { formatVariables } from './variables-file.ts';
 
-/** Returns the exit code. 0: printed; 1: a node does not answer or has no PostgreSQL; 2: the region file is invalid. */
+/** Returns the exit code. 0: printed; 1: a node does not answer or has no PostgreSQL; 2: the region file is invalid, or has sbd. */
 export async function exportCommand({ file }: { readonly file: string }, output: Output): Promise<0 | 1 | 2> {
   const read = readFileWithoutPasswords(file, output);
   if (read === undefined) return 2;
   const { spec } = read;
+  if (spec.fencing.sbd !== undefined) {
+    output.err(
+      `cfha: ${file}: fencing.sbd cannot be exported, and the role would switch sbd off: use cfha bootstrap\n`,
+    );
+    return 2;
+  }
   const hosts = connectHosts(spec, dirname(resolve(file)), 'impatient');
   const surveys = await surveyNodes(spec, hosts).finally(hosts.close);
   const lost = Object.entries(surveys).flatMap(([host, survey]) => listConnectionFindings(host, survey));

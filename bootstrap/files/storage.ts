@@ -45,16 +45,22 @@ function deriveUuid(text: string): string {
   );
 }
 
-// A device is blank if it has no signature, partition or volume, is not in use, and has only zeros at its start and end.
-const deviceCheckFunctions = `
+/**
+ * The shell function `blank DEVICE [BYTES]`. A device is blank if it has no signature, partition or volume, is not in use, and has only
+ * zeros at its start and end. BYTES is the smallest size, 32 MB by default.
+ */
+export const blankDeviceFunction = `
 blank() {
-  size=$(blockdev --getsize64 "$1") && [ "$size" -ge 33554432 ] || return 1
+  least=\${2:-33554432}
+  size=$(blockdev --getsize64 "$1") && [ "$size" -ge "$least" ] || return 1
   [ -z "$(wipefs -n "$1")" ] && [ "$(lsblk -n -o NAME "$1" | wc -l)" = 1 ] || return 1
   grep -q "^$(readlink -f "$1") " /proc/mounts /proc/swaps && return 1
-  cmp -s -n 16777216 "$1" /dev/zero || return 1
+  cmp -s -n $((least / 2)) "$1" /dev/zero || return 1
   dd if="$1" bs=1048576 skip=$((size / 1048576 - 1)) count=1 2>/dev/null | cmp -s -n 1048576 - /dev/zero
 }
-# Whether cfha created the volume group, on this device.
+`;
+
+const deviceCheckFunctions = `${blankDeviceFunction}# Whether cfha created the volume group, on this device.
 grouped() { vgs --noheadings -o vg_tags,pv_name "$group" 2>/dev/null | grep -q "^ *$tag *$(readlink -f "$device")\\$"; }
 made() { [ "$(blkid -p -o value -s UUID "$1" 2>/dev/null)" = "$uuid" ]; }
 `;

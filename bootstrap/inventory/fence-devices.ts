@@ -3,6 +3,7 @@
 import { formatUrlHost } from '../../lib/host/network/address.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
+import { calculateMessageWait, type SbdSpec } from '../region-file/schema/fencing.ts';
 
 export type FenceDevice = {
   /** The name of the device in the region file, and of its resource in Pacemaker. */
@@ -23,6 +24,7 @@ export const singleDeviceName = 'fencing';
 
 /** Returns all fence devices, in the order of the region file. */
 export function listFenceDevices({ fencing, nodes }: RegionSpec): readonly FenceDevice[] {
+  if (fencing.sbd !== undefined) return [buildSbdDevice(fencing.sbd, nodes)];
   const { agent = '', options, hosts, password, devices } = fencing;
   const given = devices ?? [{ name: singleDeviceName, level: 1, agent, options, password, hosts, nodes: undefined }];
   const spelled = (name: string) => nodes.find((node) => isSameNode(node.name, name))?.name ?? name;
@@ -39,6 +41,17 @@ export function listFenceDevices({ fencing, nodes }: RegionSpec): readonly Fence
       nodes: machines === undefined ? (one.nodes ?? []).map(spelled) : Object.keys(machines),
     };
   });
+}
+
+/** The timeouts of the agent and of Pacemaker must exceed `msgwait`, or no fencing succeeds. */
+function buildSbdDevice(sbd: SbdSpec, nodes: RegionSpec['nodes']): FenceDevice {
+  const [agentSeconds = '', pacemakerSeconds = ''] = [10, 60].map((more) => String(calculateMessageWait(sbd) + more));
+  const timeouts = { pcmk_reboot_timeout: pacemakerSeconds, pcmk_off_timeout: pacemakerSeconds };
+  return {
+    ...{ name: singleDeviceName, level: 1, agent: 'fence_sbd', hasPassword: false, machines: undefined },
+    options: { devices: sbd.disks.join(','), power_timeout: agentSeconds, ...timeouts },
+    nodes: nodes.map(({ name }) => name),
+  };
 }
 
 /** The fence agents that build a URL from their option `ip` and a port. In a URL an IPv6 address needs brackets. */

@@ -21,6 +21,8 @@ export type NodeLayout = {
   readonly passfile: string;
   /** The distribution's systemd unit for PostgreSQL. Bootstrap disables the unit, because only the cluster starts PostgreSQL. */
   readonly unit: string;
+  /** The directory of the distribution's settings files for services. */
+  readonly serviceSettings: '/etc/default' | '/etc/sysconfig';
   /** Whether virtual IPs with IPv6 skip duplicate address detection. */
   readonly vipSkipsDetection: boolean;
 };
@@ -57,6 +59,7 @@ export function findNodeLayout(spec: RegionSpec, survey: Survey, version: number
     agentFolder: `${home}/tmp`,
     passfile: `${home}/.cfha/replication.pgpass`,
     unit,
+    serviceSettings: survey.family === 'debian' ? '/etc/default' : '/etc/sysconfig',
     vipSkipsDetection: survey.vipSkipsDetection,
   };
 }

@@ -16,6 +16,7 @@ const packagesByProgram: Readonly<Record<string, Readonly<Record<DistributionFam
   crm_diff: { debian: 'pacemaker-cli-utils', redhat: 'pacemaker-cli' },
   '/usr/lib/ocf/resource.d/heartbeat/IPaddr2': { debian: 'resource-agents', redhat: 'resource-agents' },
   'corosync-qdevice.service': { debian: 'corosync-qdevice', redhat: 'corosync-qdevice' },
+  sbd: { debian: 'sbd', redhat: 'sbd' },
   nft: { debian: 'nftables', redhat: 'nftables' },
   ss: { debian: 'iproute2', redhat: 'iproute' },
   iptables: { debian: 'iptables', redhat: 'iptables' },

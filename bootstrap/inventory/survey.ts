@@ -77,8 +77,11 @@ export function listRequiredPrograms(spec: RegionSpec): string[] {
   const { firewall, quorum } = spec;
   const device = quorum === undefined ? [] : ['corosync-qdevice.service'];
   const more = firewall === undefined ? [] : [firewallPrograms[firewall.program].program];
+  const sbd = spec.fencing.sbd === undefined ? [] : ['sbd'];
   const always = spec.pair === undefined ? alwaysRequiredPrograms : pairPrograms;
-  return [...new Set([...always, ...listFenceAgents(spec), ...more, ...device, ...listStorageAndLogPrograms(spec)])];
+  return [
+    ...new Set([...always, ...listFenceAgents(spec), ...sbd, ...more, ...device, ...listStorageAndLogPrograms(spec)]),
+  ];
 }
 
 /** Returns the programs that the region file's keys for storage, NFS and log rotation require. */

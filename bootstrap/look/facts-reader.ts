@@ -21,6 +21,7 @@ import type {
   MountPointFacts,
   HostFacts,
   LabelFacts,
+  SbdDiskFacts,
   ServerFacts,
   StorageFacts,
   UnitFacts,
@@ -61,6 +62,7 @@ export function parseHostFacts(result: Result, resource: string): { host: HostFa
     firewall: answer.one('firewall') === 'yes',
     ...parseStorageAndRouteFacts(answer),
     ...parseLabelFacts(answer),
+    ...parseSbdFacts(answer),
     logDirectory: answer.one('log-directory'),
     vipAnswers: answer.one('vip') === 'answers',
     archive: parseArchiveIdentity(decodeBase64(answer.one('archive'))),
@@ -107,6 +109,19 @@ function parseLabelFacts(answer: ScriptOutput): Pick<HostFacts, 'labels'> {
     { wanted, ...(is === undefined ? {} : { is }) },
   ]);
   return { labels: Object.fromEntries(of) };
+}
+
+function parseSbdFacts(answer: ScriptOutput): Pick<HostFacts, 'sbd'> {
+  const disks = answer
+    .all('sbd-disk')
+    .map(splitWords)
+    .map(([disk = '', state, uuid = '', ...timeouts]): [string, SbdDiskFacts] => {
+      if (state === 'made') return [disk, { state, uuid, timeouts: timeouts.map(Number) }];
+      return [disk, { state: state === 'absent' || state === 'blank' ? state : 'foreign' }];
+    });
+  const hasWatchdog = answer.one('sbd-watchdog') === 'yes';
+  if (disks.length === 0 && !hasWatchdog) return {};
+  return { sbd: { hasWatchdog, disks: Object.fromEntries(disks) } };
 }
 
 function isStorageState(text: string | undefined): text is StorageFacts['state'] {

@@ -100,6 +100,11 @@ export type StorageFacts = {
  */
 export type LabelFacts = { readonly wanted: string; readonly is?: string };
 
+/** A disk of `fencing.sbd`. `made`: the disk has a header of sbd. `timeouts`: the header's `watchdog` and `msgwait`, in seconds. */
+export type SbdDiskFacts =
+  | { readonly state: 'absent' | 'blank' | 'foreign' }
+  | { readonly state: 'made'; readonly uuid: string; readonly timeouts: readonly number[] };
+
 export type HostFacts = {
   readonly files: Readonly<Record<string, FileFacts | undefined>>;
   /** The addresses to which each node's name resolves on this host, by name. */
@@ -137,6 +142,8 @@ export type HostFacts = {
   readonly labels?: Readonly<Record<string, LabelFacts | undefined>>;
   /** The state of `storage.device`; undefined without `storage` in the region file. */
   readonly storage?: StorageFacts | undefined;
+  /** The watchdog and the disks of `fencing.sbd`; undefined without that key. */
+  readonly sbd?: { readonly hasWatchdog: boolean; readonly disks: Readonly<Record<string, SbdDiskFacts | undefined>> };
   readonly routes?: readonly { readonly to: string; readonly via: string }[];
   /** The owner, group and mode of the directory for `postgres.log.group`, such as `postgres:adm 2750`; undefined if it is missing. */
   readonly logDirectory?: string | undefined;

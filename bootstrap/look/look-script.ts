@@ -10,6 +10,7 @@ import { listDatabases, listRoles } from '../files/roles.ts';
 import type { NodeLayout } from '../inventory/node-layout.ts';
 import { dataAndServerFactsScript, fileFactsScript, serviceUserLookPrograms } from './owner-files-script.ts';
 import { certificateFilePath, executablePath, listComparedFiles } from '../inventory/paths.ts';
+import { formatSbdLookScript, sbdSettingsPath, sbdUnit } from '../files/sbd.ts';
 import { formatStorageAndRoutesScript } from '../files/storage.ts';
 import {
   listAgentParameters,
@@ -51,7 +52,7 @@ ${fileFactsScript}${executableFactsScript}for name in $names; do
 done
 ip -o addr show | sed -n 's/.* inet6\\{0,1\\} \\([0-9a-f.:]*\\).*/address \\1/p'
 # shellcheck disable=SC2086
-systemctl show -p Id,ActiveState,UnitFileState pcsd.service corosync.service pacemaker.service corosync-qdevice.service cfha-routes.service cfha-firewall.service ${[...monitoringUnits, ...jobs.map(({ unit }) => unit)].join(' ')} "$unit" $timer |
+systemctl show -p Id,ActiveState,UnitFileState pcsd.service corosync.service pacemaker.service corosync-qdevice.service ${sbdUnit} cfha-routes.service cfha-firewall.service ${[...monitoringUnits, ...jobs.map(({ unit }) => unit)].join(' ')} "$unit" $timer |
   ${unitLinesFilter}
 for service in ${permanentServices.join(' ')}; do
   [ "$(readlink "/proc/$(systemctl show -p MainPID --value "$service")/exe")" = "$executable (deleted)" ] && echo "outdated $service"
@@ -151,7 +152,7 @@ export function formatLookScript(
 ): string {
   const archiveFiles = listArchiveConfigFiles(spec, layout).map(({ path }) => path);
   const variables = {
-    files: [...listComparedFiles(spec, layout), ...archiveFiles, ...jobFilePaths].join(' '),
+    files: [...listComparedFiles(spec, layout), ...archiveFiles, ...jobFilePaths, sbdSettingsPath(layout)].join(' '),
     ...listArchiveVariables(spec),
     ...listExtensionVariables(spec, layout),
     executable: executablePath,
@@ -167,5 +168,5 @@ export function formatLookScript(
     options: formatPgOptionsAssignment(),
     question: formatServerFactsSql(spec),
   };
-  return `${formatAssignments(variables)}${functions}${lookProgram}${formatStorageAndRoutesScript(spec, layout, name)}${formatLabelsScript(listLabelledFolders(spec, layout, name))}echo end\n`;
+  return `${formatAssignments(variables)}${functions}${lookProgram}${formatStorageAndRoutesScript(spec, layout, name)}${formatSbdLookScript(spec)}${formatLabelsScript(listLabelledFolders(spec, layout, name))}echo end\n`;
 }

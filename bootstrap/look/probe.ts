@@ -8,8 +8,8 @@ import { listVirtualIps } from '../inventory/virtual-ips.ts';
 import type { RegionContext } from '../context.ts';
 import { listFenceDevices, type FenceDevice } from '../inventory/fence-devices.ts';
 import { serviceUser } from '../files/data-directory.ts';
-import { tarFunctions, tarVariables } from '../files/source-tar.ts';
-import { checkUpgradableProgram, type UpgradeSource } from '../files/source-upgrade.ts';
+import { tarFunctions, tarVariables } from '../files/source/tar.ts';
+import { checkUpgradableProgram, type UpgradeSource } from '../files/source/upgrade.ts';
 import { parseStarters, findStartersScript, starterVariables, type PostgresStarter } from './postgres-starters.ts';
 import { automaticUpdatesScript, parseAutomaticUpdates, type AutomaticUpdates } from './automatic-updates.ts';
 
@@ -142,7 +142,8 @@ export function formatProbeScript({ spec, layout, passwords }: RegionContext): s
     ownerShellFunctions +
     tarFunctions +
     probeProgram +
-    listFenceDevices(spec)
+    // fence_sbd fails on a blank disk, so the look script reads the disks of sbd.
+    (spec.fencing.sbd === undefined ? listFenceDevices(spec) : [])
       .map((device) => formatFenceCall(device, passwords.fencing[device.name]))
       .join('') +
     `rm -f "$errors"\n${findStartersScript}\n${automaticUpdatesScript}echo end\n`

@@ -4,7 +4,7 @@ import type { Argv } from '../../lib/host/processes/exec.ts';
 import { formatAssignments } from '../../lib/host/processes/shell.ts';
 import type { RegionContext } from '../context.ts';
 import { serviceUser } from '../files/data-directory.ts';
-import { tarFunctions, tarVariables } from '../files/source-tar.ts';
+import { tarFunctions, tarVariables } from '../files/source/tar.ts';
 import { findMissingExtensionsScript } from './owner-files-script.ts';
 import { formatConnectionString } from './probe.ts';
 

@@ -152,6 +152,18 @@ export const preflightErrors = {
     `the quorum settings in corosync.conf are unsafe for two nodes: ${r.found}`,
     'Run pcs cluster stop --all. In the quorum section of corosync.conf, set two_node: 1 and remove wait_for_all. Run pcs cluster sync, then pcs cluster start --all.',
   ],
+  SBD_WATCHDOG: (r: HostDetails & { watchdog: string }): MessageText => [
+    `${r.watchdog} does not exist, so sbd cannot reset this node when it hangs`,
+    'Give the machine a watchdog, and load its driver at boot (/etc/modules-load.d); or correct fencing.sbd.watchdog.',
+  ],
+  SBD_DISK: (r: HostDetails & { disk: string; problem: string }): MessageText => [
+    `${r.disk} ${r.problem}`,
+    'cfha overwrites nothing. Correct fencing.sbd, or attach a blank disk that all nodes share (lsblk lists the devices).',
+  ],
+  SBD_LATE: (r: HostDetails & { change: string }): MessageText => [
+    `${r.change}, and cfha sets up sbd only for a new cluster`,
+    'Restore the former keys of fencing, and the settings file of sbd. Change an existing cluster by hand, with pcs.',
+  ],
   STORAGE_ABSENT: (r: HostDetails & { device: string }): MessageText => [
     `the block device ${r.device} does not exist`,
     'Attach the disk, or correct storage.device (lsblk lists the devices).',
@@ -452,7 +464,7 @@ export const preflightNotes = {
   ],
   WATCHDOG_NONE: (_: HostDetails): MessageText => [
     'this host has no watchdog',
-    'A fence device that cuts the power needs no watchdog. A second fencing level with sbd would need one.',
+    'A fence device that cuts the power needs no watchdog. Only fencing.sbd needs one.',
   ],
   PROCESSORS_FEW: (_: HostDetails): MessageText => [
     'this host has one processor: under load the cluster’s monitors wait for it, and can time out',

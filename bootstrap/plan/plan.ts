@@ -16,8 +16,9 @@ import { buildDatabasesPresentGoal } from './goals/data/databases.ts';
 import * as nodes from './goals/nodes.ts';
 import { buildInstanceInitialisedGoal } from './goals/data/first-instance.ts';
 import * as postgres from './goals/data/standby-data.ts';
-import { buildSecondRingPresentGoals, buildQuorumDevicePresentGoals } from './goals/quorum.ts';
+import { buildSecondRingPresentGoals, buildQuorumDevicePresentGoals } from './goals/corosync/quorum.ts';
 import * as provision from './goals/storage-and-routes.ts';
+import { buildSbdGoals } from './goals/corosync/sbd.ts';
 import * as server from './goals/server.ts';
 import { buildRegionHealthyGoal } from './goals/region.ts';
 import { buildReplacementClonedGoal, buildReplacementJoinedGoal } from './goals/replacement.ts';
@@ -53,6 +54,7 @@ export function listGoals(context: RegionContext): Goal[] {
     nodes.buildPcsdRunningGoal,
     cluster.buildDefaultClusterRemovedGoal,
     ...membership,
+    buildSbdGoals,
     cluster.buildClusterStartedGoal,
     cluster.buildClusterEnabledGoal,
     cluster.buildNodesOnlineGoal,

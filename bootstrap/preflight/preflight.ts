@@ -12,6 +12,7 @@ import {
   listWrongAgentFindings,
 } from './findings/cluster.ts';
 import { listReplacementFindings } from './findings/replacement.ts';
+import { listSbdFindings } from './findings/fencing/sbd.ts';
 import { listDatabaseFindings } from './findings/databases.ts';
 import { listDataFindings, listSpaceFindings } from './findings/data.ts';
 import { listNameAndAddressFindings, listPortFindings, listProbeFindings } from './findings/network.ts';
@@ -46,6 +47,7 @@ export function listRegionFindings(context: RegionContext, { facts, probes, port
       ...listClusterFindings(context, host, { found, inUse: isInUse(host) }),
       ...listDataFindings(context, host, { found, inUse: isInUse(host), facts }),
       ...listStorageAndMountFindings(context, host, found),
+      ...listSbdFindings(context, host, found),
       ...listDatabaseFindings(context, host, found),
     ]),
     ...hosts.flatMap(([host, found]) => {

@@ -6,7 +6,7 @@ import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { findAgentProblems } from './consistency/agent.ts';
 import { findAccessProblems } from './consistency/access.ts';
 import { findAddressProblems } from './consistency/addresses.ts';
-import { findFencingProblems, findPowerOnProblems } from './consistency/fencing.ts';
+import { findFencingProblems, findPowerOnProblems, findSbdProblems } from './consistency/fencing.ts';
 import {
   toList,
   toMapping,
@@ -36,6 +36,7 @@ export function findConsistencyProblems(file: unknown): Problem[] {
     ...findAddressProblems(top, nodes),
     ...findFencingProblems(toMapping(top['fencing']), nodes),
     ...findPowerOnProblems(toMapping(top['fencing']), toMapping(top['cluster'])),
+    ...findSbdProblems(top),
     ...findResourceIdProblems(top),
     ...findSecretProblems(top),
     ...findSourceProblems(toMapping(top['postgres'])['source']),

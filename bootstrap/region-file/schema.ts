@@ -213,6 +213,11 @@ export const regionFileSchema = mapping({
         'longest time in which clients may be unable to write during a drill, in seconds',
         'the limit of each drill',
       ),
+      max_recovery: key(
+        integer(60, 86_400).optional(),
+        'longest time in which all standbys must stream again after a drill, in seconds; a large rewind needs more than the default',
+        '180 to 300, depending on the drill',
+      ),
       no_loss: key(
         oneOf(['always', 'as the mode']).default('as the mode'),
         '`always`: a drill fails if an acknowledged write is lost, also in asynchronous mode',

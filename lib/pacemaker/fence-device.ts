@@ -38,3 +38,6 @@ export function formatFenceOptions(device: Device, plug: string, action: string)
   const own = Object.entries(device.attributes).filter(([name]) => !name.startsWith('pcmk_') && name !== 'action');
   return [...own, ['action', action], ['plug', plug]].map(([name, value]) => `${name ?? ''}=${value ?? ''}\n`).join('');
 }
+
+/** Whether a device resets a node without control of its power. Such a device cannot switch a node on, or prove that a node is off. */
+export const isSbdDevice = ({ agent }: Pick<Primitive, 'agent'>): boolean => agent === 'stonith:fence_sbd';

@@ -228,7 +228,7 @@ function findFailoverProblems(
       'pcs property set stonith-enabled=true',
     ),
     ...listProblemIf(
-      view.stonith && view.devices.length === 0,
+      view.stonith && view.devices.length === 0 && view.watchdogFencing !== true,
       'FENCE_DEVICE_MISSING',
       'no: the cluster has no fence device',
       'create one: pcs stonith create …',

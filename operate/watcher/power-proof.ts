@@ -2,7 +2,7 @@
 // fencing.
 import { descendants } from '../../lib/pacemaker/cib/element.ts';
 import { readPrimitive, type Cib } from '../../lib/pacemaker/cib/sections.ts';
-import { listNodePlugs } from '../../lib/pacemaker/fence-device.ts';
+import { isSbdDevice, listNodePlugs } from '../../lib/pacemaker/fence-device.ts';
 import type { FenceEvent } from '../../lib/pacemaker/fence-history.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { listPowerQueries, type PowerQuery } from '../recorder/fence-proof.ts';
@@ -18,7 +18,7 @@ export function listPowerOffProofQueries(cib: Cib, node: string): readonly Power
     .flatMap((one) => (one.agent.startsWith('stonith:') ? listNodePlugs(one, node) : []));
   // A query covers only the first plug of a device, and only a device that reports the power state. With fewer queries than plugs, an
   // unchecked plug might still power the node.
-  const queries = listPowerQueries(cib, [node]);
+  const queries = listPowerQueries(cib, [node]).filter(({ device }) => !isSbdDevice(device));
   return action === 'reboot' && queries.length === plugs.length ? queries : [];
 }
 

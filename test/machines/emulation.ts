@@ -15,6 +15,7 @@ import { ask, patience, pauseMs } from './waits.ts';
 export function withEmulation(stage: Stage, name: string, edit = (text: string) => text): Stage {
   const text = stage.region.text
     .replace('failover: safe', '$&, token: 15000')
+    .replace('postgres:\n', 'verify: { max_gap: 300, max_recovery: 900 }\n$&')
     .replace('fence_vmware_soap', 'fence_vmware_rest')
     .replace('ssl_insecure: 1', '$&, pcmk_monitor_timeout: 120, pcmk_reboot_timeout: 180')
     .replace('agent:\n', '$&  intervals: { primary: 15, standby: 16 }\n')
@@ -76,6 +77,11 @@ export async function extendVipTimeouts(stage: Stage): Promise<void> {
     'stop',
     'timeout=120s',
   );
+}
+
+/** `pcs cluster setup` waits 60 s for each node, and has no option for that time. */
+export async function extendPcsTimeout(stage: Stage, node: string): Promise<void> {
+  await shell(stage, node, 'echo default_request_timeout = 300 >>/usr/lib/python3/dist-packages/pcs/settings.py');
 }
 
 const pcsdUnits = ['pcsd', 'pcsd-ruby'];

@@ -39,9 +39,8 @@ export const mixedRegion: Setting = {
     }),
 };
 
-/** The drill's own limit for the clients' wait assumes real processors. */
 async function runPanicDrill(stage: Stage): Promise<void> {
-  const argv = [stage.cfha, 'verify', stage.region.path, '--only', 'panic', '--yes', '--max-gap', '300s'];
+  const argv = [stage.cfha, 'verify', stage.region.path, '--only', 'panic', '--yes'];
   await startPcsd(stage, machine);
   await expectFencings(stage, 1, async () => stage.say(await stage.must('admin', argv)));
 }

@@ -4,9 +4,10 @@ import { onTestbed, type RegionCase } from '../suite/on-testbed.ts';
 import { runSuite } from '../suite/suite.ts';
 import { buildFaultCase } from './emulation.ts';
 import { kernelFaults, mixedRegion } from './kernel-faults.ts';
+import { sbdCases } from './sbd.ts';
 
 await runSuite<RegionCase>({
-  cases: kernelFaults.map((fault) => buildFaultCase(mixedRegion, fault)),
+  cases: [...kernelFaults.map((fault) => buildFaultCase(mixedRegion, fault)), ...sbdCases],
   play: onTestbed({ name: 'machines', mode: 'sync' }),
   summary,
 });

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
 import { listFenceDevices } from '../../bootstrap/inventory/fence-devices.ts';
-import { listFenceDeviceFindings } from '../../bootstrap/preflight/findings/fencing.ts';
+import { listFenceDeviceFindings } from '../../bootstrap/preflight/findings/fencing/devices.ts';
 import { findConsistencyProblems } from '../../bootstrap/region-file/consistency.ts';
 import { regionFileSchema } from '../../bootstrap/region-file/schema.ts';
 import { parseFenceMetadata, type FenceMetadata } from '../../lib/pacemaker/fence-metadata.ts';

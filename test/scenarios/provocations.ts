@@ -203,6 +203,9 @@ export const provocations: readonly Together[] = [
 /** Findings about disks: provoked where disks are made. */
 export const ofDisks: readonly string[] = ['STORAGE_NOT_BLANK', 'STORAGE_LATE'];
 
+/** Findings about sbd: provoked on machines (test/machines/sbd.ts). */
+export const ofSbd: readonly string[] = ['SBD_WATCHDOG', 'SBD_DISK', 'SBD_LATE'];
+
 /** Findings of `cfha adopt`: provoked in a cluster that was built by hand (test/migration/adoption.ts). */
 export const ofAdoption = [
   'ADOPT_ACCESS',

@@ -10,6 +10,7 @@ import { installScripts } from '../../bootstrap/inventory/packages.ts';
 import { authorityPrograms } from '../../bootstrap/certificates/authority.ts';
 import { listGoals } from '../../bootstrap/plan/plan.ts';
 import { formatProbeScript } from '../../bootstrap/look/probe.ts';
+import { sbdPrograms } from '../../bootstrap/files/sbd.ts';
 import { deriveNodeStorage, formatStorageScript } from '../../bootstrap/files/storage.ts';
 import { reachGoals } from '../../bootstrap/apply/goal-loop.ts';
 import { formatSurveyScript } from '../../bootstrap/inventory/survey.ts';
@@ -51,6 +52,7 @@ const sources = [{ in_place: true }, { tar: '/root/backup.tar' }, { clone }, { d
 
 const specs = [
   aSpec({ ...everything, postgres: { ...aFile.postgres, archive, log: { rotate: 'logrotate', keep: 30 } } }),
+  aSpec({ fencing: { sbd: { disks: ['/dev/vdb'] } } }),
   ...sources.map((source) => aSpec({ postgres: { ...aFile.postgres, source } })),
 ];
 
@@ -151,6 +153,7 @@ export async function shellPrograms(): Promise<Programs> {
     serviceUserPrograms,
     sourcePrograms,
     authorityPrograms,
+    sbdPrograms,
   ];
   return Object.assign({}, ...all) as Programs;
 }

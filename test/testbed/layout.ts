@@ -24,6 +24,8 @@ export function layoutOf(name: string) {
     knownHosts: `${dir}/known_hosts`,
     sshDir: `${dir}/admin-ssh`,
     adminHosts: `${dir}/admin-hosts`,
+    /** If this file exists when a machine is switched on, it is the machine's /dev/vdb. */
+    sharedDisk: `${dir}/shared-disk.raw`,
     saves: `${dir}/saves`,
     vcenter: {
       password: `${dir}/vcenter.password`,

@@ -94,5 +94,5 @@ export type Drill<Baseline, State> = {
   readonly undo: (baseline: Baseline) => readonly UndoScript[];
   readonly expected: ExpectedOutcome<Baseline>;
   /** Seconds within which the system must be healthy after the drill; undefined: `DrillLimits.healthySeconds` applies. */
-  readonly seconds?: number;
+  readonly seconds?: number | undefined;
 };

@@ -74,7 +74,8 @@ async function verifyWithDrills(
 ): Promise<VerifyExitCode> {
   const { spec, drills: selected, hosts } = region;
   const findings = await verifyRegion({
-    ...{ drills: selected, resource: options.resource, database: spec.postgres.database.name },
+    drills: selected.map((drill) => ({ ...drill, seconds: spec.verify.max_recovery ?? drill.seconds })),
+    ...{ resource: options.resource, database: spec.postgres.database.name },
     drift: await readDrift(region),
     context: createDrillContext(region, hosts, terminal),
     limits: selectGapAndLossLimits(options, spec),

@@ -1,6 +1,8 @@
 // The longest time that clients may wait in a drill. A region with the watcher must be as fast as its profile promises (docs/tuning.md).
 // Other regions, such as those with the pgsql agent, have wider limits.
 import { parseDurationSeconds } from '../../lib/pacemaker/cib/values.ts';
+import { isSbdDevice } from '../../lib/pacemaker/fence-device.ts';
+import { readFencingProperty } from '../static/cib-queries.ts';
 import type { CibFacts, NodeFacts } from '../static/facts.ts';
 
 /** Seconds without an acknowledged write, for each kind of failure of the primary. */
@@ -17,7 +19,9 @@ const freezeDetectionSeconds = 10;
 
 /** Returns the limits for a region, from its watchers, Corosync's timeouts and the fencing delay. */
 export function calculateGapLimits(cib: CibFacts, nodes: readonly NodeFacts[]): GapLimits {
-  if (nodes.some(({ watcher }) => watcher === undefined)) return limitsWithoutWatcher;
+  const sbdSeconds = calculateSbdSeconds(cib);
+  if (nodes.some(({ watcher }) => watcher === undefined))
+    return { ...limitsWithoutWatcher, nodeLoss: limitsWithoutWatcher.nodeLoss + sbdSeconds };
   const killsFrozen = nodes.every(({ watcher }) => watcher === 'full');
   const delaySeconds = parseDurationSeconds(cib.properties['priority-fencing-delay']) ?? 0;
   const detectionSeconds = Math.max(...nodes.map(calculateLossDetectionSeconds));
@@ -25,7 +29,7 @@ export function calculateGapLimits(cib: CibFacts, nodes: readonly NodeFacts[]): 
     switchover: takeoverSeconds,
     crash: takeoverSeconds,
     freeze: killsFrozen ? freezeDetectionSeconds + takeoverSeconds : limitsWithoutWatcher.freeze,
-    nodeLoss: Math.ceil(detectionSeconds + delaySeconds + fencingSeconds + takeoverSeconds),
+    nodeLoss: Math.ceil(detectionSeconds + delaySeconds + Math.max(fencingSeconds, sbdSeconds) + takeoverSeconds),
   };
 }
 
@@ -33,4 +37,13 @@ export function calculateGapLimits(cib: CibFacts, nodes: readonly NodeFacts[]): 
 function calculateLossDetectionSeconds({ corosync }: NodeFacts): number {
   const tokenMs = Number(corosync['runtime.config.totem.token'] ?? 3000);
   return (tokenMs + Number(corosync['runtime.config.totem.consensus'] ?? 1.2 * tokenMs)) / 1000;
+}
+
+/** Returns the longest time of a fencing by sbd; 0 without sbd. The agent's `power_timeout`, 30 s by default, exceeds sbd's `msgwait`. */
+function calculateSbdSeconds(cib: CibFacts): number {
+  const { primitives } = cib;
+  const all = primitives
+    .filter(isSbdDevice)
+    .map(({ attributes }) => parseDurationSeconds(attributes['power_timeout']) ?? 30);
+  return Math.max(0, parseDurationSeconds(readFencingProperty(cib, 'watchdog-timeout')) ?? 0, ...all);
 }

@@ -7,7 +7,7 @@ import { getHostFacts } from '../../look/facts.ts';
 import type { Command, Goal } from '../goal.ts';
 import { isRegionCluster, setHaclusterPasswordCommand } from './cluster.ts';
 import { listBaseBackupCommands, prepareDirectoryCommand } from './data/standby-data.ts';
-import { quorumDeviceUnit } from './quorum.ts';
+import { quorumDeviceUnit } from './corosync/quorum.ts';
 import { findPrimary } from './region.ts';
 
 export function buildReplacementClonedGoal(context: RegionContext, name: string): Goal {

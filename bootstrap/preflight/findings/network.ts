@@ -7,7 +7,7 @@ import type { HostProbe } from '../../look/probe.ts';
 import type { Message } from '../../messages/messages.ts';
 import { isVirtualIp } from '../../plan/cib/configuration-differences.ts';
 import { listHostsToResolve, type RegionSpec } from '../../region-file/schema.ts';
-import { listDeviceAnswerFindings } from './fencing.ts';
+import { listDeviceAnswerFindings } from './fencing/devices.ts';
 
 /** Returns a finding for each configured address that the host lacks, and for each node name that resolves to a wrong address. */
 export function listNameAndAddressFindings(spec: RegionSpec, host: string, { names, addresses }: HostFacts): Message[] {

@@ -6,7 +6,7 @@ import { listFenceAgents } from '../../inventory/fence-devices.ts';
 import type { Message } from '../../messages/messages.ts';
 import type { RegionSpec } from '../../region-file/schema.ts';
 import type { Survey } from '../../inventory/survey.ts';
-import { listFenceDeviceFindings } from './fencing.ts';
+import { listFenceDeviceFindings } from './fencing/devices.ts';
 
 type SurveyWithHost = Survey & { readonly host: string };
 

@@ -6,6 +6,7 @@ import { toList, toMapping, toText, type UntypedMapping, type UnvalidatedNode } 
 
 export function findFencingProblems(fencing: UntypedMapping, nodes: readonly UnvalidatedNode[]): Problem[] {
   const names = [...new Set(nodes.flatMap(({ name }) => name ?? []))];
+  if (fencing['sbd'] !== undefined) return [];
   if (fencing['devices'] !== undefined) return findDeviceListProblems(fencing, names);
   const needed = ['agent', 'password', 'hosts'].filter((key) => fencing[key] === undefined);
   return [
@@ -22,6 +23,23 @@ export function findPowerOnProblems(fencing: UntypedMapping, cluster: UntypedMap
   return fencing['power_on'] === 'watcher' && cluster['watcher'] === false
     ? [buildFencingProblem('power_on', 'watcher', 'device, because cluster.watcher is false')]
     : [];
+}
+
+/** Returns a problem for each key that cannot be combined with `fencing.sbd`, or whose combination is not tested. */
+export function findSbdProblems(top: UntypedMapping): Problem[] {
+  const fencing = toMapping(top['fencing']);
+  if (fencing['sbd'] === undefined) return [];
+  const disks = toList(toMapping(fencing['sbd'])['disks']);
+  const fast = { path: 'cluster.failover', given: 'fast', expected: 'safe or normal: fast is not tested with sbd' };
+  return [
+    ...['agent', 'options', 'password', 'hosts', 'devices', 'power_on']
+      .filter((key) => fencing[key] !== undefined)
+      .map((key) => buildFencingProblem(key, 'a value', 'nothing, because the nodes fence by sbd')),
+    ...(new Set(disks).size < disks.length
+      ? [buildFencingProblem('sbd.disks', 'a disk twice', 'different disks')]
+      : []),
+    ...(toMapping(top['cluster'])['failover'] === 'fast' ? [fast] : []),
+  ];
 }
 
 const buildFencingProblem = (path: string, given: string, expected: string): Problem => ({

@@ -1,9 +1,10 @@
-// Declares the region-file key `fencing`: one fence device, or a list of devices with fencing levels.
+// Declares the region-file key `fencing`: one fence device, a list of devices with fencing levels, or sbd.
+import type * as z from 'zod';
 import { fenceAgentName, fenceOptions, machinesByNode } from '../../../lib/config-file/fence-values.ts';
 import { nodeName } from '../../../lib/config-file/network-values.ts';
 import { key, valueList, mapping, oneOf, password, text, integer } from '../../../lib/config-file/values.ts';
 
-const requiredWithoutDevicesText = 'required, unless `devices` are given';
+const requiredWithoutDevicesText = 'required, unless `devices` or `sbd` are given';
 
 const fenceDeviceSchema = mapping({
   name: key(
@@ -33,6 +34,27 @@ const fenceDeviceSchema = mapping({
   ),
 });
 
+const devicePath = () => text('a path below /dev', /^\/dev\/[\w.:+@/-]+$/);
+
+const sbdSchema = mapping({
+  disks: key(
+    valueList(devicePath(), 'a list of one to three disks', [1, 3]),
+    'blank disks of at least 8 MB that all nodes share, by a stable name such as /dev/disk/by-id/…',
+  ),
+  watchdog: key(devicePath().default('/dev/watchdog'), 'the watchdog device of each node', '/dev/watchdog'),
+  // sbd delays its start by twice this time, and pcs waits only 60 s for the start of a node.
+  watchdog_timeout: key(
+    integer(5, 20).default(10),
+    'seconds after which the watchdog resets a node that hangs; a fencing takes twice as long',
+    '10',
+  ),
+});
+
+export type SbdSpec = z.output<typeof sbdSchema>;
+
+/** Returns the seconds after which a fencing has succeeded (`msgwait`). sbd(8) recommends twice the watchdog's timeout. */
+export const calculateMessageWait = ({ watchdog_timeout: timeout }: SbdSpec): number => 2 * timeout;
+
 export const fencingSchema = mapping({
   agent: key(fenceAgentName.optional(), 'fence agent for the machines of the nodes', requiredWithoutDevicesText),
   options: key(fenceOptions, 'options of the agent, without password, action and machines', 'none'),
@@ -46,6 +68,11 @@ export const fencingSchema = mapping({
     valueList(fenceDeviceSchema, 'a list of fence devices', [1, 20]).optional(),
     'several fence devices with levels, instead of the keys above',
     'one device, described by the keys above',
+  ),
+  sbd: key(
+    sbdSchema.optional(),
+    '[fencing by shared disks and a watchdog](bootstrap.md#fencing-by-sbd), instead of the keys above',
+    'a fence device cuts the power',
   ),
   delay: key(
     integer(0, 120).default(5),

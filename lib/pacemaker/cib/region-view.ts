@@ -22,7 +22,7 @@ import { readSiteRole, type SiteRole } from './site-role.ts';
 import { findClientVip, type VirtualIp } from './region-vip.ts';
 import { parseCibadminOutput, readPrimitive, type Cib, type Primitive } from './sections.ts';
 import { buildCluster, type ClusterNode } from './state.ts';
-import { isTrue, parseRole, parseScore } from './values.ts';
+import { isTrue, isWatchdogFencingEnabled, parseRole, parseScore } from './values.ts';
 import { isPostgresAgent } from '../../../meta/agent-names.ts';
 
 export type NodeView = {
@@ -89,6 +89,8 @@ export type View = {
   /** The ids of the options `maintenance-mode` without a time rule. */
   readonly permanentMaintenance: readonly string[];
   readonly stonith: boolean;
+  /** Set if the nodes fence by their watchdogs (diskless sbd), and so need no device. */
+  readonly watchdogFencing?: true;
   readonly devices: readonly { readonly id: string; readonly failed: boolean }[];
   /** The virtual IP for clients, and the node that has it. */
   readonly vip: (VirtualIp & { readonly on: string | undefined }) | undefined;
@@ -135,6 +137,7 @@ export function buildRegionView(cib: Cib, wanted: string | undefined, now = 0): 
     siteRole: readSiteRole(cib),
     schedule: readSchedule(options),
     stonith: cluster.fencing,
+    ...(isWatchdogFencingEnabled(cib.properties) ? { watchdogFencing: true } : {}),
     devices: devices.map(({ id }) => ({ id, failed: hasDeviceFailed(states, id) })),
     vip: vip && { ...vip, on: states.find((state) => isResourceRunning(state, vip.id))?.attributes['uname'] },
     bans: listLocationConstraints(constraints, cloneId),

@@ -107,3 +107,8 @@ export function readMigrationThreshold(meta: Readonly<Record<string, string | un
   const limit = parseScore(meta['migration-threshold']) ?? 0;
   return limit > 0 && limit < 1_000_000 ? limit : undefined;
 }
+
+/** Returns true if Pacemaker relies on each node's watchdog for fencing (diskless sbd). A negative timeout means twice that of sbd. */
+export function isWatchdogFencingEnabled(properties: Values): boolean {
+  return /[1-9]/.test(findClusterOption(properties, 'stonith-watchdog-timeout') ?? '');
+}

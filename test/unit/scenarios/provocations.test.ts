@@ -4,6 +4,7 @@ import { isSentence } from '../../scenarios/findings.ts';
 import {
   ofAdoption,
   ofDisks,
+  ofSbd,
   ofPrograms,
   ofReplacement,
   ofSites,
@@ -18,6 +19,7 @@ describe('what the preflight may find', () => {
     const provoked = [
       ...provocations.flatMap(({ all }) => all.map(({ code }) => code)),
       ...ofDisks,
+      ...ofSbd,
       ...ofAdoption,
       ...ofPrograms,
       ...ofReplacement,

@@ -91,7 +91,7 @@ function buildPowerOffStep(s: RegionBaseline, from: string, target: string): Reg
 
 function describeMissingFencing(s: RegionBaseline): string | undefined {
   const isMissing = s.nodes.some((node) => buildFenceCommand(s, node, 'off') === undefined);
-  return isMissing ? 'not every node has a fence device whose agent can be called directly' : undefined;
+  return isMissing ? 'not every node has a fence device that switches its power off and on' : undefined;
 }
 
 // prettier-ignore

@@ -5,7 +5,7 @@ import { formatPgOptionsAssignment } from '../../../lib/postgres/client/session-
 import { listFenceDevices } from '../../static/cib-queries.ts';
 import type { RegionBaseline, RegionStep } from '../drill.ts';
 import { findAgreedPrimary, hasRebooted } from '../observation.ts';
-import { findFirstPlug } from '../../../lib/pacemaker/fence-device.ts';
+import { findFirstPlug, isSbdDevice } from '../../../lib/pacemaker/fence-device.ts';
 import { buildAgentCommand, type PowerAction } from '../../drills/power-scripts.ts';
 
 export function buildFailoverWaitStep({ primary }: RegionBaseline, seconds = 120): RegionStep {
@@ -74,10 +74,10 @@ kill -${name} "$postmaster"${to === 'all' ? ' $(pgrep -P "$postmaster")' : ''}`;
 
 /**
  * Returns a command that calls the fence agent directly, so that Pacemaker has no record of the action. Returns undefined if no device
- * fences the node.
+ * controls the node's power.
  */
 export function buildFenceCommand({ cib }: RegionBaseline, node: string, action: PowerAction): string | undefined {
-  const found = listFenceDevices(cib).find((one) => findFirstPlug(one, node) !== undefined);
+  const found = listFenceDevices(cib).find((one) => !isSbdDevice(one) && findFirstPlug(one, node) !== undefined);
   const plug = found && findFirstPlug(found, node);
   if (found === undefined || plug === undefined) return undefined;
   return buildAgentCommand(found, plug, action);

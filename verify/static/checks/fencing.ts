@@ -46,12 +46,14 @@ export const fencingChecks: readonly Check[] = [
     says: 'every node has a fence device',
     source: redHatPolicyCitation,
     judge: ({ cib }) =>
-      failIfProblems(
-        listNodeNames(cib)
-          .filter((node) => listFenceDevices(cib).every((device) => findFirstPlug(device, node) === undefined))
-          .map((node) => `no device fences ${node}`),
-        ...listFenceDevices(cib).map(({ id, agent }) => `${id} (${agent})`),
-      ),
+      cib.view.watchdogFencing === true && cib.view.nodes.length > 2
+        ? passIf(true, 'every node fences itself by its watchdog (diskless sbd)')
+        : failIfProblems(
+            listNodeNames(cib)
+              .filter((node) => listFenceDevices(cib).every((device) => findFirstPlug(device, node) === undefined))
+              .map((node) => `no device fences ${node}`),
+            ...listFenceDevices(cib).map(({ id, agent }) => `${id} (${agent})`),
+          ),
     remedy: 'pcs stonith create …, or add the node to pcmk_host_map',
   },
   {

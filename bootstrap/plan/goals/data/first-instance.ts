@@ -20,9 +20,9 @@ import {
 } from './standby-data.ts';
 import { formatRolesAndDatabasesSql } from '../../../files/roles.ts';
 import { findSourceLocation } from '../../../region-file/schema.ts';
-import { analyzeArgv, listDumpPrograms, restoreFileArgv } from '../../../files/source-dump.ts';
-import { unpackTarArgv } from '../../../files/source-tar.ts';
-import { rebuildHashIndexesArgv, upgradeArgv } from '../../../files/source-upgrade.ts';
+import { analyzeArgv, listDumpPrograms, restoreFileArgv } from '../../../files/source/dump.ts';
+import { unpackTarArgv } from '../../../files/source/tar.ts';
+import { rebuildHashIndexesArgv, upgradeArgv } from '../../../files/source/upgrade.ts';
 
 // Reads a password from standard input and passes it to pg_basebackup as PGPASSWORD, so that no command line contains it.
 const passwordFromStdinScript = `IFS= read -r PGPASSWORD; PGREQUIREAUTH='!password'; export PGPASSWORD PGREQUIREAUTH; exec "$@"`;

@@ -9,7 +9,7 @@ import {
   adaptForeignDataArgv,
 } from '../../../../bootstrap/files/data-directory.ts';
 import { mountArgv, changeOwnerArgv } from '../../../../bootstrap/files/storage.ts';
-import { unpackTarArgv } from '../../../../bootstrap/files/source-tar.ts';
+import { unpackTarArgv } from '../../../../bootstrap/files/source/tar.ts';
 import type { Argv } from '../../../../lib/host/processes/exec.ts';
 import { hashText } from '../../../../lib/host/files/transfer.ts';
 import { localExec } from '../../../../lib/host/processes/local.ts';

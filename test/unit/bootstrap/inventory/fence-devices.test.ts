@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
 import { findConsistencyProblems } from '../../../../bootstrap/region-file/consistency.ts';
 import { listFencingLevels } from '../../../../bootstrap/inventory/fence-devices.ts';
-import { listFenceDeviceFindings } from '../../../../bootstrap/preflight/findings/fencing.ts';
+import { listFenceDeviceFindings } from '../../../../bootstrap/preflight/findings/fencing/devices.ts';
 import { buildDesiredConfiguration } from '../../../../bootstrap/plan/cib/desired-configuration.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 import { listRegionFindings } from '../../../../bootstrap/preflight/preflight.ts';

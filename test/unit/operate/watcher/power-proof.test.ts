@@ -17,6 +17,7 @@ it.each([
   ['two devices', onePlug + formatDevice({ pcmk_host_map: 'db1:7' }), {}, ['1', '7']],
   ['two plugs', formatDevice({ pcmk_host_map: 'db1:1,2' }), {}, []],
   ['a device with a hidden password', onePlug + formatDevice({ pcmk_host_map: 'db1:7', password: 'lrm://' }), {}, []],
+  ['sbd, which reports no power state', onePlug.replace('fence_apc', 'fence_sbd'), {}, []],
   ['stonith-action=off', onePlug, { 'stonith-action': 'off' }, []],
 ])('with %s, the proof queries the right plugs', (...[, devices, properties, plugs]) => {
   const options = `<crm_config><cluster_property_set id="p">${formatPairs(properties)}</cluster_property_set></crm_config>`;

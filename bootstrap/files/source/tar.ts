@@ -1,8 +1,8 @@
 // Unpacks the tar file of a data directory (`postgres.source.tar`). The tar file is unpacked as the service user, because its content may
 // be hostile.
-import type { Argv } from '../../lib/host/processes/exec.ts';
-import { rootScriptArgv } from '../../lib/host/files/owner-script.ts';
-import { serviceUser } from './data-directory.ts';
+import type { Argv } from '../../../lib/host/processes/exec.ts';
+import { rootScriptArgv } from '../../../lib/host/files/owner-script.ts';
+import { serviceUser } from '../data-directory.ts';
 
 // Opens the tar file, tests that it is a regular file owned by root or the service user, and starts tar with the file as standard input.
 // The program passes the compression type as an option, because tar cannot detect the type on standard input.

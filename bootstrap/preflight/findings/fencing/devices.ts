@@ -1,11 +1,11 @@
 // Findings about fence devices: invalid options, missing machines, and a missing delay that lets two nodes fence each other.
-import { findClosestWord } from '../../../lib/host/did-you-mean.ts';
-import { describeExpectedValue, type FenceMetadata } from '../../../lib/pacemaker/fence-metadata.ts';
-import { listFenceDevices, type FenceDevice } from '../../inventory/fence-devices.ts';
-import type { HostProbe } from '../../look/probe.ts';
-import type { Message } from '../../messages/messages.ts';
-import type { RegionSpec } from '../../region-file/schema.ts';
-import type { Survey } from '../../inventory/survey.ts';
+import { findClosestWord } from '../../../../lib/host/did-you-mean.ts';
+import { describeExpectedValue, type FenceMetadata } from '../../../../lib/pacemaker/fence-metadata.ts';
+import { listFenceDevices, type FenceDevice } from '../../../inventory/fence-devices.ts';
+import type { HostProbe } from '../../../look/probe.ts';
+import type { Message } from '../../../messages/messages.ts';
+import type { RegionSpec } from '../../../region-file/schema.ts';
+import type { Survey } from '../../../inventory/survey.ts';
 
 /** Returns findings about the fence devices in the region file: invalid options, a missing delay, unchecked TLS certificates. */
 export function listFenceDeviceFindings(spec: RegionSpec, surveys: readonly Survey[]): Message[] {

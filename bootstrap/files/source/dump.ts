@@ -1,10 +1,10 @@
 // Copies roles and databases into the new instance with pg_dump: from a running server (`postgres.source.dump`), or from a file
 // (`postgres.source.dump_file`). The source server can have an earlier major version.
-import type { Argv } from '../../lib/host/processes/exec.ts';
-import { rootScriptArgv } from '../../lib/host/files/owner-script.ts';
-import { disableStatementLoggingSql } from '../../lib/postgres/sql/secret-statements.ts';
-import { serviceUser } from './data-directory.ts';
-import { tarFunctions, tarVariables } from './source-tar.ts';
+import type { Argv } from '../../../lib/host/processes/exec.ts';
+import { rootScriptArgv } from '../../../lib/host/files/owner-script.ts';
+import { disableStatementLoggingSql } from '../../../lib/postgres/sql/secret-statements.ts';
+import { serviceUser } from '../data-directory.ts';
+import { tarFunctions, tarVariables } from './tar.ts';
 
 /**
  * The new PostgreSQL instance while bootstrap is still creating it. The instance listens only on a private socket in its own data

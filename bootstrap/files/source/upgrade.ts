@@ -1,8 +1,8 @@
 // Upgrades the data directory of an earlier major version into the new instance with pg_upgrade (`postgres.source.upgrade`). The old
 // directory stays complete: its files are copied, with reflinks where the file system supports them.
-import { listPackagings } from '../../lib/postgres/packagings.ts';
-import type { Argv } from '../../lib/host/processes/exec.ts';
-import type { PrivateServer } from './source-dump.ts';
+import { listPackagings } from '../../../lib/postgres/packagings.ts';
+import type { Argv } from '../../../lib/host/processes/exec.ts';
+import type { PrivateServer } from './dump.ts';
 
 export type UpgradeSource = {
   readonly data: string;

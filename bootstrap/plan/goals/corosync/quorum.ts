@@ -1,13 +1,13 @@
 // Goals for Corosync's second ring and for the quorum device. Each goal exists only if the region file has `second_address` or `quorum`,
 // respectively.
-import { isSameAddress } from '../../../lib/host/network/address.ts';
-import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
-import * as pcs from '../../../lib/pacemaker/pcs.ts';
-import { listSecondRingAddresses } from '../../inventory/virtual-ips.ts';
-import type { RegionContext } from '../../context.ts';
-import { getHostFacts, type Facts } from '../../look/facts.ts';
-import type { Goal } from '../goal.ts';
-import { listMissingOnNodes, listNodeNames } from './nodes.ts';
+import { isSameAddress } from '../../../../lib/host/network/address.ts';
+import { isSameNode } from '../../../../lib/pacemaker/node-name.ts';
+import * as pcs from '../../../../lib/pacemaker/pcs.ts';
+import { listSecondRingAddresses } from '../../../inventory/virtual-ips.ts';
+import type { RegionContext } from '../../../context.ts';
+import { getHostFacts, type Facts } from '../../../look/facts.ts';
+import type { Goal } from '../../goal.ts';
+import { listMissingOnNodes, listNodeNames } from '../nodes.ts';
 
 /** The goal that Corosync has the second ring of the region file. A new cluster has both rings from the start. */
 export function buildSecondRingPresentGoals(context: RegionContext): Goal[] {

@@ -1,0 +1,62 @@
+// sbd fences without a power switch. A node writes a reset message for its peer to a shared disk, and then waits `msgwait` seconds. Within
+// that time the peer has read the message and reset itself, or its watchdog has reset it. See sbd(8).
+import type { Argv } from '../../lib/host/processes/exec.ts';
+import { formatAssignments } from '../../lib/host/processes/shell.ts';
+import type { NodeLayout } from '../inventory/node-layout.ts';
+import type { RegionSpec } from '../region-file/schema.ts';
+import { calculateMessageWait, type SbdSpec } from '../region-file/schema/fencing.ts';
+import { blankDeviceFunction } from './storage.ts';
+
+export const sbdUnit = 'sbd.service';
+
+export const sbdSettingsPath = ({ serviceSettings }: NodeLayout): string => `${serviceSettings}/sbd`;
+
+/**
+ * Returns a node's settings file. `-n` sets the name of the node's slot, which is the host name by default. Pacemaker writes to the slot
+ * with the node's name in the cluster. SBD_DELAY_START keeps a node that boots quickly out of the cluster until its fencing has ended.
+ */
+export function formatSbdSettings({ disks, watchdog, watchdog_timeout: timeout }: SbdSpec, node: string): string {
+  return `# Written by cfha bootstrap from fencing.sbd in the region file.
+SBD_DEVICE="${disks.join(';')}"
+SBD_OPTS="-n ${node}"
+SBD_WATCHDOG_DEV=${watchdog}
+SBD_WATCHDOG_TIMEOUT=${String(timeout)}
+SBD_PACEMAKER=yes
+SBD_STARTMODE=always
+SBD_DELAY_START=yes
+SBD_TIMEOUT_ACTION=flush,reboot
+SBD_SYNC_RESOURCE_STARTUP=yes
+`;
+}
+
+/** The smallest disk, in bytes. With sectors of 4 kB, sbd writes to the first half of it. */
+const smallestDiskBytes = String(8 * 1024 * 1024);
+
+const lookProgram = `${blankDeviceFunction}[ -c "$watchdog" ] && echo 'sbd-watchdog yes'
+for disk in $disks; do
+  if [ ! -b "$disk" ]; then echo "sbd-disk $disk absent"
+  elif header=$(timeout 20 sbd -d "$disk" dump 2>/dev/null); then
+    echo "sbd-disk $disk made $(echo "$header" | awk '/^UUID|^Timeout .(watchdog|msgwait)/ { printf "%s ", $NF }')"
+  elif blank "$disk" ${smallestDiskBytes}; then echo "sbd-disk $disk blank"
+  else echo "sbd-disk $disk foreign"
+  fi
+done
+`;
+
+/** Returns the part of the look script that prints the watchdog and the header of each disk; empty without `fencing.sbd`. */
+export function formatSbdLookScript({ fencing: { sbd } }: RegionSpec): string {
+  return sbd === undefined
+    ? ''
+    : formatAssignments({ watchdog: sbd.watchdog, disks: sbd.disks.join(' ') }) + lookProgram;
+}
+
+const createProgram = `${blankDeviceFunction}blank "$1" ${smallestDiskBytes} || { echo "$1 is not blank: nothing was done" >&2; exit 1; }
+sbd -d "$1" -1 "$2" -4 "$3" create >/dev/null`;
+
+/** Returns the command that writes sbd's header to a disk. The command refuses a disk that is not blank. */
+export function createSbdDiskArgv(sbd: SbdSpec, disk: string): Argv {
+  return ['sh', '-euc', createProgram, 'sbd', disk, String(sbd.watchdog_timeout), String(calculateMessageWait(sbd))];
+}
+
+/** Shell programs that run on a node. */
+export const sbdPrograms = { creating: createProgram } as const;

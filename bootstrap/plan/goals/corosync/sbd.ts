@@ -1,0 +1,70 @@
+// The goals of `fencing.sbd`. Both precede the cluster's first start, because sbd can start only together with Corosync.
+import { withSizeAndHash, type RegionContext, type WantedFile } from '../../../context.ts';
+import { createSbdDiskArgv, formatSbdSettings, sbdSettingsPath, sbdUnit } from '../../../files/sbd.ts';
+import { getHostFacts, type Facts } from '../../../look/facts.ts';
+import type { SbdSpec } from '../../../region-file/schema/fencing.ts';
+import type { Command, Goal } from '../../goal.ts';
+import { isFileUpToDate, listMissingOnNodes, listNodeNames, writeFileCommand } from '../nodes.ts';
+
+export function buildSbdGoals(context: RegionContext): Goal[] {
+  const { sbd } = context.spec.fencing;
+  if (sbd === undefined) return [];
+  return [buildDisksSharedGoal(context, sbd), buildServiceEnabledGoal(context, sbd)];
+}
+
+export function buildSbdSettingsFile({ layout }: RegionContext, sbd: SbdSpec, node: string): WantedFile {
+  const file = { path: sbdSettingsPath(layout), mode: '0644', owner: 'root', description: 'the settings of sbd' };
+  return withSizeAndHash({ ...file, content: formatSbdSettings(sbd, node) });
+}
+
+/**
+ * Only the first node writes a header, which has a random UUID. So a disk is shared if all nodes read that UUID. With separate disks, a
+ * fencing would succeed although its target never gets the message.
+ */
+function buildDisksSharedGoal(context: RegionContext, sbd: SbdSpec): Goal {
+  const first = context.layout.first.name;
+  const findDisk = (facts: Facts, node: string, disk: string) => getHostFacts(facts, node).sbd?.disks[disk];
+  const listProblems = (facts: Facts, disk: string): string[] => {
+    const written = findDisk(facts, first, disk);
+    if (written?.state !== 'made') return [`${first}: ${disk} has no header of sbd`];
+    return listMissingOnNodes(listNodeNames(context), facts, (_, node) => {
+      const read = findDisk(facts, node, disk);
+      return read?.state === 'made' && read.uuid === written.uuid ? [] : [`${disk} is another disk than on ${first}`];
+    });
+  };
+  return {
+    id: 'fencing/sbd-disks',
+    title: `all nodes read the same header of sbd on ${sbd.disks.join(', ')}`,
+    lacks: (facts) => sbd.disks.flatMap((disk) => listProblems(facts, disk)),
+    commands: (facts) =>
+      sbd.disks
+        .filter((disk) => findDisk(facts, first, disk)?.state === 'blank')
+        .map((disk) => ({
+          on: first,
+          summary: `write the header of sbd to ${disk}`,
+          run: createSbdDiskArgv(sbd, disk),
+        })),
+  };
+}
+
+/** The goal follows `pcs cluster setup`, which disables sbd. */
+function buildServiceEnabledGoal(context: RegionContext, sbd: SbdSpec): Goal {
+  const all = listNodeNames(context);
+  const listSteps = (facts: Facts, on: string): { lack: string; command: Command }[] => {
+    const host = getHostFacts(facts, on);
+    const file = buildSbdSettingsFile(context, sbd, on);
+    const enable: Command = { on, summary: `enable ${sbdUnit}`, run: ['systemctl', 'enable', sbdUnit] };
+    return [
+      ...(isFileUpToDate(file, host)
+        ? []
+        : [{ lack: `${file.path} is missing or differs`, command: writeFileCommand(on, file) }]),
+      ...(host.units[sbdUnit]?.enabled === true ? [] : [{ lack: `${sbdUnit} is not enabled`, command: enable }]),
+    ];
+  };
+  return {
+    id: 'fencing/sbd',
+    title: 'sbd starts with Corosync on all nodes',
+    lacks: (facts) => listMissingOnNodes(all, facts, (_, node) => listSteps(facts, node).map(({ lack }) => lack)),
+    commands: (facts) => all.flatMap((node) => listSteps(facts, node).map(({ command }) => command)),
+  };
+}

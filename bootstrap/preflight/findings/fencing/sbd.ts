@@ -1,0 +1,53 @@
+// Findings about `fencing.sbd`: the watchdog, the shared disks, and changes that cfha does not make to an existing cluster.
+import type { RegionContext } from '../../../context.ts';
+import { sbdUnit } from '../../../files/sbd.ts';
+import type { HostFacts, SbdDiskFacts } from '../../../look/facts.ts';
+import type { Message } from '../../../messages/messages.ts';
+import { isRegionCluster } from '../../../plan/goals/cluster.ts';
+import { isFileUpToDate } from '../../../plan/goals/nodes.ts';
+import { buildSbdSettingsFile } from '../../../plan/goals/corosync/sbd.ts';
+import { calculateMessageWait, type SbdSpec } from '../../../region-file/schema/fencing.ts';
+
+export function listSbdFindings(context: RegionContext, host: string, found: HostFacts): Message[] {
+  const { sbd } = context.spec.fencing;
+  if (sbd === undefined) return [];
+  const change = describeClusterChange(context, { sbd, host }, found);
+  return [
+    ...(found.sbd?.hasWatchdog === true ? [] : [{ code: 'SBD_WATCHDOG', host, watchdog: sbd.watchdog } as const]),
+    ...sbd.disks.flatMap((disk): Message[] => {
+      const problem = describeDiskProblem(sbd, found.sbd?.disks[disk] ?? { state: 'absent' });
+      return problem === undefined ? [] : [{ code: 'SBD_DISK', host, disk, problem }];
+    }),
+    ...(change === undefined ? [] : [{ code: 'SBD_LATE', host, change } as const]),
+  ];
+}
+
+/** The timeouts in a disk's header override those in the settings file. */
+function describeDiskProblem(sbd: SbdSpec, disk: SbdDiskFacts): string | undefined {
+  if (disk.state === 'absent') return 'is not a block device';
+  if (disk.state === 'foreign') return 'is not blank, or is smaller than 8 MB';
+  if (disk.state !== 'made') return undefined;
+  const [found, wanted] = [disk.timeouts, [sbd.watchdog_timeout, calculateMessageWait(sbd)]].map((all) =>
+    all.join(' and '),
+  );
+  return found === wanted ? undefined : `has a header of sbd with the timeouts ${found ?? ''} s, not ${wanted ?? ''} s`;
+}
+
+/**
+ * Describes the change of sbd that bootstrap would make to an existing cluster. sbd reads its settings only at its start. So Pacemaker
+ * would write to disks that no node reads, and report a running node as fenced.
+ */
+function describeClusterChange(
+  context: RegionContext,
+  { sbd, host }: { readonly sbd: SbdSpec; readonly host: string },
+  found: HostFacts,
+): string | undefined {
+  if (context.replaced === host) return 'this machine would replace a node';
+  if (!isRegionCluster(context, found.corosync)) return undefined;
+  const { 'corosync.service': corosync, [sbdUnit]: service } = found.units;
+  // Bootstrap enables Corosync after its first start. Before that start, an interrupted run may continue.
+  if (corosync?.active !== true && corosync?.enabled !== true) return undefined;
+  if (corosync.active && service?.active !== true) return 'Corosync runs without sbd';
+  const file = buildSbdSettingsFile(context, sbd, host);
+  return isFileUpToDate(file, found) ? undefined : `${file.path} differs from fencing.sbd`;
+}

@@ -1,0 +1,38 @@
+import { describe, expect, it } from '@jest/globals';
+import { regionDrills } from '../../../verify/region/drills/order.ts';
+import { calculateGapLimits } from '../../../verify/region/gap-limits.ts';
+import { buildRegionBaseline } from '../../../verify/region/situation.ts';
+import { judgeStaticChecks } from '../../../verify/static/checks.ts';
+import { facts, recorded } from './pretend-nodes.ts';
+
+describe('a region with fence_sbd', () => {
+  const found = facts({}, recorded.replaceAll('fence_vmware_soap', 'fence_sbd'));
+  const baseline = buildRegionBaseline({ ...found, database: 'vmdb_production', onNode: undefined });
+  if (baseline === undefined) throw new Error('the recorded region is healthy');
+  const findDrill = (wanted: string) => regionDrills.find(({ name }) => name === wanted);
+
+  it('has no drill that switches a node off, because sbd cannot switch it on', () => {
+    expect(findDrill('power')?.refuse?.(baseline)).toMatch(/switches its power/);
+    expect(JSON.stringify(findDrill('fence')?.steps(baseline))).toMatch(/^(?!.*poweroff).*stonith_admin --reboot/);
+  });
+
+  it('may need longer for the loss of a node', () => {
+    const { cib, nodes } = facts();
+    expect(calculateGapLimits(found.cib, nodes).nodeLoss).toBeGreaterThan(calculateGapLimits(cib, nodes).nodeLoss);
+  });
+});
+
+describe('a region with diskless sbd and no device', () => {
+  const third = '<node id="3" uname="db3"/></nodes>';
+  it.each([
+    ['three nodes', '20', third, 'held'],
+    ['two nodes', '20', '</nodes>', 'broken'],
+    ['a timeout of 0', '0s', third, 'broken'],
+  ])('is judged: %s', (...[, timeout, nodes, verdict]) => {
+    const cib = recorded
+      .replace('name="stonith-enabled" value="true"', `name="stonith-watchdog-timeout" value="${timeout}"`)
+      .replace(/<primitive [^>]*class="stonith".*?<\/primitive>/s, '')
+      .replace('</nodes>', nodes);
+    expect(judgeStaticChecks(facts({}, cib)).find(({ code }) => code === 'FENCING_EVERY_NODE')?.verdict).toBe(verdict);
+  });
+});
