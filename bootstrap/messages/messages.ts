@@ -161,8 +161,8 @@ export const preflightErrors = {
     'cfha overwrites nothing. Correct fencing.sbd, or attach a blank disk that all nodes share (lsblk lists the devices).',
   ],
   SBD_LATE: (r: HostDetails & { change: string }): MessageText => [
-    `${r.change}, and cfha sets up sbd only for a new cluster`,
-    'Restore the former keys of fencing, and the settings file of sbd. Change an existing cluster by hand, with pcs.',
+    `${r.change}, and sbd reads its settings only when the cluster starts`,
+    'Restore the former keys of fencing, and the settings file of sbd. Or plan a stop of the region (docs/bootstrap.md#fencing-by-sbd).',
   ],
   STORAGE_ABSENT: (r: HostDetails & { device: string }): MessageText => [
     `the block device ${r.device} does not exist`,

@@ -45,7 +45,7 @@ function describeClusterChange(
   if (context.replaced === host) return 'this machine would replace a node';
   if (!isRegionCluster(context, found.corosync)) return undefined;
   const { 'corosync.service': corosync, [sbdUnit]: service } = found.units;
-  // Bootstrap enables Corosync after its first start. Before that start, an interrupted run may continue.
+  // Bootstrap enables Corosync after its first start. So an interrupted run, or a disabled cluster, may continue.
   if (corosync?.active !== true && corosync?.enabled !== true) return undefined;
   if (corosync.active && service?.active !== true) return 'Corosync runs without sbd';
   const file = buildSbdSettingsFile(context, sbd, host);
