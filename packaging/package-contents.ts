@@ -61,6 +61,7 @@ export function listPackagedFiles(
     // Debian's zsh reads site-functions only below /usr/local.
     ...common.map((file) => ({ ...file, path: file.path.replace('/zsh/site-functions/', '/zsh/vendor-completions/') })),
     ...placeNames(generated, documentsFolder, [generatedFileNames.copyright, generatedFileNames.changelog]),
+    place('packaging/selinux/cfha.cil', '/usr/share/cfha/selinux/cfha.cil'),
     place('packaging/lintian-overrides', '/usr/share/lintian/overrides/cfha'),
   ];
 }
