@@ -5,7 +5,8 @@ import { allStream, playWithClient, readPair, type Ending } from '../endings/end
 import { rowCase } from '../endings/play.ts';
 import { pcs, shell } from '../endings/words.ts';
 import { readCrmMon } from '../scenarios/seen.ts';
-import { withRegionFile, type Stage } from '../scenarios/stage.ts';
+import { expectBootstrap, withRegionFile, type Stage } from '../scenarios/stage.ts';
+import { turnOffThrottling } from '../scenarios/throttling.ts';
 import { expect, waitUntil } from '../scenarios/waiting.ts';
 import type { RegionCase } from '../suite/on-testbed.ts';
 import { sleep } from '../testbed/processes.ts';
@@ -18,10 +19,10 @@ export function withEmulation(stage: Stage, name: string, edit = (text: string) 
     .replace('postgres:\n', 'verify: { max_gap: 300, max_recovery: 900 }\n$&')
     .replace('fence_vmware_soap', 'fence_vmware_rest')
     .replace('ssl_insecure: 1', '$&, pcmk_monitor_timeout: 120, pcmk_reboot_timeout: 180')
-    .replace('agent:\n', '$&  intervals: { primary: 15, standby: 16 }\n')
+    .replace('agent:\n', '$&  intervals: { primary: 20, standby: 21 }\n')
     .replace(
       'agent:\n',
-      '$&  timeouts: { start: 120, stop: 90, promote: 120, demote: 90, monitor: 120, notify: 120 }\n',
+      '$&  timeouts: { start: 240, stop: 120, promote: 180, demote: 120, monitor: 120, notify: 120 }\n',
     );
   const client: Stage['client'] = (seconds) => stage.client(seconds, { everyMs: 100 });
   return withRegionFile({ ...stage, client, look: () => look(stage) }, `${name}.yaml`, edit(text));
@@ -64,19 +65,28 @@ export async function makePrimary(stage: Stage, node: string): Promise<void> {
 }
 
 /** The region file has no keys for these timeouts. After a stop that has timed out, Pacemaker would fence the node. */
-export async function extendVipTimeouts(stage: Stage): Promise<void> {
-  await pcs(
-    stage,
-    stage.nodes[0],
-    'resource',
-    'update',
-    'pgvip',
-    'op',
-    'start',
-    'timeout=120s',
-    'stop',
-    'timeout=120s',
-  );
+async function extendVipTimeouts(stage: Stage): Promise<void> {
+  const operations = ['start', 'stop'].flatMap((name) => [name, 'timeout=120s']);
+  await pcs(stage, stage.nodes[0], 'resource', 'update', 'pgvip', 'op', ...operations);
+}
+
+/** A machine has one processor. pcsd and the questions of bootstrap and the test would leave too little of it to the agents. */
+export async function preferPacemaker(stage: Stage, node: string): Promise<void> {
+  for (const [folder, section] of [
+    ['system.slice.d', 'Slice'],
+    ['pacemaker.service.d', 'Service'],
+  ] as const) {
+    const path = `/etc/systemd/system/${folder}`;
+    await shell(stage, node, `mkdir -p ${path}; printf '[${section}]\\nCPUWeight=500\\n' >${path}/weight.conf`);
+  }
+}
+
+/** Builds the region while its nodes are containers, which takes two minutes instead of thirty. */
+export async function bootstrapForEmulation(stage: Stage): Promise<void> {
+  await expectBootstrap(stage, 0);
+  await extendVipTimeouts(stage);
+  await pcs(stage, stage.nodes[0], 'resource', 'op', 'defaults', 'update', 'timeout=120s');
+  await turnOffThrottling(stage.testbed, stage.nodes[0]);
 }
 
 /** `pcs cluster setup` waits 60 s for each node, and has no option for that time. */
@@ -98,12 +108,11 @@ export async function startPcsd(stage: Stage, node: string): Promise<void> {
 }
 
 /** Loads the state of this region file and executable, or makes and saves that state. */
-export async function beginSaved(stage: Stage, make: () => Promise<void>): Promise<void> {
+export async function loadOrSave(stage: Stage, make: () => Promise<void>): Promise<void> {
   const { testbed, cfha, region } = stage;
   const save = `emulated-${createHash('sha256').update(readFileSync(cfha)).update(region.text).digest('hex').slice(0, 12)}`;
   if (testbed.status().saves.includes(save)) await testbed.load(save);
   else await make().then(() => testbed.save(save));
-  await waitUntilAllStream(stage);
 }
 
 export type Fault = Readonly<{
@@ -113,8 +122,14 @@ export type Fault = Readonly<{
   disrupt: Ending['disrupt'];
 }>;
 
-/** `adapt` returns the stage of the region; `begin` gives the nodes a state in which all stream. */
-export type Setting = Readonly<{ adapt: (stage: Stage) => Stage; begin: (stage: Stage) => Promise<void> }>;
+export type Setting = Readonly<{
+  /** Returns the stage of the region. */
+  adapt: (stage: Stage) => Stage;
+  /** Gives the nodes a state from which all come to stream. */
+  begin: (stage: Stage) => Promise<void>;
+  /** Throws if the region is wrong in a way that the client does not see. Runs after each fault. */
+  check?: (stage: Stage) => Promise<void>;
+}>;
 
 /** The setting that the last test has left in good order. */
 let present: Setting | undefined;
@@ -125,11 +140,13 @@ export function buildFaultCase(setting: Setting, { name, primary, disrupt }: Fau
     const stage = setting.adapt(plain);
     const isReady = present === setting;
     present = undefined;
-    if (!isReady) await setting.begin(stage);
+    if (!isReady) await setting.begin(stage).then(() => waitUntilAllStream(stage));
     if (primary !== undefined) await makePrimary(stage, primary);
     const pair = await readPair(stage);
     const row = await playWithClient(stage, { name, core: false, disrupt, seconds: patience }, pair);
-    if (row.wrong.length === 0) present = setting;
+    if (row.wrong.length > 0) return row;
+    present = setting;
+    await setting.check?.(stage);
     return row;
   });
 }

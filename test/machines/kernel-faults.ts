@@ -1,19 +1,21 @@
-// Faults that need a kernel of the node's own. db2 is a machine; db1 stays a container, which costs no emulation.
+// Faults that need a kernel of the node's own. db2 is a machine that enforces SELinux; db1 stays a container, which costs no emulation.
+import { readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { readPair } from '../endings/ending.ts';
 import { waitForPrimary } from '../endings/until.ts';
 import { shell, sql } from '../endings/words.ts';
-import { expectBootstrap, type Stage } from '../scenarios/stage.ts';
+import type { Stage } from '../scenarios/stage.ts';
 import { untilMoreRows } from '../scenarios/survived.ts';
-import { turnOffThrottling } from '../scenarios/throttling.ts';
-import { expect } from '../scenarios/waiting.ts';
+import { expect, waitUntil } from '../scenarios/waiting.ts';
 import { groupsOf } from '../testbed/cgroups.ts';
+import { nodeFiles } from '../testbed/layout.ts';
 import { convertToMachine, installKernel } from '../testbed/machine/conversion.ts';
 import {
-  beginSaved,
+  bootstrapForEmulation,
+  loadOrSave,
   expectFencings,
-  extendVipTimeouts,
   makePrimary,
+  preferPacemaker,
   skipPcsdAtBoot,
   startPcsd,
   waitUntilAllStream,
@@ -21,28 +23,51 @@ import {
   type Fault,
   type Setting,
 } from './emulation.ts';
-import { expectReboot, patience } from './waits.ts';
+import { adaptPolicy, expectNoDenials, selinuxPackages } from './selinux.ts';
+import { expectReboot, patience, runLater } from './waits.ts';
 
 const [container, machine] = ['db1', 'db2'];
 
+// kdump stays off until a test loads the crash kernel.
+const configureKdump = `systemctl --quiet disable kdump-tools
+cat >>/etc/default/kdump-tools <<CONF
+KDUMP_KERNEL=/machine/kernel
+KDUMP_INITRD=/machine/initrd
+KDUMP_CMDLINE="root=/dev/vda rw console=ttyS0 no_timer_check"
+CONF`;
+
 export const mixedRegion: Setting = {
-  adapt: (stage) => withEmulation(stage, 'mixed'),
+  adapt: (stage) => withEmulation(stage, 'mixed', (text) => text.replace('accept: [', '$&SELINUX_DIFFERS, ')),
   begin: (stage) =>
-    beginSaved(stage, async () => {
+    loadOrSave(stage, async () => {
       await stage.testbed.load('bare');
-      await installKernel(stage.testbed.layout, machine);
-      await expectBootstrap(stage, 0);
-      await extendVipTimeouts(stage);
-      await turnOffThrottling(stage.testbed, container);
+      await installKernel(stage.testbed.layout, machine, [...selinuxPackages, 'kdump-tools']);
+      await adaptPolicy(stage, machine);
+      await shell(stage, machine, configureKdump);
+      await bootstrapForEmulation(stage);
+      await preferPacemaker(stage, machine);
       await skipPcsdAtBoot(stage, machine);
       await convertToMachine(stage.testbed.layout, machine);
     }),
+  check: (stage) => expectNoDenials(stage, machine),
 };
 
 async function runPanicDrill(stage: Stage): Promise<void> {
   const argv = [stage.cfha, 'verify', stage.region.path, '--only', 'panic', '--yes'];
   await startPcsd(stage, machine);
   await expectFencings(stage, 1, async () => stage.say(await stage.must('admin', argv)));
+}
+
+/** The crash kernel keeps the machine on, but runs no Corosync. Fencing must not wait for the dump. */
+async function panicWithKdump(stage: Stage): Promise<void> {
+  const { console } = nodeFiles(stage.testbed.layout, machine);
+  const hasCrashKernel = () => Promise.resolve(readFileSync(console, 'utf8').includes(' elfcorehdr='));
+  const panic = async () => {
+    await runLater(stage, machine, 'echo c >/proc/sysrq-trigger');
+    await waitUntil('the crash kernel starts', hasCrashKernel, 120);
+  };
+  await stage.must(machine, ['kdump-config', 'load']);
+  await expectFencings(stage, 1, () => expectReboot(stage, machine, panic));
 }
 
 /** Also proves that the cut loses what the kernel has not flushed. */
@@ -109,5 +134,6 @@ export const kernelFaults: readonly Fault[] = [
   { name: 'lost cache: both nodes lose power', primary: machine, disrupt: (stage) => cutPower(stage, stage.nodes) },
   { name: 'reboot: the primary stops in order, and is not fenced', primary: machine, disrupt: reboot },
   { name: 'panic: the drill of cfha verify', primary: machine, disrupt: runPanicDrill },
+  { name: 'panic: kdump is on', primary: machine, disrupt: panicWithKdump },
   { name: 'hang: the primary’s kernel stops', primary: machine, disrupt: hangKernel },
 ];

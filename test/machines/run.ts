@@ -1,4 +1,4 @@
-// Regions with a node that has its own kernel: panic, lost cache, hang, clock and reboot. docs/testbed.md describes such a node.
+// Regions with nodes that have their own kernel: panic, lost cache, hang, clock, reboot, SELinux and sbd. See docs/testbed.md.
 import { summary } from '../endings/play.ts';
 import { onTestbed, type RegionCase } from '../suite/on-testbed.ts';
 import { runSuite } from '../suite/suite.ts';

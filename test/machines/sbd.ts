@@ -1,37 +1,38 @@
-// Regions that fence by sbd. cfha bootstrap builds them on bare machines. db2 has a watchdog card, and db1 has softdog.
-import { truncateSync, writeFileSync } from 'node:fs';
+// Regions that fence by sbd. cfha bootstrap adds sbd to a stopped region. db2 has a watchdog card, and db1 has softdog.
 import { readPair } from '../endings/ending.ts';
-import { shell } from '../endings/words.ts';
-import { expectBootstrap, withRegionFile, type Stage } from '../scenarios/stage.ts';
-import { turnOffThrottling } from '../scenarios/throttling.ts';
+import { pcs, shell } from '../endings/words.ts';
+import { expectBootstrap, stageOn, withRegionFile, type Stage } from '../scenarios/stage.ts';
 import { expect } from '../scenarios/waiting.ts';
 import type { RegionCase } from '../suite/on-testbed.ts';
-import { convertToMachine, installKernel } from '../testbed/machine/conversion.ts';
+import { convertToMachine, createSharedDisk, installKernel } from '../testbed/machine/conversion.ts';
 import {
   buildFaultCase,
   extendPcsTimeout,
-  extendVipTimeouts,
+  bootstrapForEmulation,
+  loadOrSave,
+  preferPacemaker,
   skipPcsdAtBoot,
   waitUntilAllStream,
   withEmulation,
 } from './emulation.ts';
 import type { Fault, Setting } from './emulation.ts';
-import { expectReboot, waitForSuccess } from './waits.ts';
+import { expectReboot, runLater, waitForSuccess } from './waits.ts';
 
-/** Gives the nodes the state of bare machines with a blank shared disk. */
-async function loadBareMachines(stage: Stage): Promise<void> {
-  const { testbed } = stage;
-  writeFileSync(testbed.layout.sharedDisk, '');
-  truncateSync(testbed.layout.sharedDisk, 8 * 1024 * 1024);
-  if (testbed.status().saves.includes('bare-machines')) return testbed.load('bare-machines');
+/** Builds a region on containers, takes its fence device away, and stops the cluster. Leaves two machines that are off. */
+async function buildStoppedRegion(stage: Stage): Promise<void> {
+  const { testbed, nodes } = stage;
   await testbed.load('bare');
-  for (const node of stage.nodes) {
+  for (const node of nodes) {
     await installKernel(testbed.layout, node, ['sbd']);
     await shell(stage, node, `echo ${node === 'db2' ? 'i6300esb' : 'softdog'} >/etc/modules-load.d/watchdog.conf`);
     await extendPcsTimeout(stage, node);
-    await convertToMachine(testbed.layout, node);
   }
-  await testbed.save('bare-machines');
+  await bootstrapForEmulation(withEmulation(stageOn(testbed, stage.say, { mode: 'sync' }), 'before-sbd'));
+  await pcs(stage, nodes[0], 'stonith', 'delete', 'fencing');
+  await pcs(stage, nodes[0], 'cluster', 'stop', '--all');
+  await pcs(stage, nodes[0], 'cluster', 'disable', '--all');
+  for (const node of nodes) await preferPacemaker(stage, node);
+  await Promise.all(nodes.map((node) => convertToMachine(testbed.layout, node)));
 }
 
 /** The system disk as sbd's disk, and a missing watchdog, are refused. So is any change of sbd in the running cluster. */
@@ -41,24 +42,35 @@ async function expectRefusals(stage: Stage): Promise<void> {
   for (const code of ['SBD_DISK', 'SBD_WATCHDOG', 'SBD_LATE']) expect(output.includes(code), `no finding ${code}`);
 }
 
-/** No state of the region is saved, because a save does not contain the shared disk. */
+/** A step of bootstrap may time out on these machines. Each further run continues where the last one has stopped. */
+async function repeatBootstrap(stage: Stage, runs: number): Promise<void> {
+  await expectBootstrap(stage, 0).catch((error: unknown) => {
+    if (runs === 1) throw error;
+    return repeatBootstrap(stage, runs - 1);
+  });
+}
+
+async function moveToSbd(stage: Stage): Promise<void> {
+  for (const node of stage.nodes) await waitForSuccess(stage, node, 'systemctl --quiet is-active pcsd');
+  await repeatBootstrap(stage, 3);
+  await expectRefusals(stage);
+  stage.say(await stage.must('admin', [stage.cfha, 'verify', stage.region.path, '--static']));
+  for (const node of stage.nodes) await skipPcsdAtBoot(stage, node);
+}
+
+/** The shared disk is not part of a save, and stays as the last test has left it. */
 const sharedDisk: Setting = {
   adapt: (stage) =>
     withEmulation(stage, 'sbd', (text) =>
       text.replace(/^fencing:\n( .*\n)+/m, 'fencing:\n  sbd: { disks: [/dev/vdb], watchdog_timeout: 20 }\n'),
     ),
-  begin: async (stage) => {
-    await loadBareMachines(stage);
-    for (const node of stage.nodes) await waitForSuccess(stage, node, 'systemctl --quiet is-active pcsd');
-    await expectBootstrap(stage, 0);
-    await extendVipTimeouts(stage);
-    await turnOffThrottling(stage.testbed, stage.nodes[0]);
-    await expectRefusals(stage);
-    await stage.must(stage.nodes[0], ['cfha', 'status']);
-    stage.say(await stage.must('admin', [stage.cfha, 'verify', stage.region.path, '--static']));
-    for (const node of stage.nodes) await skipPcsdAtBoot(stage, node);
-    await waitUntilAllStream(stage);
-  },
+  begin: (stage) =>
+    loadOrSave(stage, async () => {
+      await buildStoppedRegion(stage);
+      createSharedDisk(stage.testbed.layout, 8);
+      await Promise.all(stage.nodes.map((node) => stage.testbed.power('on', node)));
+      await moveToSbd(stage);
+    }),
 };
 
 /** Returns a fault after which the primary's machine must reboot, Pacemaker must record its fencing, and another node must be promoted. */
@@ -77,11 +89,8 @@ const expectFencedPrimary =
     expect((await readPair(stage)).primary !== primary, `${primary} is still the primary`);
   };
 
-/** The script starts after the command has returned, because the machine will not answer. */
 const runOnPrimary = (script: string): Fault['disrupt'] =>
-  expectFencedPrimary(async (stage, { primary }) => {
-    await stage.must(primary, ['systemd-run', '--quiet', '--on-active=1', 'sh', '-c', script]);
-  });
+  expectFencedPrimary((stage, { primary }) => runLater(stage, primary, script));
 
 const fenceByCommand = expectFencedPrimary(async (stage, { primary, standby }) => {
   await stage.must(standby, ['stonith_admin', '--reboot', primary]);

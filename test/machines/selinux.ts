@@ -1,25 +1,28 @@
 // Debian's SELinux policy on a machine.
+import { readFileSync } from 'node:fs';
 import { shell } from '../endings/words.ts';
 import type { Stage } from '../scenarios/stage.ts';
 import { expect } from '../scenarios/waiting.ts';
 
 export const selinuxPackages = ['selinux-policy-default'];
 
-/** Makes the two changes that docs/bootstrap.md asks for. The container has no SELinux, so setsebool cannot set the boolean. */
-export const adaptPolicy = `echo allow_execmem=1 >/var/lib/selinux/default/active/booleans.local
-echo '(allow mount_t postgresql_db_t (filesystem (relabelfrom)))' >/root/cfha-nfs.cil
-semodule --noreload --store=default --install=/root/cfha-nfs.cil`;
+/** Changes the policy of a container as docs/bootstrap.md describes. */
+export async function adaptPolicy(stage: Stage, node: string): Promise<void> {
+  const input = readFileSync(`${import.meta.dirname}/../../packaging/selinux/cfha.cil`, 'utf8');
+  const script = 'cat >/root/cfha.cil; semodule --noreload --store=default -d pacemaker -d corosync -i /root/cfha.cil';
+  await stage.must(node, ['sh', '-euc', script], { input });
+}
 
-/**
- * Fails unless PostgreSQL is confined, and was denied no file, directory or port since the node's first boot. At each start, Node.js asks
- * for the limits of its control group, and does without them.
- */
-export async function expectNoDeniedFiles(stage: Stage, node: string): Promise<void> {
+/** At each boot, Debian's policy denies systemd-tmpfiles to set labels that are correct already. That also happens without cfha. */
+const isOfBareSystem = (denial: string): boolean => /\{ relabel(from|to) \}.*:systemd_tmpfiles_t:/.test(denial);
+
+/** Fails unless PostgreSQL is confined, and the journal of all boots has no denial but those of a bare system. */
+export async function expectNoDenials(stage: Stage, node: string): Promise<void> {
   const state = await shell(stage, node, 'getenforce; ps -o label= -C postgres | cut -d : -f 3 | sort -u');
   expect(state === 'Enforcing\npostgresql_t\n', `${node}: PostgreSQL is not confined: ${state}`);
-  const log = await stage.on(node, ['journalctl', '-q', '-o', 'cat', '-g', 'denied.*scontext=\\S*:postgresql_t']);
-  const denials = log.stdout
-    .split('\n')
-    .filter((line) => /tclass=(\w*file|dir|tcp_socket) /.test(line) && !line.includes(':cgroup_t:'));
+  const log = await shell(stage, node, 'journalctl -q -o cat _TRANSPORT=audit');
+  expect(log !== '', `${node}: the journal has no audit records`);
+  const denials = log.split('\n').filter((line) => /avc: +denied/.test(line) && !isOfBareSystem(line));
+  stage.say(`SELinux on ${node}: enforcing, ${String(denials.length)} denials`);
   expect(denials.length === 0, `SELinux has denied on ${node}:\n${denials.join('\n')}`);
 }

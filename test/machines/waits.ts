@@ -28,3 +28,16 @@ export async function expectReboot(stage: Stage, node: string, work: () => Promi
   await work();
   await waitForSuccess(stage, node, `test "$(cat ${file})" != ${before}`);
 }
+
+/** Starts a script after this call has returned. For a script after which the machine does not answer. */
+export async function runLater(stage: Stage, node: string, script: string): Promise<void> {
+  await stage.must(node, [
+    'systemd-run',
+    '--quiet',
+    '--on-active=1',
+    '--timer-property=AccuracySec=1',
+    'sh',
+    '-c',
+    script,
+  ]);
+}

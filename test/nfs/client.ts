@@ -1,13 +1,12 @@
 // What the tests do on the NFS client: bootstrap's goal for the mount, the agent's actions, and archiving.
-import { formatStorageAndRoutesScript } from '../../bootstrap/files/storage.ts';
-import { parseHostFacts } from '../../bootstrap/look/facts-reader.ts';
 import { buildArchiveMountedGoals } from '../../bootstrap/plan/goals/storage-and-routes.ts';
 import { shell, sql } from '../endings/words.ts';
 import { waitForSuccess } from '../machines/waits.ts';
 import type { Stage } from '../scenarios/stage.ts';
 import { expect } from '../scenarios/waiting.ts';
 import { addressOf } from '../testbed/layout.ts';
-import { aContext, aFile, aSpec, PretendHosts } from '../unit/bootstrap/pretend-hosts.ts';
+import { aContext, aFile, aSpec } from '../unit/bootstrap/pretend-hosts.ts';
+import { inspectGoals, reachGoals, type NodeGoals } from './goals.ts';
 import { archive, client, exported, filer } from './machines.ts';
 
 export const asPostgres = 'cd /; runuser -u postgres --';
@@ -16,25 +15,10 @@ const serverLog = '/var/log/postgresql/server.log';
 const mount = { from: `${addressOf(filer)}:${exported}` };
 export const context = aContext(aSpec({ postgres: { ...aFile.postgres, archive: { directory: archive, mount } } }));
 
-/** Returns what the goal `archive/mounted` finds on the client, and the commands that the goal would run there. */
-export async function inspectMount(stage: Stage) {
-  const script = `${formatStorageAndRoutesScript(context.spec, context.layout, client)}\necho 'data absent'; echo end`;
-  const { host } = parseHostFacts(await stage.on(client, ['sh', '-c', script], { timeoutMs: 300_000 }), 'postgresql');
-  const { facts } = new PretendHosts(context);
-  const real = { ...facts, hosts: { ...facts.hosts, [client]: host } };
-  const goals = buildArchiveMountedGoals(context);
-  return {
-    problems: goals.flatMap((goal) => goal.lacks(real)).filter((line) => line.startsWith(client)),
-    commands: goals.flatMap((goal) => goal.commands(real)).filter(({ on }) => on === client),
-  };
-}
+const archiveGoals: NodeGoals = { node: client, context, goals: buildArchiveMountedGoals(context) };
 
-/** Runs the commands of the goal, as bootstrap does. Throws unless the goal holds afterwards. */
-export async function reachMountGoal(stage: Stage): Promise<void> {
-  for (const command of (await inspectMount(stage)).commands) await stage.must(client, command.run);
-  const { problems } = await inspectMount(stage);
-  expect(problems.length === 0, problems.join('\n'));
-}
+export const inspectMount = (stage: Stage) => inspectGoals(stage, archiveGoals);
+export const reachMountGoal = (stage: Stage) => reachGoals(stage, archiveGoals);
 
 /**
  * Runs an action of the agent with a timeout of 120 s, and returns its log. The action is a service, so that PostgreSQL is confined as

@@ -1,6 +1,7 @@
 // Faults of the NFS server. Each begins and ends with a mounted archive and a running PostgreSQL.
 import { findArchiveMount } from '../../bootstrap/inventory/mounts.ts';
 import { shell } from '../endings/words.ts';
+import { expectNoDenials } from '../machines/selinux.ts';
 import { expectReboot, waitForSuccess } from '../machines/waits.ts';
 import type { Stage } from '../scenarios/stage.ts';
 import { expect } from '../scenarios/waiting.ts';
@@ -13,8 +14,8 @@ import {
   runAgent,
   switchWal,
 } from './client.ts';
+import { createLogicalVolume } from './lvm.ts';
 import { archive, client, exported, filer, volume } from './machines.ts';
-import { expectNoDeniedFiles } from './selinux.ts';
 
 /** The export belongs to root at first. The goal must name the uid, and hold after the filer's administrator has set that uid. */
 export async function startArchiving(stage: Stage): Promise<void> {
@@ -98,7 +99,7 @@ async function hangHardMount(stage: Stage): Promise<void> {
 
 /** Shows that the other tests pass because of the option, not because the policy permits NFS anyway. */
 async function mountWithoutLabel(stage: Stage): Promise<void> {
-  await expectNoDeniedFiles(stage, client);
+  await expectNoDenials(stage, client);
   await remount(stage, 's/,context=[^,]*//');
   await expectArchiveError(stage, 'permission denied');
   await remount(stage, '');
@@ -117,9 +118,13 @@ export const faults = [
   { name: 'stale handles: bootstrap’s goal mounts the export again', play: recreateExport },
   { name: 'soft mount, the filer is off: stop and boot end, and the mount follows the filer', play: bootWithoutFiler },
   { name: 'hard mount, the filer hangs: bootstrap’s look, stop, and a standby’s start end', play: hangHardMount },
+  {
+    name: 'LVM: bootstrap’s goals create a volume, refuse a used disk, and the boot mounts it',
+    play: createLogicalVolume,
+  },
   { name: 'a host without SELinux accepts the default options', play: mountWithoutSelinux },
   {
-    name: 'SELinux: no denied file with the default options, and no archiving without context=',
+    name: 'SELinux: no denial with the default options, and no archiving without context=',
     play: mountWithoutLabel,
   },
 ] as const;

@@ -4,7 +4,7 @@ import { shell } from '../endings/words.ts';
 import type { Stage } from '../scenarios/stage.ts';
 import { nodeFiles } from '../testbed/layout.ts';
 import { convertToMachine, installKernel } from '../testbed/machine/conversion.ts';
-import { adaptPolicy, selinuxPackages } from './selinux.ts';
+import { adaptPolicy, selinuxPackages } from '../machines/selinux.ts';
 
 export const [filer, client] = ['db1', 'db2'];
 /** The filer's file system, its exported directory, and the mount point on the node. */
@@ -17,6 +17,9 @@ const prepareFiler = `mkdir -p /srv/content/wal ${volume}; mkfs.ext4 -q -m 0 -O 
 echo '/srv/volume.img ${volume} ext4 loop,usrquota 0 0' >>/etc/fstab
 echo '${exported} 10.77.0.0/24(rw,sync,root_squash,no_subtree_check)' >/etc/exports
 printf '[nfsd]\\ngrace-time=15\\nlease-time=15\\n' >/etc/nfs.conf.d/grace.conf
+# udev activates logical volumes at boot. It must not rename eth0.
+systemctl --quiet unmask systemd-udevd.service systemd-udev-trigger.service systemd-udevd-control.socket systemd-udevd-kernel.socket
+ln -s /dev/null /etc/systemd/network/99-default.link
 systemctl --quiet enable nfs-server; ${withoutPcsd}`;
 
 const prepareClient = ({ paths: { programs, data } }: Stage) => `cd /
@@ -31,10 +34,10 @@ mkdir /etc/cfha; printf 'directory = ${archive}\\ndata = ${data}\\n' >/etc/cfha/
 export async function buildMachines(stage: Stage): Promise<void> {
   const { testbed } = stage;
   await testbed.load('bare');
-  await installKernel(testbed.layout, filer, ['nfs-kernel-server', 'quota']);
+  await installKernel(testbed.layout, filer, ['nfs-kernel-server', 'quota', 'lvm2', 'xfsprogs', 'udev']);
   await shell(stage, filer, prepareFiler);
   await installKernel(testbed.layout, client, ['nfs-common', ...selinuxPackages]);
-  await shell(stage, client, adaptPolicy);
+  await adaptPolicy(stage, client);
   copyFileSync(stage.cfha, `${nodeFiles(testbed.layout, client).root}/usr/sbin/cfha`);
   await shell(stage, client, prepareClient(stage));
   for (const node of [filer, client]) await convertToMachine(testbed.layout, node);

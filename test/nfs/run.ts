@@ -2,6 +2,7 @@
 import type { Stage } from '../scenarios/stage.ts';
 import { onTestbed, type RegionCase } from '../suite/on-testbed.ts';
 import { runSuite } from '../suite/suite.ts';
+import { createSharedDisk } from '../testbed/machine/conversion.ts';
 import { expectArchiving } from './client.ts';
 import { faults, startArchiving } from './faults.ts';
 import { buildMachines } from './machines.ts';
@@ -11,6 +12,7 @@ let isArchiving = false;
 
 async function begin(stage: Stage): Promise<void> {
   const { testbed } = stage;
+  createSharedDisk(testbed.layout, 400);
   if (testbed.status().saves.includes('nfs')) await testbed.load('nfs');
   else await buildMachines(stage).then(() => testbed.save('nfs'));
   await startArchiving(stage);

@@ -208,11 +208,11 @@ export const parts: readonly Part[] = [
     minutes: [0, 60],
     shared: true,
   }),
-  suite('machines', 'a node with its own kernel, in qemu: panic, lost cache, hang, clock, reboot', {
+  suite('machines', 'nodes with their own kernel, in qemu: panic, lost cache, hang, clock, reboot, SELinux, sbd', {
     minutes: [0, 180],
     nodes: true,
   }),
-  suite('nfs', 'the WAL archive on the kernel’s NFS server, in qemu: root_squash, full, stale, dead; SELinux', {
+  suite('nfs', 'the WAL archive on the kernel’s NFS server, in qemu: root_squash, full, stale, dead; SELinux, LVM', {
     minutes: [0, 120],
     nodes: true,
   }),

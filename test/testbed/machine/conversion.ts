@@ -1,5 +1,5 @@
 // Converts a container into a machine. Packages are installed and files are labelled before, without the cost of emulation.
-import { readFileSync } from 'node:fs';
+import { readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { installPackages } from '../../suite/debian-packages.ts';
 import { mustBeUp } from '../definition.ts';
 import { addressOf, nodeFiles, prefixLength, type Layout } from '../layout.ts';
@@ -25,4 +25,12 @@ export async function convertToMachine(layout: Layout, node: string): Promise<vo
   await shutDown(layout, node, 90);
   const { root, dir } = nodeFiles(layout, node);
   await must('unshare', ['--mount', `${import.meta.dirname}/make-disk.sh`, root, `${dir}/disk.raw`]);
+}
+
+/** Creates a blank disk, which each machine has as /dev/vdb from its next power-on. A save does not contain this disk. */
+export function createSharedDisk({ sharedDisk }: Layout, megabytes: number): void {
+  // A machine that still runs keeps the former file.
+  rmSync(sharedDisk, { force: true });
+  writeFileSync(sharedDisk, '');
+  truncateSync(sharedDisk, megabytes * 1024 * 1024);
 }

@@ -7,7 +7,8 @@ image=$2
 contexts=/etc/selinux/default/contexts/files/file_contexts
 trap 'rm -f "$image"' EXIT
 
-rm -rf "$image" "$root/srv/packages"
+# A container that boots with a policy asks for new labels, which take a machine many minutes.
+rm -rf "$image" "$root/srv/packages" "$root/.autorelabel"
 find "$root/tmp" -mindepth 1 -delete # setfiles labels nothing there
 mkfs.ext4 -q -E lazy_itable_init=0 -d "$root" "$image" 6G
 if [ -e "$root$contexts" ]; then
