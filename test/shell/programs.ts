@@ -78,6 +78,7 @@ async function commandsOf(spec: (typeof specs)[number]): Promise<readonly Comman
   for (const host of Object.values(hosts.hosts)) host.storage = { state: 'blank' };
   const first = hosts.host('db1');
   if (spec.postgres.source?.in_place === true) first.data = { state: 'foreign', version: 15, was: 'shut down' };
+  first.sbd = { hasWatchdog: true, disks: { '/dev/vdb': { state: 'blank' } } };
   first.labels = { '/data': { wanted: 'default_t' } };
   const { act } = hosts;
   hosts.act = (command) => {

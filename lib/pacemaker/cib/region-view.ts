@@ -137,7 +137,7 @@ export function buildRegionView(cib: Cib, wanted: string | undefined, now = 0): 
     siteRole: readSiteRole(cib),
     schedule: readSchedule(options),
     stonith: cluster.fencing,
-    ...(isWatchdogFencingEnabled(cib.properties) ? { watchdogFencing: true } : {}),
+    ...readWatchdogFencing(cib),
     devices: devices.map(({ id }) => ({ id, failed: hasDeviceFailed(states, id) })),
     vip: vip && { ...vip, on: states.find((state) => isResourceRunning(state, vip.id))?.attributes['uname'] },
     bans: listLocationConstraints(constraints, cloneId),
@@ -279,4 +279,8 @@ function isBanForAllRoles(location: Element): boolean {
 export function isLastSynchronousStandby(view: View, name: string): boolean {
   const streaming = view.nodes.filter((node) => isStreaming(view, node));
   return view.parameters['rep_mode'] === 'sync' && streaming.length === 1 && streaming[0]?.name === name;
+}
+
+function readWatchdogFencing({ properties }: Cib): Pick<View, 'watchdogFencing'> {
+  return isWatchdogFencingEnabled(properties) ? { watchdogFencing: true } : {};
 }

@@ -11,7 +11,10 @@ import { calculateMessageWait, type SbdSpec } from '../../../region-file/schema/
 export function listSbdFindings(context: RegionContext, host: string, found: HostFacts): Message[] {
   const { sbd } = context.spec.fencing;
   if (sbd === undefined) return [];
-  const change = describeClusterChange(context, { sbd, host }, found);
+  const change =
+    context.replaced === host
+      ? 'this machine would replace a node'
+      : describeClusterChange(context, { sbd, host }, found);
   return [
     ...(found.sbd?.hasWatchdog === true ? [] : [{ code: 'SBD_WATCHDOG', host, watchdog: sbd.watchdog } as const]),
     ...sbd.disks.flatMap((disk): Message[] => {
@@ -33,6 +36,8 @@ function describeDiskProblem(sbd: SbdSpec, disk: SbdDiskFacts): string | undefin
   return found === wanted ? undefined : `has a header of sbd with the timeouts ${found ?? ''} s, not ${wanted ?? ''} s`;
 }
 
+const getUnitState = ({ units }: HostFacts, unit: string) => units[unit] ?? { active: false, enabled: false };
+
 /**
  * Describes the change of sbd that bootstrap would make to an existing cluster. sbd reads its settings only at its start. So Pacemaker
  * would write to disks that no node reads, and report a running node as fenced.
@@ -42,12 +47,11 @@ function describeClusterChange(
   { sbd, host }: { readonly sbd: SbdSpec; readonly host: string },
   found: HostFacts,
 ): string | undefined {
-  if (context.replaced === host) return 'this machine would replace a node';
   if (!isRegionCluster(context, found.corosync)) return undefined;
-  const { 'corosync.service': corosync, [sbdUnit]: service } = found.units;
+  const corosync = getUnitState(found, 'corosync.service');
   // Bootstrap enables Corosync after its first start. So an interrupted run, or a disabled cluster, may continue.
-  if (corosync?.active !== true && corosync?.enabled !== true) return undefined;
-  if (corosync.active && service?.active !== true) return 'Corosync runs without sbd';
+  if (!corosync.active && !corosync.enabled) return undefined;
+  if (corosync.active && !getUnitState(found, sbdUnit).active) return 'Corosync runs without sbd';
   const file = buildSbdSettingsFile(context, sbd, host);
   return isFileUpToDate(file, found) ? undefined : `${file.path} differs from fencing.sbd`;
 }
