@@ -70,6 +70,9 @@ function scriptsOf(spec: (typeof specs)[number], index: number): Programs {
   };
 }
 
+/** The pretended hosts have no shared disk. `sbdPrograms` has the program of those commands. */
+const pretendedSpecs = specs.filter(({ fencing }) => fencing.sbd === undefined);
+
 /** The commands that make a region of bare hosts. */
 async function commandsOf(spec: (typeof specs)[number]): Promise<readonly Command[]> {
   const context = aContext(spec);
@@ -78,7 +81,6 @@ async function commandsOf(spec: (typeof specs)[number]): Promise<readonly Comman
   for (const host of Object.values(hosts.hosts)) host.storage = { state: 'blank' };
   const first = hosts.host('db1');
   if (spec.postgres.source?.in_place === true) first.data = { state: 'foreign', version: 15, was: 'shut down' };
-  first.sbd = { hasWatchdog: true, disks: { '/dev/vdb': { state: 'blank' } } };
   first.labels = { '/data': { wanted: 'default_t' } };
   const { act } = hosts;
   hosts.act = (command) => {
@@ -131,7 +133,7 @@ function pairScripts(): readonly Programs[] {
 
 /** Returns all programs. */
 export async function shellPrograms(): Promise<Programs> {
-  const commands = (await Promise.all(specs.map(commandsOf))).flat();
+  const commands = (await Promise.all(pretendedSpecs.map(commandsOf))).flat();
   const firewall = aSpec({ firewall: { program: 'nftables' }, vip: { ...aFile.vip, more: [inIpv6.vip] } });
   const programs = Object.keys(firewallPrograms) as (keyof typeof firewallPrograms)[];
   const fire = programs.map((program) => [`firewall-${program}`, formatFirewallScript(firewall, program)]);

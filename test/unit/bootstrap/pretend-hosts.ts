@@ -252,11 +252,6 @@ export class PretendHosts implements SideEffects {
       for (const unit of units) this.unit(host, unit, words.includes('--now') ? `${verb} --now` : verb);
       return undefined;
     },
-    sbd: ({ args: [disk = '', ...timeouts] }) => {
-      const header = { state: 'made', uuid: 'one', timeouts: timeouts.map(Number) } as const;
-      for (const one of Object.values(this.hosts)) one.sbd = { hasWatchdog: true, disks: { [disk]: header } };
-      return undefined;
-    },
     debian: ({ host }) => void (host.corosync = undefined),
     storage: ({ host }) => {
       if (host.storage?.state === 'foreign') return 'not blank';
