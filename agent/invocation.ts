@@ -104,6 +104,15 @@ export function calculateTimeoutMarginMs({ timeoutMs }: Pick<AgentCall, 'timeout
   return Math.min(3000, timeoutMs / 10);
 }
 
+/**
+ * Returns the call with a time-out that is shorter by the whole seconds of `startupMs`. Pacemaker counts from the start of the process, and
+ * an overloaded node needs seconds to load the executable. Half of the time-out always remains, because an old shell may `exec` the agent.
+ */
+export function deductStartup<Call extends Pick<AgentCall, 'timeoutMs'>>(call: Call, startupMs: number): Call {
+  const seconds = Math.floor(Math.min(startupMs, call.timeoutMs / 2) / 1000);
+  return seconds > 0 ? { ...call, timeoutMs: call.timeoutMs - seconds * 1000 } : call;
+}
+
 /** Returns 0 for a missing or invalid number: in Pacemaker's meta-attributes, 0 and a missing value both mean "not set". */
 function parseNumberOrZero(text: string | undefined): number {
   return Math.max(0, Number(text ?? '0')) || 0;

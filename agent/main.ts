@@ -3,12 +3,13 @@ import { monotonicMs } from '../lib/host/clock.ts';
 import { readFileOwner } from '../lib/host/files/disk.ts';
 import { findUser, type User } from '../lib/host/identity.ts';
 import { cleanLines } from '../lib/host/foreign-text.ts';
+import { calculateOwnAgeMs } from '../lib/host/processes/processes.ts';
 import { createSpawnExec } from '../lib/host/processes/spawn.ts';
 import { actionNames, isActionName } from '../meta/actions.ts';
 import { exitCodes } from '../meta/exit-codes.ts';
 import { formatMetadata } from '../meta/metadata-xml.ts';
 import { findPrefetchedCib } from './prefetch.ts';
-import type { AgentCall, Environment } from './invocation.ts';
+import { deductStartup, type AgentCall, type Environment } from './invocation.ts';
 import type { Action } from './decide.ts';
 import { migrateLegacyRewindRecord } from './records/earlier-rewind.ts';
 import { readRejoinJobRecord, removeRejoinJobRecord, writeRejoinJobRecord } from './records/rejoin-job.ts';
@@ -109,7 +110,9 @@ async function performAction(
   { environment, started, isStatusAction, job }: ActionOptions,
 ): Promise<ActionResult> {
   const exec = createSpawnExec(() => buildPacemakerEnvironment(environment));
-  const { call, problems } = await readActionCall(action, environment, exec);
+  const startupMs = calculateOwnAgeMs();
+  const { call: received, problems } = await readActionCall(action, environment, exec);
+  const call = deductStartup(received, startupMs);
   const user = await findUser(call.parameters.pgdba, exec);
   const prefetched = findPrefetchedCib(environment);
   const baseContext = {

@@ -1,5 +1,5 @@
 // What must be true of the executable whatever the configuration.
-import { appendFileSync, readFileSync, rmSync } from 'node:fs';
+import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { family } from '../differential/call.ts';
 import { pair } from '../differential/scenarios/golden.ts';
@@ -106,6 +106,24 @@ export const deadServer: Case<Rig> = {
         ...(reason ? [] : [`the exit reason does not quote the log:\n${output}`]),
         ...(performance.now() - began < 10_000 ? [] : ['it took more than ten seconds']),
       ];
+    }),
+};
+
+/** The query never succeeds, so the start waits until its deadline. An agent that ignores its startup ends after 41 s. */
+export const slowStartup: Case<Rig> = {
+  name: 'an agent that needs 14 s to load deducts that time from its time-out',
+  core: true,
+  play: (rig) =>
+    withSide(rig, { name: 'slow', parameters: { monitor_sql: 'select * from no_such_table' } }, async (side) => {
+      // The launcher is a bash script, and bash reads this file first.
+      const delay = join(nodeFolder(side, 'n1'), 'delay.sh');
+      writeFileSync(delay, 'unset BASH_ENV; sleep 14\n');
+      const env = { BASH_ENV: delay, ...key('CRM_meta_timeout', '30000') };
+      const began = performance.now();
+      const { exit, output } = await call(side, { action: 'start', node: 'n1', env });
+      const seconds = (performance.now() - began) / 1000;
+      // The limit allows for a busy machine.
+      return exit === 1 && seconds < 39 ? [] : [`exit code ${String(exit)} after ${seconds.toFixed(1)} s:\n${output}`];
     }),
 };
 

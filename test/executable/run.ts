@@ -6,10 +6,10 @@ import { onServers } from '../suite/on-servers.ts';
 import { runSuite } from '../suite/suite.ts';
 import { cases } from './cases.ts';
 import { interruptedAnywhere } from './interrupted.ts';
-import { brokenStops, deadServer, overTcp, secrets } from './properties.ts';
+import { brokenStops, deadServer, overTcp, secrets, slowStartup } from './properties.ts';
 import { atTerminal } from './terminal.ts';
 
 await runSuite({
-  cases: [...cases.map(interruptedAnywhere), ...brokenStops, ...overTcp, deadServer, secrets, atTerminal],
+  cases: [...cases.map(interruptedAnywhere), ...brokenStops, ...overTcp, deadServer, slowStartup, secrets, atTerminal],
   play: onServers({ prefix: join(tmpdir(), 'cfe-'), jobs: 3, open: (rig) => rig }),
 });

@@ -53,6 +53,12 @@ export function calculateAgeMs({ startTicks }: Process): number {
   return Math.max(0, (uptime - Number(startTicks) / ticksPerSecond) * 1000);
 }
 
+/** Returns the age of this process in ms, including the time before exec(2); 0 without /proc. */
+export function calculateOwnAgeMs(): number {
+  const own = findProcess(process.pid);
+  return own === undefined ? 0 : calculateAgeMs(own);
+}
+
 /** Returns the running children of a process. */
 export function listChildren({ pid }: Pick<Process, 'pid'>): readonly Process[] {
   return listPids()
