@@ -137,7 +137,7 @@ export function buildRegionView(cib: Cib, wanted: string | undefined, now = 0): 
     siteRole: readSiteRole(cib),
     schedule: readSchedule(options),
     stonith: cluster.fencing,
-    ...readWatchdogFencing(cib),
+    ...readWatchdogFencing(cib, nodes.length),
     devices: devices.map(({ id }) => ({ id, failed: hasDeviceFailed(states, id) })),
     vip: vip && { ...vip, on: states.find((state) => isResourceRunning(state, vip.id))?.attributes['uname'] },
     bans: listLocationConstraints(constraints, cloneId),
@@ -281,6 +281,7 @@ export function isLastSynchronousStandby(view: View, name: string): boolean {
   return view.parameters['rep_mode'] === 'sync' && streaming.length === 1 && streaming[0]?.name === name;
 }
 
-function readWatchdogFencing({ properties }: Cib): Pick<View, 'watchdogFencing'> {
-  return isWatchdogFencingEnabled(properties) ? { watchdogFencing: true } : {};
+/** A node fences itself when it loses quorum. Either of two nodes keeps quorum alone, so two nodes need a device. */
+function readWatchdogFencing({ properties }: Cib, nodeCount: number): Pick<View, 'watchdogFencing'> {
+  return nodeCount > 2 && isWatchdogFencingEnabled(properties) ? { watchdogFencing: true } : {};
 }

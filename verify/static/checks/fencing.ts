@@ -46,7 +46,7 @@ export const fencingChecks: readonly Check[] = [
     says: 'every node has a fence device',
     source: redHatPolicyCitation,
     judge: ({ cib }) =>
-      cib.view.watchdogFencing === true && cib.view.nodes.length > 2
+      cib.view.watchdogFencing === true
         ? passIf(true, 'every node fences itself by its watchdog (diskless sbd)')
         : failIfProblems(
             listNodeNames(cib)
