@@ -139,7 +139,11 @@ export function changeOwnerArgv(at: string, mode: string, user = serviceUser): A
 
 // findmnt prints the kernel's device name, and /etc/fstab may have a link, UUID= or LABEL=. Therefore both names are resolved to a device
 // before they are compared.
+//
+// A file server that maps users reports an owner that is unknown on this node. With mode 0700, a user who can write is the owner. The user
+// daemon stands for all other users.
 const printMountFunction = `${mountFaultFunction}
+can_write() { as_user "$1" test -w "$2" 2>/dev/null; }
 place() {
   fault=$(mount_fault "$1")
   source=$(timeout -s KILL 20 findmnt -n -o SOURCE --mountpoint "$1" | head -n 1)
@@ -147,14 +151,22 @@ place() {
   if [ -b "$wanted" ] && [ "$(readlink -f "$wanted")" = "$(readlink -f "$source")" ]; then source=$2; fi
   echo "mount $1 $source"
   echo "fstab $1 $(awk -v at="$1" '$1 !~ /^#/ && $2 == at { print $1 }' /etc/fstab | head -n 1)"
+  rights=$([ -n "$fault" ] || stat -c '%U 0%a' "$1" 2>/dev/null)
+  case $rights in
+    '${serviceUser} '*) ;;
+    *' 0700') if can_write ${serviceUser} "$1"; then rights='${serviceUser} 0700'; ! can_write daemon "$1" || fault=squashed; fi ;;
+  esac
   echo "fault $1 $fault"
-  echo "folder $1 $([ -n "$fault" ] || stat -c '%U 0%a' "$1" 2>/dev/null)"
+  echo "folder $1 $rights"
 }
 `;
 
 const noStorage = { device: '', group: '', volume: '', tag: '', uuid: '' } as const;
 
-/** Returns the part of the look script that prints the node's mounts, the state of its storage device, and its static routes. */
+/**
+ * Returns the part of the look script that prints the node's mounts, the state of its storage device, and its static routes. The part needs
+ * `ownerShellFunctions`.
+ */
 export function formatStorageAndRoutesScript(spec: RegionSpec, layout: NodeLayout, node: string): string {
   const mounts = listMounts(spec, layout, node);
   const { device, group, volume, tag, uuid } = deriveNodeStorage(spec, layout, node) ?? noStorage;

@@ -86,7 +86,7 @@ function parseStorageAndRouteFacts(answer: ScriptOutput): Pick<HostFacts, 'folde
       {
         ...(from === undefined ? {} : { from }),
         ...(fstab === undefined ? {} : { fstab }),
-        ...(fault === 'silent' || fault === 'stale' ? { fault } : {}),
+        ...(fault === 'silent' || fault === 'stale' || fault === 'squashed' ? { fault } : {}),
         owner,
         mode: formatMode(mode),
       },

@@ -79,8 +79,11 @@ export type CorosyncFacts = CorosyncConf;
 export type MountPointFacts = {
   readonly from?: string;
   readonly fstab?: string;
-  /** `silent`: the file server does not answer. `stale`: the file server no longer knows the handle of the mounted directory. */
-  readonly fault?: 'silent' | 'stale';
+  /**
+   * `silent`: the file server does not answer. `stale`: the file server rejects the handle of the mounted directory. `squashed`: the file
+   * server maps all users to the owner of the directory.
+   */
+  readonly fault?: 'silent' | 'stale' | 'squashed';
   readonly owner: string;
   readonly mode: string;
 };

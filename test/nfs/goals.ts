@@ -3,6 +3,7 @@ import type { RegionContext } from '../../bootstrap/context.ts';
 import { formatStorageAndRoutesScript } from '../../bootstrap/files/storage.ts';
 import { parseHostFacts } from '../../bootstrap/look/facts-reader.ts';
 import type { Goal } from '../../bootstrap/plan/goal.ts';
+import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
 import type { Stage } from '../scenarios/stage.ts';
 import { expect } from '../scenarios/waiting.ts';
 import { PretendHosts } from '../unit/bootstrap/pretend-hosts.ts';
@@ -11,7 +12,7 @@ export type NodeGoals = Readonly<{ node: string; context: RegionContext; goals: 
 
 /** Returns what the goals find on the node, and the commands that the goals would run there. */
 export async function inspectGoals(stage: Stage, { node, context, goals }: NodeGoals) {
-  const script = `${formatStorageAndRoutesScript(context.spec, context.layout, node)}\necho 'data absent'; echo end`;
+  const script = `${ownerShellFunctions}${formatStorageAndRoutesScript(context.spec, context.layout, node)}\necho 'data absent'; echo end`;
   const { host } = parseHostFacts(await stage.on(node, ['sh', '-c', script], { timeoutMs: 300_000 }), 'postgresql');
   const { facts } = new PretendHosts(context);
   const real = { ...facts, hosts: { ...facts.hosts, [node]: host } };

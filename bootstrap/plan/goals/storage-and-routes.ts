@@ -1,7 +1,7 @@
 // Goals for disks, mounts, SELinux labels and static routes. The goals for disks, mounts and routes exist only if the region file
 // configures them.
 import type { RegionContext } from '../../context.ts';
-import { getHostFacts, type Facts, type HostFacts } from '../../look/facts.ts';
+import { getHostFacts, type Facts, type HostFacts, type MountPointFacts } from '../../look/facts.ts';
 import type { Command, Goal } from '../goal.ts';
 import { labelDirectoryArgv, postgresLabelType } from '../../files/selinux.ts';
 import { formatCapacityScript, parseCapacity } from '../../inventory/capacity.ts';
@@ -94,10 +94,17 @@ function buildFileSystemMountedGoal(context: RegionContext, id: string, of: (nam
   };
 }
 
-function findMountProblems({ at, from, mode }: Mount, { folders = {} }: HostFacts): string[] {
+const faultTexts: Record<NonNullable<MountPointFacts['fault']>, (mount: Mount) => string> = {
+  silent: ({ at, from }) => `${at} does not answer: check the file server of ${from}, and the network`,
+  stale: ({ at }) => `${at} has a stale NFS file handle`,
+  squashed: ({ at, from }) =>
+    `${at} is writable for every user, because the file server maps all users to one uid: export ${from} with root_squash instead of all_squash`,
+};
+
+function findMountProblems(mount: Mount, { folders = {} }: HostFacts): string[] {
+  const { at, mode } = mount;
   const found = folders[at] ?? { owner: '', mode: '' };
-  if (found.fault === 'silent') return [`${at} does not answer: check the file server of ${from}, and the network`];
-  if (found.fault === 'stale') return [`${at} has a stale NFS file handle`];
+  if (found.fault !== undefined) return [faultTexts[found.fault](mount)];
   const lacks: readonly (readonly [boolean, string])[] = [
     [found.fstab === undefined, `${at} is not in /etc/fstab`],
     [found.from === undefined, `${at} is not mounted`],
