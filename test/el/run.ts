@@ -8,7 +8,7 @@ import { say } from '../suite/case.ts';
 import { onTestbed, type RegionCase } from '../suite/on-testbed.ts';
 import { runSuite } from '../suite/suite.ts';
 import { shapes, type Shape } from './shape.ts';
-import { adaptStage, steps } from './steps.ts';
+import { adaptStage, coreSteps, steps } from './steps.ts';
 
 /** Without these capabilities root is any other user, as on an export with root_squash. */
 async function prepareSquashedArchive(stage: Stage): Promise<void> {
@@ -32,22 +32,23 @@ const rows = new Map<string, string[]>();
 let builtPackages: Packages | undefined;
 const buildPackagesOnce = (): Packages => (builtPackages ??= makePackages(root));
 
-async function playSteps(plain: Stage, shape: Shape): Promise<void> {
+async function playSteps(plain: Stage, shape: Shape, chosen: typeof steps): Promise<void> {
   const stage = adaptStage(plain, shape);
   const cells: string[] = [];
   rows.set(shape.name, cells);
-  for (const [index, step] of steps.entries()) {
+  for (const step of chosen) {
+    const index = steps.indexOf(step);
     say(`-- ${shape.name}: ${step.name}`);
     cells[index] = 'FAIL';
-    cells[index] = (await step.play(stage, { shape, packages: buildPackagesOnce() })) ?? 'ok';
+    cells[index] = (await step.play(stage, { shape, buildPackages: buildPackagesOnce })) ?? 'ok';
   }
 }
 
-const buildCase = (shape: Shape): RegionCase => ({
-  name: `${shape.name}: ${steps.map(({ name }) => name).join(', ')}`,
-  core: false,
+const buildCase = (shape: Shape, chosen: typeof steps): RegionCase => ({
+  name: `${shape.name}: ${chosen.map(({ name }) => name).join(', ')}`,
+  core: shape === shapes.el9Pgdg,
   suite: shape.release.suite === 'bookworm' ? undefined : shape.release.suite,
-  play: (stage) => playSteps(stage, shape),
+  play: (stage) => playSteps(stage, shape, chosen),
 });
 
 function formatTable(): string {
@@ -57,8 +58,8 @@ function formatTable(): string {
 }
 
 await runSuite<RegionCase>({
-  cases: [
-    ...Object.values(shapes).map(buildCase),
+  cases: ({ core }) => [
+    ...Object.values(shapes).map((shape) => buildCase(shape, core ? coreSteps : steps)),
     {
       core: false,
       from: 'bare',
@@ -68,7 +69,7 @@ await runSuite<RegionCase>({
   ],
   play: (cases, options) => {
     // Before a stage takes the executable, because the build of the packages may replace it.
-    buildPackagesOnce();
+    if (!options.core) buildPackagesOnce();
     return onTestbed({ name: 'el', mode: 'sync' })(cases, options);
   },
   summary: formatTable,

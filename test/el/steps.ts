@@ -17,7 +17,7 @@ import { debugStart, logKey, shipLog } from './diagnosis.ts';
 import { beginShaped, linkClient, withPackageInstallation, withShape } from './region.ts';
 import type { Shape } from './shape.ts';
 
-type Context = Readonly<{ shape: Shape; packages: Packages }>;
+type Context = Readonly<{ shape: Shape; buildPackages: () => Packages }>;
 
 const tool = packageTools.dnf;
 
@@ -63,8 +63,8 @@ async function importPaths(stage: Stage, { shape: { programs, data, service } }:
 }
 
 /** dnf installs the last release over bootstrap's executable, and then upgrades each node to this commit. */
-async function upgradePackage(stage: Stage, { packages: present }: Context): Promise<void> {
-  const earlier = buildEarlierReleaseOnce().packages;
+async function upgradePackage(stage: Stage, { buildPackages }: Context): Promise<void> {
+  const [earlier, present] = [buildEarlierReleaseOnce().packages, buildPackages()];
   const primary = await untilPrimary(stage);
   await whileUndisturbed(stage, 'upgrade with dnf', async () => {
     for (const packages of [earlier, present])
@@ -78,7 +78,8 @@ async function upgradePackage(stage: Stage, { packages: present }: Context): Pro
   await expectBootstrap(stage, 0, '--check');
 }
 
-async function removePackage(stage: Stage, { packages }: Context): Promise<void> {
+async function removePackage(stage: Stage, { buildPackages }: Context): Promise<void> {
+  const packages = buildPackages();
   const standby = stage.otherThan(await untilPrimary(stage));
   await whileWriting(stage, 'removal, and installation', async () => {
     const { code, stdout, stderr } = await stage.on(standby, ['dnf', '-qy', 'remove', 'cfha']);
@@ -100,3 +101,6 @@ export const steps: readonly Step<Context>[] = [
   { name: 'upgrade', play: upgradePackage },
   { name: 'removal', play: removePackage },
 ];
+
+/** The steps of `--core`. The step `plug` ends with a rejoin, which needs pg_waldump from the package -contrib. */
+export const coreSteps = steps.filter(({ name }) => ['bootstrap', 'units', 'plug', 'import'].includes(name));

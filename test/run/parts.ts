@@ -205,7 +205,7 @@ export const parts: readonly Part[] = [
     program: ['test/scenarios/run.ts', 'releases'],
   }),
   suite('el', 'nodes in the shape of EL 8, 9 and 10, with AppStream’s and PGDG’s paths', {
-    minutes: [0, 60],
+    minutes: [25, 120],
     shared: true,
   }),
   suite('machines', 'nodes with their own kernel, in qemu: panic, lost cache, hang, clock, reboot, SELinux, sbd', {
