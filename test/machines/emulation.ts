@@ -64,10 +64,12 @@ export async function makePrimary(stage: Stage, node: string): Promise<void> {
   expect((await readPair(stage)).primary === node, `${node} was not promoted:\n${stdout}${stderr}`);
 }
 
-/** The region file has no keys for these timeouts. After a stop that has timed out, Pacemaker would fence the node. */
-async function extendVipTimeouts(stage: Stage): Promise<void> {
+/** Raises the timeouts for which the region file has no keys. After a stop that has timed out, Pacemaker would fence the node. */
+export async function relaxTimeouts(stage: Stage): Promise<void> {
   const operations = ['start', 'stop'].flatMap((name) => [name, 'timeout=120s']);
   await pcs(stage, stage.nodes[0], 'resource', 'update', 'pgvip', 'op', ...operations);
+  await pcs(stage, stage.nodes[0], 'resource', 'op', 'defaults', 'update', 'timeout=120s');
+  await turnOffThrottling(stage.testbed, stage.nodes[0]);
 }
 
 /** A machine has one processor. pcsd and the questions of bootstrap and the test would leave too little of it to the agents. */
@@ -84,9 +86,7 @@ export async function preferPacemaker(stage: Stage, node: string): Promise<void>
 /** Builds the region while its nodes are containers, which takes two minutes instead of thirty. */
 export async function bootstrapForEmulation(stage: Stage): Promise<void> {
   await expectBootstrap(stage, 0);
-  await extendVipTimeouts(stage);
-  await pcs(stage, stage.nodes[0], 'resource', 'op', 'defaults', 'update', 'timeout=120s');
-  await turnOffThrottling(stage.testbed, stage.nodes[0]);
+  await relaxTimeouts(stage);
 }
 
 /** `pcs cluster setup` waits 60 s for each node, and has no option for that time. */

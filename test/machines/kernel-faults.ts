@@ -4,11 +4,12 @@ import { writeFile } from 'node:fs/promises';
 import { readPair } from '../endings/ending.ts';
 import { waitForPrimary } from '../endings/until.ts';
 import { shell, sql } from '../endings/words.ts';
-import type { Stage } from '../scenarios/stage.ts';
+import { expectBootstrap, type Stage } from '../scenarios/stage.ts';
 import { untilMoreRows } from '../scenarios/survived.ts';
 import { expect, waitUntil } from '../scenarios/waiting.ts';
 import { groupsOf } from '../testbed/cgroups.ts';
 import { nodeFiles } from '../testbed/layout.ts';
+import { sendToMonitor } from '../testbed/machine/access.ts';
 import { convertToMachine, installKernel } from '../testbed/machine/conversion.ts';
 import {
   bootstrapForEmulation,
@@ -58,16 +59,38 @@ async function runPanicDrill(stage: Stage): Promise<void> {
   await expectFencings(stage, 1, async () => stage.say(await stage.must('admin', argv)));
 }
 
+/** Runs a script after which the kernel must print `text` on the console, and the peer must fence the machine. */
+async function expectFencedPanic(stage: Stage, script: string, text: string): Promise<void> {
+  const { console } = nodeFiles(stage.testbed.layout, machine);
+  const isPrinted = () => Promise.resolve(readFileSync(console, 'utf8').includes(text));
+  const panic = async () => {
+    await runLater(stage, machine, script);
+    await waitUntil(`the console has "${text}"`, isPrinted, 120);
+  };
+  await expectFencings(stage, 1, () => expectReboot(stage, machine, panic));
+}
+
 /** The crash kernel keeps the machine on, but runs no Corosync. Fencing must not wait for the dump. */
 async function panicWithKdump(stage: Stage): Promise<void> {
-  const { console } = nodeFiles(stage.testbed.layout, machine);
-  const hasCrashKernel = () => Promise.resolve(readFileSync(console, 'utf8').includes(' elfcorehdr='));
-  const panic = async () => {
-    await runLater(stage, machine, 'echo c >/proc/sysrq-trigger');
-    await waitUntil('the crash kernel starts', hasCrashKernel, 120);
-  };
   await stage.must(machine, ['kdump-config', 'load']);
-  await expectFencings(stage, 1, () => expectReboot(stage, machine, panic));
+  await expectFencedPanic(stage, 'echo c >/proc/sysrq-trigger', ' elfcorehdr=');
+}
+
+/** The watchdog card sends the NMI. The kernel's own NMI watchdog needs performance counters, which qemu does not emulate. */
+async function panicByNmi(stage: Stage): Promise<void> {
+  await sendToMonitor(stage.testbed.layout, machine, 'watchdog_action inject-nmi');
+  await shell(stage, machine, 'modprobe i6300esb heartbeat=2; sysctl -q kernel.unknown_nmi_panic=1');
+  await expectFencedPanic(stage, 'echo >/dev/watchdog', 'NMI: Not continuing');
+}
+
+/** A confined PostgreSQL must be able to read the file that bootstrap writes. */
+async function correctDrift(stage: Stage): Promise<void> {
+  const file = `${stage.paths.data}/cfha.conf`;
+  await startPcsd(stage, machine);
+  await shell(stage, machine, `echo 'work_mem = 7MB' >>${file}`);
+  await sql(stage, machine, 'select pg_reload_conf()');
+  await expectFencings(stage, 0, () => expectBootstrap(stage, 0));
+  expect((await sql(stage, machine, 'show work_mem')).trim() !== '7MB', `PostgreSQL has not read ${file} again`);
 }
 
 /** Also proves that the cut loses what the kernel has not flushed. */
@@ -133,7 +156,9 @@ export const kernelFaults: readonly Fault[] = [
   },
   { name: 'lost cache: both nodes lose power', primary: machine, disrupt: (stage) => cutPower(stage, stage.nodes) },
   { name: 'reboot: the primary stops in order, and is not fenced', primary: machine, disrupt: reboot },
+  { name: 'SELinux: bootstrap corrects drift on the enforcing node', disrupt: correctDrift },
   { name: 'panic: the drill of cfha verify', primary: machine, disrupt: runPanicDrill },
   { name: 'panic: kdump is on', primary: machine, disrupt: panicWithKdump },
+  { name: 'panic: a watchdog sends an NMI', primary: machine, disrupt: panicByNmi },
   { name: 'hang: the primary’s kernel stops', primary: machine, disrupt: hangKernel },
 ];

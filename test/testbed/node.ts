@@ -37,6 +37,7 @@ export async function powerOn(layout: Layout, node: string, firmwareSeconds = 0)
     ADDRESS6: `${ipv6Of(addressOf(node))}/${ipv6PrefixLength}`,
     FIRMWARE: String(firmwareSeconds),
     GROUPS_OF_NODE: createGroups(layout, node).join(' '),
+    MONITOR: files.monitor,
     SHARED_DISK: layout.sharedDisk,
     ...{ MACHINE: files.machine, SOCKET: files.socket, KEY: layout.key, KNOWN_HOSTS: layout.knownHosts },
   };
