@@ -51,12 +51,13 @@ export async function switchWal(stage: Stage): Promise<string> {
   return (await sql(stage, client, 'select pg_walfile_name(pg_switch_wal())')).trim();
 }
 
-/** Fails unless a new segment reaches the filer, and `cfha wal restore` returns the same bytes. */
-export async function expectArchiving(stage: Stage): Promise<void> {
+/** Returns the name of a new segment. Fails unless that segment reaches the filer, and `cfha wal restore` returns the same bytes. */
+export async function expectArchiving(stage: Stage): Promise<string> {
   const segment = await switchWal(stage);
   await waitForSuccess(stage, filer, `test -e ${exported}/${segment}`);
   const restored = await shell(stage, client, `${asPostgres} cfha wal restore ${segment} /tmp/wal; md5sum </tmp/wal`);
   expect(restored === (await shell(stage, filer, `md5sum <${exported}/${segment}`)), `${segment} differs`);
+  return segment;
 }
 
 /** Waits until the server's log explains why a segment is not archived. `words` is an extended regular expression. */
@@ -64,4 +65,11 @@ export async function expectArchiveError(stage: Stage, words: string): Promise<v
   await shell(stage, client, `${asPostgres} truncate --size=0 ${serverLog}`);
   await switchWal(stage);
   await waitForSuccess(stage, client, `grep -aqE 'cfha wal.*(${words})' ${serverLog}`);
+}
+
+/** Mounts the archive with the options of /etc/fstab, changed by a script of sed. */
+export async function remount(stage: Stage, change: string): Promise<void> {
+  const options = `$(findmnt --fstab -n -o OPTIONS ${archive} | sed '${change}')`;
+  const source = `$(findmnt --fstab -n -o SOURCE ${archive})`;
+  await shell(stage, client, `umount -l ${archive}; mount -t nfs -o "${options}" "${source}" ${archive}`);
 }

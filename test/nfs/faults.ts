@@ -11,9 +11,11 @@ import {
   expectArchiveError,
   inspectMount,
   reachMountGoal,
+  remount,
   runAgent,
   switchWal,
 } from './client.ts';
+import { mapNames, restoreFromMirror, squashAllUsers } from './exports.ts';
 import { createLogicalVolume } from './lvm.ts';
 import { archive, client, exported, filer, volume } from './machines.ts';
 
@@ -74,13 +76,6 @@ async function bootWithoutFiler(stage: Stage): Promise<void> {
   await waitForSuccess(stage, client, `findmnt ${archive}`);
 }
 
-/** Mounts the archive with the options of /etc/fstab, changed by a script of sed. */
-async function remount(stage: Stage, change: string): Promise<void> {
-  const options = `$(findmnt --fstab -n -o OPTIONS ${archive} | sed '${change}')`;
-  const source = `$(findmnt --fstab -n -o SOURCE ${archive})`;
-  await shell(stage, client, `umount -l ${archive}; mount -t nfs -o "${options}" "${source}" ${archive}`);
-}
-
 async function hangHardMount(stage: Stage): Promise<void> {
   await remount(stage, 's/soft/hard/');
   await stage.testbed.net('cut', filer);
@@ -115,6 +110,9 @@ async function mountWithoutSelinux(stage: Stage): Promise<void> {
 export const faults = [
   { name: 'root_squash: mount, archive, restore, and prune as root', play: pruneAsSquashedRoot },
   { name: 'the export is full, then the quota is used up: no incomplete segment', play: fillExport },
+  { name: 'all_squash: bootstrap’s goal refuses an archive that every user can change', play: squashAllUsers },
+  { name: 'mapped owner: bootstrap’s goal accepts an archive that only postgres can change', play: mapNames },
+  { name: 'mirror: a site mounts the other archive read-only, and restores from it', play: restoreFromMirror },
   { name: 'stale handles: bootstrap’s goal mounts the export again', play: recreateExport },
   { name: 'soft mount, the filer is off: stop and boot end, and the mount follows the filer', play: bootWithoutFiler },
   { name: 'hard mount, the filer hangs: bootstrap’s look, stop, and a standby’s start end', play: hangHardMount },

@@ -1,4 +1,4 @@
-// The WAL archive on a real NFS server that squashes root, fills up, dies and hangs. The client enforces SELinux, and has no cluster.
+// The WAL archive on a real NFS server that squashes root, fills up, dies and hangs. The client enforces SELinux.
 import type { Stage } from '../scenarios/stage.ts';
 import { onTestbed, type RegionCase } from '../suite/on-testbed.ts';
 import { runSuite } from '../suite/suite.ts';
@@ -6,6 +6,7 @@ import { createSharedDisk } from '../testbed/machine/conversion.ts';
 import { expectArchiving } from './client.ts';
 import { faults, startArchiving } from './faults.ts';
 import { buildMachines } from './machines.ts';
+import { regionCase } from './region.ts';
 
 /** Whether the last test has left a server that archives. */
 let isArchiving = false;
@@ -31,4 +32,4 @@ const buildCase = ({ name, play }: (typeof faults)[number]): RegionCase => ({
   },
 });
 
-await runSuite<RegionCase>({ cases: faults.map(buildCase), play: onTestbed({ name: 'nfs' }) });
+await runSuite<RegionCase>({ cases: [...faults.map(buildCase), regionCase], play: onTestbed({ name: 'nfs' }) });
