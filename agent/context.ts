@@ -11,7 +11,7 @@ import {
   readText,
 } from '../lib/host/files/disk.ts';
 import { asPathOwner, asServiceUser } from '../lib/host/files/as-owner.ts';
-import type { PrefetchedCib } from './prefetch.ts';
+import type { PrefetchedCib } from './look/prefetch.ts';
 import { programPath, type Exec } from '../lib/host/processes/exec.ts';
 import { listGroups, type User } from '../lib/host/identity.ts';
 import { localNameArgv } from '../lib/pacemaker/attributes.ts';

@@ -8,7 +8,7 @@ import { createSpawnExec } from '../lib/host/processes/spawn.ts';
 import { actionNames, isActionName } from '../meta/actions.ts';
 import { exitCodes } from '../meta/exit-codes.ts';
 import { formatMetadata } from '../meta/metadata-xml.ts';
-import { findPrefetchedCib } from './prefetch.ts';
+import { findPrefetchedCib } from './look/prefetch.ts';
 import { deductStartup, type AgentCall, type Environment } from './invocation.ts';
 import type { Action } from './decide.ts';
 import { migrateLegacyRewindRecord } from './records/earlier-rewind.ts';

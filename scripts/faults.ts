@@ -26,7 +26,7 @@ const simulationTest = (says: string): FaultCoverage => test('simulation/schedul
 const processFaults: readonly Fault[] = [
   fault(1, 'the primary’s postmaster is killed (SIGKILL)', [
     drill('crash'),
-    test('scenarios/region.ts', 'postmaster is killed'),
+    test('scenarios/region/cases.ts', 'postmaster is killed'),
     test('endings/endings.ts', 'postmaster is killed'),
     test('reports/cases/47-postmaster-killed.ts', 'reports it as not running'),
   ]),
@@ -72,11 +72,11 @@ const processFaults: readonly Fault[] = [
 const nodeFaults: readonly Fault[] = [
   fault(15, 'the primary loses its power', [
     drill('power'),
-    test('scenarios/region.ts', 'the primary loses its power'),
+    test('scenarios/region/cases.ts', 'the primary loses its power'),
   ]),
   fault(16, 'the standby loses its power', [
     drill('power'),
-    test('scenarios/region.ts', 'the standby loses its power'),
+    test('scenarios/region/cases.ts', 'the standby loses its power'),
   ]),
   fault(17, 'both nodes lose their power, and start one after the other', [
     drill('restart'),
@@ -253,7 +253,7 @@ const loadFaults: readonly Fault[] = [
 const dataCentreFaults: readonly Fault[] = [
   fault(63, 'the link between data centres is cut, and both are up', [
     test('sites/cases.ts', 'only the line between the sites cut'),
-    test('sites/compare.ts', 'the line between the sites cut'),
+    test('sites/reference/comparison.ts', 'the line between the sites cut'),
   ]),
   fault(64, 'data centre 1 is lost', [test('sites/cases.ts', 'plug pulled'), test('sites/cases.ts', 'isolated')]),
   fault(65, 'data centre 1 returns after the promotion', [

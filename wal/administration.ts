@@ -11,7 +11,7 @@ import { isSegmentFile, listArchive, type ArchiveListing } from './archive-conte
 import { readArchiveMark } from './archive-contents/mark.ts';
 import type { ServerWalState } from './required-wal.ts';
 import { ExpectedError, formatError } from './outcome.ts';
-import { formatNothingPrunedJson, formatPruningJson, formatPruningText } from './pruning-text.ts';
+import { formatNothingPrunedJson, formatPruningJson, formatPruningText } from './prune/pruning-text.ts';
 import { parseWalSettings, settingsFile, type WalSettings } from './settings.ts';
 import { buildWalStatus, formatWalStatus } from './status.ts';
 import { initArchive, writeStandbyNote, planPruning, removeArchivedFiles } from './archive-changes.ts';

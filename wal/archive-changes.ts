@@ -10,7 +10,7 @@ import { readArchiveMark, readSystemIdentifier, writeArchiveMark, type ArchiveMa
 import type { ServerWalState } from './required-wal.ts';
 import { readStandbyNotes, removeNoteFile, writeNoteFile } from './archive-contents/standby-notes.ts';
 import { getErrorCode, ExpectedError } from './outcome.ts';
-import { selectFilesToPrune, type RetentionLimits, type Pruning } from './pruning.ts';
+import { selectFilesToPrune, type RetentionLimits, type Pruning } from './prune/pruning.ts';
 import { readBackupCatalog } from './archive-contents/backups.ts';
 
 /**

@@ -11,7 +11,7 @@ import {
   type DataReplacement,
   type FailedProgram,
 } from '../../lib/postgres/data/replace-data.ts';
-import { extractErrorDetails, expectSuccess, extractErrors } from '../../lib/postgres/client/stderr.ts';
+import { extractErrorDetails, expectSuccess, extractErrors } from '../../lib/postgres/client/libpq/stderr.ts';
 import { deleteFailedBackupRecord, recordFailedBackup } from '../records/failed-base-backup.ts';
 import type { FailedBackup } from '../snapshot.ts';
 import { restoreNodeFilesInBackup, saveNodeFilesForClone } from './node-files.ts';

@@ -7,7 +7,7 @@ import { restoreNodeFilesArgv, saveNodeFilesArgv, findUnwritableArgv } from '../
 import { classifyMissingData } from '../../lib/postgres/data/data-directory.ts';
 import { buildPreservedWalPath } from '../look/rejoin-facts.ts';
 import { readStartedRewind } from '../records/rewind.ts';
-import { expectSuccess } from '../../lib/postgres/client/stderr.ts';
+import { expectSuccess } from '../../lib/postgres/client/libpq/stderr.ts';
 import { timeLeftMs, type ActionContext } from '../context.ts';
 
 const tarFileName = 'own-files.tar';

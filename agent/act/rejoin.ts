@@ -6,7 +6,7 @@ import { OperationalError, type Argv, type Result } from '../../lib/host/process
 import { execAs } from '../../lib/host/identity.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { parseLsn, type Lsn } from '../../lib/postgres/wal/lsn.ts';
-import { expectSuccess, extractErrors } from '../../lib/postgres/client/stderr.ts';
+import { expectSuccess, extractErrors } from '../../lib/postgres/client/libpq/stderr.ts';
 import {
   copySegments,
   isTransientFailure,

@@ -17,13 +17,13 @@ import {
   type EarlierTimeline,
   type TimelineHistory,
 } from '../../lib/postgres/wal/timeline-history.ts';
-import { extractErrors } from '../../lib/postgres/client/stderr.ts';
+import { extractErrors } from '../../lib/postgres/client/libpq/stderr.ts';
 import { selectLaterLsn, type Lsn } from '../../lib/postgres/wal/lsn.ts';
 import { describeMissingSegment, receiveWalArgv } from '../../lib/postgres/wal/receivewal.ts';
 import { findNewestWalTimeline } from '../../lib/postgres/wal/wal-files.ts';
 import { parseLastRecordEnd, parseScanResult, printRecordsArgv, scanWalArgv } from '../../lib/postgres/wal/waldump.ts';
 import { readControlData } from './control-file.ts';
-import type { ServiceClient } from '../../lib/postgres/client/service-file.ts';
+import type { ServiceClient } from '../../lib/postgres/client/libpq/service-file.ts';
 import { withPrimaryClient, queryPrimaryHistory, type PrimaryConnectionContext } from './primary-connection.ts';
 import {
   judgeDivergence,

@@ -5,7 +5,7 @@ import { monotonicMs } from '../../lib/host/clock.ts';
 import type { Exec } from '../../lib/host/processes/exec.ts';
 import type { User } from '../../lib/host/identity.ts';
 import { isAlive, listProcessesUnder, sendSignal } from '../../lib/host/processes/processes.ts';
-import { withServiceClient, type ServiceClient } from '../../lib/postgres/client/service-file.ts';
+import { withServiceClient, type ServiceClient } from '../../lib/postgres/client/libpq/service-file.ts';
 import { probeWithStartupMessage } from '../../lib/postgres/server/ssl-probe.ts';
 import { queryTimelineHistory, type HistoryAnswer } from '../../lib/postgres/wal/walsender.ts';
 import { makeTmpdir } from '../records/tmpdir.ts';

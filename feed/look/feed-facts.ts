@@ -15,7 +15,7 @@ import { formatIdCondition } from '../rules/region-ids.ts';
 import { findServerPassword, withSession, type Login } from './connections.ts';
 import { findOccupiedTables, readGlobalFacts, readSubscriptionConninfo, tryLogin } from './global-facts.ts';
 import { readRegionFacts } from './region-facts.ts';
-import { addRequireAuth } from '../../lib/postgres/client/libpq-guard.ts';
+import { addRequireAuth } from '../../lib/postgres/client/libpq/libpq-guard.ts';
 
 export type FeedFacts = {
   readonly global: GlobalFacts;

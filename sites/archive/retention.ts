@@ -3,7 +3,7 @@ import { dayMs, planExpiry } from '../../backup/rules/retention.ts';
 import type { HistoryFile } from '../../lib/postgres/wal/timeline-fit.ts';
 import type { Backup } from '../../wal/archive-contents/backups.ts';
 import { getWalPosition, type WalFile } from '../../wal/archive-contents/listing.ts';
-import { selectFilesToPrune, type Pruning, type PruningFacts } from '../../wal/pruning.ts';
+import { selectFilesToPrune, type Pruning, type PruningFacts } from '../../wal/prune/pruning.ts';
 
 export type SitePruningFacts = Pick<PruningFacts, 'listing' | 'catalog' | 'server' | 'nowMs'> & {
   readonly history: HistoryFile;

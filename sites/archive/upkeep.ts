@@ -10,7 +10,7 @@ import { readServerHistory } from '../../wal/archive-contents/lineage.ts';
 import { readArchiveMark, readSystemIdentifier, type ArchiveMark } from '../../wal/archive-contents/mark.ts';
 import { nodeFileSystem } from '../../wal/disk.ts';
 import { formatError } from '../../wal/outcome.ts';
-import { formatSegmentRange } from '../../wal/pruning.ts';
+import { formatSegmentRange } from '../../wal/prune/pruning.ts';
 import { findOtherSite } from '../config/site-name.ts';
 import type { Site } from '../config/site.ts';
 import { readArchiveContents, type SiteServer } from './contents.ts';

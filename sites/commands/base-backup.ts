@@ -1,7 +1,7 @@
 // Takes a base backup of the other site, and replaces this site's data with that backup.
 import { dirname } from 'node:path';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
-import { withServiceClient, type ServiceClient } from '../../lib/postgres/client/service-file.ts';
+import { withServiceClient, type ServiceClient } from '../../lib/postgres/client/libpq/service-file.ts';
 import { parseSourceSize, sourceSizeArgv } from '../../lib/postgres/data/base-backup.ts';
 import { runControlData, type ControlData } from '../../lib/postgres/data/controldata.ts';
 import { buildDataPaths, inspectDataDirectoryParent } from '../../lib/postgres/data/data-directory.ts';
@@ -12,7 +12,7 @@ import {
   replaceData,
   type DataReplacement,
 } from '../../lib/postgres/data/replace-data.ts';
-import { expectSuccess } from '../../lib/postgres/client/stderr.ts';
+import { expectSuccess } from '../../lib/postgres/client/libpq/stderr.ts';
 import { findBaseBackupObstacle } from '../../lib/postgres/data/disk-space.ts';
 import { getOtherHost, type Site } from '../config/site.ts';
 import { writeStandbyFiles } from './standby-files.ts';

@@ -7,7 +7,7 @@ import { OperationalError, type Argv, type Result } from '../../lib/host/process
 import { asPathOwner, asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { buildSegmentName } from '../../lib/postgres/wal/timeline-history.ts';
 import { parseLsn, type Lsn } from '../../lib/postgres/wal/lsn.ts';
-import { expectSuccess } from '../../lib/postgres/client/stderr.ts';
+import { expectSuccess } from '../../lib/postgres/client/libpq/stderr.ts';
 import { buildDataPaths } from '../../lib/postgres/data/data-directory.ts';
 import {
   copySegments,

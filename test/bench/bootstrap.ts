@@ -1,5 +1,5 @@
 // From bare servers to a healthy region in one command: how long it takes, and where the time goes, goal by goal.
-import { runBootstrap, type Ended } from '../scenarios/bootstrapping.ts';
+import { runBootstrap, type Ended } from '../scenarios/bootstrap/events.ts';
 import { begin, untilHealthy, type Stage } from '../scenarios/stage.ts';
 import { median, type Figure, type Report } from './figures.ts';
 

@@ -8,7 +8,7 @@ import { startServerArgv } from '../../bootstrap/plan/goals/data/standby-data.ts
 import { listSourceContentFindings } from '../../bootstrap/preflight/findings/source/source.ts';
 import { localExec } from '../../lib/host/processes/local.ts';
 import { contextOf, describeMessage, drift, must, reach } from '../access/server.ts';
-import { isSentence } from '../scenarios/findings.ts';
+import { isSentence } from '../scenarios/preflight/findings.ts';
 import { oldData, type Move } from './source.ts';
 
 export type Source = Readonly<Record<string, unknown>>;

@@ -16,7 +16,7 @@ import { say } from '../suite/case.ts';
 import { onNewTestbeds } from '../suite/on-testbed.ts';
 import { runSuite } from '../suite/suite.ts';
 import { addressOf } from '../testbed/layout.ts';
-import { offerPackages } from '../testbed/packages.ts';
+import { offerPackages } from '../testbed/disks/packages.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 
 const addLimitedUser = `useradd --create-home --password '*' anna

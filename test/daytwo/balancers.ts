@@ -7,7 +7,7 @@ import { sqlOn } from '../scenarios/several.ts';
 import { expect } from '../scenarios/waiting.ts';
 import { installPackages } from '../suite/debian-packages.ts';
 import { addressOf, adminAddress, vipAddress } from '../testbed/layout.ts';
-import { offerPackages } from '../testbed/packages.ts';
+import { offerPackages } from '../testbed/disks/packages.ts';
 import { monitoredCase, untilFits, untilGreen, type Monitored } from './stage.ts';
 
 const jdbcDriver = '/usr/share/java/postgresql.jar';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { bin, shell } from '../endings/words.ts';
 import { installPackages } from '../suite/debian-packages.ts';
 import { addressOf } from '../testbed/layout.ts';
-import { fetchPackages } from '../testbed/packages.ts';
+import { fetchPackages } from '../testbed/disks/packages.ts';
 import { must } from '../testbed/processes.ts';
 import { monitoredCase, untilFits, type Monitored } from './stage.ts';
 

@@ -2,11 +2,11 @@
 import { copyFileSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { root, runPackaging } from '../packaging/packages.ts';
-import { strip } from '../scenarios/packaged.ts';
+import { strip } from '../scenarios/bootstrap/packages.ts';
 import { expect } from '../scenarios/waiting.ts';
 import { say, type Case } from '../suite/case.ts';
 import { nodeFiles, switchAddress } from '../testbed/layout.ts';
-import { offerPackages } from '../testbed/packages.ts';
+import { offerPackages } from '../testbed/disks/packages.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { listPackages, readBlocks, replaceValues, type Block } from './blocks.ts';
 

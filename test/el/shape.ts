@@ -1,12 +1,12 @@
 // Gives a node the shape of EL: its release files, its user postgres, and a dnf repository with PostgreSQL in AppStream's or PGDG's
 // paths. The programs are Debian's. The paths are written here again on purpose: they must not come from the table that is tested.
 import { dirname } from 'node:path';
-import { offered } from '../scenarios/packaged.ts';
+import { offered } from '../scenarios/bootstrap/packages.ts';
 import { installPackages } from '../suite/debian-packages.ts';
 import type { Stage } from '../scenarios/stage.ts';
 import { nodeFiles } from '../testbed/layout.ts';
 import { must } from '../testbed/processes.ts';
-import { postgresVersions, type Suite } from '../testbed/rootfs.ts';
+import { postgresVersions, type Suite } from '../testbed/disks/rootfs.ts';
 
 /** `suite`: the Debian release with the same generation of Pacemaker and pcs. */
 type Release = Readonly<{ major: number; minor: number; glibc: string; suite: Suite }>;

@@ -5,7 +5,7 @@ import { untilMoreRows } from '../scenarios/survived.ts';
 import { waitUntil } from '../scenarios/waiting.ts';
 import { listContradictions, listsText } from '../lists/judge.ts';
 import type { ClientOptions } from '../testbed/client-process.ts';
-import type { Report } from '../testbed/gaps.ts';
+import type { Report } from '../testbed/client/gaps.ts';
 import { addressOf } from '../testbed/layout.ts';
 
 /** The roles before the disruption. */

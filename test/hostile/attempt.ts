@@ -5,10 +5,10 @@ import { dirname, join } from 'node:path';
 import { chownSync } from 'node:fs';
 import { exitCodes } from '../../meta/exit-codes.ts';
 import { ourAgent } from '../differential/programs.ts';
-import { asideOf, type Shape } from './shapes.ts';
+import { asideOf, type Shape } from './paths/shapes.ts';
 import type { Scene } from './scenes.ts';
 import type { Stage } from './stage.ts';
-import { fingerprintOf, namesBelow, secret, type Victims } from './victims.ts';
+import { fingerprintOf, namesBelow, secret, type Victims } from './paths/victims.ts';
 
 export type Called = { readonly exit: number | undefined; readonly ms: number; readonly kilobytes: number; readonly output: string }; // prettier-ignore
 

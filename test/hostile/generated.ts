@@ -10,10 +10,10 @@ import { notRun } from './proofs.ts';
 import { chosenFrom } from './sample.ts';
 import { allScenes } from './other-scenes.ts';
 import type { Scene } from './scenes.ts';
-import { isDirectory, shapes, type Shape } from './shapes.ts';
+import { isDirectory, shapes, type Shape } from './paths/shapes.ts';
 import { freeze, restore, type Stage } from './stage.ts';
-import { pathsIn, programsOfRoot, straceArgv, targetsOf, thinWalkedTrees } from './touched.ts';
-import { makeVictims, type Victims } from './victims.ts';
+import { pathsIn, programsOfRoot, straceArgv, targetsOf, thinWalkedTrees } from './paths/trace.ts';
+import { makeVictims, type Victims } from './paths/victims.ts';
 
 export type Extent = {
   readonly core: boolean;

@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { chmodSync, copyFileSync, lchownSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { rootsPlace } from '../differential/side.ts';
-import { asideOf, shapes, type Place, type Shape } from './shapes.ts';
+import { asideOf, shapes, type Place, type Shape } from './paths/shapes.ts';
 
 export type Line = {
   readonly name: string;

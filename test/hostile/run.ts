@@ -7,7 +7,7 @@ import { ourAgent, upstreamAgent } from '../differential/programs.ts';
 import { installPackages } from '../suite/debian-packages.ts';
 import { enclosed, makeRig } from '../differential/rig.ts';
 import { namesOf, playGenerated } from './generated.ts';
-import { uncoverAll } from './overlay.ts';
+import { uncoverAll } from './paths/overlay.ts';
 import { problemsOf, proofs } from './proofs.ts';
 import { cases } from './server/cases.ts';
 import { allScenes } from './other-scenes.ts';

@@ -7,9 +7,9 @@ import { kill } from '../differential/call.ts';
 import { environment, metaAttributes } from '../differential/pacemaker.ts';
 import { postmaster, settle } from '../differential/servers.ts';
 import { dataFolder, makeSide, nodeFolder, rootsPlace, type Rig, type Side } from '../differential/side.ts';
-import { cover, type Overlay } from './overlay.ts';
+import { cover, type Overlay } from './paths/overlay.ts';
 import type { Scene } from './scenes.ts';
-import { secretText } from './victims.ts';
+import { secretText } from './paths/victims.ts';
 
 export type Stage = {
   readonly scene: Scene;

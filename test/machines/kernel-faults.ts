@@ -7,7 +7,7 @@ import { shell, sql } from '../endings/words.ts';
 import { expectBootstrap, type Stage } from '../scenarios/stage.ts';
 import { untilMoreRows } from '../scenarios/survived.ts';
 import { expect, waitUntil } from '../scenarios/waiting.ts';
-import { groupsOf } from '../testbed/cgroups.ts';
+import { groupsOf } from '../testbed/host/cgroups.ts';
 import { nodeFiles } from '../testbed/layout.ts';
 import { sendToMonitor } from '../testbed/machine/access.ts';
 import { convertToMachine, installKernel } from '../testbed/machine/conversion.ts';

@@ -6,7 +6,7 @@ import { packageTools, type PackageTool } from '../packaging/package-tool.ts';
 import type { MajorVersion } from '../postgres/installations.ts';
 import { installVersion } from '../postgres/node-installation.ts';
 import { findDebianPaths, type Stage } from '../scenarios/stage.ts';
-import type { Suite } from '../testbed/rootfs.ts';
+import type { Suite } from '../testbed/disks/rootfs.ts';
 
 export type Platform = Readonly<{
   name: string;

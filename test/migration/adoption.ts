@@ -1,7 +1,7 @@
 // cfha adopt: a region built by hand becomes one of cfha, and back, with a client that never stops writing.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { ofAdoption } from '../scenarios/provocations.ts';
+import type { ofAdoption } from '../scenarios/preflight/provocations.ts';
 import { describeReport } from '../scenarios/survived.ts';
 import { primaryOf } from '../scenarios/seen.ts';
 import { untilHealthy, withRegionFile, type Stage } from '../scenarios/stage.ts';

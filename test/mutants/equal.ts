@@ -47,7 +47,7 @@ export const equal: readonly Equal[] = [
     why: 'the difference of equal positions is 0',
   },
   {
-    file: 'wal/pruning.ts',
+    file: 'wal/prune/pruning.ts',
     code: 'from === undefined ? lowestWalPosition : buildSegmentName(0, from, server.segmentBytes).slice(8);',
     change: '0 -> 1',
     why: 'the timeline is cut off the name',

@@ -3,12 +3,12 @@ import { copyFileSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root as repository } from '../packaging/packages.ts';
 import { say } from '../suite/case.ts';
-import { createGroups } from '../testbed/cgroups.ts';
+import { createGroups } from '../testbed/host/cgroups.ts';
 import type { Layout } from '../testbed/layout.ts';
 import { rootPath } from '../testbed/node.ts';
 import { must, type Command } from '../testbed/processes.ts';
-import { ensureRequirements } from '../testbed/requirements.ts';
-import { ensureRootfs, type Suite } from '../testbed/rootfs.ts';
+import { ensureRequirements } from '../testbed/host/requirements.ts';
+import { ensureRootfs, type Suite } from '../testbed/disks/rootfs.ts';
 
 export type Machine = Readonly<{
   /** The machine's root directory on this host. */

@@ -14,7 +14,7 @@ import {
 } from '../machines/emulation.ts';
 import { adaptPolicy, expectNoDenials, selinuxPackages } from '../machines/selinux.ts';
 import { patience, waitForSuccess } from '../machines/waits.ts';
-import { offered } from '../scenarios/packaged.ts';
+import { offered } from '../scenarios/bootstrap/packages.ts';
 import type { Stage } from '../scenarios/stage.ts';
 import { expectNoLoss } from '../scenarios/writing.ts';
 import type { RegionCase } from '../suite/on-testbed.ts';

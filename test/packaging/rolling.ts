@@ -4,7 +4,7 @@ import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from '
 import { join } from 'node:path';
 import { shell } from '../endings/words.ts';
 import { untilPrimary } from '../jobs/stage.ts';
-import type { ofUpgrade } from '../scenarios/provocations.ts';
+import type { ofUpgrade } from '../scenarios/preflight/provocations.ts';
 import { begin, expectBootstrap, untilHealthy, type Stage } from '../scenarios/stage.ts';
 import { expect, waitUntil } from '../scenarios/waiting.ts';
 import { copyTo } from './package-tool.ts';

@@ -5,7 +5,7 @@ import { basename, join } from 'node:path';
 import { releaseSubject } from '../../packaging/repository.ts';
 import { shell } from '../endings/words.ts';
 import { untilPrimary } from '../jobs/stage.ts';
-import { offered } from '../scenarios/packaged.ts';
+import { offered } from '../scenarios/bootstrap/packages.ts';
 import { begin, expectBootstrap, withRegionFile, type Stage } from '../scenarios/stage.ts';
 import { expect } from '../scenarios/waiting.ts';
 import { whileUndisturbed, whileWriting } from '../scenarios/writing.ts';

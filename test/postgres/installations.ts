@@ -2,7 +2,7 @@
 import { accessSync, constants, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { cacheRoot } from '../testbed/layout.ts';
-import { whileLocked } from '../testbed/lock.ts';
+import { whileLocked } from '../testbed/host/lock.ts';
 import { must } from '../testbed/processes.ts';
 import { Refusal } from '../testbed/refusal.ts';
 

@@ -12,7 +12,7 @@ import { parseCibConfiguration } from '../../lib/pacemaker/cib/configuration.ts'
 import { selectDialect } from '../../lib/pacemaker/dialect.ts';
 import { createCibEditor } from '../../lib/pacemaker/pcs.ts';
 import { must, run } from '../testbed/processes.ts';
-import { asSuite, ensureRootfs, type Suite } from '../testbed/rootfs.ts';
+import { asSuite, ensureRootfs, type Suite } from '../testbed/disks/rootfs.ts';
 import { recordedRegion, spoiled } from './region.ts';
 
 const file = '/run/changed.xml';

@@ -6,7 +6,7 @@ import { primaryOf } from '../scenarios/seen.ts';
 import { describeReport, untilMoreRows } from '../scenarios/survived.ts';
 import { expect, waitUntil } from '../scenarios/waiting.ts';
 import type { RegionCase } from '../suite/on-testbed.ts';
-import { watchStartups } from '../testbed/clear-startups.ts';
+import { watchStartups } from '../testbed/client/clear-startups.ts';
 import { adminAddress, vipAddress } from '../testbed/layout.ts';
 
 /** Fails with another exit code, unless the code is undefined. Returns the standard output. */

@@ -5,7 +5,7 @@ import type { Stage } from '../scenarios/stage.ts';
 import { untilMoreRows } from '../scenarios/survived.ts';
 import { expect, waitUntil } from '../scenarios/waiting.ts';
 import { limitSteadyGap } from '../suite/steady-gap.ts';
-import type { Report } from '../testbed/gaps.ts';
+import type { Report } from '../testbed/client/gaps.ts';
 import { sleep } from '../testbed/processes.ts';
 
 /** An attribute, or `role`, that has become another one: seen about once a second. */

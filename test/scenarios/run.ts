@@ -1,13 +1,13 @@
 // Plays the scenarios of a part on a testbed: region, bootstrap or releases.
 import { onTestbed, type RegionCase } from '../suite/on-testbed.ts';
 import { runSuite } from '../suite/suite.ts';
-import { bothFamilies, ipv6Alone, namesOfAnyCase } from './addresses.ts';
-import { bootstrapScenarios, inOneGo } from './bootstrap.ts';
-import { pausedScenarios } from './paused.ts';
-import { quorumDevice } from './quorum.ts';
-import { regionScenarios } from './region.ts';
-import { replacedNode } from './replacement.ts';
-import { scheduledScenarios } from './scheduled.ts';
+import { bothFamilies, ipv6Alone, namesOfAnyCase } from './bootstrap/addresses.ts';
+import { bootstrapScenarios, inOneGo } from './bootstrap/cases.ts';
+import { pausedScenarios } from './region/pause.ts';
+import { quorumDevice } from './bootstrap/quorum.ts';
+import { regionScenarios } from './region/cases.ts';
+import { replacedNode } from './bootstrap/replacement.ts';
+import { scheduledScenarios } from './region/schedule.ts';
 
 const onRelease = (suite: string): readonly RegionCase[] =>
   [inOneGo, ...regionScenarios].map((one) => ({ ...one, suite, name: `${suite}: ${one.name}` }));

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { ClientOptions } from '../testbed/client-process.ts';
 import type { Outcome, RunOptions, RunningClient, Testbed } from '../testbed/testbed.ts';
 import { must } from '../testbed/processes.ts';
-import { postgresVersions } from '../testbed/rootfs.ts';
+import { postgresVersions } from '../testbed/disks/rootfs.ts';
 import { openTestbed } from '../testbed/testbed.ts';
 import { writeRegionFile, type Kind, type RegionFile } from './region-file.ts';
 import { readCrmMon, unhealthy, type Seen } from './seen.ts';

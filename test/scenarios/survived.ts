@@ -1,5 +1,5 @@
 // Failures under a client's load: what happened, in the client's figures and in the cluster's words.
-import type { Report } from '../testbed/gaps.ts';
+import type { Report } from '../testbed/client/gaps.ts';
 import type { FenceEntry } from '../testbed/vcenter/fence-log.ts';
 import { primaryOf, unhealthy, type Seen } from './seen.ts';
 import type { Stage } from './stage.ts';

@@ -1,7 +1,7 @@
 // Work on a region while a client writes.
 import { sql } from '../endings/words.ts';
 import { untilPrimary } from '../jobs/stage.ts';
-import type { Report } from '../testbed/gaps.ts';
+import type { Report } from '../testbed/client/gaps.ts';
 import { untilHealthy, type Stage } from './stage.ts';
 import { untilMoreRows } from './survived.ts';
 import { expect } from './waiting.ts';

@@ -1,8 +1,8 @@
 // A simulated administrator: compares histories, clears locks, clones diverged nodes, and consents to a loss.
-import { evaluateSoon } from './controller.ts';
+import { evaluateSoon } from './cluster/controller.ts';
 import { hasDiverged } from './invariants.ts';
-import { membersOf } from './membership.ts';
-import { write } from './store.ts';
+import { membersOf } from './cluster/membership.ts';
+import { write } from './cluster/store.ts';
 import { isLive, later, span, tell, type Node, type World } from './world.ts';
 
 export function primaryOf(world: World): Node | undefined {

@@ -1,13 +1,13 @@
 // The faults of a schedule, when they come and when they end.
-import { evaluateSoon } from './controller.ts';
-import { freeze, powerOff, powerOn, startStack, thaw } from './power.ts';
-import { reformSoon } from './membership.ts';
-import { interrupted, resume } from './replication.ts';
+import { evaluateSoon } from './cluster/controller.ts';
+import { freeze, powerOff, powerOn, startStack, thaw } from './cluster/power.ts';
+import { reformSoon } from './cluster/membership.ts';
+import { interrupted, resume } from './postgres/replication.ts';
 import { inWords, type Fault, type Target } from './schedule.ts';
-import { crash, promoteByHand, restartAfterCrash } from './server.ts';
+import { crash, promoteByHand, restartAfterCrash } from './postgres/server.ts';
 import { pick } from './random.ts';
-import { write } from './store.ts';
-import { fenceIfPoweredOff, reportDeadPostmaster } from './watcher.ts';
+import { write } from './cluster/store.ts';
+import { fenceIfPoweredOff, reportDeadPostmaster } from './agent/watcher.ts';
 import { later, nodeAt, tell, type Node, type World } from './world.ts';
 
 function isPrimary(node: Node): boolean {

@@ -1,6 +1,6 @@
 // scripts/simulate: one schedule as a story, or many, counted.
 import { parseArgs } from 'node:util';
-import { isVariant, variants, type Variant } from './rules.ts';
+import { isVariant, variants, type Variant } from './agent/rules.ts';
 import { inWords, scheduleOf, type Mode, type Wanted } from './schedule.ts';
 import { shrink } from './shrink.ts';
 import { simulate, type Result } from './simulate.ts';

@@ -3,7 +3,7 @@ import { playHere, say, type Case } from '../suite/case.ts';
 import { runSuite } from '../suite/suite.ts';
 import { scheduleOf, type Wanted } from './schedule.ts';
 import { rules } from './invariants.ts';
-import type { Variant } from './rules.ts';
+import type { Variant } from './agent/rules.ts';
 import { simulate } from './simulate.ts';
 import { runAll } from './threads.ts';
 

@@ -1,5 +1,5 @@
 // A schedule that breaks a rule, made smaller as long as it breaks the same one. What is left is read by people.
-import type { Variant } from './rules.ts';
+import type { Variant } from './agent/rules.ts';
 import { synchronousStandbys, type Fault, type Schedule } from './schedule.ts';
 import { simulate, type Result } from './simulate.ts';
 

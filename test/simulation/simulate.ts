@@ -1,17 +1,17 @@
 // One schedule from its beginning to its end: a violation, or a region that works again.
-import { aCall } from './call.ts';
-import { readAlways, writeAlways } from './clients.ts';
-import { evaluateSoon } from './controller.ts';
+import { aCall } from './agent/call.ts';
+import { readAlways, writeAlways } from './postgres/clients.ts';
+import { evaluateSoon } from './cluster/controller.ts';
 import { heal, plan } from './faults.ts';
 import { rules } from './invariants.ts';
-import { reformSoon } from './membership.ts';
+import { reformSoon } from './cluster/membership.ts';
 import { lookAfter, primaryOf } from './administrator.ts';
-import { powerOn, startStack, thaw } from './power.ts';
+import { powerOn, startStack, thaw } from './cluster/power.ts';
 import { take } from './queue.ts';
-import type { Variant } from './rules.ts';
+import type { Variant } from './agent/rules.ts';
 import { synchronousStandbys, type Schedule } from './schedule.ts';
-import { firstCopy } from './store.ts';
-import { hasReadySlot, subscribeAlways, synchroniseAlways } from './subscriber.ts';
+import { firstCopy } from './cluster/store.ts';
+import { hasReadySlot, subscribeAlways, synchroniseAlways } from './postgres/subscriber.ts';
 import {
   aLrm,
   aServer,

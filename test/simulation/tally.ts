@@ -1,5 +1,5 @@
 // Many schedules, counted.
-import type { Variant } from './rules.ts';
+import type { Variant } from './agent/rules.ts';
 import { scheduleOf, type Wanted } from './schedule.ts';
 import { simulate, type Result } from './simulate.ts';
 

@@ -3,7 +3,7 @@ import type { AgentCall } from '../../agent/invocation.ts';
 import type { ClusterNode } from '../../lib/pacemaker/cib/state.ts';
 import { emptyQueue, put, type Queue } from './queue.ts';
 import { between, seeded, type Random } from './random.ts';
-import type { Variant } from './rules.ts';
+import type { Variant } from './agent/rules.ts';
 import type { Schedule } from './schedule.ts';
 
 /** The row of one standby in pg_stat_replication. */

@@ -2,7 +2,7 @@
 // kernel, and so one clock: libfaketime gives the programs another one. The kernel's timers and CLOCK_MONOTONIC are as on a machine
 // whose clock was set.
 import { expect, staysWhile, waitUntil } from '../scenarios/waiting.ts';
-import { offerPackages } from '../testbed/packages.ts';
+import { offerPackages } from '../testbed/disks/packages.ts';
 import { sleep } from '../testbed/processes.ts';
 import type { Case } from './cases.ts';
 import { sites, untilServing, untilStandby, type Pair, type SiteNode } from './pair.ts';

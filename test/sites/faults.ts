@@ -2,7 +2,7 @@
 // and nothing is lost.
 import { passfilePath } from '../../sites/bootstrap/paths.ts';
 import { addressOf } from '../testbed/layout.ts';
-import { offerPackages } from '../testbed/packages.ts';
+import { offerPackages } from '../testbed/disks/packages.ts';
 import { sleep } from '../testbed/processes.ts';
 import { expect, staysWhile, waitUntil } from '../scenarios/waiting.ts';
 import { archive, home } from './archive/mirror.ts';

@@ -1,10 +1,10 @@
 // A case played with a client and a look at both gates, and the tables of what came of them.
 import { waitUntil } from '../scenarios/waiting.ts';
 import { addressOf } from '../testbed/layout.ts';
-import type { Report } from '../testbed/gaps.ts';
+import type { Report } from '../testbed/client/gaps.ts';
 import type { RunningClient } from '../testbed/testbed.ts';
 import type { Case } from './cases.ts';
-import type { Misfortune } from './compare.ts';
+import type { Misfortune } from './reference/comparison.ts';
 import { watchLanding } from './landing.ts';
 import { gtm, ports, sites, type Check, type Pair, type SiteNode } from './pair.ts';
 import { openings, overlapMs, watchGates, type Stretch } from './seen.ts';

@@ -9,7 +9,7 @@ import { buildPair } from './bootstrap/built-pair.ts';
 import { bootstrapCases } from './bootstrap/cases.ts';
 import { archiveCases } from './archive/cases.ts';
 import { cases, type Case } from './cases.ts';
-import { misfortunes, settle, type Misfortune } from './compare.ts';
+import { misfortunes, settle, type Misfortune } from './reference/comparison.ts';
 import { encrypted } from './encrypted.ts';
 import { faults, large } from './faults.ts';
 import { migrations } from './migration/cases.ts';
@@ -20,7 +20,7 @@ import { regionCases } from './region/cases.ts';
 import { witnessCases } from './witnesses.ts';
 import { referenceLogs } from './logs.ts';
 import { verifications } from './verified.ts';
-import { beginAnew, removeReference, setUpReference } from './reference.ts';
+import { beginAnew, removeReference, setUpReference } from './reference/scripts.ts';
 
 type Entry = Readonly<{ name: string; core: boolean; test?: Case; misfortune?: Misfortune }>;
 

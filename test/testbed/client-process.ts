@@ -4,7 +4,7 @@ import { mustBeUp } from './definition.ts';
 import { commandOfAdmin } from './node.ts';
 import { exitCode, start } from './processes.ts';
 import { Refusal } from './refusal.ts';
-import type { Report } from './gaps.ts';
+import type { Report } from './client/gaps.ts';
 import { text } from 'node:stream/consumers';
 
 export type ClientOptions = Readonly<{

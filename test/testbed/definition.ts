@@ -1,9 +1,9 @@
 // What a testbed consists of, by the options of `up`.
 import { badUsage, Refusal } from './refusal.ts';
 import { nodeNames, type Layout } from './layout.ts';
-import { readJson } from './json-file.ts';
+import { readJson } from './host/json-file.ts';
 import { existsSync } from 'node:fs';
-import type { Suite } from './rootfs.ts';
+import type { Suite } from './disks/rootfs.ts';
 
 export type Definition = Readonly<{ suite: Suite; rootfs: string; nodes: number; vmPrefix: string }>;
 

@@ -1,18 +1,18 @@
 // Making a testbed and removing it.
 import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
-import { groupsOf, isOccupied, killGroup, removeGroups, removeSharedGroups } from './cgroups.ts';
+import { groupsOf, isOccupied, killGroup, removeGroups, removeSharedGroups } from './host/cgroups.ts';
 import { definitionOf, nodesOf, type Definition } from './definition.ts';
-import { createDisk, diskExists, mountDisk, unmountDisk } from './disk.ts';
-import { completeHosts, ensureKey, writeAdminFiles, writeIdentity } from './identity.ts';
-import { writeJson } from './json-file.ts';
+import { createDisk, diskExists, mountDisk, unmountDisk } from './disks/disk.ts';
+import { completeHosts, ensureKey, writeAdminFiles, writeIdentity } from './disks/identity.ts';
+import { writeJson } from './host/json-file.ts';
 import { cacheRoot, mostNodes, nodeFiles, nodeNames, stateRoot, type Layout } from './layout.ts';
-import { whileLocked } from './lock.ts';
+import { whileLocked } from './host/lock.ts';
 import { deleteNamespace, ensureSwitch, isWired } from './network.ts';
 import { isOn, powerOff, powerOn, waitUntilUp } from './node.ts';
 import { until } from './processes.ts';
 import { badUsage, Refusal } from './refusal.ts';
-import { ensureRequirements } from './requirements.ts';
-import { asSuite, ensureRootfs } from './rootfs.ts';
+import { ensureRequirements } from './host/requirements.ts';
+import { asSuite, ensureRootfs } from './disks/rootfs.ts';
 import { ensureVcenter } from './vcenter/start.ts';
 
 export type UpOptions = Readonly<{

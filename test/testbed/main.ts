@@ -5,7 +5,7 @@ import { helpText, numberOption, readCommandLine, textOption, type Request } fro
 import { badUsage, Refusal } from './refusal.ts';
 import { exitCode, passSignal } from './processes.ts';
 import type { ClientOptions } from './client-process.ts';
-import type { Report } from './gaps.ts';
+import type { Report } from './client/gaps.ts';
 import type { ListsOptions } from '../lists/client.ts';
 import { openTestbed, type Testbed } from './testbed.ts';
 import type { ChildProcess } from 'node:child_process';
@@ -134,8 +134,8 @@ async function keptLists({ addresses, ...given }: Kept): Promise<Pick<Report, 'l
 }
 
 async function runClient(folder: string, options: Request['options']): Promise<number> {
-  const { insertNumbers } = await import('./inserts.ts');
-  const { reportText } = await import('./gaps.ts');
+  const { insertNumbers } = await import('./client/inserts.ts');
+  const { reportText } = await import('./client/gaps.ts');
   const { clientDefaults } = await import('./client-process.ts');
   const { host, port, database, user, passwordFile, ca, seconds } = { ...clientDefaults, ...clientOptions(options) };
   const password = existsSync(passwordFile) ? readFileSync(passwordFile, 'utf8').trim() : undefined;

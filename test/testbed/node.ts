@@ -1,6 +1,6 @@
 // Power of one node, and the way into it.
 import { openSync, closeSync, existsSync, readFileSync, rmSync, statSync } from 'node:fs';
-import { createGroups, groupsOf, isOccupied, killGroup, removeGroups } from './cgroups.ts';
+import { createGroups, groupsOf, isOccupied, killGroup, removeGroups } from './host/cgroups.ts';
 import {
   addressOf,
   hardwareAddress,

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { playHere, say, type Case } from '../suite/case.ts';
 import { runSuite } from '../suite/suite.ts';
-import { hierarchies } from './cgroups.ts';
+import { hierarchies } from './host/cgroups.ts';
 import { exitCode, must, passSignal, sleep, start, until } from './processes.ts';
 import { openTestbed } from './testbed.ts';
 

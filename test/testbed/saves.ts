@@ -1,11 +1,11 @@
 // States of all disks, by name.
 import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { mustBeUp, nodesOf } from './definition.ts';
-import { freezeDisk, removeUnusedLayers, replaceDisk, type Layers } from './disk.ts';
-import { readJson, writeJson } from './json-file.ts';
+import { freezeDisk, removeUnusedLayers, replaceDisk, type Layers } from './disks/disk.ts';
+import { readJson, writeJson } from './host/json-file.ts';
 import type { Layout } from './layout.ts';
 import { boot } from './lifecycle.ts';
-import { whileLocked } from './lock.ts';
+import { whileLocked } from './host/lock.ts';
 import { heal } from './network.ts';
 import { isOn, powerOff, shutDown, waitUntilUp } from './node.ts';
 import { badUsage, Refusal } from './refusal.ts';

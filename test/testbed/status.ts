@@ -1,5 +1,5 @@
 // What there is of a testbed, for people and programs.
-import { isOccupied } from './cgroups.ts';
+import { isOccupied } from './host/cgroups.ts';
 import { definitionOf, nodesOf, vmName } from './definition.ts';
 import { addressOf, switchAddress, vipAddress, type Layout } from './layout.ts';
 import { isCut } from './network.ts';

@@ -4,7 +4,7 @@ import { clientCommand, startClient, type ClientOptions } from './client-process
 import { definitionOf, mustBeNode, mustBeUp, nodesOf } from './definition.ts';
 import { layoutOf } from './layout.ts';
 import { boot, down, up, type DownOptions, type UpOptions } from './lifecycle.ts';
-import { whileLocked } from './lock.ts';
+import { whileLocked } from './host/lock.ts';
 import { cut, heal, isCut } from './network.ts';
 import { commandOfAdmin, commandOnNode, isOn, powerOff, waitUntilUp } from './node.ts';
 import { run, sleep, start, type Command, type RunOptions } from './processes.ts';

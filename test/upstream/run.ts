@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parameters } from '../../meta/parameters.ts';
-import { sourcesOf, type Suite } from '../testbed/rootfs.ts';
+import { sourcesOf, type Suite } from '../testbed/disks/rootfs.ts';
 import { ourAgent, upstreamAgent } from '../differential/programs.ts';
 import { installPackages } from '../suite/debian-packages.ts';
 

@@ -1,10 +1,10 @@
 // Every drill on a region whose addresses are all IPv6, and whose servers accept TLS alone.
 import { withTls } from '../regionfile/tls.ts';
-import { removeIpv4 } from '../scenarios/addresses.ts';
+import { removeIpv4 } from '../scenarios/bootstrap/addresses.ts';
 import { expectBootstrap, untilHealthy } from '../scenarios/stage.ts';
 import { expect } from '../scenarios/waiting.ts';
 import type { RegionCase } from '../suite/on-testbed.ts';
-import { watchStartups } from '../testbed/clear-startups.ts';
+import { watchStartups } from '../testbed/client/clear-startups.ts';
 import { expectPassed, verify } from './verify.ts';
 
 const accessFile = '/var/lib/postgresql/15/main/pg_hba.conf';

@@ -2,7 +2,7 @@
 // https://www.postgresql.org/docs/current/app-pgbasebackup.html
 import { dirname } from 'node:path';
 import { OperationalError, type Argv, type Result } from '../../host/processes/exec.ts';
-import { extractErrors } from '../client/stderr.ts';
+import { extractErrors } from '../client/libpq/stderr.ts';
 
 /** Returns the command that takes a base backup. `into`: an empty directory. pg_basebackup flushes all files to disk before it exits. */
 export function baseBackupArgv(pgctl: string, service: string, into: string): Argv {

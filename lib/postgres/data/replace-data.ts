@@ -10,7 +10,7 @@ import { removeDirectoryTree } from '../../host/files/directories.ts';
 import { exists, makeDirectory, renameFile } from '../../host/files/disk.ts';
 import { execAs } from '../../host/identity.ts';
 import { OperationalError, type Argv, type Result } from '../../host/processes/exec.ts';
-import { expectSuccess } from '../client/stderr.ts';
+import { expectSuccess } from '../client/libpq/stderr.ts';
 import { baseBackupArgv, hasManifest, verifyBackupArgv, serverVersionArgv } from './base-backup.ts';
 import { runControlData, type ServerPrograms } from './controldata.ts';
 import { withDataPathRights, swapDataDirectory, type DataPaths } from './data-directory.ts';

@@ -8,9 +8,9 @@ import { copyFile } from '../../host/files/disk.ts';
 import { execAs, type User } from '../../host/identity.ts';
 import { OperationalError, type Argv, type Result } from '../../host/processes/exec.ts';
 import { waitForCheckpoint } from '../server/promotion-checkpoint.ts';
-import type { ServiceClient } from '../client/service-file.ts';
+import type { ServiceClient } from '../client/libpq/service-file.ts';
 import type { ServerPrograms } from './controldata.ts';
-import { expectSuccess, extractErrors } from '../client/stderr.ts';
+import { expectSuccess, extractErrors } from '../client/libpq/stderr.ts';
 import { parseLsn, type Lsn } from '../wal/lsn.ts';
 
 type RewindTarget = { readonly pgctl: string; readonly data: string };

@@ -4,7 +4,7 @@
 // https://www.postgresql.org/docs/15/app-pgrewind.html, "Notes".
 import { setTimeout as sleep } from 'node:timers/promises';
 import { OperationalError, type Argv, type Result } from '../../host/processes/exec.ts';
-import type { ServiceClient } from '../client/service-file.ts';
+import type { ServiceClient } from '../client/libpq/service-file.ts';
 
 /**
  * Returns the command that prints the primary's present timeline and the timeline in its pg_control. `service`: the entry of a libpq

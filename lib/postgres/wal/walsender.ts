@@ -4,7 +4,7 @@
 // certificates, channel binding, GSSAPI). psql sends each argument unchanged. No answer is stored in a psql variable, because a malicious
 // server could start programs through such a variable.
 import { OperationalError, type Argv, type Result } from '../../host/processes/exec.ts';
-import type { ServiceClient } from '../client/service-file.ts';
+import type { ServiceClient } from '../client/libpq/service-file.ts';
 import { parseHistoryFile, type EarlierTimeline, type TimelineHistory } from './timeline-history.ts';
 import { parseLsn } from './lsn.ts';
 

@@ -5,7 +5,7 @@ import { data, shell } from '../../endings/words.ts';
 import type { Stage } from '../../scenarios/stage.ts';
 import { untilMoreRows } from '../../scenarios/survived.ts';
 import { expect } from '../../scenarios/waiting.ts';
-import { groupsOf } from '../../testbed/cgroups.ts';
+import { groupsOf } from '../../testbed/host/cgroups.ts';
 import { sleep } from '../../testbed/processes.ts';
 import { useFastTimeouts, type Subject } from './subjects.ts';
 

@@ -9,7 +9,7 @@ import { primaryTimelineSql } from '../../../operate/status/timeline-records.ts'
 import { buildRetentionSql } from '../../../sites/wal-retention/policy.ts';
 import { createServerChecker } from '../../../health/watch.ts';
 import { createSpawnExec } from '../../../lib/host/processes/spawn.ts';
-import { withServiceClient } from '../../../lib/postgres/client/service-file.ts';
+import { withServiceClient } from '../../../lib/postgres/client/libpq/service-file.ts';
 import { sourceSizeArgv } from '../../../lib/postgres/data/base-backup.ts';
 import { healthRole, healthRoleSql } from '../../../lib/postgres/server/health-role.ts';
 import { waitForCheckpoint } from '../../../lib/postgres/server/promotion-checkpoint.ts';

@@ -6,7 +6,7 @@ import { localReplicationSql, parseLocalReplication } from '../../../operate/sta
 import { createServerChecker } from '../../../health/watch.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import { createSpawnExec } from '../../../lib/host/processes/spawn.ts';
-import { withServiceClient, type ServiceClient } from '../../../lib/postgres/client/service-file.ts';
+import { withServiceClient, type ServiceClient } from '../../../lib/postgres/client/libpq/service-file.ts';
 import { parseSourceSize, sourceSizeArgv } from '../../../lib/postgres/data/base-backup.ts';
 import { healthRoleSql } from '../../../lib/postgres/server/health-role.ts';
 import { waitForCheckpoint } from '../../../lib/postgres/server/promotion-checkpoint.ts';

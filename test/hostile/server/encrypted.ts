@@ -4,7 +4,7 @@ import { appendFileSync, chownSync, mkdtempSync, rmSync, writeFileSync } from 'n
 import { join } from 'node:path';
 import { findUser, getOwnIdentity, type User } from '../../../lib/host/identity.ts';
 import { createSpawnExec } from '../../../lib/host/processes/spawn.ts';
-import { withServiceClient } from '../../../lib/postgres/client/service-file.ts';
+import { withServiceClient } from '../../../lib/postgres/client/libpq/service-file.ts';
 import { postgresPrograms } from '../../differential/programs.ts';
 import { expectThat, type Case } from './case.ts';
 import { selfSigned } from './certificate.ts';

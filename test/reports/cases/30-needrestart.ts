@@ -4,7 +4,7 @@ import { expect } from '../../scenarios/waiting.ts';
 import { aNode, aPlatform, facts } from '../../unit/verify/pretend-nodes.ts';
 import type { Case, TestbedCase } from '../case.ts';
 import type { PlatformFacts } from '../../../verify/static/platform-facts.ts';
-import { offered } from '../../scenarios/packaged.ts';
+import { offered } from '../../scenarios/bootstrap/packages.ts';
 import { verify } from '../../verify/verify.ts';
 
 const verdictOf = (code: string, platform: Partial<PlatformFacts>): string => {

@@ -1,9 +1,9 @@
 // A pair for which bootstrap provides everything: packages, disks for the data, both archives, and a route.
 import { withDisks, type Disks } from '../../scenarios/disks.ts';
-import { strip } from '../../scenarios/packaged.ts';
+import { strip } from '../../scenarios/bootstrap/packages.ts';
 import { expect, waitUntil } from '../../scenarios/waiting.ts';
 import { addressOf } from '../../testbed/layout.ts';
-import { offerPackages } from '../../testbed/packages.ts';
+import { offerPackages } from '../../testbed/disks/packages.ts';
 import type { Testbed } from '../../testbed/testbed.ts';
 import { data, gtm, sites, type Pair } from '../pair.ts';
 import { ask, bootBareHosts, expectRun, untilNoDrift, writeSitesFile } from './stage.ts';

@@ -4,7 +4,7 @@ import { installPackages } from '../../suite/debian-packages.ts';
 import { mustBeUp } from '../definition.ts';
 import { addressOf, nodeFiles, prefixLength, type Layout } from '../layout.ts';
 import { commandOnNode, shutDown } from '../node.ts';
-import { offerPackages } from '../packages.ts';
+import { offerPackages } from '../disks/packages.ts';
 import { must } from '../processes.ts';
 
 /** Installs Debian's kernel and more packages on a running container. */

@@ -1,7 +1,7 @@
 // Starts the testbed's vCenter on the switch.
 import { randomBytes } from 'node:crypto';
 import { closeSync, existsSync, openSync, writeFileSync } from 'node:fs';
-import { createGroups, isOccupied, killGroup } from '../cgroups.ts';
+import { createGroups, isOccupied, killGroup } from '../host/cgroups.ts';
 import { ipv6Of, switchAddress, type Layout } from '../layout.ts';
 import { must, run, start, until } from '../processes.ts';
 import { Refusal } from '../refusal.ts';

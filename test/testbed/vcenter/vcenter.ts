@@ -1,10 +1,10 @@
 // What the vCenter does, whichever way it is asked: sessions, and power tasks that are carried out on the nodes.
 import { randomBytes, timingSafeEqual } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { diskGeneration } from '../disk.ts';
+import { diskGeneration } from '../disks/disk.ts';
 import type { Layout } from '../layout.ts';
 import { boot } from '../lifecycle.ts';
-import { whileLocked } from '../lock.ts';
+import { whileLocked } from '../host/lock.ts';
 import { powerOff } from '../node.ts';
 import { noteOperation } from './fence-log.ts';
 import { machinesOf, type Machine } from './inventory.ts';

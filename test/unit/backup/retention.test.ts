@@ -5,7 +5,7 @@ import { selectBackup, type Lineage } from '../../../backup/rules/target.ts';
 import { buildSegmentName } from '../../../lib/postgres/wal/timeline-history.ts';
 import type { Backup } from '../../../wal/archive-contents/backups.ts';
 import type { WalFile } from '../../../wal/archive-contents/listing.ts';
-import { selectFilesToPrune } from '../../../wal/pruning.ts';
+import { selectFilesToPrune } from '../../../wal/prune/pruning.ts';
 import { between, chance, seeded, type Random } from '../../simulation/random.ts';
 
 const [segmentBytes, keepDays] = [1 << 20, 3];

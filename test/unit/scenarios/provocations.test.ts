@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import { preflightErrors, preflightNotes, preflightWarnings } from '../../../bootstrap/messages/messages.ts';
-import { isSentence } from '../../scenarios/findings.ts';
+import { isSentence } from '../../scenarios/preflight/findings.ts';
 import {
   ofAdoption,
   ofDisks,
@@ -12,7 +12,7 @@ import {
   ofTls,
   ofUpgrade,
   provocations,
-} from '../../scenarios/provocations.ts';
+} from '../../scenarios/preflight/provocations.ts';
 
 describe('what the preflight may find', () => {
   it('is provoked on the testbed, each once', () => {

@@ -1,7 +1,7 @@
 // A subscriber outside a simulated region: with one rule switched off, it is lost in a schedule in which the agent's rules keep it.
 import { expect, it } from '@jest/globals';
 import { rules } from '../../simulation/invariants.ts';
-import type { Variant } from '../../simulation/rules.ts';
+import type { Variant } from '../../simulation/agent/rules.ts';
 import { scheduleOf } from '../../simulation/schedule.ts';
 import { simulate } from '../../simulation/simulate.ts';
 

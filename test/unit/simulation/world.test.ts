@@ -1,14 +1,14 @@
 // The simulated world's own rules: what it would forgive, the agent's rules would be forgiven.
 import { beforeEach, describe, expect, it } from '@jest/globals';
-import { aCall } from '../../simulation/call.ts';
-import { commit, losePower, promote, start } from '../../simulation/server.ts';
-import { follow } from '../../simulation/replication.ts';
-import { isQuorate } from '../../simulation/membership.ts';
+import { aCall } from '../../simulation/agent/call.ts';
+import { commit, losePower, promote, start } from '../../simulation/postgres/server.ts';
+import { follow } from '../../simulation/postgres/replication.ts';
+import { isQuorate } from '../../simulation/cluster/membership.ts';
 import { take } from '../../simulation/queue.ts';
 import { scheduleOf } from '../../simulation/schedule.ts';
 import { shrink } from '../../simulation/shrink.ts';
 import { simulate } from '../../simulation/simulate.ts';
-import { firstCopy, merged, recordsOf, write } from '../../simulation/store.ts';
+import { firstCopy, merged, recordsOf, write } from '../../simulation/cluster/store.ts';
 import { aLrm, aServer, aWorld, nodeAt, type Node, type World } from '../../simulation/world.ts';
 
 const names = ['db1', 'db2', 'db3'];

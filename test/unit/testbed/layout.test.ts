@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { hierarchies } from '../../testbed/cgroups.ts';
+import { hierarchies } from '../../testbed/host/cgroups.ts';
 import { addressOf, hardwareAddress, hostsFile, layoutOf, nodeNames, nodeNumber } from '../../testbed/layout.ts';
 
 test('nodes are db1, db2, … from 10.77.0.11 on; admin is 10.77.0.200', () => {

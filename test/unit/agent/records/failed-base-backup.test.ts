@@ -2,7 +2,7 @@
 import { describe, expect, it } from '@jest/globals';
 import { runAction } from '../../../../agent/loop.ts';
 import type { FailedBackup, Snapshot } from '../../../../agent/snapshot.ts';
-import { extractErrorDetails } from '../../../../lib/postgres/client/stderr.ts';
+import { extractErrorDetails } from '../../../../lib/postgres/client/libpq/stderr.ts';
 import { aCall, aNode, aSnapshot, PretendRegion } from '../pretend-region.ts';
 
 const twice: FailedBackup = { primary: 'db2', error: 'checksum error', words: 'block 7', count: 2, byConsent: false };

@@ -1,0 +1,207 @@
+// Prevents PostgreSQL's programs from sending a password by a forbidden method. Since version 16, libpq has the option `require_auth` for
+// this purpose. A program with an older libpq connects through a relay. docs/decisions/0020.
+import { basename, join } from 'node:path';
+import { readBoundedText } from '../../../host/files/bounded-read.ts';
+import { OperationalError, type Argv, type Result } from '../../../host/processes/exec.ts';
+import { isPrivateFile, replaceFile } from '../../../host/files/disk.ts';
+import type { User } from '../../../host/identity.ts';
+import { asServiceUser } from '../../../host/files/as-owner.ts';
+import { formatAuthRefusal, authRequirements, type PasswordMethod } from '../authentication.ts';
+import { formatServiceFile, type Conninfo } from '../conninfo.ts';
+import { findPassword } from '../passfile.ts';
+import { openRelay, type Relay, type UpstreamServer } from './relay.ts';
+
+/**
+ * Adds `require_auth` to connection parameters, unless the parameters contain it already. Only libpq 16 and later accept this parameter.
+ * https://www.postgresql.org/docs/current/libpq-connect.html#LIBPQ-CONNECT-REQUIRE-AUTH
+ */
+export function addRequireAuth(conninfo: Conninfo, passwords: PasswordMethod): Conninfo {
+  const requirement = authRequirements[passwords];
+  return requirement === undefined || 'require_auth' in conninfo
+    ? conninfo
+    : { ...conninfo, require_auth: requirement };
+}
+
+type GuardOptions = {
+  /** A directory that `user` owns, for the service files and the sockets of the relays. */
+  readonly folder: string;
+  readonly user: User;
+  readonly passwords: PasswordMethod;
+  readonly services: Readonly<Record<string, Conninfo>>;
+};
+
+type RunProgram = (argv: Argv, serviceFile: string) => Promise<Result>;
+
+export type AuthRestrictedRunner = {
+  readonly run: (argv: Argv, run: RunProgram) => Promise<Result>;
+  readonly close: () => void;
+};
+
+/**
+ * Writes a libpq service file, and returns a runner whose programs use that file and refuse weak authentication methods. If a program's
+ * libpq is older than 16, the program connects through relays. The relays start when the first such program needs them.
+ */
+export function createAuthRestrictedRunner(options: GuardOptions): AuthRestrictedRunner {
+  const { folder, passwords, services } = options;
+  const file = join(folder, 'services');
+  writeServiceFile(
+    file,
+    options,
+    mapServices(services, (pairs) => addRequireAuth(pairs, passwords)),
+  );
+  let relayed: Promise<RelayedServices> | undefined;
+  const close = (): void =>
+    void relayed?.then(
+      ({ relays }) => relays.forEach((relay) => relay.close()),
+      () => undefined,
+    );
+  return {
+    close,
+    run: async (argv, run) => {
+      const first = relayed === undefined ? await run(argv, file) : undefined;
+      if (first !== undefined && !hasRejectedRequireAuth(first)) return expectPermittedMethod(first, options);
+      const { file: other, relays } = await (relayed ??= openRelays(options));
+      const result = await run(argv, other);
+      const refusal = relays.map((one) => one.refusal()).find((why) => why !== undefined);
+      if (refusal !== undefined) throw new OperationalError(refusal);
+      return result;
+    },
+  };
+}
+
+/**
+ * Returns true if the program's libpq is older than 16. That libpq reads the service file before it connects, and rejects `require_auth` as
+ * an unknown option (fe-connect.c, parseServiceFile). The message is in English, because the program runs in the C locale.
+ */
+const hasRejectedRequireAuth = ({ code, stderr }: Result): boolean =>
+  code !== 0 && stderr.includes('syntax error in service file');
+
+/**
+ * Throws if libpq has refused an authentication method that `require_auth` forbids.
+ * https://github.com/postgres/postgres/blob/REL_16_STABLE/src/interfaces/libpq/fe-auth.c, check_expected_areq
+ */
+function expectPermittedMethod(result: Result, { services, passwords }: GuardOptions): Result {
+  const [, what] = /authentication method requirement "[^"\n]*" failed: ([^\n]{1,120})/.exec(result.stderr) ?? [];
+  if (result.code === 0 || what === undefined) return result;
+  const where = Object.values(services)[0] ?? {};
+  throw new OperationalError(
+    formatAuthRefusal(
+      `${selectAddress(where)} port ${selectPort(where)}`,
+      `asks for the password (${what}); none was sent`,
+      passwords,
+    ),
+  );
+}
+
+/** The running relays, and the libpq service file whose entries point to them. */
+type RelayedServices = { readonly file: string; readonly relays: readonly Relay[] };
+
+async function openRelays(options: GuardOptions): Promise<RelayedServices> {
+  const { folder, user, passwords, services } = options;
+  const relays: Relay[] = [];
+  const changed: Record<string, Conninfo> = {};
+  for (const [index, [name, pairs]] of Object.entries(services).entries()) {
+    const password = asServiceUser(user, () => findServicePassword(pairs, user));
+    if (password === undefined || passwords === 'password' || isServerVerified(pairs, user)) {
+      // This connection needs no relay. If no password was found, an empty passfile ensures that libpq finds no password either.
+      changed[name] = password === undefined ? { ...pairs, passfile: '/dev/null' } : pairs;
+      continue;
+    }
+    const port = String(index + 1);
+    const path = join(folder, `.s.PGSQL.${port}`);
+    relays.push(await openRelay({ path, user, passwords, to: asServiceUser(user, () => buildUpstream(pairs, user)) }));
+    changed[name] = { ...removeDirectConnectionParameters(pairs), host: folder, port, password };
+  }
+  const file = join(folder, 'relayed');
+  writeServiceFile(file, options, changed);
+  return { file, relays };
+}
+
+function mapServices(
+  services: GuardOptions['services'],
+  change: (pairs: Conninfo) => Conninfo,
+): GuardOptions['services'] {
+  return Object.fromEntries(Object.entries(services).map(([name, pairs]) => [name, change(pairs)] as const));
+}
+
+function writeServiceFile(file: string, { user }: GuardOptions, services: GuardOptions['services']): void {
+  asServiceUser(user, () => replaceFile(file, formatServiceFile(services), { ...user, mode: 0o600 }));
+}
+
+const selectAddress = ({ host = 'localhost', hostaddr = host }: Conninfo): string => hostaddr;
+const selectPort = ({ port = '5432' }: Conninfo): string => port;
+
+/** Returns the password that libpq would use: from the connection parameters, from their `passfile`, or from ~/.pgpass. */
+function findServicePassword(pairs: Conninfo, user: User): string | undefined {
+  if (pairs['password'] !== undefined) return pairs['password'];
+  const file = pairs['passfile'] ?? join(user.home, '.pgpass');
+  const text = isPrivateFile(file, user.uid) ? readOptionalFile(file) : undefined;
+  return text === undefined ? undefined : findPassword(text, buildPasswordQuery(pairs, user));
+}
+
+function buildPasswordQuery(
+  { user: role, dbname, ...pairs }: Conninfo,
+  user: User,
+): Parameters<typeof findPassword>[1] {
+  const name = role ?? user.name;
+  return { host: pairs['host'] ?? selectAddress(pairs), port: selectPort(pairs), database: dbname ?? name, user: name };
+}
+
+/** Returns true if the server must prove its identity (by its certificate or channel binding), or is on this host. */
+function isServerVerified(pairs: Conninfo, user: User): boolean {
+  const { sslmode = 'prefer', channel_binding: binding, host = '' } = pairs;
+  if (['verify-ca', 'verify-full'].includes(sslmode) || binding === 'require' || host.startsWith('/')) return true;
+  return (
+    sslmode === 'require' &&
+    asServiceUser(user, () => readOptionalFile(pairs['sslrootcert'] ?? buildLibpqFilePath(user, 'root.crt'))) !==
+      undefined
+  );
+}
+
+function buildUpstream(pairs: Conninfo, user: User): UpstreamServer {
+  const { sslmode = 'prefer' } = pairs;
+  const cert = readOptionalFile(pairs['sslcert'] ?? buildLibpqFilePath(user, 'postgresql.crt'));
+  const key = readOptionalFile(pairs['sslkey'] ?? buildLibpqFilePath(user, 'postgresql.key'));
+  return {
+    host: selectAddress(pairs),
+    port: Number(selectPort(pairs)),
+    tls: sslmode === 'disable' ? 'never' : sslmode === 'require' ? 'required' : 'possible',
+    identity: cert === undefined || key === undefined ? {} : { cert, key },
+  };
+}
+
+const buildLibpqFilePath = (user: User, name: string): string => join(user.home, '.postgresql', name);
+
+function readOptionalFile(file: string): string | undefined {
+  const found = readBoundedText(file, 1024 * 1024);
+  return 'text' in found ? found.text : undefined;
+}
+
+const directConnectionParameters = [
+  'host',
+  'hostaddr',
+  'port',
+  'passfile',
+  'sslmode',
+  'sslcert',
+  'sslkey',
+  'sslrootcert',
+  'sslcrl',
+  'channel_binding',
+  'gssencmode',
+];
+
+/** Removes the address, TLS and passfile parameters, because the program connects only to the relay's Unix socket. */
+function removeDirectConnectionParameters(pairs: Conninfo): Conninfo {
+  return Object.fromEntries(Object.entries(pairs).filter(([name]) => !directConnectionParameters.includes(name)));
+}
+
+/**
+ * The memory limit of psql in bytes. psql holds the whole result in memory, and a server may send a column of 1 GB.
+ * https://man7.org/linux/man-pages/man1/prlimit.1.html
+ */
+const maxMemoryBytes = 512 * 1024 * 1024;
+
+export function addPsqlMemoryLimit(argv: Argv): Argv {
+  return basename(argv[0]) === 'psql' ? ['prlimit', `--as=${String(maxMemoryBytes)}`, ...argv] : argv;
+}

@@ -1,0 +1,157 @@
+// Decides which files of a WAL archive can be removed, and why the others are retained. Only the oldest files are removed, so the remaining
+// WAL never has a gap.
+import { buildSegmentName } from '../../lib/postgres/wal/timeline-history.ts';
+import type { Lsn } from '../../lib/postgres/wal/lsn.ts';
+import { isSegmentFile, getWalPosition, type ArchiveListing, type WalFile } from '../archive-contents/listing.ts';
+import type { ServerWalState } from '../required-wal.ts';
+import type { StandbyNote } from '../archive-contents/standby-notes.ts';
+import type { BackupCatalog } from '../archive-contents/backups.ts';
+
+/** A reason to retain all WAL from the position `place` on. */
+export type RetentionReason = {
+  readonly by: 'age' | 'backup' | 'running backup' | 'standby' | 'restart' | 'slot' | 'server';
+  readonly why: string;
+  readonly place: string;
+};
+
+export type PruningFacts = {
+  readonly listing: ArchiveListing;
+  readonly catalog: BackupCatalog;
+  readonly server: ServerWalState;
+  readonly notes: readonly StandbyNote[];
+  /** The name of this node. This node's note file is ignored, because the node wrote it while it was a standby. */
+  readonly node: string;
+  readonly nowMs: number;
+};
+
+export type RetentionLimits = { readonly keepDays: number; readonly standbyDays: number };
+
+/** The decision of `cfha wal prune`: which files are removed and which are retained, or why pruning is refused. */
+export type Pruning =
+  | { readonly refused: string }
+  | {
+      readonly remove: readonly WalFile[];
+      /** The names of unfinished copies that are older than an hour, and are to be removed. */
+      readonly parts: readonly string[];
+      readonly kept: readonly WalFile[];
+      /** The reasons to retain WAL, sorted so that the reason for the oldest WAL comes first. */
+      readonly holds: readonly RetentionReason[];
+      readonly warnings: readonly string[];
+    };
+
+const dayMs = 86_400_000;
+/** An unfinished copy in the archive can be removed after this time (one hour), because copying a WAL file never takes that long. */
+const maxUnfinishedMs = 3_600_000;
+const lowestWalPosition = '0'.repeat(16);
+
+export function selectFilesToPrune(found: PruningFacts, limits: RetentionLimits): Pruning {
+  const { listing, server, nowMs } = found;
+  const newer = listing.files.find(({ wal }) => wal.timeline > server.timeline);
+  if (newer !== undefined)
+    return {
+      refused: `the archive has ${newer.name}, but this server is on timeline ${server.timeline}: another server has been promoted, and only that server may prune the archive`,
+    };
+  const holds = findRetentionReasons(found, limits).sort((a, b) => a.place.localeCompare(b.place));
+  const floor = holds[0]?.place ?? lowestWalPosition;
+  const goes = (file: WalFile): boolean => file.wal.kind !== 'history' && getWalPosition(file) < floor;
+  return {
+    remove: listing.files.filter(goes),
+    parts: listing.parts.filter(({ at }) => nowMs - at > maxUnfinishedMs).map(({ name }) => name),
+    kept: listing.files.filter((file) => !goes(file)),
+    holds,
+    warnings:
+      found.catalog.backups.length > 0 || listing.files.some(({ wal }) => wal.kind === 'backup')
+        ? []
+        : ['the archive records no base backup (NAME.backup): WAL alone cannot restore a database'],
+  };
+}
+
+function findRetentionReasons(found: PruningFacts, { keepDays, standbyDays }: RetentionLimits): RetentionReason[] {
+  const { listing, server, notes, node, nowMs } = found;
+  const place = (from: Lsn | undefined) =>
+    from === undefined ? lowestWalPosition : buildSegmentName(0, from, server.segmentBytes).slice(8);
+  const since = nowMs - keepDays * dayMs;
+  const others = notes.filter((note) => note.node !== node && nowMs - note.at < standbyDays * dayMs);
+  return [
+    ...listAgeRetentionReasons(listing, since, keepDays),
+    ...listBackupRetentionReasons(found, since),
+    ...found.catalog.backups.map(({ id, end }) => ({
+      by: 'backup' as const,
+      why: `base backup ${id}`,
+      place: place(end - 1n),
+    })),
+    ...found.catalog.unreadable.map((folder) => ({
+      by: 'backup' as const,
+      why: `${folder} is unreadable: see cfha backup check`,
+      place: lowestWalPosition,
+    })),
+    ...(server.backups > 0
+      ? [
+          {
+            by: 'running backup' as const,
+            why: 'a base backup is running: nothing is removed until it ends',
+            place: lowestWalPosition,
+          },
+        ]
+      : []),
+    ...server.standbys.map((need) => ({
+      by: 'standby' as const,
+      why: `standby ${need.who}${need.from === undefined ? ' has not yet reported an LSN' : ''}`,
+      place: place(need.from),
+    })),
+    ...others.map((note) => ({
+      by: 'restart' as const,
+      why: `standby ${note.node} needs this WAL after a restart, as reported at ${new Date(note.at).toISOString()}`,
+      place: place(note.from),
+    })),
+    ...server.slots.map((need) => ({
+      by: 'slot' as const,
+      why: `replication slot ${need.who}`,
+      place: place(need.from),
+    })),
+    { by: 'server', why: 'the primary’s own last checkpoint', place: place(server.restart) },
+  ];
+}
+
+/**
+ * Returns the reason to retain recent WAL: the first segment archived within `keepDays`, and all later segments regardless of their age.
+ */
+function listAgeRetentionReasons({ files }: ArchiveListing, since: number, keepDays: number): RetentionReason[] {
+  const first = files.find((file) => isSegmentFile(file) && file.at >= since);
+  return first === undefined
+    ? []
+    : [{ by: 'age', why: `younger than ${keepDays} ${keepDays === 1 ? 'day' : 'days'}`, place: getWalPosition(first) }];
+}
+
+/**
+ * Returns the reason to retain the WAL of the base backups after the time `since`, and of the last backup before `since`. Without that
+ * backup, no restore could reach a time between `since` and the next backup. If no backup is older than `since`, WAL is retained from the
+ * oldest backup on. A backup from a standby leaves no NAME.backup file, so the last backup before `since` might be listed only in
+ * `catalog`.
+ */
+function listBackupRetentionReasons({ listing: { files }, catalog }: PruningFacts, since: number): RetentionReason[] {
+  const replacedMs = catalog.backups.findLast(({ endedMs }) => endedMs < since)?.endedMs ?? -Infinity;
+  const backups = files.filter(({ wal, at }) => wal.kind === 'backup' && at >= replacedMs).sort((a, b) => a.at - b.at);
+  const oldest = backups.findLast(({ at }) => at < since) ?? backups[0];
+  const needed = backups.filter(({ at }) => oldest !== undefined && at >= oldest.at);
+  const first = needed.reduce<WalFile | undefined>(
+    (least, file) => (least === undefined || getWalPosition(file) < getWalPosition(least) ? file : least),
+    undefined,
+  );
+  return first === undefined
+    ? []
+    : [
+        {
+          by: 'backup',
+          why: `base backup ${first.name}, finished ${new Date(first.at).toISOString()}`,
+          place: getWalPosition(first),
+        },
+      ];
+}
+
+/** Returns the names of the first and the last segment of these files, as text. */
+export function formatSegmentRange(files: readonly WalFile[]): string {
+  const segments = files.filter(isSegmentFile);
+  const [first, last] = [segments[0]?.name, segments.at(-1)?.name];
+  return first === undefined ? 'none' : first === last ? first : `${first} … ${last ?? ''}`;
+}
