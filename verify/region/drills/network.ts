@@ -109,7 +109,7 @@ export const networkDrills: readonly RegionDrill[] = [
     name: 'load',
     says: 'a switchover and a crash, while eight more clients write as fast as they can',
     breaks: 'the same as the drills switchover and crash',
-    clients: 'as long as in the drills switchover and crash',
+    clients: 'for the same time as in the drills "switchover" and "crash"',
     undone: 'the load stops, and its rows are dropped with the schema',
     source: 'GitLab infrastructure#7790; PAF#107; fault 47',
     faults: [47],
